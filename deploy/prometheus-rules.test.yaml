@@ -478,6 +478,17 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayWebhookDisabled"}', value: 1 }
+  - name: JudgeRelaySandboxImpaired
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_judger_unconfirmed_failures_total{sandbox="a"}', values: '0x25 5x20' }
+      - { series: 'judge_relay_judger_unconfirmed_failures_total{sandbox="b"}', values: '0x25 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelaySandboxImpaired"}', value: 1 }
   - name: JudgeRelayWebhookParked
     interval: 1m
     input_series:

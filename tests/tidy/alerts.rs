@@ -17,7 +17,11 @@ fn metrics_in(text: &str) -> BTreeSet<String> {
 #[test]
 fn rules_and_dashboard_name_metrics_that_exist() {
     let source = text_of("crates/base/src/telemetry/mod.rs");
-    let exists = |name: &String| source.contains(&format!("\n    {name}: "));
+    let of_judger = text_of("crates/judger/src/metrics.rs");
+    let exists = |name: &String| {
+        source.contains(&format!("\n    {name}: "))
+            || name.strip_prefix("judger_").is_some_and(|name| of_judger.contains(&format!("\"{name}\",")))
+    };
     for path in [RULES, "deploy/grafana-dashboard.json"] {
         let named = metrics_in(&text_of(path));
         assert!(named.len() > 15, "{path}: {named:?}");
@@ -45,7 +49,8 @@ fn what_an_alert_sees_grow_begins_at_zero() {
         rules.split("increase(").skip(1).filter_map(|rest| rest.split_once('[')).map(|(one, _)| one).collect();
     assert!(grown.len() >= 4, "{grown:?}");
     let mut problems = Vec::new();
-    for one in grown {
+    // The judger is another process, and its own tests check this.
+    for one in grown.into_iter().filter(|one| *one != "judge_relay_judger_unconfirmed_failures_total") {
         let (name, matcher) = one.trim_end_matches('}').split_once('{').unwrap_or((one, ""));
         let series: Vec<&str> = shown.lines().filter(|line| line.starts_with(name) && line.ends_with(" 0")).collect();
         if series.is_empty() || wanted(matcher).iter().any(|label| !series.iter().any(|line| line.contains(label))) {

@@ -1,7 +1,7 @@
 //! The bytes of a source or a test file with their hash: in memory if they came with the request, else on disk.
 
 use std::fs;
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -40,7 +40,15 @@ impl Content {
     pub async fn read(&self) -> io::Result<Bytes> {
         match &self.backing {
             Backing::Memory(bytes) => Ok(bytes.clone()),
-            Backing::Disk(path) => read_file(path.to_path_buf()).await,
+            Backing::Disk(path) => read_file(path.to_path_buf(), self.size).await,
+        }
+    }
+
+    /// Blocks, so it is meant for a few bytes.
+    pub fn beginning(&self, bytes_max: usize) -> io::Result<Bytes> {
+        match &self.backing {
+            Backing::Memory(bytes) => Ok(bytes.slice(..bytes_max.min(bytes.len()))),
+            Backing::Disk(path) => beginning_of(path, bytes_max as u64),
         }
     }
 
@@ -53,9 +61,16 @@ impl Content {
     }
 }
 
-/// Reads a file without blocking the actors' thread.
-pub async fn read_file(path: PathBuf) -> io::Result<Bytes> {
-    Ok(tokio::task::spawn_blocking(move || fs::read(path)).await??.into())
+/// Reads up to so many bytes of a file without blocking the actors' thread.
+pub async fn read_file(path: PathBuf, bytes_max: u64) -> io::Result<Bytes> {
+    tokio::task::spawn_blocking(move || beginning_of(&path, bytes_max)).await?
+}
+
+pub fn beginning_of(path: &Path, bytes_max: u64) -> io::Result<Bytes> {
+    let file = fs::File::open(path)?;
+    let mut bytes = Vec::with_capacity(file.metadata()?.len().min(bytes_max) as usize);
+    file.take(bytes_max).read_to_end(&mut bytes)?;
+    Ok(bytes.into())
 }
 
 /// Writes a [`Content`] to disk, under a random name.
@@ -67,6 +82,7 @@ pub struct ContentWriter {
 
 impl ContentWriter {
     pub fn new(folder: &Path) -> io::Result<ContentWriter> {
+        crate::work_folder::restore(folder)?;
         Ok(ContentWriter { file: NamedTempFile::new_in(folder)?, hasher: Sha256::new(), size: 0 })
     }
 

@@ -2,8 +2,8 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::Incoming;
+use http_body_util::{BodyExt, Full};
+use hyper::body::{Body, Incoming};
 use hyper::header::{AUTHORIZATION, USER_AGENT};
 use hyper::http::request::Builder;
 use hyper::{Method, Request, Response};
@@ -40,8 +40,18 @@ pub async fn send(client: &HttpClient, request: Builder, body: Bytes) -> Result<
     })
 }
 
-/// The whole body of an answer.
-pub async fn read(answer: Response<Incoming>, bytes_max: usize) -> Result<Bytes, HttpError> {
-    let collected = Limited::new(answer.into_body(), bytes_max).collect().await;
-    Ok(collected.map_err(|error| HttpError::Failed(root_cause(&*error).to_string()))?.to_bytes())
+/// The body of an answer, up to so many bytes.
+pub async fn read(answer: Response<Incoming>, bytes_max: u64) -> Result<Bytes, HttpError> {
+    let mut body = answer.into_body();
+    let mut bytes = Vec::with_capacity(body.size_hint().lower().min(bytes_max) as usize);
+    while let Some(frame) = body.frame().await {
+        let frame = frame.map_err(|error| HttpError::Failed(root_cause(&error).to_string()))?;
+        let data = frame.into_data().unwrap_or_default();
+        let room = bytes_max as usize - bytes.len();
+        bytes.extend_from_slice(&data[..data.len().min(room)]);
+        if data.len() > room {
+            break;
+        }
+    }
+    Ok(bytes.into())
 }

@@ -1,23 +1,24 @@
-//! `judge-relay judger`: judges real programs in sandboxes, and speaks heng-controller's protocol towards the service.
+//! `judge-relay judger`: judges real programs in sandboxes, for the service.
 //!
 //! It stores nothing. After a restart it has a new start id, and the service sends its jobs again.
 //!
-//! A request arrives in `server`, becomes a `job`, and waits in `actors::job_scheduler`. `judging` runs it in a `sandbox` with
-//! its `test_data`, and `actors::callback_sender` delivers the `report`.
+//! A `job` arrives in `server`, directly or as a `heng_request`, and waits in `actors::job_scheduler`. `judging` runs it
+//! in a `sandbox` with its `test_data`, and `actors::callback_sender` delivers the result.
 
 mod actors;
 mod app;
 mod cache;
 mod content;
+mod heng_request;
 mod http_client;
 mod job;
 mod judging;
 #[cfg(feature = "lab")]
 mod lab;
 mod languages;
+mod memory;
 mod metrics;
 mod options;
-mod report;
 mod sandbox;
 mod server;
 mod settings;

@@ -14,22 +14,28 @@ pub enum Counter {
     Requests,
     Jobs,
     Repeats,
+    UnconfirmedFailures,
     SlotSeconds,
     Downloads,
     Callbacks,
 }
 
 /// Name, label and help, in the order of [`Counter`].
-const COUNTERS: [(&str, &str, &str); 6] = [
+const COUNTERS: [(&str, &str, &str); 7] = [
     ("requests_total", "status", "Judge requests, by the status of the answer."),
     ("jobs_total", "kind", "Finished jobs, by the kind of their first case that was not accepted."),
     ("repeats_total", "sandbox", "Jobs that were queued again because their sandbox failed."),
-    ("slot_seconds_total", "sandbox", "Time that finished jobs have spent in a slot."),
+    (
+        "unconfirmed_failures_total",
+        "sandbox",
+        "Failures of programs that did not count, because the sandbox may have caused them.",
+    ),
+    ("slot_seconds_total", "sandbox", "Time that jobs have spent in a slot."),
     ("downloads_total", "outcome", "Files given by URL: cached, unchanged, downloaded or failed."),
     ("callbacks_total", "outcome", "Callback requests: confirmed or failed."),
 ];
 
-static COUNTS: LazyLock<[prometheus::Result<CounterVec>; 6]> =
+static COUNTS: LazyLock<[prometheus::Result<CounterVec>; 7]> =
     LazyLock::new(|| COUNTERS.map(|(name, label, help)| CounterVec::new(options(name, help), &[label])));
 
 fn options(name: &str, help: &str) -> Opts {

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File, Permissions};
 use std::io;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
 use std::path::Path;
 
 use tempfile::TempDir;
@@ -35,5 +35,14 @@ impl WorkFolder {
 
     pub fn path(&self) -> &Path {
         self.folder.path()
+    }
+}
+
+/// Makes the folder again if a cleaner of temporary files has deleted it. Another user must not have taken its name.
+pub fn restore(folder: &Path) -> io::Result<()> {
+    match folder.symlink_metadata() {
+        Err(_) => fs::DirBuilder::new().recursive(true).mode(0o700).create(folder),
+        Ok(found) if found.is_dir() && found.uid() == rustix::process::geteuid().as_raw() => Ok(()),
+        Ok(_) => Err(io::Error::other(format!("{} now belongs to another user; restart the judger", folder.display()))),
     }
 }

@@ -16,19 +16,20 @@ use bytes::Bytes;
 use hyper::Method;
 use hyper::header::CONTENT_TYPE;
 use judge_relay_http_client::HttpClient;
+use judge_relay_protocol::job::result::{Finish, Update};
 use serde_json::json;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 use url::Url;
+use uuid::Uuid;
 
 use crate::http_client;
-use crate::job::CallbackUrls;
+use crate::job::AdmittedJob;
 use crate::metrics::Counter;
-use crate::report::JobReport;
 use crate::settings::Settings;
 
 const CONCURRENCY: usize = 64;
-const ANSWER_BYTES_MAX: usize = 64 << 10;
+const ANSWER_BYTES_MAX: u64 = 64 << 10;
 const TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_BASE: Duration = Duration::from_millis(200);
 const RETRY_MAX: Duration = Duration::from_secs(5);
@@ -36,32 +37,42 @@ const RETRY_MAX: Duration = Duration::from_secs(5);
 #[derive(Clone, Message)]
 #[rtype("()")]
 pub struct Callback {
-    job: u64,
+    job: Uuid,
     url: Url,
     body: Bytes,
     is_finish: bool,
 }
 
 impl Callback {
-    pub fn update(job: u64, urls: &CallbackUrls, state: &str) -> Callback {
-        Callback { job, url: urls.update.clone(), body: json!({"state": state}).to_string().into(), is_finish: false }
+    pub fn update(job: &AdmittedJob, update: &Update) -> Callback {
+        Callback {
+            job: job.spec.id,
+            url: job.update_url.clone(),
+            body: json!(update).to_string().into(),
+            is_finish: false,
+        }
     }
 
-    pub fn finish(job: u64, urls: &CallbackUrls, report: &JobReport) -> Callback {
-        Callback { job, url: urls.finish.clone(), body: json!({"result": report}).to_string().into(), is_finish: true }
+    pub fn finish(job: &AdmittedJob, finish: &Finish) -> Callback {
+        Callback {
+            job: job.spec.id,
+            url: job.finish_url.clone(),
+            body: json!(finish).to_string().into(),
+            is_finish: true,
+        }
     }
 }
 
-/// Asks for the number of finishes that are not confirmed.
+/// Asks for the jobs whose finish is not confirmed.
 #[derive(Message)]
-#[rtype(usize)]
-pub struct CountUndelivered;
+#[rtype("Vec<Uuid>")]
+pub struct ListUndelivered;
 
 pub struct CallbackSender {
     client: HttpClient,
     permits: Rc<Semaphore>,
     /// By job. The first of each is being sent.
-    pending: HashMap<u64, VecDeque<Callback>>,
+    pending: HashMap<Uuid, VecDeque<Callback>>,
     /// Only the first failure in a row is logged.
     is_failing: bool,
 }
@@ -72,7 +83,7 @@ impl CallbackSender {
         CallbackSender { client, permits, pending: HashMap::new(), is_failing: false }
     }
 
-    fn send_first(&mut self, job: u64, wait: Duration, ctx: &mut Context<Self>) {
+    fn send_first(&mut self, job: Uuid, wait: Duration, ctx: &mut Context<Self>) {
         let Some(callback) = self.pending.get(&job).and_then(VecDeque::front).cloned() else {
             self.pending.remove(&job);
             return;
@@ -137,6 +148,10 @@ impl Handler<Callback> for CallbackSender {
     fn handle(&mut self, callback: Callback, ctx: &mut Context<Self>) {
         let job = callback.job;
         let callbacks = self.pending.entry(job).or_default();
+        // Of the updates that wait, only the newest is worth sending.
+        if callbacks.len() > 1 && !callback.is_finish {
+            callbacks.pop_back_if(|last| !last.is_finish);
+        }
         callbacks.push_back(callback);
         if callbacks.len() == 1 {
             self.send_first(job, Duration::ZERO, ctx);
@@ -144,10 +159,11 @@ impl Handler<Callback> for CallbackSender {
     }
 }
 
-impl Handler<CountUndelivered> for CallbackSender {
-    type Result = usize;
+impl Handler<ListUndelivered> for CallbackSender {
+    type Result = Vec<Uuid>;
 
-    fn handle(&mut self, _: CountUndelivered, _: &mut Context<Self>) -> usize {
-        self.pending.values().filter(|callbacks| callbacks.iter().any(|callback| callback.is_finish)).count()
+    fn handle(&mut self, _: ListUndelivered, _: &mut Context<Self>) -> Vec<Uuid> {
+        let finishes = self.pending.values().flatten().filter(|callback| callback.is_finish);
+        finishes.map(|callback| callback.job).collect()
     }
 }

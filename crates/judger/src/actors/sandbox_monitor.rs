@@ -109,16 +109,19 @@ pub async fn look_up(source: &Source) -> Sandboxes {
 
 /// Ends only with JobScheduler.
 async fn watch_one(name: String, sandbox: Arc<dyn Sandbox>, scheduler: Addr<JobScheduler>) -> Result<(), MailboxError> {
-    let runner = Runner::new(Arc::clone(&sandbox), 0);
+    let runner = Runner::new(name.clone(), Arc::clone(&sandbox), 0);
     let checked = |fault: Option<SandboxError>| Checked { sandbox: name.clone(), fault };
     loop {
         for language in scheduler.send(checked(sandbox.check().await.err())).await? {
+            let test = async { Ok((runner.test(&language).await?, runner.warnings().await?)) };
             let result = tokio::select! {
-                result = runner.test(&language) => result,
+                result = test => result,
                 fault = until_fault(&*sandbox) => Err(fault),
             };
             match result {
-                Ok(result) => scheduler.send(Tested { sandbox: name.clone(), language, result }).await?,
+                Ok((result, warnings)) => {
+                    scheduler.send(Tested { sandbox: name.clone(), language, result, warnings }).await?
+                }
                 Err(fault) => {
                     scheduler.send(checked(Some(fault))).await?;
                     break;

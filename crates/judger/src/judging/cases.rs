@@ -1,121 +1,166 @@
-//! Runs one test case of each type of problem.
+//! Runs the user's program on one case, and has its output compared or checked.
 
-use super::icpc;
-use super::rulings::{self, Ruling};
-use super::runner::{Executable, Runner};
+use judge_relay_protocol::job::result::{CaseResult, ExceededLimit, Kind, RUN_EXCERPT_BYTES};
+use judge_relay_protocol::problem::Convention;
+
+use super::compiler::Executable;
+use super::confirmation::{Allowance, Doubt};
+use super::rulings::{self, JURY_ERROR_BYTES, MESSAGE_BYTES, Ruling};
+use super::{Runner, comparison, icpc};
 use crate::content::Content;
-use crate::job::OutputRules;
-use crate::report::CaseReport;
-use crate::sandbox::Descriptor::{Discard, Message, Output, Peer, Read};
-use crate::sandbox::{End, File, Outcome, SandboxError};
+use crate::job::AdmittedJob;
+use crate::memory;
+use crate::sandbox::Descriptor::{Discard, ErrorOutput, Message, Output, Read};
+use crate::sandbox::{Command, End, File, Outcome, SandboxError};
 
 /// The names of the files that a checker or interactor gets as arguments.
 pub const INPUT: &str = "case.input";
 const OUTPUT: &str = "case.output";
 pub const ANSWER: &str = "case.answer";
+/// How much of the program's error output is collected. It exceeds every excerpt, which so knows that it is cut.
+pub const ERROR_OUTPUT_BYTES: usize = RUN_EXCERPT_BYTES + 4;
+/// An output up to this size is fetched without a reservation of memory.
+const SMALL_OUTPUT_BYTES: u64 = 1 << 20;
 
-/// Runs its arguments, and then keeps the pipes open until the other side ends.
-const STAY: [&str; 4] = ["sh", "-c", r#""$@"; cat >/dev/null; exit"#, "sh"];
-
-/// `jury` is the checker or interactor, if the job has one.
-pub async fn run(
-    runner: &Runner,
-    rules: &OutputRules,
-    user: &Executable<'_>,
-    jury: Option<&Executable<'_>>,
-    input: &Content,
-    expected: &Content,
-) -> Result<CaseReport, SandboxError> {
-    match (rules, jury) {
-        (OutputRules::Interactor, Some(jury)) => return interactive(runner, user, jury, input, expected).await,
-        (OutputRules::IcpcInteractor(arguments), Some(jury)) => {
-            return icpc::interactive(runner, user, jury, arguments, input, expected).await;
-        }
-        _ => {}
-    }
-    let input = runner.upload(input).await?;
-    let [run] = runner.run([user.command(vec![Read(&input), Output, Discard])]).await?;
-    if let Some(failure) = rulings::of_user(run.end) {
-        return Ok(report(&run, failure));
-    }
-    let output = output_of(&run)?;
-    let Some(jury) = jury else { return Ok(report(&run, compare(runner, rules, output, expected).await?)) };
-    let expected = runner.upload(expected).await?;
-    let files = [&*input, output, &*expected];
-    let ruling = match rules {
-        OutputRules::IcpcValidator(arguments) => icpc::validate(runner, jury, arguments, files).await,
-        _ => check(runner, jury, files).await,
-    };
-    Ok(report(&run, ruling?))
+/// Everything that one run of a case needs.
+pub struct CaseRun<'a> {
+    pub job: &'a AdmittedJob,
+    pub runner: &'a Runner,
+    pub user: &'a Executable<'a>,
+    pub interactor: Option<&'a Executable<'a>>,
+    pub checker: Option<&'a Executable<'a>>,
+    pub input: Content,
+    pub answer: Option<Content>,
+    pub allowance: Allowance,
+    /// Whether the end of a long error output is worth a further run.
+    pub needs_error_end: bool,
 }
 
-async fn compare(
-    runner: &Runner,
-    rules: &OutputRules,
-    output: &File,
-    expected: &Content,
-) -> Result<Ruling, SandboxError> {
-    let (output, expected, rules) = (runner.sandbox.get(output).await?, expected.read().await?, rules.clone());
-    let compare = move || match rules {
-        OutputRules::IcpcComparison(comparison) => rulings::by_icpc_comparison(comparison, &output, &expected),
-        _ => rulings::by_comparison(&output, &expected),
-    };
-    Ok(tokio::task::spawn_blocking(compare).await.map_err(std::io::Error::from)?)
+/// The result of one run of a case, before it is confirmed.
+pub struct Trial {
+    /// Of the user's program.
+    pub run: Outcome,
+    /// The program's output, or the file that its interactor has written.
+    pub output: Option<File>,
+    pub ruling: Ruling,
+    pub doubt: Option<Doubt>,
 }
 
-async fn check(
-    runner: &Runner,
-    checker: &Executable<'_>,
-    [input, output, expected]: [&File; 3],
-) -> Result<Ruling, SandboxError> {
-    let message = Message(rulings::MESSAGE_BYTES);
-    let mut command = checker.command(vec![Read(output), message, message, Read(input), Read(expected)]);
-    command.files.extend([(INPUT, input), (OUTPUT, output), (ANSWER, expected)]);
-    command.arguments.extend([INPUT, OUTPUT, ANSWER].map(str::to_owned));
-    let [check] = runner.run([command]).await?;
-    Ok(rulings::of_checker(&check))
-}
-
-async fn interactive(
-    runner: &Runner,
-    user: &Executable<'_>,
-    interactor: &Executable<'_>,
-    input: &Content,
-    expected: &Content,
-) -> Result<CaseReport, SandboxError> {
-    let (input, expected) = (runner.upload(input).await?, runner.upload(expected).await?);
-    let dialogue = async |wrapper: &[&str]| {
-        let (user, message) = (user.command(vec![Peer, Peer, Discard]), Message(rulings::MESSAGE_BYTES));
-        let mut jury = interactor.command(vec![Peer, Peer, message, Read(&input), Read(&expected)]);
-        jury.files.extend([(INPUT, &*input), (ANSWER, &*expected)]);
-        // testlib's interactors write to their second path, for a checker that this protocol does not have.
-        jury.arguments.extend([INPUT, "/dev/null", ANSWER].map(str::to_owned));
-        jury.arguments.splice(..0, wrapper.iter().map(|&word| word.to_owned()));
-        // If both wait for each other, the user's time must end first.
-        jury.limits.wall += user.limits.wall;
-        runner.run([user, jury]).await
-    };
-    let [run, jury] = dialogue(&[]).await?;
-    let Some(failure) = rulings::of_user(run.end) else { return Ok(report(&run, rulings::of_checker(&jury))) };
-
-    // A program that reads on after the interactor has left may crash or spin at the end of its input. Then the interactor's
-    // ruling counts. No sandbox tells who ended first, so the case is repeated with an input that never ends: such a program waits.
-    let cpu_limit = user.command(Vec::new()).limits.cpu;
-    let waits = |run: &Outcome| run.end == End::TimeLimit && run.cpu < cpu_limit / 4;
-    if !waits(&run) && run.end != End::MemoryLimit && matches!(jury.end, End::Exited(_)) {
-        let [again, _] = dialogue(&STAY).await?;
-        let has_crashed = matches!(run.end, End::Exited(_) | End::Signalled(_));
-        if waits(&again) || (has_crashed && again.end == End::TimeLimit && again.cpu <= cpu_limit) {
-            return Ok(report(&again, rulings::of_checker(&jury)));
+impl Trial {
+    pub fn result(&self) -> CaseResult {
+        let limit = match self.ruling.kind {
+            Kind::TimeLimitExceeded if self.run.end == End::WallLimit => Some(ExceededLimit::WallTime),
+            Kind::TimeLimitExceeded => Some(ExceededLimit::CpuTime),
+            Kind::MemoryLimitExceeded => Some(ExceededLimit::Memory),
+            Kind::OutpuLimitExceeded => Some(ExceededLimit::Output),
+            _ => None,
+        };
+        CaseResult {
+            kind: self.ruling.kind,
+            time: self.run.milliseconds(),
+            wall_time: self.run.wall.as_micros().div_ceil(1000) as u64,
+            memory: self.run.memory,
+            limit,
+            message: self.ruling.message.clone(),
+            ..CaseResult::default()
         }
     }
-    Ok(report(&run, failure))
 }
 
-fn output_of(run: &Outcome) -> Result<&File, SandboxError> {
-    run.file.as_ref().ok_or_else(|| SandboxError::Failed("the answer lacks the output".to_owned()))
-}
+impl CaseRun<'_> {
+    pub async fn run(&self) -> Result<Trial, SandboxError> {
+        let input = self.runner.upload(&self.input).await?;
+        if let Some(interactor) = self.interactor {
+            return self.run_dialogue(interactor, &input).await;
+        }
+        let [mut run] = self.runner.run([self.user_command(&input)]).await?;
+        let output = run.kept_file.take().or(run.output.take());
+        let output = output.ok_or_else(|| SandboxError::Failed("the answer lacks the output".to_owned()))?;
+        if run.error_output.lacks_end && run.end.is_crash() && self.needs_error_end {
+            run.error_output.text = self.error_end(&input).await?;
+        }
+        match rulings::of_user(self.user.program, &run) {
+            Some(ruling) => Ok(Trial { doubt: Doubt::of_end(&run), run, output: Some(output), ruling }),
+            None => self.judge_output(run, &input, output).await,
+        }
+    }
 
-pub fn report(run: &Outcome, (kind, message): Ruling) -> CaseReport {
-    CaseReport { kind, time: run.milliseconds(), memory: run.memory, message }
+    /// With named files, the program may still use its standard input and output instead.
+    fn user_command<'a>(&'a self, input: &'a File) -> Command<'a> {
+        let named = &self.job.spec.named_files;
+        let mut command = self.user.command(vec![Read(input), Output, ErrorOutput(ERROR_OUTPUT_BYTES)], self.allowance);
+        command.files.extend(named.input.as_deref().map(|name| (name, input)));
+        // C++'s `fstream` opens its input for writing too.
+        Command { may_change_files: named.input.is_some(), kept_file: named.output.as_deref(), ..command }
+    }
+
+    /// go-judge keeps only the beginning of an output, and the cause of a crash is at the end. This run only finds that.
+    async fn error_end(&self, input: &File) -> Result<String, SandboxError> {
+        let script = format!(r#""$@" 2>&1 >/dev/null | tail -c {ERROR_OUTPUT_BYTES} >&2"#);
+        let [run] = self.runner.run([self.user_command(input).inside_script(&script)]).await?;
+        Ok(run.error_output.text)
+    }
+
+    /// Judges the output of a program that has ended well.
+    pub async fn judge_output(&self, run: Outcome, input: &File, output: File) -> Result<Trial, SandboxError> {
+        let (ruling, doubt) = match (&self.answer, self.checker) {
+            (None, _) => {
+                // Nothing is rejected here, but a person reads the output.
+                let size = self.runner.sandbox.get(&output, 0).await?.size;
+                (Ruling::new(Kind::Accepted, ""), Doubt::of_size(size).map(|_| Doubt::Toolchain))
+            }
+            (Some(answer), None) => self.compare(&output, answer).await?,
+            (Some(answer), Some(checker)) => self.check(checker, input, &output, answer).await?,
+        };
+        Ok(Trial { run, output: Some(output), ruling, doubt })
+    }
+
+    async fn compare(&self, output: &File, answer: &Content) -> Result<(Ruling, Option<Doubt>), SandboxError> {
+        let mut received = self.runner.sandbox.get(output, SMALL_OUTPUT_BYTES).await?;
+        let size = received.size;
+        let reservation = memory::reserve(size + answer.size).await;
+        if size > SMALL_OUTPUT_BYTES {
+            received = self.runner.sandbox.get(output, size).await?;
+        }
+        let expected = answer.read().await?;
+        // Many interactors judge by themselves, and then write nothing or have no answer.
+        if self.interactor.is_some() && (received.bytes.trim_ascii().is_empty() || expected.trim_ascii().is_empty()) {
+            return Ok((Ruling::new(Kind::Accepted, ""), None));
+        }
+        let icpc = self.job.icpc_comparison;
+        let compare = move || {
+            let _reservation = reservation;
+            comparison::compare(icpc, &received.bytes, &expected)
+        };
+        let ruling = tokio::task::spawn_blocking(compare).await.map_err(std::io::Error::from)?;
+        let doubt = Doubt::of_size(size).filter(|_| ruling.kind != Kind::Accepted);
+        Ok((ruling, doubt))
+    }
+
+    async fn check(
+        &self,
+        checker: &Executable<'_>,
+        input: &File,
+        output: &File,
+        answer: &Content,
+    ) -> Result<(Ruling, Option<Doubt>), SandboxError> {
+        let answer = self.runner.upload(answer).await?;
+        let command = if checker.program.convention == Convention::Icpc {
+            icpc::command(checker, [Read(output), Discard], input, &answer, self.allowance)
+        } else {
+            let descriptors =
+                vec![Read(output), Message(MESSAGE_BYTES), Message(JURY_ERROR_BYTES), Read(input), Read(&answer)];
+            let mut command = checker.command(descriptors, self.allowance);
+            command.files.extend([(INPUT, input), (OUTPUT, output), (ANSWER, &*answer)]);
+            command.arguments.extend([INPUT, OUTPUT, ANSWER].map(str::to_owned));
+            command
+        };
+        let [outcome] = self.runner.run([command]).await?;
+        let ruling = rulings::of_jury(checker.program, &outcome);
+        if ruling.kind == Kind::Accepted {
+            return Ok((ruling, None));
+        }
+        let size = self.runner.sandbox.get(output, 0).await?.size;
+        Ok((ruling, Doubt::stronger(rulings::doubt_of_jury(checker.program, &outcome), Doubt::of_size(size))))
+    }
 }

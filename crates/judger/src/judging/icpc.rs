@@ -1,15 +1,16 @@
-//! Runs a case with an output validator or an interactor of an ICPC package.
+//! How an output validator or an interactor of an ICPC package is called, and how it rules.
 
-use super::cases::{ANSWER, INPUT, report};
+use judge_relay_protocol::job::result::Kind;
+
+use super::cases::{ANSWER, INPUT};
+use super::compiler::Executable;
+use super::confirmation::Allowance;
+use super::cut;
 use super::rulings::{self, MESSAGE_BYTES, Ruling};
-use super::runner::{Executable, Runner};
-use crate::content::Content;
-use crate::report::{CaseReport, Kind, cut};
-use crate::sandbox::Descriptor::{Discard, Message, Peer, Read};
-use crate::sandbox::{Command, Descriptor, End, File, Outcome, SandboxError};
+use crate::sandbox::{Command, Descriptor, End, File, Outcome};
 
-const ACCEPTED: End = End::Exited(42);
-const REJECTED: End = End::Exited(43);
+pub const ACCEPTED: End = End::Exited(42);
+pub const REJECTED: End = End::Exited(43);
 const FEEDBACK_FOLDER: &str = "/tmp/";
 
 /// Runs the validator, and copies its message to descriptor 3.
@@ -28,62 +29,41 @@ if [ $code = 43 ]; then
 fi
 exit $code"#;
 
-/// Lets a validator rule on the output of a program that has ended well.
-pub async fn validate(
-    runner: &Runner,
-    validator: &Executable<'_>,
-    arguments: &[String],
-    [input, output, expected]: [&File; 3],
-) -> Result<Ruling, SandboxError> {
-    let [check] = runner.run([command(validator, arguments, [Read(output), Discard], input, expected)]).await?;
-    Ok(ruling(&check))
-}
-
-pub async fn interactive(
-    runner: &Runner,
-    user: &Executable<'_>,
-    validator: &Executable<'_>,
-    arguments: &[String],
-    input: &Content,
-    expected: &Content,
-) -> Result<CaseReport, SandboxError> {
-    let (input, expected) = (runner.upload(input).await?, runner.upload(expected).await?);
-    let user = user.command(vec![Peer, Peer, Discard]);
-    let mut jury = command(validator, arguments, [Peer, Peer], &input, &expected);
-    // If both wait for each other, the user's time must end first.
-    jury.limits.wall += user.limits.wall;
-    let [run, jury] = runner.run([user, jury]).await?;
-    let has_rejected_first = jury.end == REJECTED && jury.messages.last().is_some_and(|note| !note.is_empty());
-    let does_program_count = matches!(jury.end, ACCEPTED | REJECTED) && !has_rejected_first;
-    Ok(report(&run, rulings::of_user(run.end).filter(|_| does_program_count).unwrap_or_else(|| ruling(&jury))))
-}
-
-fn command<'a>(
+pub fn command<'a>(
     validator: &'a Executable<'_>,
-    arguments: &[String],
     [from_user, to_user]: [Descriptor<'a>; 2],
     input: &'a File,
-    expected: &'a File,
+    answer: &'a File,
+    allowance: Allowance,
 ) -> Command<'a> {
-    let message = Message(MESSAGE_BYTES);
-    let mut command = validator.command(vec![from_user, to_user, message, message, message]);
-    command.files.extend([(INPUT, input), (ANSWER, expected)]);
-    command.arguments.splice(..0, ["sh", "-c", WRAPPER, "sh"].map(str::to_owned));
+    let message = Descriptor::Message(MESSAGE_BYTES);
+    let mut command = validator.command(vec![from_user, to_user, message, message, message], allowance);
+    command.files.extend([(INPUT, input), (ANSWER, answer)]);
     command.arguments.extend([INPUT, ANSWER, FEEDBACK_FOLDER].map(str::to_owned));
-    command.arguments.extend_from_slice(arguments);
-    Command { has_tmp: true, ..command }
+    command.arguments.extend_from_slice(&validator.program.arguments);
+    command.inside_script(WRAPPER)
 }
 
-fn ruling(outcome: &Outcome) -> Ruling {
+/// Whether an interactor's ruling comes before a failure of the user's program: it rejected first, or failed itself.
+pub fn has_ended_first(interactor: &Outcome) -> bool {
+    match interactor.end {
+        ACCEPTED => false,
+        REJECTED => interactor.messages.last().is_some_and(|note| !note.is_empty()),
+        _ => true,
+    }
+}
+
+pub fn ruling(outcome: &Outcome) -> Ruling {
     let text = |number: usize| outcome.messages.get(number).map_or("", |text| cut(text, MESSAGE_BYTES).trim());
-    let (errors, message) = (text(0), text(1));
-    let either = || if message.is_empty() { errors } else { message }.to_owned();
+    let errors = text(0);
+    let message = text(1);
+    let either = if message.is_empty() { errors } else { message };
     match outcome.end {
-        ACCEPTED => (Kind::Accepted, either()),
-        REJECTED => (Kind::WrongAnswer, either()),
-        end => rulings::of_failed_checker(
-            end,
-            &format!("It must exit with 42 or 43. {}", [message, errors].join(" ").trim()),
-        ),
+        ACCEPTED => Ruling::new(Kind::Accepted, either),
+        REJECTED => Ruling::new(Kind::WrongAnswer, either),
+        end => {
+            let both = [message, errors].join(" ");
+            rulings::of_failed_jury(end, &format!("It must exit with 42 or 43. {}", both.trim()))
+        }
     }
 }

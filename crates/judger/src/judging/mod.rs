@@ -1,90 +1,203 @@
-//! Judges one job in one sandbox: get the data, compile, and run the cases in order.
+//! Judges a job in one sandbox: get the data, compile, and run the cases in order.
+//!
+//! All that a job has achieved is in its [`Progress`]. So the future of [`judge`] may be dropped at any time, and the
+//! job continues later, in any sandbox, with its first unfinished case.
 
 mod cases;
+mod comparison;
+mod compiler;
+mod confirmation;
+mod dialogue;
+mod explanation;
 mod icpc;
+mod known_good;
+mod progress;
 mod rulings;
 mod runner;
 
-use anyhow::Context;
-use runner::Executable;
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use anyhow::{Context, anyhow};
+use cases::CaseRun;
+use compiler::{Compiled, Executable};
+use confirmation::Step;
+use judge_relay_protocol::job::result::{Finish, Kind};
+pub use progress::{Progress, deciding_kind, system_error};
 pub use runner::Runner;
 
-use crate::job::{Job, Policy};
-use crate::report::{JobReport, Kind};
+use crate::content::Content;
+use crate::job::{AdmittedJob, AdmittedProgram, Role};
 use crate::sandbox::SandboxError;
-use crate::test_data::{TestData, normalised};
+use crate::test_data::{Archive, TestData, normalised};
 
-/// Why a job has no verdict.
-enum Stop {
-    /// Another sandbox may succeed.
-    Sandbox(SandboxError),
-    /// The request or its files are at fault.
+/// Why a job leaves its slot without a result.
+#[derive(Debug, thiserror::Error)]
+pub enum Stop {
+    /// The sandbox is at fault.
+    #[error(transparent)]
+    Sandbox(#[from] SandboxError),
+    /// The known good program of a language fails in this sandbox.
+    #[error("{language} has stopped working: {reason}")]
+    Language { language: String, reason: String },
+    /// A failure counts only if it happens again.
+    #[error("a run must be repeated")]
+    Repeat { prefers_other_sandbox: bool },
+    /// The job or its files are at fault.
+    #[error("{0:#}")]
     Job(anyhow::Error),
 }
 
-impl From<SandboxError> for Stop {
-    fn from(error: SandboxError) -> Stop {
-        Stop::Sandbox(error)
-    }
-}
-
 impl From<anyhow::Error> for Stop {
+    /// An error of the judger's own disk is not the job's fault.
     fn from(error: anyhow::Error) -> Stop {
-        Stop::Job(error)
+        match error.downcast_ref().and_then(SandboxError::of_work_folder) {
+            Some(error) => Stop::Sandbox(error),
+            None => Stop::Job(error),
+        }
     }
 }
 
-/// Awaits `compiled` before the first case. After an error, the job may be repeated anywhere.
-pub async fn judge(
-    job: &Job,
-    runner: &Runner,
-    data: &TestData,
-    compiled: impl AsyncFn(),
-) -> Result<JobReport, SandboxError> {
-    let mut result = judge_once(job, runner, data, &compiled).await;
-    if matches!(result, Err(Stop::Sandbox(SandboxError::FileGone))) {
-        runner.forget_files();
-        result = judge_once(job, runner, data, &compiled).await;
-    }
-    match result {
-        Ok(report) => Ok(report),
-        Err(Stop::Job(error)) => Ok(JobReport::system_error(job, &format!("{error:#}"))),
-        Err(Stop::Sandbox(error)) => Err(error),
+/// One stay of a job in a slot.
+pub struct Judging<'a> {
+    pub job: &'a AdmittedJob,
+    pub runner: &'a Runner,
+    pub data: &'a TestData,
+    pub progress: &'a RefCell<Progress>,
+}
+
+/// Awaits `compiled` before the cases. Lost files and full stores are repaired here, as far as that is possible.
+pub async fn judge(judging: Judging<'_>, compiled: impl AsyncFn()) -> Result<Finish, Stop> {
+    let Judging { runner, data, progress, .. } = judging;
+    loop {
+        let error = match judging.go_on(&compiled).await {
+            Err(Stop::Sandbox(error)) => error,
+            other => return other,
+        };
+        progress.borrow_mut().forget_programs();
+        if matches!(error, SandboxError::WorkFileGone | SandboxError::WorkDiskFull) {
+            data.forget_files();
+        }
+        let needs_room = match error {
+            SandboxError::Failed(_) | SandboxError::NotStarted(_) => return Err(error.into()),
+            SandboxError::TooLarge(_) => return Err(Stop::Job(error.into())),
+            SandboxError::FileGone | SandboxError::WorkFileGone => false,
+            SandboxError::NoRoom(_) | SandboxError::WorkDiskFull => true,
+        };
+        log::warn!("sandbox {}: {error}. The judger empties its cache and tries again", runner.name);
+        if needs_room {
+            runner.make_room().await?;
+        } else {
+            runner.forget_files();
+        }
+        if !progress.borrow_mut().may_try_again() {
+            return Err(Stop::Job(error.into()));
+        }
+        if needs_room {
+            progress.borrow_mut().doubts.runs_alone = true;
+            return Err(Stop::Repeat { prefers_other_sandbox: true });
+        }
     }
 }
 
-async fn judge_once(job: &Job, runner: &Runner, data: &TestData, compiled: &impl AsyncFn()) -> Result<JobReport, Stop> {
-    let service = job.service_files.as_deref();
-    let archive = match &job.data {
-        Some(file) => Some(data.archive(file, service).await.context("data")?),
-        None => None,
-    };
-    let file = async |name: &String| match job.files.get(name) {
-        Some(file) => data.file(file, service).await.with_context(|| format!("dynamic file {name}")),
-        None => (archive.as_ref().and_then(|archive| archive.get(&normalised(name)).cloned()))
-            .with_context(|| format!("a case names the file {name}, which is neither in data nor in dynamicFiles")),
-    };
-
-    let (mut report, mut executables) = (JobReport::default(), Vec::new());
-    for program in job.programs() {
-        let source = data.file(&program.source, service).await;
-        let source = source.with_context(|| format!("judge.{}.source", program.role))?;
-        let compilation = runner.compile(program, &source).await?;
-        report.extra.extend(compilation.report.map(|compiler| (program.role, compiler)));
-        match compilation.file {
-            Ok(file) => executables.push(Executable { program, file }),
-            Err(end) if program.role == "user" => return Ok(report.filled(job, rulings::of_compiler(end))),
-            Err(_) => return Ok(report.filled(job, Kind::SystemCompileError)),
+impl Judging<'_> {
+    async fn go_on(&self, compiled: &impl AsyncFn()) -> Result<Finish, Stop> {
+        let Judging { job, runner, data, progress } = *self;
+        let archive = match &job.spec.data {
+            Some(file) => Some(data.archive(file, &job.reader).await.context("data")?),
+            None => None,
+        };
+        let mut executables = Vec::new();
+        for program in job.programs() {
+            match self.compile(program).await? {
+                Ok(compiled) => executables.push(Executable::new(program, compiled)),
+                Err(kind) => return Ok(progress.borrow().finish(&job.spec, kind, &runner.name)),
+            }
+        }
+        compiled().await;
+        loop {
+            let next = progress.borrow_mut().next_case(&job.spec);
+            match next {
+                Some(index) => self.judge_case(index, &executables, archive.as_deref()).await?,
+                None => return Ok(progress.borrow().finish(&job.spec, Kind::Unjudged, &runner.name)),
+            }
         }
     }
 
-    compiled().await;
-    for case in &job.test.cases {
-        let (input, expected) = (file(&case.input).await?, file(&case.output).await?);
-        report.add(job, cases::run(runner, &job.rules, &executables[0], executables.get(1), &input, &expected).await?);
-        if job.test.policy == Policy::Fuse && report.kind() != Kind::Accepted {
-            break;
+    /// The inner error is the kind of all cases of a job whose program does not compile.
+    async fn compile(&self, program: &AdmittedProgram) -> Result<Result<Rc<Compiled>, Kind>, Stop> {
+        let Judging { job, runner, data, progress } = *self;
+        if let Some(compiled) = progress.borrow().program(&runner.name, program.role) {
+            return Ok(Ok(compiled));
+        }
+        let source = data.file(&program.spec.source, &job.reader).await;
+        let source = source.with_context(|| format!("judge.{}.source", program.role.field()))?;
+        let allowance = progress.borrow().doubts.allowance;
+        let runs_alone = progress.borrow().doubts.runs_alone;
+        let _turn = runner.turn(runs_alone).await;
+        let compilation = runner.compile(program, &source, allowance).await?;
+        self.confirm(Step::Compile(program.role), compilation.doubt).await?;
+
+        let mut progress = progress.borrow_mut();
+        progress.add_compilation(&runner.name, program.role, &compilation);
+        match compilation.result {
+            Ok(compiled) => Ok(Ok(compiled)),
+            Err(_) if progress.cases_done() > 0 => Err(Stop::Job(anyhow!(
+                "a program that has compiled before does not compile in {}; give all sandboxes the same compilers",
+                runner.name
+            ))),
+            Err(end) if program.role == Role::User => Ok(Err(rulings::of_compiler(end))),
+            Err(_) => Ok(Err(Kind::SystemCompileError)),
         }
     }
-    Ok(report.filled(job, Kind::Unjudged))
+
+    async fn judge_case(
+        &self,
+        index: usize,
+        executables: &[Executable<'_>],
+        archive: Option<&Archive>,
+    ) -> Result<(), Stop> {
+        let Judging { job, runner, progress, .. } = *self;
+        let case = &job.spec.cases[index];
+        let input = self.file(&case.input, archive).await?;
+        let answer = match &case.answer {
+            Some(name) => Some(self.file(name, archive).await?),
+            None => None,
+        };
+        let with_role = |role| executables.iter().find(|executable| executable.program.role == role);
+        let run = CaseRun {
+            job,
+            runner,
+            user: &executables[0],
+            interactor: with_role(Role::Interactor),
+            checker: with_role(Role::Checker),
+            input,
+            answer,
+            allowance: progress.borrow().doubts.allowance,
+            needs_error_end: progress.borrow().is_explained(&job.spec, Kind::RuntimeError),
+        };
+        let runs_alone = progress.borrow().doubts.runs_alone;
+        let _turn = runner.turn(runs_alone).await;
+        let trial = run.run().await?;
+        let doubt = trial.doubt.filter(|_| progress.borrow().can_change_result(&job.spec, trial.ruling.kind));
+        self.confirm(Step::Case(index), doubt).await?;
+
+        let is_explained = progress.borrow().is_explained(&job.spec, trial.ruling.kind);
+        let explanation = if is_explained { Some(run.explain(index, &trial).await?) } else { None };
+        progress.borrow_mut().add_case(&job.spec, trial.result(), explanation);
+        Ok(())
+    }
+
+    async fn file(&self, name: &str, archive: Option<&Archive>) -> anyhow::Result<Content> {
+        match self.job.spec.files.get(name) {
+            Some(file) => self.data.file(file, &self.job.reader).await.with_context(|| format!("dynamic file {name}")),
+            None => (archive.and_then(|archive| archive.get(&normalised(name)).cloned()))
+                .with_context(|| format!("a case names the file {name}, which is neither in data nor in dynamicFiles")),
+        }
+    }
+}
+
+/// At most the first `bytes` of a text.
+fn cut(text: &str, bytes: usize) -> &str {
+    &text[..text.floor_char_boundary(bytes)]
 }

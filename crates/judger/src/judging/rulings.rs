@@ -1,87 +1,149 @@
-//! The rules that turn the end of a command, or an output, into the kind of a case.
+//! The rules that turn the end of a command into the kind of a case.
 
-use judge_relay_protocol::problem::icpc::Comparison;
+use judge_relay_protocol::job::Defaults;
+use judge_relay_protocol::job::result::{Difference, Kind};
+use judge_relay_protocol::problem::Convention;
 
-use crate::report::{Kind, cut};
+use super::confirmation::Doubt;
+use super::{cut, icpc};
+use crate::job::AdmittedProgram;
 use crate::sandbox::{End, Outcome};
 
 /// How much of each output of a checker or interactor is its message.
 pub const MESSAGE_BYTES: usize = 1024;
-/// testlib's exit code for an error of the jury.
-const FAIL: i32 = 3;
+/// How much of its error output is read, to find testlib's last words or an interpreter's error.
+pub const JURY_ERROR_BYTES: usize = 64 << 10;
 
-/// A kind with its message.
-pub type Ruling = (Kind, String);
+/// testlib's exit codes.
+const OK: i32 = 0;
+const WRONG_ANSWER: i32 = 1;
+const WRONG_FORMAT: i32 = 2;
+const FAIL: i32 = 3;
+const EXTRA_OUTPUT: i32 = 4;
+const POINTS: i32 = 7;
+const UNEXPECTED_END: i32 = 8;
+
+pub struct Ruling {
+    pub kind: Kind,
+    pub message: String,
+    /// Where a comparison has failed.
+    pub difference: Option<Difference>,
+}
+
+impl Ruling {
+    pub fn new(kind: Kind, message: impl Into<String>) -> Ruling {
+        Ruling { kind, message: message.into(), difference: None }
+    }
+}
+
+/// Whether the judger, the checker or the interactor failed.
+pub fn is_judge_failure(kind: Kind) -> bool {
+    matches!(
+        kind,
+        Kind::SystemError
+            | Kind::SystemTimeLimitExceed
+            | Kind::SystemMemoryLimitExceed
+            | Kind::SystemOutpuLimitExceeded
+            | Kind::SystemRuntimeError
+            | Kind::SystemCompileError
+    )
+}
 
 /// For a compiler that made no program.
 pub fn of_compiler(end: End) -> Kind {
     match end {
         End::OutputLimit => Kind::CompileFileLimitExceed,
-        End::TimeLimit => Kind::CompileTimeLimitExceeded,
+        End::CpuLimit | End::WallLimit => Kind::CompileTimeLimitExceeded,
         End::MemoryLimit => Kind::CompileMemoryLimitExceed,
         End::Exited(_) | End::Signalled(_) => Kind::CompileError,
     }
 }
 
-/// `None` if the user's program ended well.
-pub fn of_user(end: End) -> Option<Ruling> {
-    let kind = match end {
+/// `None` if the user's program ended well. The message reaches clients, so it never quotes the program's output.
+pub fn of_user(program: &AdmittedProgram, run: &Outcome) -> Option<Ruling> {
+    let is_out_of_memory =
+        || program.spec.defaults != Defaults::Heng && program.recipe.language.is_out_of_memory(&run.error_output.text);
+    Some(match run.end {
         End::Exited(0) => return None,
-        End::OutputLimit => Kind::OutpuLimitExceeded,
-        End::TimeLimit => Kind::TimeLimitExceeded,
-        End::MemoryLimit => Kind::MemoryLimitExceeded,
-        End::Exited(_) | End::Signalled(_) => return Some((Kind::RuntimeError, format!("the program {end}"))),
-    };
-    Some((kind, String::new()))
+        End::OutputLimit => Ruling::new(Kind::OutpuLimitExceeded, ""),
+        End::CpuLimit => Ruling::new(Kind::TimeLimitExceeded, ""),
+        End::WallLimit => {
+            Ruling::new(Kind::TimeLimitExceeded, "the program exceeded its wall time; it may sleep or wait for input")
+        }
+        End::MemoryLimit => Ruling::new(Kind::MemoryLimitExceeded, ""),
+        _ if is_out_of_memory() => Ruling::new(Kind::MemoryLimitExceeded, "the program ran out of memory"),
+        end => Ruling::new(Kind::RuntimeError, format!("the program {end}")),
+    })
 }
 
 /// For a checker or interactor.
-pub fn of_checker(outcome: &Outcome) -> Ruling {
-    let message: String = outcome.messages.iter().map(|message| cut(message, MESSAGE_BYTES).trim()).collect();
-    let begins = |word: &str| message.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
-    match outcome.end {
-        End::Exited(0) if begins("ok") || begins("ac") => (Kind::Accepted, message),
-        End::Exited(2) if begins("pe") => (Kind::PresentationError, message),
-        End::Exited(code @ 0..=8) if code != FAIL => (Kind::WrongAnswer, message),
-        end => of_failed_checker(end, &message),
+pub fn of_jury(program: &AdmittedProgram, outcome: &Outcome) -> Ruling {
+    if cannot_start(program, outcome) {
+        let errors = error_output(outcome).trim();
+        let last_words = &errors[errors.ceil_char_boundary(errors.len().saturating_sub(MESSAGE_BYTES))..];
+        return Ruling::new(Kind::SystemRuntimeError, format!("the checker or interactor cannot start: {last_words}"));
+    }
+    let message = outcome.messages.iter().map(|message| cut(message, MESSAGE_BYTES).trim()).collect();
+    match program.convention {
+        Convention::Heng => by_heng(outcome.end, message),
+        Convention::Testlib => by_testlib(outcome, message),
+        Convention::Icpc => icpc::ruling(outcome),
     }
 }
 
+/// An interpreter that cannot load a checker exits with 1, which would otherwise mean a wrong answer.
+pub fn cannot_start(program: &AdmittedProgram, outcome: &Outcome) -> bool {
+    outcome.end == End::Exited(WRONG_ANSWER) && program.recipe.language.cannot_start(error_output(outcome))
+}
+
+/// How the installation could have made a checker or interactor reject, or fail.
+pub fn doubt_of_jury(program: &AdmittedProgram, outcome: &Outcome) -> Option<Doubt> {
+    let is_silent = outcome.messages.iter().all(String::is_empty);
+    match (program.convention, outcome.end) {
+        // heng's convention accepts only with a message.
+        (Convention::Heng, End::Exited(OK)) if is_silent => Some(Doubt::CutOutput),
+        (Convention::Icpc, icpc::ACCEPTED | icpc::REJECTED) => None,
+        _ => Doubt::of_end(outcome),
+    }
+}
+
+fn error_output(outcome: &Outcome) -> &str {
+    outcome.messages.last().map_or("", String::as_str)
+}
+
+fn by_heng(end: End, message: String) -> Ruling {
+    let begins = |word: &str| message.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
+    let kind = match end {
+        End::Exited(OK) if begins("ok") || begins("ac") => Kind::Accepted,
+        End::Exited(WRONG_FORMAT) if begins("pe") => Kind::PresentationError,
+        End::Exited(code @ OK..=UNEXPECTED_END) if code != FAIL => Kind::WrongAnswer,
+        end => return of_failed_jury(end, &message),
+    };
+    Ruling::new(kind, message)
+}
+
+fn by_testlib(outcome: &Outcome, message: String) -> Ruling {
+    let kind = match outcome.end {
+        // The exit code of partial credit is its amount, so it can be any of those below.
+        End::Exited(_) if error_output(outcome).contains("partially correct (") => Kind::WrongAnswer,
+        End::Exited(OK) => Kind::Accepted,
+        End::Exited(WRONG_ANSWER) => Kind::WrongAnswer,
+        End::Exited(WRONG_FORMAT | EXTRA_OUTPUT | UNEXPECTED_END) => Kind::PresentationError,
+        end @ End::Exited(POINTS) => {
+            return of_failed_jury(end, &format!("It gives points, but may only accept or reject a case: {message}"));
+        }
+        end => return of_failed_jury(end, &message),
+    };
+    Ruling::new(kind, message)
+}
+
 /// For a checker or interactor that has not ruled.
-pub fn of_failed_checker(end: End, message: &str) -> Ruling {
-    let failure = match end {
+pub fn of_failed_jury(end: End, message: &str) -> Ruling {
+    let kind = match end {
         End::OutputLimit => Kind::SystemOutpuLimitExceeded,
-        End::TimeLimit => Kind::SystemTimeLimitExceed,
+        End::CpuLimit | End::WallLimit => Kind::SystemTimeLimitExceed,
         End::MemoryLimit => Kind::SystemMemoryLimitExceed,
         End::Exited(_) | End::Signalled(_) => Kind::SystemRuntimeError,
     };
-    (failure, format!("the checker or interactor {end}. {message}").trim_end().to_owned())
-}
-
-/// Blanks at the end of a line and empty lines at the end do not count. Other blanks make a presentation error.
-pub fn by_comparison(output: &[u8], expected: &[u8]) -> Ruling {
-    // Trims blanks and line feeds: a vertical tab is no ASCII whitespace to Rust.
-    let (output, expected) = (output.trim_ascii_end(), expected.trim_ascii_end());
-    let (kind, message) = if output == expected || lines(output).eq(lines(expected)) {
-        (Kind::Accepted, "AC")
-    } else if without_blanks(output).eq(without_blanks(expected)) {
-        (Kind::PresentationError, "PE")
-    } else {
-        (Kind::WrongAnswer, "WA")
-    };
-    (kind, message.to_owned())
-}
-
-pub fn by_icpc_comparison(comparison: Comparison, output: &[u8], expected: &[u8]) -> Ruling {
-    let (kind, message) =
-        if comparison.accepts(output, expected) { (Kind::Accepted, "AC") } else { (Kind::WrongAnswer, "WA") };
-    (kind, message.to_owned())
-}
-
-fn lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
-    text.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end)
-}
-
-fn without_blanks(text: &[u8]) -> impl Iterator<Item = &u8> {
-    text.iter().filter(|byte| **byte == b'\n' || !byte.is_ascii_whitespace())
+    Ruling::new(kind, format!("the checker or interactor {end}. {message}").trim_end())
 }

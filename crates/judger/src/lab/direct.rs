@@ -1,29 +1,40 @@
 //! The baseline of the benchmark: the sandbox alone, without service, queue or callbacks.
 
+use std::cell::RefCell;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use futures_util::{StreamExt, TryStreamExt, stream};
+use judge_relay_protocol::job::result::Kind;
+use judge_relay_protocol::job::{Callbacks, Origin};
 
-use crate::Options;
 use crate::actors::sandbox_monitor::look_up;
-use crate::job::Job;
-use crate::judging::{Runner, judge};
-use crate::report::Kind;
+use crate::job::AdmittedJob;
+use crate::judging::{Judging, Runner, deciding_kind, judge};
 use crate::settings::Settings;
 use crate::test_data::TestData;
+use crate::{Options, heng_request};
+
+/// A job must have callback URLs, but nothing calls them here.
+const UNUSED_URL: &str = "http://localhost/";
 
 /// Judges `request` so many times in the first sandbox, in all its slots. Returns the time without the set-up.
 pub async fn judge_directly(options: &Options, request: &str, jobs: usize) -> anyhow::Result<Duration> {
     let token = judge_relay_base::environment::from_process("JUDGER_SANDBOX_TOKEN");
     let settings = Arc::new(Settings::new(options, token)?);
-    let job = Job::read(&serde_json::from_str(request)?, &settings.languages).map_err(anyhow::Error::msg)?;
-    let sandboxes = look_up(settings.sources.first().context("--sandbox is missing")?).await;
-    let sandbox = sandboxes.into_values().next().context("--sandbox has no address")?;
-    let (runner, data) = (Runner::new(sandbox, options.sandbox_cache_bytes), TestData::new(&settings));
+    let mut job =
+        heng_request::into_job(&serde_json::from_str(request)?, Origin::default()).map_err(anyhow::Error::msg)?;
+    job.callbacks = Callbacks { update: UNUSED_URL.to_owned(), finish: UNUSED_URL.to_owned() };
+    let job = AdmittedJob::new(job, &settings.languages).map_err(anyhow::Error::msg)?;
+    let mut sandboxes = look_up(settings.sources.first().context("--sandbox is missing")?).await;
+    let (name, sandbox) = sandboxes.pop_first().context("--sandbox has no address")?;
+    let runner = Runner::new(name, sandbox, options.sandbox_cache_bytes);
+    let data = TestData::new(&settings);
     let judge_one = async |_| {
-        let kind = judge(&job, &runner, &data, async || ()).await?.kind();
+        let progress = RefCell::default();
+        let judging = Judging { job: &job, runner: &runner, data: &data, progress: &progress };
+        let kind = deciding_kind(&judge(judging, async || ()).await?);
         ensure!(kind == Kind::Accepted, "a case is {kind:?}");
         Ok(())
     };

@@ -1,4 +1,5 @@
 //! What tests, drills and benchmarks need of the judger.
 
 pub mod direct;
+mod impairment;
 pub mod stand_in;

@@ -7,7 +7,6 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::net::TcpListener;
 use std::rc::Rc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
@@ -19,6 +18,8 @@ use bytes::Bytes;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::impairment::Condition;
+pub use super::impairment::Impairment;
 use crate::sandbox::local::LocalSandbox;
 use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, Sandbox, SandboxError};
 use crate::work_folder::WorkFolder;
@@ -29,19 +30,31 @@ pub struct Traits {
     pub token: Option<String>,
     pub lacks_cgroups: bool,
     pub has_symlink_fault: bool,
+    /// It was started without `-container-cred-start`.
+    pub runs_programs_as_root: bool,
 }
 
 /// Serves on threads of its own. Dropping it closes all connections, as the death of a server does.
 pub struct StandIn {
     server: ServerHandle,
     thread: Option<JoinHandle<()>>,
-    is_hung: Arc<AtomicBool>,
+    condition: Arc<Condition>,
 }
 
 impl StandIn {
     /// While it hangs, it accepts connections and answers nothing.
     pub fn hang(&self, is_hung: bool) {
-        self.is_hung.store(is_hung, Ordering::Relaxed);
+        self.impair(is_hung.then_some(Impairment::Hung));
+    }
+
+    /// Replaces its impairment. `None` makes it healthy.
+    pub fn impair(&self, impairment: Option<Impairment>) {
+        self.condition.set(impairment);
+    }
+
+    /// How many commands it has run whose arguments contain this text.
+    pub fn runs_of(&self, text: &str) -> usize {
+        self.condition.runs_of(text)
     }
 }
 
@@ -61,11 +74,15 @@ pub fn serve(listener: TcpListener) -> anyhow::Result<StandIn> {
 pub fn serve_as(listener: TcpListener, traits: Traits) -> anyhow::Result<StandIn> {
     let folder = WorkFolder::new(&std::env::temp_dir())?;
     let sandbox = Arc::new(LocalSandbox::new(folder.path(), false).map_err(anyhow::Error::msg)?);
-    let is_hung = Arc::new(AtomicBool::new(false));
-    let shared = Arc::clone(&is_hung);
+    let condition = Arc::new(Condition::default());
+    let shared = Arc::clone(&condition);
     let app = move || {
-        let (sandbox, traits, is_hung) = (Arc::clone(&sandbox), traits.clone(), Arc::clone(&shared));
-        let state = web::Data::new(State { sandbox, traits, is_hung, files: RefCell::default() });
+        let state = web::Data::new(State {
+            sandbox: Arc::clone(&sandbox),
+            traits: traits.clone(),
+            condition: Arc::clone(&shared),
+            files: RefCell::default(),
+        });
         App::new().app_data(state).app_data(web::PayloadConfig::new(1 << 30)).default_service(web::to(answer))
     };
     let (sender, started) = mpsc::channel();
@@ -79,13 +96,13 @@ pub fn serve_as(listener: TcpListener, traits: Traits) -> anyhow::Result<StandIn
         });
         drop((served, folder));
     });
-    Ok(StandIn { server: started.recv().context("the stand-in cannot listen")?, thread: Some(thread), is_hung })
+    Ok(StandIn { server: started.recv().context("the stand-in cannot listen")?, thread: Some(thread), condition })
 }
 
 struct State {
     sandbox: Arc<LocalSandbox>,
     traits: Traits,
-    is_hung: Arc<AtomicBool>,
+    condition: Arc<Condition>,
     /// Name and file, by id.
     files: RefCell<HashMap<String, (String, Rc<File>)>>,
 }
@@ -106,6 +123,7 @@ struct WireCommand {
     cpu_limit: u64,
     clock_limit: u64,
     memory_limit: u64,
+    stack_limit: u64,
     copy_in: HashMap<String, WireFile>,
     copy_out_cached: Vec<String>,
     copy_out_max: u64,
@@ -121,10 +139,10 @@ struct WireFile {
 }
 
 async fn answer(state: web::Data<State>, request: HttpRequest, body: Bytes) -> HttpResponse {
-    while state.is_hung.load(Ordering::Relaxed) {
+    while state.condition.is(Impairment::Hung) {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    let Traits { token, lacks_cgroups, has_symlink_fault } = &state.traits;
+    let Traits { token, lacks_cgroups, has_symlink_fault, .. } = &state.traits;
     let given = request.headers().get("authorization").and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
     let id = request.path().strip_prefix("/file/").unwrap_or_default();
     let file = state.files.borrow().get(id).map(|(_, file)| Rc::clone(file));
@@ -136,8 +154,8 @@ async fn answer(state: web::Data<State>, request: HttpRequest, body: Bytes) -> H
         ("GET", "/file", _) => Ok(state.files.borrow().iter().map(|(id, (name, _))| (id, name.as_str())).collect()),
         ("POST", "/file", _) => state.upload(body).await,
         ("POST", "/run", _) => state.run(&body).await,
-        ("GET", _, Some(file)) => match state.sandbox.get(&file).await {
-            Ok(bytes) => return HttpResponse::Ok().body(bytes),
+        ("GET", _, Some(file)) => match state.sandbox.get(&file, u64::MAX).await {
+            Ok(whole) => return HttpResponse::Ok().body(whole.bytes),
             Err(error) => Err(error.into()),
         },
         ("DELETE", _, Some(_)) => Ok(state.files.borrow_mut().remove(id).map(|(name, _)| name).into()),
@@ -163,6 +181,7 @@ impl State {
         let name = head.split_once("name=\"file\"; filename=\"").and_then(|(_, rest)| rest.split('"').next());
         let tail = format!("\r\n{}--\r\n", head.lines().next().unwrap_or_default());
         let content = form[head_end + 4..].strip_suffix(tail.as_bytes()).context("the form has no end")?;
+        ensure!(self.condition.has_room_for(content.len()), "");
         let file = self.sandbox.put(&form.slice_ref(content).into()).await?;
         Ok(self.keep(name.context("no field file")?, file).into())
     }
@@ -174,7 +193,11 @@ impl State {
         ensure!(cmd.len() == 1 || are_peers, "the stand-in connects two commands only through proxies");
         let files = self.files.borrow().clone();
         let commands = cmd.iter().map(|command| command.decoded(&files)).collect::<anyhow::Result<Vec<_>>>()?;
-        match self.sandbox.run(&commands).await {
+        if self.condition.is(Impairment::SmallWorkingFolder) && cmd.iter().any(|command| command.copy_in.len() > 1) {
+            let error = json!({"type": "CopyInCopyContent", "message": "no space left on device"});
+            return Ok(cmd.iter().map(|_| json!({"status": "File Error", "fileError": [error]})).collect());
+        }
+        match self.condition.run(&self.sandbox, &commands).await {
             Ok(outcomes) => Ok(cmd.iter().zip(outcomes).map(|(command, one)| self.result(command, one)).collect()),
             Err(SandboxError::NotStarted(why)) => {
                 Ok(cmd.iter().map(|_| json!({"status": "Internal Error", "error": why})).collect())
@@ -184,7 +207,8 @@ impl State {
     }
 
     fn result(&self, command: &WireCommand, outcome: Outcome) -> Value {
-        let cached = command.copy_out_cached.first().map_or("", |name| name.trim_end_matches('?'));
+        let cached = command.copy_out_cached.iter().find(|name| !name.ends_with('?')).map_or("", String::as_str);
+        let kept = command.kept_file().unwrap_or_default();
         let (mut files, mut errors) = (HashMap::new(), Vec::new());
         let collectors = command.files.iter().flatten().filter_map(|file| Some((file.name.as_deref()?, file.max)));
         let returned = collectors.filter(|(name, max)| *name != cached && *max > 0);
@@ -192,17 +216,19 @@ impl State {
             if text.len() as u64 > max {
                 errors.push(json!({"name": name, "type": "CollectSizeExceeded"}));
             }
-            files.insert(name, text);
+            let is_user_id = command.args.last().is_some_and(|script| script == "id -u") && !text.is_empty();
+            let user_id = if self.traits.runs_programs_as_root { "0\n" } else { "1000\n" };
+            files.insert(name, if is_user_id { user_id.to_owned() } else { text });
         }
         let (status, exit_status) = match outcome.end {
             End::Exited(0) if errors.is_empty() => ("Accepted", 0),
             End::Exited(0) => ("Output Limit Exceeded", 0),
             End::Exited(code) => ("Nonzero Exit Status", code),
             End::Signalled(signal) => ("Signalled", signal),
-            End::TimeLimit => ("Time Limit Exceeded", 9),
+            End::CpuLimit | End::WallLimit => ("Time Limit Exceeded", 9),
             End::MemoryLimit => ("Memory Limit Exceeded", 9),
-            End::OutputLimit if command.is_compiler() => {
-                errors.push(json!({"name": cached, "type": "CopyOutSizeExceeded"}));
+            End::OutputLimit if outcome.kept_file.is_some() => {
+                errors.push(json!({"name": kept, "type": "CopyOutSizeExceeded"}));
                 ("File Error", 0)
             }
             End::OutputLimit => {
@@ -210,17 +236,18 @@ impl State {
                 ("Time Limit Exceeded", 9)
             }
         };
-        let ids: HashMap<_, _> = outcome.file.map(|file| (cached, self.keep(cached, file))).into_iter().collect();
+        let written = [(cached, outcome.output), (kept, outcome.kept_file)].into_iter();
+        let ids: HashMap<_, _> = written.filter_map(|(name, file)| Some((name, self.keep(name, file?)))).collect();
         json!({
             "status": status, "exitStatus": exit_status, "time": outcome.cpu.as_nanos() as u64, "memory": outcome.memory,
-            "files": files, "fileIds": ids, "fileError": errors,
+            "runTime": outcome.wall.as_nanos() as u64, "files": files, "fileIds": ids, "fileError": errors,
         })
     }
 }
 
 impl WireCommand {
-    fn is_compiler(&self) -> bool {
-        self.copy_out_cached.iter().any(|name| name.ends_with('?'))
+    fn kept_file(&self) -> Option<&str> {
+        self.copy_out_cached.iter().find_map(|name| name.strip_suffix('?'))
     }
 
     fn decoded<'a>(&'a self, files: &'a HashMap<String, (String, Rc<File>)>) -> anyhow::Result<Command<'a>> {
@@ -251,9 +278,9 @@ impl WireCommand {
             environment: &self.env,
             files: files.collect::<anyhow::Result<_>>()?,
             descriptors,
-            limits: Limits { cpu, wall, memory: self.memory_limit, output },
-            is_compiler: self.is_compiler(),
-            has_tmp: true,
+            limits: Limits { cpu, wall, memory: self.memory_limit, stack: self.stack_limit, output },
+            may_change_files: true,
+            kept_file: self.kept_file(),
         })
     }
 }

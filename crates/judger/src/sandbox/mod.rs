@@ -3,11 +3,13 @@
 pub mod go_judge;
 pub mod local;
 
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use judge_relay_protocol::job;
 
 use crate::content::Content;
 
@@ -16,6 +18,8 @@ pub const PROGRAM: &str = "judge-relay-program";
 const STACK_BYTES: u64 = 64 << 20;
 /// Processes and threads of one command.
 const TASKS_MAX: u64 = 128;
+const SIGKILL: i32 = 9;
+const SIGXFSZ: i32 = 25;
 const PATH: &str = "/usr/local/bin:/usr/bin:/bin";
 
 #[async_trait(?Send)]
@@ -23,9 +27,14 @@ pub trait Sandbox: Send + Sync {
     /// Checks that it answers and may be used, and deletes the files that nobody holds. Called every second.
     async fn check(&self) -> Result<(), SandboxError>;
 
+    /// What to tell the operator if its programs have the user id 0. `None` if that does no harm.
+    fn warning_for_root(&self) -> Option<&'static str> {
+        None
+    }
+
     async fn put(&self, content: &Content) -> Result<File, SandboxError>;
 
-    async fn get(&self, file: &File) -> Result<Bytes, SandboxError>;
+    async fn get(&self, file: &File, bytes_max: u64) -> Result<Beginning, SandboxError>;
 
     /// Runs one command, or two at the same time that talk through [`Descriptor::Peer`]. Dropping the future ends them.
     async fn run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError>;
@@ -53,12 +62,41 @@ pub enum SandboxError {
     /// It was restarted, or the file has expired.
     #[error("the sandbox has lost a file")]
     FileGone,
+    /// Its store or its memory is full. Deleting cached files may help.
+    #[error("{0}")]
+    NoRoom(String),
+    /// It can never hold the files of this command, but it works for others.
+    #[error("{0}")]
+    TooLarge(String),
+    #[error("a file in the judger's --work-dir was deleted")]
+    WorkFileGone,
+    #[error("the disk of the judger's --work-dir is full; give it more room, or lower --cache-bytes")]
+    WorkDiskFull,
 }
 
-impl From<std::io::Error> for SandboxError {
-    fn from(error: std::io::Error) -> SandboxError {
-        SandboxError::Failed(format!("a file or pipe of the judger cannot be used: {error}"))
+impl SandboxError {
+    /// The errors of the judger's own folder that emptying its cache can repair.
+    pub fn of_work_folder(error: &io::Error) -> Option<SandboxError> {
+        match error.kind() {
+            io::ErrorKind::NotFound => Some(SandboxError::WorkFileGone),
+            io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => Some(SandboxError::WorkDiskFull),
+            _ => None,
+        }
     }
+}
+
+impl From<io::Error> for SandboxError {
+    fn from(error: io::Error) -> SandboxError {
+        SandboxError::of_work_folder(&error)
+            .unwrap_or_else(|| SandboxError::Failed(format!("a file or pipe of the judger cannot be used: {error}")))
+    }
+}
+
+/// The first bytes of a file.
+pub struct Beginning {
+    pub bytes: Bytes,
+    /// Of the whole file.
+    pub size: u64,
 }
 
 /// A file in one sandbox, which deletes it after this is dropped.
@@ -73,6 +111,7 @@ impl Drop for File {
     }
 }
 
+/// It runs in a new working folder and with an empty `/tmp`, and may write to both.
 pub struct Command<'a> {
     pub arguments: Vec<String>,
     /// `NAME=value`, beside `PATH`.
@@ -82,18 +121,40 @@ pub struct Command<'a> {
     /// From descriptor 0 on; three to five.
     pub descriptors: Vec<Descriptor<'a>>,
     pub limits: Limits,
-    /// It may write files, and [`PROGRAM`] becomes [`Outcome::file`].
-    pub is_compiler: bool,
-    /// It needs an empty `/tmp` that it may write. In go-judge, every command has one.
-    pub has_tmp: bool,
+    /// Whether it needs its own copy of each of `files`. In go-judge, every command has that.
+    pub may_change_files: bool,
+    /// The file in the working folder that becomes [`Outcome::kept_file`], if the command writes it.
+    pub kept_file: Option<&'a str>,
+}
+
+impl<'a> Command<'a> {
+    pub fn new(arguments: Vec<String>, descriptors: Vec<Descriptor<'a>>, limits: Limits) -> Command<'a> {
+        Command {
+            arguments,
+            environment: &[],
+            files: Vec::new(),
+            descriptors,
+            limits,
+            may_change_files: false,
+            kept_file: None,
+        }
+    }
+
+    /// Runs a shell script instead, which gets this command as `"$@"`.
+    pub fn inside_script(mut self, script: &str) -> Command<'a> {
+        self.arguments.splice(..0, ["sh", "-c", script, "sh"].map(str::to_owned));
+        self
+    }
 }
 
 #[derive(Clone, Copy)]
 pub enum Descriptor<'a> {
     Empty,
     Read(&'a File),
-    /// Becomes [`Outcome::file`].
+    /// Becomes [`Outcome::output`].
     Output,
+    /// For descriptor 2: this many bytes go to [`Outcome::error_output`].
+    ErrorOutput(usize),
     /// At least this many bytes of it go to [`Outcome::messages`].
     Message(usize),
     Discard,
@@ -106,18 +167,40 @@ pub struct Limits {
     pub cpu: Duration,
     pub wall: Duration,
     pub memory: u64,
-    /// Of [`Outcome::file`].
+    pub stack: u64,
+    /// Of [`Outcome::output`] and [`Outcome::kept_file`].
     pub output: u64,
+}
+
+impl From<job::Limits> for Limits {
+    fn from(limits: job::Limits) -> Limits {
+        let cpu = Duration::from_millis(limits.cpu_ms);
+        // The wall limit is wide, so that a busy host seldom costs a second run.
+        let wall = cpu * 3 + Duration::from_secs(1);
+        Limits { cpu, wall, memory: limits.memory_bytes, stack: STACK_BYTES, output: limits.output_bytes }
+    }
 }
 
 pub struct Outcome {
     pub end: End,
     pub cpu: Duration,
+    pub wall: Duration,
     /// The peak, in bytes.
     pub memory: u64,
+    /// Those of the command.
+    pub limits: Limits,
     /// One for each [`Descriptor::Message`].
     pub messages: Vec<String>,
-    pub file: Option<File>,
+    pub error_output: ErrorOutput,
+    pub output: Option<File>,
+    pub kept_file: Option<File>,
+}
+
+#[derive(Default)]
+pub struct ErrorOutput {
+    pub text: String,
+    /// Of a long error output, the local sandbox keeps the end, and go-judge the beginning.
+    pub lacks_end: bool,
 }
 
 /// How a command ended.
@@ -126,19 +209,31 @@ pub enum End {
     Exited(i32),
     Signalled(i32),
     OutputLimit,
-    /// CPU or wall time.
-    TimeLimit,
+    CpuLimit,
+    WallLimit,
     MemoryLimit,
+}
+
+impl End {
+    /// It failed within its limits.
+    pub fn is_crash(self) -> bool {
+        matches!(self, End::Exited(1..) | End::Signalled(_))
+    }
+
+    /// A shell reports a killed child by its own exit code.
+    pub fn is_kill(self) -> bool {
+        self == End::Signalled(SIGKILL) || self == End::Exited(128 + SIGKILL)
+    }
 }
 
 impl Outcome {
     /// A limit counts even if the sandbox did not have to end the command. The order is output, time, memory.
-    fn within(mut self, limits: Limits, has_too_much_output: bool) -> Outcome {
+    fn within_limits(mut self, has_too_much_output: bool) -> Outcome {
         if has_too_much_output {
             self.end = End::OutputLimit;
-        } else if self.end == End::TimeLimit || self.cpu > limits.cpu {
-            self.end = End::TimeLimit;
-        } else if self.memory >= limits.memory {
+        } else if self.cpu > self.limits.cpu {
+            self.end = End::CpuLimit;
+        } else if self.memory >= self.limits.memory && !matches!(self.end, End::CpuLimit | End::WallLimit) {
             self.end = End::MemoryLimit;
         }
         self
@@ -157,7 +252,8 @@ impl std::fmt::Display for End {
             End::Exited(code) => write!(f, "exited with code {code}"),
             End::Signalled(signal) => write!(f, "was ended by signal {signal}"),
             End::OutputLimit => f.write_str("exceeded its output limit"),
-            End::TimeLimit => f.write_str("exceeded its time limit"),
+            End::CpuLimit => f.write_str("exceeded its time limit"),
+            End::WallLimit => f.write_str("exceeded its limit on wall time"),
             End::MemoryLimit => f.write_str("exceeded its memory limit"),
         }
     }

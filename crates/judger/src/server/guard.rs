@@ -6,7 +6,9 @@ use std::time::{Duration, Instant};
 
 use actix_web::HttpRequest;
 use judge_relay_protocol::heng::json::Value;
-use judge_relay_protocol::heng::signing::{ACCESS_KEY, Credentials, NONCE, SIGNATURE, TIMESTAMP, received_canonical};
+use judge_relay_protocol::heng::signing::{
+    ACCESS_KEY, Credentials, NONCE, SIGNATURE, TIMESTAMP, Unsigned, received_canonical,
+};
 use subtle::ConstantTimeEq;
 
 use super::Rejection;
@@ -32,12 +34,30 @@ impl Guard {
         Guard { credentials, nonces: Mutex::new(nonces) }
     }
 
-    /// Returns the body that was signed.
+    /// For a request that is signed as heng-controller expects it. Returns the body that was signed.
     pub fn admit(&self, request: &HttpRequest, body: &[u8]) -> Result<Value, Rejection> {
-        let header = |name| request.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let headers = ["content-type", ACCESS_KEY, NONCE, TIMESTAMP].map(|name| (name, header(name)));
+        let headers = ["content-type", ACCESS_KEY, NONCE, TIMESTAMP].map(|name| (name, header_of(request, name)));
         let received = received_canonical(request.method().as_str(), &request.uri().to_string(), &headers, body)
             .map_err(|refusal| Rejection::new(refusal.status(), refusal.to_string()))?;
+        self.check(request, &received.canonical)?;
+        Ok(received.body)
+    }
+
+    /// For a request without a query whose body is signed byte for byte.
+    pub fn admit_raw(&self, request: &HttpRequest, body: &str) -> Result<(), Rejection> {
+        let unsigned = Unsigned {
+            method: request.method().as_str(),
+            url: request.path(),
+            parameters: &[],
+            body: Some(body),
+            nonce: header_of(request, NONCE),
+            timestamp: header_of(request, TIMESTAMP),
+        };
+        self.check(request, &unsigned.canonical(self.credentials.access_key()))
+    }
+
+    fn check(&self, request: &HttpRequest, canonical: &str) -> Result<(), Rejection> {
+        let header = |name| header_of(request, name);
         if header(ACCESS_KEY) != self.credentials.access_key() {
             return Err(Rejection::new(500, "the access key is not the judger's HENG_AK"));
         }
@@ -45,14 +65,14 @@ impl Guard {
         if !header(TIMESTAMP).parse().is_ok_and(|signed: i64| signed.abs_diff(now) <= SKEW_SECONDS_MAX) {
             return Err(Rejection::new(403, "the timestamp must be within 60 s of the judger's clock"));
         }
-        let expected = self.credentials.signature(&received.canonical);
+        let expected = self.credentials.signature(canonical);
         if !bool::from(expected.as_bytes().ct_eq(header(SIGNATURE).as_bytes())) {
             return Err(Rejection::new(403, "the signature is not made with the judger's HENG_SK"));
         }
         if !self.is_new(header(NONCE)) {
             return Err(Rejection::new(403, "the nonce must not be empty or used before"));
         }
-        Ok(received.body)
+        Ok(())
     }
 
     fn is_new(&self, nonce: &str) -> bool {
@@ -65,4 +85,8 @@ impl Guard {
         let nonce = nonce.to_lowercase();
         !nonce.is_empty() && !nonces.older.contains(&nonce) && nonces.recent.insert(nonce)
     }
+}
+
+fn header_of<'a>(request: &'a HttpRequest, name: &str) -> &'a str {
+    request.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! The judger's HTTP server: heng-controller's route for jobs, the status, health checks and metrics.
+//! The judger's HTTP server: jobs in its own format and in heng-controller's, the status, health checks and metrics.
 
 mod guard;
 
@@ -15,16 +15,20 @@ use guard::Guard;
 use judge_relay_protocol::heng::json::{Problem, stringify};
 use judge_relay_protocol::heng::request::{Expected, validate};
 use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials};
-use judge_relay_protocol::judger_status::{ICPC_HEADER, JudgerStatus, KIND, ROUTE, START_ID_HEADER, SandboxStatus};
+use judge_relay_protocol::job::{self, FEATURES_HEADER, Features, JOB_BYTES_MAX, Job, Origin};
+use judge_relay_protocol::judger_status::{
+    HeldJob, ICPC_HEADER, JobState, JudgerStatus, KIND, ROUTE, START_ID_HEADER, SandboxStatus,
+};
 use judge_relay_supervision::Registry;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 use uuid::Uuid;
 
 use crate::actors::Actors;
-use crate::actors::callback_sender::CountUndelivered;
-use crate::actors::job_scheduler::{GetStatus, Refusal, Submit};
-use crate::job::{CallbackUrls, Job};
+use crate::actors::callback_sender::ListUndelivered;
+use crate::actors::job_scheduler::{GetStatus, Refusal, Submit, Withdraw};
+use crate::heng_request;
+use crate::job::AdmittedJob;
 use crate::metrics::{self, Counter};
 use crate::settings::Settings;
 
@@ -83,19 +87,25 @@ impl Api {
     /// `None` while an actor does not answer.
     pub async fn status(&self) -> Option<JudgerStatus> {
         // In the order in which a job passes them, so that none is missed.
-        let jobs = timeout(ANSWER_LIMIT, self.actors.scheduler.send(GetStatus)).await.ok()?.ok()?;
-        let undelivered = timeout(ANSWER_LIMIT, self.actors.sender.send(CountUndelivered)).await.ok()?.ok()?;
+        let mut status = timeout(ANSWER_LIMIT, self.actors.scheduler.send(GetStatus)).await.ok()?.ok()?;
+        let undelivered = self.undelivered().await?;
+        status.jobs.extend(undelivered.iter().map(|id| HeldJob { id: *id, state: JobState::Undelivered }));
         Some(JudgerStatus {
             kind: KIND.to_owned(),
             version: judge_relay_base::version::get().to_owned(),
             start_id: self.start_id.clone(),
             uptime_ms: self.started.elapsed().as_millis() as u64,
-            undelivered,
-            ..jobs
+            undelivered: undelivered.len(),
+            features: Features::all(),
+            ..status
         })
     }
 
-    async fn submit(&self, request: &HttpRequest, body: &[u8]) -> Result<(), Rejection> {
+    async fn undelivered(&self) -> Option<Vec<Uuid>> {
+        timeout(ANSWER_LIMIT, self.actors.sender.send(ListUndelivered)).await.ok()?.ok()
+    }
+
+    async fn submit_heng_request(&self, request: &HttpRequest, body: &[u8]) -> Result<(), Rejection> {
         let body = self.guard.admit(request, body)?;
         // Before the validation, so that the service's check request sees a drain too.
         let status = self.status().await.filter(|status| !status.draining).ok_or_else(Rejection::not_now)?;
@@ -105,9 +115,24 @@ impl Api {
         }
         let body: Value = serde_json::from_str(&stringify(&body))
             .map_err(|error| Rejection::invalid(format!("the request cannot be read: {error}")))?;
-        let job = Job::read(&body, &self.settings.languages).map_err(Rejection::invalid)?;
-        let urls = CallbackUrls::read(&body).map_err(Rejection::invalid)?;
-        match self.actors.scheduler.send(Submit { job, urls, undelivered: status.undelivered }).await {
+        let origin = web::Query::<Origin>::from_query(request.query_string())
+            .map_err(|error| Rejection::invalid(format!("the query cannot be read: {error}")))?;
+        let job = heng_request::into_job(&body, origin.into_inner()).map_err(Rejection::invalid)?;
+        self.submit(job, status.undelivered).await
+    }
+
+    async fn submit_job(&self, request: &HttpRequest, body: &str) -> Result<(), Rejection> {
+        self.guard.admit_raw(request, body)?;
+        let job = serde_json::from_str(body).map_err(|error| {
+            Rejection::invalid(format!("the job cannot be read; update the judger to the service's version: {error}"))
+        })?;
+        let undelivered = self.undelivered().await.ok_or_else(Rejection::not_now)?;
+        self.submit(job, undelivered.len()).await
+    }
+
+    async fn submit(&self, job: Job, undelivered: usize) -> Result<(), Rejection> {
+        let job = AdmittedJob::new(job, &self.settings.languages).map_err(Rejection::invalid)?;
+        match self.actors.scheduler.send(Submit { job, undelivered }).await {
             Ok(Ok(())) => Ok(()),
             Ok(Err(Refusal::Language(reason))) => Err(Rejection::invalid(reason)),
             Ok(Err(Refusal::NotNow)) | Err(_) => Err(Rejection::not_now()),
@@ -117,11 +142,18 @@ impl Api {
 
 pub fn listen(listener: TcpListener, api: web::Data<Api>) -> std::io::Result<Server> {
     let app = move || {
+        let headers = DefaultHeaders::new()
+            .add((START_ID_HEADER, api.start_id.clone()))
+            .add((ICPC_HEADER, "1"))
+            .add((FEATURES_HEADER, Features::all().to_header()));
+        let jobs = format!("{PREFIX}{}", job::ROUTE);
         App::new()
             .app_data(api.clone())
             .app_data(web::PayloadConfig::new(BODY_BYTES_MAX))
-            .wrap(DefaultHeaders::new().add((START_ID_HEADER, api.start_id.clone())).add((ICPC_HEADER, "1")))
-            .route(&format!("{PREFIX}/judges"), web::post().to(create))
+            .wrap(headers)
+            .route(&format!("{PREFIX}/judges"), web::post().to(post_heng_request))
+            .service(web::resource(&jobs).app_data(web::PayloadConfig::new(JOB_BYTES_MAX)).post(post_job))
+            .route(&format!("{jobs}/{{id}}"), web::delete().to(delete_job))
             .route(&format!("{PREFIX}{ROUTE}"), web::get().to(status))
             .route("/healthz", web::get().to(async || "ok\n"))
             .route("/readyz", web::get().to(ready))
@@ -131,11 +163,24 @@ pub fn listen(listener: TcpListener, api: web::Data<Api>) -> std::io::Result<Ser
     Ok(HttpServer::new(app).workers(1).disable_signals().listen(listener)?.run())
 }
 
-async fn create(api: web::Data<Api>, request: HttpRequest, body: web::Bytes) -> HttpResponse {
-    let submitted = api.submit(&request, &body).await;
+async fn post_heng_request(api: web::Data<Api>, request: HttpRequest, body: web::Bytes) -> HttpResponse {
+    counted(api.submit_heng_request(&request, &body).await)
+}
+
+async fn post_job(api: web::Data<Api>, request: HttpRequest, body: String) -> HttpResponse {
+    counted(api.submit_job(&request, &body).await)
+}
+
+fn counted(submitted: Result<(), Rejection>) -> HttpResponse {
     let response = submitted.map_or_else(|rejection| rejection.error_response(), |()| HttpResponse::Created().finish());
     Counter::Requests.count(response.status().as_str());
     response
+}
+
+async fn delete_job(api: web::Data<Api>, request: HttpRequest, id: web::Path<Uuid>) -> Result<HttpResponse, Rejection> {
+    api.guard.admit(&request, &[])?;
+    api.actors.scheduler.send(Withdraw(*id)).await.map_err(|_| Rejection::not_now())?;
+    Ok(HttpResponse::NoContent().finish())
 }
 
 async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, Rejection> {

@@ -37,8 +37,7 @@ pub async fn get(settings: &Settings, url: &Url, known: Option<&Validator>, serv
 async fn get_once(settings: &Settings, url: &Url, known: Option<&Validator>, service: Option<&str>) -> Downloaded {
     let mut url = url.clone();
     for hop in 0..=REDIRECTS_MAX {
-        let is_of_service = service.is_some_and(|start| is_file_below(&url, start));
-        let client = if is_of_service { &settings.client } else { &settings.guarded_client };
+        let client = if is_of_service(&url, service) { &settings.client } else { &settings.guarded_client };
         // A redirect may lead to another file each time, and a validator holds for one file only.
         let answer = send(client, &url, known.filter(|_| hop == 0)).await?;
         let location = answer.headers().get(LOCATION).and_then(|value| value.to_str().ok());
@@ -56,9 +55,16 @@ async fn get_once(settings: &Settings, url: &Url, known: Option<&Validator>, ser
     bail!("it has more than {REDIRECTS_MAX} redirects")
 }
 
-/// A path with escapes is not: a proxy may decode them into `../`.
-fn is_file_below(url: &Url, start: &str) -> bool {
-    let path = url[..Position::AfterPath].strip_prefix(start);
+/// Asks the service for one of its files, and reads only the status of the answer.
+pub async fn check_ticket(settings: &Settings, url: &Url) -> anyhow::Result<()> {
+    let status = send(&settings.client, url, None).await?.status().as_u16();
+    ensure!(status == 200, "the server answers {status}");
+    Ok(())
+}
+
+/// Whether the URL names one of the service's files. A path with escapes does not: a proxy may decode them into `../`.
+pub fn is_of_service(url: &Url, service: Option<&str>) -> bool {
+    let path = service.and_then(|start| url[..Position::AfterPath].strip_prefix(start));
     path.is_some_and(|path| path.bytes().all(|byte| byte.is_ascii_hexdigit() || b"-/".contains(&byte)))
 }
 

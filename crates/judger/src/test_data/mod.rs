@@ -1,4 +1,4 @@
-//! The files of a request: downloaded, unpacked and cached.
+//! The files of a job: downloaded, unpacked and cached.
 
 mod download;
 mod zip;
@@ -9,13 +9,16 @@ use std::sync::Arc;
 
 use anyhow::{Context, anyhow, bail, ensure};
 use download::Validator;
+use judge_relay_protocol::job::File;
+use serde::Serialize;
+use serde_json::json;
 use tokio::time::{Instant, timeout_at};
-use url::Url;
+use url::{Position, Url};
 pub use zip::{Archive, normalised};
 
 use crate::cache::Cache;
 use crate::content::Content;
-use crate::job::FileRef;
+use crate::memory;
 use crate::metrics::Counter;
 use crate::settings::Settings;
 
@@ -25,6 +28,27 @@ const BLOCK_BYTES: u64 = 4096;
 pub struct TestData {
     settings: Arc<Settings>,
     cache: Cache<Download>,
+}
+
+/// On whose behalf a file is read.
+pub struct Reader {
+    /// Empty if the service has not named it.
+    pub tenant: String,
+    /// How the URLs of the service's own files begin. The address rules do not hold for them.
+    pub service_files: Option<String>,
+}
+
+/// Which jobs may use a cached download. Knowing its hash is never enough.
+#[derive(Serialize)]
+enum Audience {
+    /// Those for which the service has chosen the file.
+    Service,
+    /// Those of the tenant that has downloaded it.
+    Tenant(String),
+    /// Those that name the same URL.
+    Url(String),
+    /// Those with a ticket that the service accepts for this path. Version 0.2.0 names the files of problems so.
+    Ticket(String),
 }
 
 #[derive(Clone)]
@@ -40,37 +64,45 @@ impl TestData {
         TestData { settings: Arc::clone(settings), cache: Cache::new(settings.options.cache_bytes) }
     }
 
-    /// `service` is [`Job::service_files`](crate::job::Job::service_files).
-    pub async fn file(&self, file: &FileRef, service: Option<&str>) -> anyhow::Result<Content> {
+    /// The files stay on disk only while a job uses them.
+    pub fn forget_files(&self) {
+        self.cache.clear();
+    }
+
+    pub async fn file(&self, file: &File, reader: &Reader) -> anyhow::Result<Content> {
         match file {
-            FileRef::Direct { content } => Ok(content.clone().into()),
-            FileRef::Url { url, hashsum } => {
-                let files = self.fetch(url, hashsum.as_deref(), false, service).await?;
-                files.get("").cloned().context("the download is missing")
-            }
+            File::Text(text) => Ok(text.clone().into()),
+            _ => self.fetch(file, false, reader).await?.get("").cloned().context("the download is missing"),
         }
     }
 
-    pub async fn archive(&self, file: &FileRef, service: Option<&str>) -> anyhow::Result<Rc<Archive>> {
-        match file {
-            FileRef::Direct { .. } => bail!("a zip is not text; give it as a file of type url"),
-            FileRef::Url { url, hashsum } => self.fetch(url, hashsum.as_deref(), true, service).await,
-        }
+    pub async fn archive(&self, file: &File, reader: &Reader) -> anyhow::Result<Rc<Archive>> {
+        self.fetch(file, true, reader).await
     }
 
-    async fn fetch(
-        &self,
-        url: &str,
-        hash: Option<&str>,
-        is_zip: bool,
-        service: Option<&str>,
-    ) -> anyhow::Result<Rc<Archive>> {
+    async fn fetch(&self, file: &File, is_zip: bool, reader: &Reader) -> anyhow::Result<Rc<Archive>> {
+        let (url, hash) = match file {
+            File::Text(_) => bail!("a zip is not text; give it as a file of type url"),
+            File::Uploaded { url, sha256 } => (url, Some(sha256)),
+            File::Remote { url, sha256 } => (url, sha256.as_ref()),
+        };
         let url = Url::parse(url).context("the URL must begin with http:// or https://")?;
-        let hash = hash.filter(|hash| !hash.is_empty()).map(str::to_ascii_lowercase);
-        let key = format!("{is_zip} {:?}", hash.as_deref().ok_or(url.as_str()));
+        let hash = hash.map(|hash| hash.to_ascii_lowercase());
+        let service = reader.service_files.as_deref();
+        let audience = match file {
+            File::Uploaded { .. } => Audience::Service,
+            _ if hash.is_none() => Audience::Url(url.to_string()),
+            _ if download::is_of_service(&url, service) => Audience::Ticket(url[..Position::AfterPath].to_owned()),
+            _ if reader.tenant.is_empty() => Audience::Url(url.to_string()),
+            _ => Audience::Tenant(reader.tenant.clone()),
+        };
+        let key = json!([is_zip, hash, audience]).to_string();
         let limit = self.settings.download_time();
         let deadline = Instant::now() + limit;
-        let fetching = self.cache.get(&key, async |cached| {
+        let fetching = self.cache.get(&key, async |cached: Option<Download>| {
+            if cached.is_some() && matches!(audience, Audience::Ticket(_)) {
+                download::check_ticket(&self.settings, &url).await?;
+            }
             let (outcome, download) = self.renew(&url, hash.as_deref(), is_zip, service, cached, deadline).await?;
             Counter::Downloads.count(outcome);
             let bytes = download.files.values().map(|file| file.size.max(BLOCK_BYTES)).sum();
@@ -109,8 +141,15 @@ impl TestData {
         let files = match cached.filter(|cached| cached.hash == hash) {
             Some(same) => same.files,
             None if is_zip => {
-                let (bytes, settings) = (content.read().await?, Arc::clone(&self.settings));
-                let unpack = move || zip::unpack(&bytes, &settings, deadline.into_std());
+                let reservation = memory::reserve(content.size).await;
+                let bytes = content.read().await?;
+                // The zip itself need not stay on the disk while it is unpacked.
+                drop(content);
+                let settings = Arc::clone(&self.settings);
+                let unpack = move || {
+                    let _reservation = reservation;
+                    zip::unpack(&bytes, &settings, deadline.into_std())
+                };
                 Rc::new(tokio::task::spawn_blocking(unpack).await??)
             }
             None => Rc::new(HashMap::from([(String::new(), content)])),

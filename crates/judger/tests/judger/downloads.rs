@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use crate::harness::{JUDGES, Rig, Sandbox, by_url, kinds_of, plain, until, with};
+use crate::typed;
 use crate::web::{Web, answer};
 
 fn judger(flags: &[&str]) -> Rig {
@@ -184,4 +185,51 @@ fn a_server_that_hangs_frees_the_slot() {
     let web = rig.web.clone();
     let url = rig.web.on("/hangs", move |_| until(|| web.requests("/job/1/finish").pop()).body.into_bytes());
     rig.expect_message(&expecting(by_url(&url)), "SystemError", "--download-ms");
+}
+
+#[test]
+fn a_hash_opens_no_cache_of_others() {
+    let rig = judger(&[]);
+    let hash = hex::encode(Sha256::digest("3"));
+    let found = rig.web.file("/found", "3");
+    let missing = rig.web.on("/missing", |_| answer(404, "", b""));
+    let job = |tenant: &str, kind: &str, url: &str| {
+        let job = with(typed::job("plaintext", "3", &[("", "")]), "/origin/tenant", tenant);
+        with(job, "/files/1.out", json!({kind: {"url": url, "sha256": hash}}))
+    };
+    rig.expect(&job("a", "uploaded", &found), "Accepted");
+    // Not even the owner's clients may read an uploaded problem.
+    rig.expect(&job("a", "remote", &missing), "SystemError");
+    rig.expect(&job("a", "remote", &found), "Accepted");
+    rig.expect(&job("a", "remote", &missing), "Accepted");
+    rig.expect(&job("b", "remote", &missing), "SystemError");
+    // These requests name no tenant.
+    rig.expect(&expecting(hashed(&found, "3")), "Accepted");
+    rig.expect(&expecting(hashed(&missing, "3")), "SystemError");
+}
+
+#[test]
+fn a_cached_file_of_the_service_needs_a_ticket() {
+    let rig = judger(&[]);
+    for (ticket, status, kind) in [("a", 200, "Accepted"), ("b", 403, "SystemError"), ("c", 200, "Accepted")] {
+        let url = rig.web.on(&format!("/heng/file/0/ab?ticket={ticket}"), move |_| answer(status, "", b"3"));
+        let finish = format!("/heng/finish/{ticket}");
+        let urls = json!({"update": rig.web.url("/update"), "finish": rig.web.url(&finish)});
+        rig.signed("POST", JUDGES, &with(expecting(hashed(&url, "3")), "/callbackUrls", urls).to_string());
+        assert_eq!(kinds_of(&until(|| rig.web.requests(&finish).pop()).json()["result"]), kind);
+    }
+}
+
+#[test]
+fn a_deleted_work_folder_costs_a_download() {
+    for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
+        let parent = tempfile::tempdir().unwrap();
+        let flags = ["--download-allow", "loopback", "--work-dir", parent.path().to_str().unwrap()];
+        let rig = Rig::new(sandbox, "plaintext", &flags);
+        let request = expecting(hashed(&rig.web.file("/file", "3"), "3"));
+        rig.expect(&request, "Accepted");
+        std::fs::remove_dir_all(parent.path().read_dir().unwrap().next().unwrap().unwrap().path()).unwrap();
+        rig.expect(&request, "Accepted");
+        assert_eq!(rig.web.requests("/file").len(), 2);
+    }
 }

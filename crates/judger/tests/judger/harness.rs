@@ -19,6 +19,7 @@ use crate::web::{self, Message, Web};
 
 pub const TOKEN: &str = "sandbox-token";
 pub const JUDGES: &str = "/c/v1/judges";
+pub const JOBS: &str = "/c/v1/jobs";
 /// Only ends a test that has failed.
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -163,13 +164,23 @@ impl Rig {
         serde_json::from_value(self.signed("GET", "/c/v1/judger/status", "").json()).unwrap()
     }
 
-    /// The callbacks of the nth request go to `/job/n/update` and `/job/n/finish`, from 1 on.
+    /// Takes heng's request or a typed job. The callbacks of the nth request go to `/job/n/update` and `/job/n/finish`, from 1 on.
     pub fn post(&self, request: &Value) -> Message {
         self.jobs.set(self.jobs.get() + 1);
+        if request.get("program").is_some() {
+            return self.post_job(request, self.jobs.get());
+        }
         let url = |kind| self.web.url(&format!("/job/{}/{kind}", self.jobs.get()));
         let mut request = request.clone();
         request["callbackUrls"] = json!({"update": url("update"), "finish": url("finish")});
         self.signed("POST", JUDGES, &request.to_string())
+    }
+
+    /// Posts a typed job, whose id and callbacks follow from its number.
+    pub fn post_job(&self, job: &Value, number: u32) -> Message {
+        let url = |kind| self.web.url(&format!("/job/{number}/{kind}"));
+        let job = with(job.clone(), "/callbacks", json!({"update": url("update"), "finish": url("finish")}));
+        self.signed("POST", JOBS, &with(job, "/id", job_id(number).to_string()).to_string())
     }
 
     /// Returns the job's number.
@@ -182,12 +193,20 @@ impl Rig {
 
     #[track_caller]
     pub fn result(&self, job: u32) -> Value {
-        until(|| self.web.requests(&format!("/job/{job}/finish")).pop()).json()["result"].take()
+        self.finish(job)["result"].take()
     }
 
-    /// The states that a job has reported so far.
+    #[track_caller]
+    pub fn finish(&self, job: u32) -> Value {
+        until(|| self.web.requests(&format!("/job/{job}/finish")).pop()).json()
+    }
+
+    /// The states that a job has gone through so far. A long job reports each several times.
     pub fn updates(&self, job: u32) -> Vec<Value> {
-        self.web.requests(&format!("/job/{job}/update")).iter().map(|update| update.json()["state"].take()).collect()
+        let updates = self.web.requests(&format!("/job/{job}/update"));
+        let mut states: Vec<Value> = updates.iter().map(|update| update.json()["state"].take()).collect();
+        states.dedup();
+        states
     }
 
     /// Judges a request, and compares the kinds of its cases. Returns the result.
@@ -220,6 +239,10 @@ impl Drop for Rig {
         let has_ended_well = self.thread.take().unwrap().join().is_ok();
         assert!(has_ended_well || thread::panicking());
     }
+}
+
+pub fn job_id(number: u32) -> uuid::Uuid {
+    uuid::Uuid::from_u128(number.into())
 }
 
 pub fn kinds_of(result: &Value) -> String {

@@ -1,11 +1,17 @@
 //! The judger in-process, with real compilers and programs.
 #![allow(clippy::panic, clippy::expect_used, clippy::unwrap_used, reason = "all of it is tests")]
 
+mod confirmation;
 mod downloads;
+mod explanations;
 mod harness;
 mod icpc;
+mod jobs;
 mod manual;
 mod protocol;
 mod sandboxes;
+mod scheduling;
+mod testlib;
+mod typed;
 mod verdicts;
 mod web;

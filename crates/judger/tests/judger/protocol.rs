@@ -173,7 +173,7 @@ fn a_wrong_configuration_names_its_flag() {
         (&["--sandbox", "local"], "[c]\ncomplie = []", "language c: unknown field `complie`"),
         (&["--sandbox", "local"], "[c]\ncompile = ['cc']", "must write its result to {program}"),
         (&["--sandbox", "local"], "[c]\naliases = ['PY']", "in common"),
-        (&["--sandbox", "local"], "[go]\nsource = 'a.go'\nrun = ['a']", "missing field `test`"),
+        (&["--sandbox", "local"], "[lua]\nsource = 'a.lua'\nrun = ['a']", "missing field `test`"),
     ] {
         std::fs::write(path, toml).unwrap();
         let error = Rig::start(&[flags, &["--languages", path]].concat(), TOKEN).err().unwrap();

@@ -8,16 +8,16 @@ use tempfile::NamedTempFile;
 
 use crate::harness::{GoJudge, Rig, Sandbox, TOKEN, kinds_of, plain, program, request, special, sum, until};
 
-fn judger(sandboxes: &[&GoJudge], languages: &str, flags: &[&str]) -> Rig {
+pub fn judger(sandboxes: &[&GoJudge], languages: &str, flags: &[&str]) -> Rig {
     let urls = sandboxes.iter().map(|sandbox| sandbox.url()).collect::<Vec<_>>().join(",");
     Rig::start(&[&["--sandbox", &urls, "--only-languages", languages, "--slots", "1"], flags].concat(), TOKEN).unwrap()
 }
 
-fn until_working(rig: &Rig, count: usize) {
+pub fn until_working(rig: &Rig, count: usize) {
     until(|| (rig.status().sandboxes.iter().filter(|one| one.fault.is_none()).count() == count).then_some(()));
 }
 
-fn until_fault(rig: &Rig, text: &str) {
+pub fn until_fault(rig: &Rig, text: &str) {
     until(|| rig.status().sandboxes.pop()?.fault.filter(|fault| fault.contains(text)));
 }
 
@@ -120,20 +120,13 @@ fn a_job_that_was_accepted_before_its_language_failed_gets_no_verdict() {
 }
 
 #[test]
-fn a_compiler_that_breaks_after_its_test_is_no_compile_error() {
-    // The sandboxes are read-only, so the clock breaks this compiler.
-    let breaks_at = || judge_relay_base::clock::now().timestamp() + 3;
-    let file = NamedTempFile::new().unwrap();
-    let (rig, broken_from) = until(|| {
-        let time = breaks_at();
-        let compile = format!("[ $(date +%s) -lt {time} ] && cp {{source}} {{program}}");
-        fs::write(&file, format!("[plaintext]\ncompile = ['sh', '-c', '{compile}']\nrun = ['cat', '{{program}}']"))
-            .unwrap();
-        let rig = Rig::new(Sandbox::Local, "plaintext", &["--languages", file.path().to_str().unwrap()]);
-        rig.status().sandboxes[0].failed_languages.is_empty().then_some((rig, time))
-    });
-    until(|| (judge_relay_base::clock::now().timestamp() > broken_from).then_some(()));
-    rig.expect_message(&plain(), "SystemError", "failed its self-test");
+fn programs_as_root_give_a_warning() {
+    for runs_programs_as_root in [true, false] {
+        let sandbox =
+            GoJudge::at("127.0.0.1:0".parse().unwrap(), Traits { runs_programs_as_root, ..Traits::default() });
+        let warnings = judger(&[&sandbox], "plaintext", &[]).ready().status().sandboxes.remove(0).warnings;
+        assert_eq!(warnings.concat().contains("-container-cred-start"), runs_programs_as_root);
+    }
 }
 
 #[test]

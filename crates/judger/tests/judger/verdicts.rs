@@ -116,7 +116,7 @@ fn comparison_and_policies(sandbox: Sandbox) {
     let cases = request(program("plaintext", "3"), &[("", "3"), ("", "4"), ("", "3")]);
     rig.expect(&cases, "Accepted WrongAnswer Accepted");
     let result = rig.expect(&with(cases, "/test/policy", "fuse"), "Accepted WrongAnswer Unjudged");
-    assert_eq!(result["cases"][2], json!({"kind": "Unjudged", "time": 0, "memory": 0}));
+    assert_eq!(result["cases"][2], json!({"name": "2", "kind": "Unjudged", "time": 0, "wallTime": 0, "memory": 0}));
     rig.expect_message(&with(plain(), "/test/cases/0/output", "nothing"), "SystemError", "the file nothing");
 }
 
@@ -182,10 +182,10 @@ fn rust_from_the_home_folder() {
 }
 
 #[test]
-fn a_local_program_cannot_write_files_and_has_no_network() {
+fn a_local_program_is_confined() {
     let rig = Rig::new(Sandbox::Local, "python", &[]);
     let source = "import os, socket\n\
                   print([name for _, name in socket.if_nameindex() if name.startswith(('lo', 'e'))], \
-                  any(os.access(path, os.W_OK) for path in ['.', '/', '/usr']), os.path.exists('/home'))";
+                  any(os.access(path, os.W_OK) for path in ['src.py', '/', '/usr']), os.path.exists('/home'))";
     rig.expect(&request(python(source), &[("", "['lo'] False False")]), "Accepted");
 }

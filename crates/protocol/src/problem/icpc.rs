@@ -43,17 +43,28 @@ impl Comparison {
         Ok(comparison)
     }
 
-    pub fn accepts(&self, output: &[u8], answer: &[u8]) -> bool {
+    /// The offsets of the first parts that differ, in the output and in the answer. A text that has ended has none.
+    pub fn first_difference(&self, output: &[u8], answer: &[u8]) -> Option<[Option<usize>; 2]> {
         let mut output = self.parts(output);
-        self.parts(answer).all(|expected| output.next().is_some_and(|given| self.matches(given, expected)))
-            && output.next().is_none()
+        let mut answer = self.parts(answer);
+        loop {
+            match [output.next(), answer.next()] {
+                [None, None] => return None,
+                [Some((_, given)), Some((_, expected))] if self.matches(given, expected) => {}
+                parts => return Some(parts.map(|part| part.map(|(offset, _)| offset))),
+            }
+        }
     }
 
-    /// The tokens, and the white space around them if it counts.
-    fn parts<'a>(&self, text: &'a [u8]) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+    /// The tokens with their offsets, and the white space around them if it counts.
+    fn parts<'a>(&self, text: &'a [u8]) -> impl Iterator<Item = (usize, &'a [u8])> + use<'a> {
         let is_space_sensitive = self.is_space_sensitive;
-        let runs = text.chunk_by(|one, next| is_space(one) == is_space(next));
-        runs.filter(move |run| is_space_sensitive || !run.first().is_some_and(is_space))
+        let runs = text.chunk_by(|one, next| is_space(one) == is_space(next)).scan(0, |next, run| {
+            let offset = *next;
+            *next += run.len();
+            Some((offset, run))
+        });
+        runs.filter(move |(_, run)| is_space_sensitive || !run.first().is_some_and(is_space))
     }
 
     fn matches(&self, given: &[u8], expected: &[u8]) -> bool {
@@ -114,7 +125,8 @@ mod tests {
             ("float_tolerance 1e9", "1,0", "1", false),
             ("float_tolerance 1e-6", "INF", "inf", true),
         ] {
-            let accepts = parsed(arguments).expect("valid").accepts(output.as_bytes(), answer.as_bytes());
+            let accepts =
+                parsed(arguments).expect("valid").first_difference(output.as_bytes(), answer.as_bytes()).is_none();
             assert_eq!(accepts, is_accepted, "{arguments}: {output:?} for {answer:?}");
         }
     }

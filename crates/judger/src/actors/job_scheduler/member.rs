@@ -1,35 +1,48 @@
 //! What JobScheduler knows of one sandbox: its fault, and the self-test of each language.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
 use judge_relay_protocol::judger_status::{FailedLanguage, SandboxStatus};
+use log::Level;
 use tokio::time::Instant;
 
-use crate::job::Job;
+use crate::job::AdmittedJob;
 use crate::judging::Runner;
+use crate::languages::Language;
 
 /// A failed self-test is repeated this often, so that a compiler that was installed later gets used.
 const RETEST_AFTER: Duration = Duration::from_secs(60);
+/// The same for a language that has worked here, because submissions may wait for it.
+const RETEST_BROKEN_AFTER: Duration = Duration::from_secs(5);
 
 pub struct Member {
     pub name: String,
     pub runner: Rc<Runner>,
+    pub warnings: Vec<String>,
     /// Ends with the next self-test that runs to its end.
     fault: Option<String>,
     tests: BTreeMap<String, SelfTest>,
+    /// The languages that have ever passed their self-test here.
+    have_worked: BTreeSet<String>,
 }
 
 enum SelfTest {
-    Passed,
+    Passed { version: String },
     Failed { reason: String, due: Instant },
 }
 
 impl Member {
-    pub fn new(name: String, runner: Runner) -> Member {
-        let fault = Some("it has not been tested yet".to_owned());
-        Member { name, runner: Rc::new(runner), fault, tests: BTreeMap::new() }
+    pub fn new(runner: Runner) -> Member {
+        Member {
+            name: runner.name.clone(),
+            runner: Rc::new(runner),
+            warnings: Vec::new(),
+            fault: Some("it has not been tested yet".to_owned()),
+            tests: BTreeMap::new(),
+            have_worked: BTreeSet::new(),
+        }
     }
 
     /// The sandbox may come back as another machine, so all its self-tests are due again.
@@ -38,8 +51,10 @@ impl Member {
             log::warn!("sandbox {} gets no jobs: {fault}", self.name);
         }
         self.fault = Some(fault);
+        // The cached files may be gone, or be what fills its store.
+        self.runner.forget_files();
         self.tests.retain(|_, test| match test {
-            SelfTest::Passed => false,
+            SelfTest::Passed { .. } => false,
             SelfTest::Failed { due, .. } => {
                 *due = Instant::now();
                 true
@@ -47,20 +62,45 @@ impl Member {
         });
     }
 
-    pub fn record(&mut self, language: &str, result: Result<(), String>) {
+    /// Takes the result of a self-test: the toolchain's version, or why it failed.
+    pub fn record(&mut self, language: &Language, result: Result<String, String>) {
         if self.fault.take().is_some() {
             log::info!("sandbox {} works", self.name);
         }
-        let test = match result {
-            Ok(()) => SelfTest::Passed,
-            Err(reason) => {
-                if self.failure(language).is_none() {
-                    log::warn!("sandbox {} gets no jobs in {language}: {reason}", self.name);
-                }
-                SelfTest::Failed { reason, due: Instant::now() + RETEST_AFTER }
+        match result {
+            Ok(version) => {
+                self.have_worked.insert(language.name.clone());
+                self.tests.insert(language.name.clone(), SelfTest::Passed { version });
             }
-        };
-        self.tests.insert(language.to_owned(), test);
+            Err(reason) => {
+                let is_unused = language.is_optional && !self.has_worked(&language.name);
+                self.fail_language(&language.name, reason, if is_unused { Level::Info } else { Level::Warn });
+            }
+        }
+    }
+
+    pub fn fail_language(&mut self, language: &str, reason: String, level: Level) {
+        if self.failure(language).is_none() {
+            log::log!(level, "sandbox {} gets no jobs in {language}: {reason}", self.name);
+        }
+        let wait = if self.has_worked(language) { RETEST_BROKEN_AFTER } else { RETEST_AFTER };
+        self.tests.insert(language.to_owned(), SelfTest::Failed { reason, due: Instant::now() + wait });
+    }
+
+    pub fn has_fault(&self) -> bool {
+        self.fault.is_some()
+    }
+
+    pub fn has_worked(&self, language: &str) -> bool {
+        self.have_worked.contains(language)
+    }
+
+    /// `None` unless the language works here now.
+    pub fn version(&self, language: &str) -> Option<&String> {
+        match self.tests.get(language)? {
+            SelfTest::Passed { version } => Some(version),
+            SelfTest::Failed { .. } => None,
+        }
     }
 
     pub fn is_due(&self, language: &str) -> bool {
@@ -69,15 +109,16 @@ impl Member {
             .is_none_or(|test| matches!(test, SelfTest::Failed { due, .. } if *due <= Instant::now()))
     }
 
-    pub fn can_judge(&self, job: &Job) -> bool {
-        job.programs().all(|program| matches!(self.tests.get(&program.recipe.language.name), Some(SelfTest::Passed)))
+    pub fn can_judge(&self, job: &AdmittedJob) -> bool {
+        job.languages().all(|language| self.version(language).is_some())
     }
 
-    /// Why it will not judge the job, beginning with the field.
-    pub fn refusal(&self, job: &Job) -> Option<String> {
+    /// Why it will not judge the job, beginning with the field. A language that has worked here is worth waiting for.
+    pub fn refusal(&self, job: &AdmittedJob) -> Option<String> {
         job.programs().find_map(|program| {
-            let (role, language) = (program.role, &program.recipe.language.name);
-            let reason = self.failure(language)?;
+            let role = program.role.field();
+            let language = &program.recipe.language.name;
+            let reason = self.failure(language).filter(|_| !self.has_worked(language))?;
             Some(format!(
                 "judge.{role}.environment.language {language} failed its self-test, and no sandbox can judge this \
                  request; install its toolchain. In {}, {reason}",
@@ -88,14 +129,20 @@ impl Member {
 
     fn failure(&self, language: &str) -> Option<&String> {
         match self.tests.get(language)? {
-            SelfTest::Passed => None,
+            SelfTest::Passed { .. } => None,
             SelfTest::Failed { reason, .. } => Some(reason),
         }
     }
 
     pub fn status(&self, slots: usize, load: usize) -> SandboxStatus {
-        let (name, fault) = (self.name.clone(), self.fault.clone());
-        let mut status = SandboxStatus { name, slots, load, fault, ..SandboxStatus::default() };
+        let mut status = SandboxStatus {
+            name: self.name.clone(),
+            slots,
+            load,
+            fault: self.fault.clone(),
+            warnings: self.warnings.clone(),
+            ..SandboxStatus::default()
+        };
         for language in self.tests.keys().cloned() {
             match self.failure(&language).cloned() {
                 Some(reason) => status.failed_languages.push(FailedLanguage { language, reason }),

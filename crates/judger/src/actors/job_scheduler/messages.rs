@@ -1,18 +1,21 @@
 //! The messages of JobScheduler, and what it does for each.
 
+use std::rc::Rc;
 use std::sync::Arc;
 
 use actix::fut::wrap_future;
 use actix::{Context, Handler, Message, MessageResult, ResponseActFuture};
 use futures_util::future::join_all;
-use judge_relay_protocol::judger_status::{JudgerStatus, SandboxStatus};
+use judge_relay_protocol::judger_status::JudgerStatus;
+use uuid::Uuid;
 
 use super::member::Member;
-use super::{JobScheduler, Queued};
+use super::{Held, JobScheduler, UNRESOLVED};
 use crate::actors::sandbox_monitor::Sandboxes;
-use crate::job::{CallbackUrls, Job};
+use crate::job::AdmittedJob;
 use crate::judging::Runner;
 use crate::languages::Language;
+use crate::metrics::Counter;
 use crate::sandbox::SandboxError;
 
 /// The most jobs that the judger holds, with those whose result is undelivered.
@@ -21,8 +24,7 @@ const JOBS_MAX: usize = 10_000;
 #[derive(Message)]
 #[rtype("Result<(), Refusal>")]
 pub struct Submit {
-    pub job: Job,
-    pub urls: CallbackUrls,
+    pub job: AdmittedJob,
     /// The results that CallbackSender holds.
     pub undelivered: usize,
 }
@@ -37,7 +39,10 @@ pub enum Refusal {
 impl Handler<Submit> for JobScheduler {
     type Result = Result<(), Refusal>;
 
-    fn handle(&mut self, Submit { job, urls, undelivered }: Submit, ctx: &mut Context<Self>) -> Self::Result {
+    fn handle(&mut self, Submit { job, undelivered }: Submit, ctx: &mut Context<Self>) -> Self::Result {
+        if self.number_of(job.spec.id).is_some() || self.ended.contains(&job.spec.id) {
+            return Ok(());
+        }
         if self.is_draining || self.queue.len() + self.running.len() + undelivered >= JOBS_MAX {
             return Err(Refusal::NotNow);
         }
@@ -45,9 +50,28 @@ impl Handler<Submit> for JobScheduler {
             return Err(Refusal::Language(reason));
         }
         self.accepted += 1;
-        self.queue.insert(self.accepted, Queued { job: Arc::new(job), urls, failures: 0 });
+        let lane = self.lanes.note(&job.spec.origin);
+        self.queue.insert(self.accepted, Rc::new(Held::new(job, lane, self.sender.clone())));
         self.dispatch(ctx);
         Ok(())
+    }
+}
+
+/// Ends a job at once, without a finish.
+#[derive(Message)]
+#[rtype("()")]
+pub struct Withdraw(pub Uuid);
+
+impl Handler<Withdraw> for JobScheduler {
+    type Result = ();
+
+    fn handle(&mut self, Withdraw(id): Withdraw, ctx: &mut Context<Self>) {
+        if let Some(number) = self.number_of(id) {
+            self.requeue(number);
+            self.queue.remove(&number);
+            self.remember_ended(id);
+            self.dispatch(ctx);
+        }
     }
 }
 
@@ -67,11 +91,13 @@ impl Handler<Found> for JobScheduler {
         for name in self.members.keys().filter(|name| !sandboxes.contains_key(*name)).cloned().collect::<Vec<_>>() {
             log::info!("sandbox {name} is no longer among the addresses of its host");
             self.members.remove(&name);
-            self.take_back(&name, ctx);
+            self.take_back(&name);
         }
         let cache_bytes = self.settings.options.sandbox_cache_bytes;
         for (name, sandbox) in sandboxes {
-            self.members.entry(name.clone()).or_insert_with(|| Member::new(name, Runner::new(sandbox, cache_bytes)));
+            // An alert sees no increase in a series that begins at 1.
+            Counter::UnconfirmedFailures.add(&name, 0.0);
+            self.members.entry(name.clone()).or_insert_with(|| Member::new(Runner::new(name, sandbox, cache_bytes)));
         }
         for host in unresolved.iter().filter(|host| !self.unresolved.contains(host)) {
             log::warn!("sandbox {host}: {UNRESOLVED}");
@@ -81,8 +107,6 @@ impl Handler<Found> for JobScheduler {
         self.dispatch(ctx);
     }
 }
-
-const UNRESOLVED: &str = "the host name has no address; check --sandbox";
 
 /// The result of a check. The answer lists the languages whose self-test is due.
 #[derive(Message)]
@@ -101,7 +125,10 @@ impl Handler<Checked> for JobScheduler {
             return self.settings.languages.all().iter().filter(|one| member.is_due(&one.name)).cloned().collect();
         };
         member.fail(fault.to_string());
-        self.take_back(&sandbox, ctx);
+        if matches!(fault, SandboxError::WorkDiskFull) {
+            self.data.forget_files();
+        }
+        self.take_back(&sandbox);
         self.dispatch(ctx);
         Vec::new()
     }
@@ -113,15 +140,19 @@ impl Handler<Checked> for JobScheduler {
 pub struct Tested {
     pub sandbox: String,
     pub language: Arc<Language>,
-    pub result: Result<(), String>,
+    /// The toolchain's version, or why it fails.
+    pub result: Result<String, String>,
+    /// About the set-up of the sandbox.
+    pub warnings: Vec<String>,
 }
 
 impl Handler<Tested> for JobScheduler {
     type Result = ();
 
-    fn handle(&mut self, Tested { sandbox, language, result }: Tested, ctx: &mut Context<Self>) {
+    fn handle(&mut self, Tested { sandbox, language, result, warnings }: Tested, ctx: &mut Context<Self>) {
         if let Some(member) = self.members.get_mut(&sandbox) {
-            member.record(&language.name, result);
+            member.record(&language, result);
+            member.warnings = warnings;
         }
         self.finish_hopeless(ctx);
         self.dispatch(ctx);
@@ -137,19 +168,7 @@ impl Handler<GetStatus> for JobScheduler {
     type Result = MessageResult<GetStatus>;
 
     fn handle(&mut self, _: GetStatus, _: &mut Context<Self>) -> Self::Result {
-        let members = self.members.values().map(|member| member.status(self.settings.slots, self.load(member)));
-        let unresolved = self.unresolved.iter().map(|host| SandboxStatus {
-            name: host.clone(),
-            fault: Some(UNRESOLVED.to_owned()),
-            ..SandboxStatus::default()
-        });
-        MessageResult(JudgerStatus {
-            draining: self.is_draining,
-            queued: self.queue.len(),
-            running: self.running.len(),
-            sandboxes: members.chain(unresolved).collect(),
-            ..JudgerStatus::default()
-        })
+        MessageResult(self.status())
     }
 }
 
@@ -174,11 +193,14 @@ pub struct Close;
 impl Handler<Close> for JobScheduler {
     type Result = ResponseActFuture<Self, ()>;
 
-    fn handle(&mut self, _: Close, ctx: &mut Context<Self>) -> Self::Result {
+    fn handle(&mut self, _: Close, _: &mut Context<Self>) -> Self::Result {
         self.is_draining = true;
         let members = std::mem::take(&mut self.members);
-        members.keys().for_each(|name| self.take_back(name, ctx));
+        members.keys().for_each(|name| self.take_back(name));
+        self.queue.clear();
         Box::pin(wrap_future(async move {
+            // The ended jobs release their files when they are polled next.
+            tokio::task::yield_now().await;
             let close = async |member: &Member| {
                 member.runner.forget_files();
                 member.runner.sandbox.check().await

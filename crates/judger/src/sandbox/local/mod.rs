@@ -4,15 +4,14 @@ mod setup;
 
 use std::ffi::OsString;
 use std::fs;
-use std::io::{self, Read};
+use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{self, Child, Stdio};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use bytes::Bytes;
 use futures_util::future::try_join_all;
 pub use setup::check_local_sandbox;
 use tempfile::TempDir;
@@ -20,15 +19,18 @@ use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe::{Receiver, Sender};
 use uuid::Uuid;
 
-use super::{Command, Descriptor, End, File, Limits, Outcome, PROGRAM, STACK_BYTES, Sandbox, SandboxError, TASKS_MAX};
-use crate::content::{Content, read_file};
+use super::{
+    Beginning, Command, Descriptor, End, ErrorOutput, File, Limits, Outcome, PROGRAM, SIGXFSZ, Sandbox, SandboxError,
+    TASKS_MAX,
+};
+use crate::content::{Content, beginning_of, read_file};
+use crate::work_folder;
 
 /// The wait for the watcher's report beyond the wall limit.
 const REPORT_LIMIT: Duration = Duration::from_secs(30);
 /// A compiler may write files of this size, as in go-judge, and the size of its program decides. gcc would report the signal for a
 /// file that is too large as an internal error.
 const COMPILER_FILE_BYTES: u64 = 256 << 20;
-const SIGXFSZ: i32 = 25;
 
 pub struct LocalSandbox {
     /// Holds the files, each named by its id.
@@ -58,14 +60,16 @@ impl Sandbox for LocalSandbox {
     }
 
     async fn put(&self, content: &Content) -> Result<File, SandboxError> {
+        work_folder::restore(&self.folder)?;
         let file = self.new_file();
         content.link(&self.path(&file))?;
         fs::set_permissions(self.path(&file), fs::Permissions::from_mode(0o700))?;
         Ok(file)
     }
 
-    async fn get(&self, file: &File) -> Result<Bytes, SandboxError> {
-        Ok(read_file(self.path(file)).await?)
+    async fn get(&self, file: &File, bytes_max: u64) -> Result<Beginning, SandboxError> {
+        let size = fs::metadata(self.path(file))?.len();
+        Ok(Beginning { bytes: read_file(self.path(file), bytes_max).await?, size })
     }
 
     async fn run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
@@ -102,23 +106,21 @@ impl LocalSandbox {
 
     /// bubblewrap ends with the thread that starts it, so this must not run on a thread of the blocking pool.
     fn start(&self, command: &Command<'_>) -> Result<Running, SandboxError> {
+        self.restore_watcher()?;
         let folder = tempfile::tempdir_in(&self.folder)?;
         let work = folder.path().join("w");
         fs::create_dir(&work)?;
         let mut bubblewrap = self.bubblewrap();
+        bubblewrap.args(["--tmpfs", "/tmp", "--bind"]).arg(&work).args(["/w", "--chdir", "/w"]);
         for (name, file) in &command.files {
-            // A link in a writable folder would let the command change the cached file.
-            if command.is_compiler {
+            if command.may_change_files {
                 fs::copy(self.path(file), work.join(name))?;
             } else {
-                fs::hard_link(self.path(file), work.join(name))?;
+                // A deleted file must not look like a failure of bubblewrap.
+                fs::metadata(self.path(file))?;
+                bubblewrap.arg("--ro-bind").arg(self.path(file)).arg(format!("/w/{name}"));
             }
         }
-        if command.has_tmp {
-            bubblewrap.args(["--tmpfs", "/tmp"]);
-        }
-        let mount = if command.is_compiler { "--bind" } else { "--ro-bind" };
-        bubblewrap.arg(mount).arg(&work).args(["/w", "--chdir", "/w"]);
         for (number, descriptor) in command.descriptors.iter().enumerate() {
             let (written, inside) = (folder.path().join(number.to_string()), format!("/run/{number}"));
             match (number, descriptor) {
@@ -129,7 +131,7 @@ impl LocalSandbox {
                 (1, Descriptor::Discard) => bubblewrap.stdout(Stdio::null()),
                 (1, _) => bubblewrap.stdout(fs::File::create(written)?),
                 (_, Descriptor::Read(file)) => bubblewrap.arg("--ro-bind").arg(self.path(file)).arg(inside),
-                (_, Descriptor::Message(_)) => {
+                (_, Descriptor::Message(_) | Descriptor::ErrorOutput(_)) => {
                     fs::File::create(&written)?;
                     bubblewrap.arg("--bind").arg(written).arg(inside)
                 }
@@ -139,7 +141,8 @@ impl LocalSandbox {
         for (name, value) in command.environment.iter().filter_map(|pair| pair.split_once('=')) {
             bubblewrap.args(["--setenv", name, value]);
         }
-        let output = command.limits.output.max(if command.is_compiler { COMPILER_FILE_BYTES } else { 0 });
+        let is_compiler = command.kept_file == Some(PROGRAM);
+        let output = command.limits.output.max(if is_compiler { COMPILER_FILE_BYTES } else { 0 });
         bubblewrap.args(watcher(Limits { output, ..command.limits })).args(&command.arguments);
         let cannot_start = |error| SandboxError::Failed(format!("bubblewrap cannot be started: {error}"));
         Ok(Running { bubblewrap: bubblewrap.spawn().map_err(cannot_start)?, folder })
@@ -150,60 +153,77 @@ impl LocalSandbox {
         if let Some(stderr) = running.bubblewrap.stderr.take() {
             Receiver::from_owned_fd(stderr.into())?.read_to_end(&mut report).await?;
         }
-        let mut outcome = read_report(&report)?;
-        let mut kept = command.is_compiler.then(|| running.folder.path().join("w").join(PROGRAM));
+        let mut outcome = read_report(&report, command.limits)?;
+        let mut has_too_much_output = outcome.end == End::Signalled(SIGXFSZ);
+        let mut keep = |path: PathBuf| {
+            let Some(metadata) = path.symlink_metadata().ok().filter(fs::Metadata::is_file) else { return Ok(None) };
+            // The size decides, because Python survives the signal.
+            has_too_much_output |= metadata.len() > command.limits.output;
+            let file = self.new_file();
+            fs::rename(path, self.path(&file))?;
+            fs::set_permissions(self.path(&file), fs::Permissions::from_mode(0o700))?;
+            io::Result::Ok(Some(file))
+        };
         for (number, descriptor) in command.descriptors.iter().enumerate() {
             let written = running.folder.path().join(number.to_string());
             match descriptor {
-                Descriptor::Output => kept = Some(written),
-                Descriptor::Message(bytes) => outcome.messages.push(beginning(&written, *bytes)?),
+                Descriptor::Output => outcome.output = Some(keep(written)?.ok_or(SandboxError::WorkFileGone)?),
+                Descriptor::Message(bytes) => {
+                    let beginning = beginning_of(&written, *bytes as u64)?;
+                    outcome.messages.push(String::from_utf8_lossy(&beginning).into_owned());
+                }
+                Descriptor::ErrorOutput(bytes) => {
+                    // The watcher bounds the size of this file.
+                    let kept = fs::read(written)?;
+                    outcome.error_output.text =
+                        String::from_utf8_lossy(&kept[kept.len().saturating_sub(*bytes)..]).into();
+                }
                 _ => {}
             }
         }
-        // The size decides, because Python survives the signal.
-        let mut has_too_much_output = outcome.end == End::Signalled(SIGXFSZ);
-        if let Some(path) = kept
-            && let Some(metadata) = path.symlink_metadata().ok().filter(fs::Metadata::is_file)
-        {
-            has_too_much_output |= metadata.len() > command.limits.output;
-            fs::rename(path, self.path(outcome.file.insert(self.new_file())))?;
+        if let Some(name) = command.kept_file {
+            outcome.kept_file = keep(running.folder.path().join("w").join(name))?;
         }
-        Ok(outcome.within(command.limits, has_too_much_output))
+        Ok(outcome.within_limits(has_too_much_output))
     }
 }
 
 /// The last arguments of bubblewrap before the command.
 fn watcher(limits: Limits) -> impl Iterator<Item = String> {
-    let Limits { cpu, wall, memory, output } = limits;
-    let numbers = [cpu.as_millis() as u64, wall.as_millis() as u64, memory, output + 1, STACK_BYTES, TASKS_MAX];
+    let Limits { cpu, wall, memory, stack, output } = limits;
+    let numbers = [cpu.as_millis() as u64, wall.as_millis() as u64, memory, output + 1, stack, TASKS_MAX];
     ["--remount-ro", "/", "/watcher"].map(str::to_owned).into_iter().chain(numbers.map(|number| number.to_string()))
 }
 
 /// Without a report, the text is bubblewrap's own error.
-fn read_report(bytes: &[u8]) -> Result<Outcome, SandboxError> {
+fn read_report(bytes: &[u8], limits: Limits) -> Result<Outcome, SandboxError> {
     let text = String::from_utf8_lossy(bytes);
     let line = text.lines().last().unwrap_or("it was killed");
     if let Some(why) = line.strip_prefix("cannot-start ") {
         return Err(SandboxError::NotStarted(why.to_owned()));
     }
     let outcome = || {
-        let ["report", end, number, cpu, memory] = line.split(' ').collect::<Vec<_>>()[..] else { return None };
+        let ["report", end, number, cpu, wall, memory] = line.split(' ').collect::<Vec<_>>()[..] else { return None };
         let end = match end {
             "exit" => End::Exited(number.parse().ok()?),
-            "time" => End::TimeLimit,
+            "cpu" => End::CpuLimit,
+            "wall" => End::WallLimit,
             "memory" => End::MemoryLimit,
             _ => End::Signalled(number.parse().ok()?),
         };
-        let (cpu, memory) = (Duration::from_micros(cpu.parse().ok()?), memory.parse().ok()?);
-        Some(Outcome { end, cpu, memory, messages: Vec::new(), file: None })
+        Some(Outcome {
+            end,
+            cpu: Duration::from_micros(cpu.parse().ok()?),
+            wall: Duration::from_millis(wall.parse().ok()?),
+            memory: memory.parse().ok()?,
+            limits,
+            messages: Vec::new(),
+            error_output: ErrorOutput::default(),
+            output: None,
+            kept_file: None,
+        })
     };
     outcome().ok_or_else(|| SandboxError::Failed(format!("bubblewrap failed: {line}")))
-}
-
-fn beginning(path: &Path, bytes: usize) -> io::Result<String> {
-    let mut beginning = Vec::new();
-    fs::File::open(path)?.take(bytes as u64).read_to_end(&mut beginning)?;
-    Ok(String::from_utf8_lossy(&beginning).into_owned())
 }
 
 /// Copies one command's output to the other's input, and discards it once the other has ended.

@@ -7,8 +7,8 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use super::{LocalSandbox, read_report, watcher};
-use crate::sandbox::{Limits, PATH};
-use crate::work_folder::WorkFolder;
+use crate::sandbox::{Limits, PATH, STACK_BYTES, SandboxError};
+use crate::work_folder::{self, WorkFolder};
 
 const WATCHER: &str = include_str!("watcher.c");
 /// Where a Rust toolchain from a home folder appears.
@@ -41,12 +41,21 @@ impl LocalSandbox {
         let sandbox = LocalSandbox { folder: folder.to_owned(), shared };
 
         let time = Duration::from_secs(30);
-        let limits = Limits { cpu: time, wall: time, memory: 1 << 30, output: 0 };
+        let limits = Limits { cpu: time, wall: time, memory: 1 << 30, stack: STACK_BYTES, output: 0 };
         let tried = sandbox.bubblewrap().args(watcher(limits)).arg("true").output().map_err(|error| {
             format!("bubblewrap (bwrap) cannot be started: {error}. Install it; scripts/install does")
         })?;
-        read_report(&tried.stderr).map_err(|error| format!("{error}. {}", advice(&error.to_string())))?;
+        read_report(&tried.stderr, limits).map_err(|error| format!("{error}. {}", advice(&error.to_string())))?;
         Ok(sandbox)
+    }
+
+    /// Compiles the watcher again if a cleaner of temporary files has deleted it.
+    pub(super) fn restore_watcher(&self) -> Result<(), SandboxError> {
+        work_folder::restore(&self.folder)?;
+        if !self.folder.join("watcher").exists() {
+            compile_watcher(&self.folder).map_err(SandboxError::Failed)?;
+        }
+        Ok(())
     }
 }
 

@@ -2,8 +2,9 @@
  *
  * Usage: watcher CPU_MS WALL_MS MEMORY_BYTES FILE_BYTES STACK_BYTES TASKS COMMAND...
  *
- * The command inherits descriptors 0 and 1, and gets /run/2, /run/3 and /run/4 as further ones, if they exist.
- * The report is one line on descriptor 2: "report END NUMBER CPU_MICROSECONDS PEAK_BYTES", or "cannot-start TEXT".
+ * The command inherits descriptors 0 and 1, and gets /run/3 and /run/4 as further ones, if they exist. Its error output goes
+ * through a pipe, so that the limit on files does not apply; /run/2 gets the beginning and the end of it.
+ * The report is one line on descriptor 2: "report END NUMBER CPU_MICROSECONDS WALL_MS PEAK_BYTES", or "cannot-start TEXT".
  *
  * This is C because a forked child inherits its parent's peak memory, so the parent has to be tiny.
  */
@@ -25,6 +26,40 @@ typedef long long number;
 struct usage {
     number cpu_ms, memory, tasks;
 };
+
+enum { KEPT_BYTES = 128 << 10, PIPE_BYTES = 1 << 20 };
+
+/* The command's error output. The first KEPT_BYTES go to the file at once, and the ring has the last of those that follow. */
+static struct {
+    int pipe[2], file;
+    number bytes;
+    char ring[KEPT_BYTES];
+} errors;
+
+/* A full disk loses the text. The judger finds that out when it confirms the failure. */
+static void save_errors(number from, number to) {
+    if (errors.file >= 0 && write(errors.file, errors.ring + from, to - from) < 0) errors.file = -1;
+}
+
+/* Empties the pipe without waiting: a reader that waits would make each small write of the command much slower. */
+static number read_errors(void) {
+    number before = errors.bytes;
+    while (errors.bytes - before < PIPE_BYTES) {
+        number at = errors.bytes % KEPT_BYTES;
+        ssize_t count = read(errors.pipe[0], errors.ring + at, KEPT_BYTES - at);
+        if (count <= 0) break;
+        if (errors.bytes < KEPT_BYTES) save_errors(at, at + count);
+        errors.bytes += count;
+    }
+    return errors.bytes - before;
+}
+
+static void save_last_errors(void) {
+    read_errors();
+    number at = errors.bytes % KEPT_BYTES;
+    if (errors.bytes >= 2 * KEPT_BYTES) save_errors(at, KEPT_BYTES);
+    if (errors.bytes >= KEPT_BYTES) save_errors(0, at);
+}
 
 static number now_ms(void) {
     struct timespec now;
@@ -75,7 +110,7 @@ static void start(char **command, number file_bytes, number stack_bytes) {
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
-    if (open_as(2, "/run/2", O_WRONLY) < 0 && open_as(2, "/dev/null", O_WRONLY) < 0) return;
+    if (dup2(errors.pipe[1], 2) < 0) return;
     /* A file to read is mounted read-only. */
     if (open_as(3, "/run/3", O_WRONLY) < 0) open_as(3, "/run/3", O_RDONLY);
     if (open_as(4, "/run/4", O_WRONLY) < 0) open_as(4, "/run/4", O_RDONLY);
@@ -94,7 +129,11 @@ int main(int count, char **arguments) {
 
     /* Closed by a successful exec; otherwise it carries the error number. */
     int failure[2], error = 0;
-    if (pipe2(failure, O_CLOEXEC)) return perror("pipe"), 2;
+    if (pipe2(failure, O_CLOEXEC) || pipe2(errors.pipe, O_CLOEXEC)) return perror("pipe"), 2;
+    fcntl(errors.pipe[0], F_SETFL, O_NONBLOCK);
+    fcntl(errors.pipe[0], F_SETPIPE_SZ, PIPE_BYTES);
+    errors.file = open("/run/2", O_WRONLY | O_CLOEXEC);
+    number began = now_ms();
     pid_t child = fork();
     if (child < 0) return perror("fork"), 2;
     if (child == 0) {
@@ -112,30 +151,35 @@ int main(int count, char **arguments) {
     }
 
     const struct timespec interval = {0, 10 * 1000 * 1000};
+    const struct timespec short_interval = {0, 1000 * 1000};
     const char *end = NULL;
-    number began = now_ms(), peak = 0;
+    number peak = 0;
     int status = 0;
     while (!end) {
-        sigtimedwait(&child_ended, NULL, &interval);
+        sigtimedwait(&child_ended, NULL, read_errors() > 0 ? &short_interval : &interval);
         if (waitpid(child, &status, WNOHANG) == child) {
             end = WIFEXITED(status) ? "exit" : "signal";
             break;
         }
         struct usage usage = measure();
         if (usage.memory > peak) peak = usage.memory;
-        if (usage.cpu_ms > cpu_ms || now_ms() - began > wall_ms) end = "time";
+        if (usage.cpu_ms > cpu_ms) end = "cpu";
+        else if (now_ms() - began > wall_ms) end = "wall";
         else if (usage.memory >= memory) end = "memory";
         else if (usage.tasks > tasks) end = "signal", status = SIGKILL;
     }
+    number took_ms = now_ms() - began;
     /* Outside of a sandbox, this would end all processes of the user. */
     kill(getpid() == 1 ? -1 : child, SIGKILL);
     while (wait(NULL) > 0) {}
+    save_last_errors();
 
     /* The kernel's figures include short peaks between two measurements. */
     struct rusage used;
     getrusage(RUSAGE_CHILDREN, &used);
     if (used.ru_maxrss * 1024LL > peak) peak = used.ru_maxrss * 1024LL;
     number cpu_us = (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1000000LL + used.ru_utime.tv_usec + used.ru_stime.tv_usec;
-    fprintf(stderr, "report %s %d %lld %lld\n", end, WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status), cpu_us, peak);
+    int code = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
+    fprintf(stderr, "report %s %d %lld %lld %lld\n", end, code, cpu_us, took_ms, peak);
     return 0;
 }

@@ -1,5 +1,7 @@
 //! The client of one go-judge server.
 
+mod wire;
+
 use std::collections::{HashMap, HashSet};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -8,31 +10,29 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
+use hyper::body::Body;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
 use hyper::{Method, Request, StatusCode};
 use judge_relay_http_client::HttpClient;
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tokio::time::{Instant, timeout};
 
-use super::{Command, Descriptor, End, File, Outcome, PATH, PROGRAM, STACK_BYTES, Sandbox, SandboxError, TASKS_MAX};
+use super::{Beginning, Command, File, Outcome, Sandbox, SandboxError};
 use crate::content::Content;
-use crate::http_client;
+use crate::{http_client, memory};
 
-/// The names of all our files in the server's cache begin so.
+/// The names of our files in the server's cache begin so, except the named output files of problems.
 const OURS: &str = "judge-relay-";
 const UPLOAD: &str = "judge-relay-upload";
-const OUTPUT: &str = "judge-relay-output";
 /// A file of ours that nobody holds for this long is from an earlier judger, or from a run whose answer was lost.
 const ORPHAN_AGE: Duration = Duration::from_secs(10);
 /// The wait for an answer that needs no work.
 const QUICK: Duration = Duration::from_secs(5);
 /// The wait for the transfer of a file, and for a run beyond its wall limit.
 const SLOW: Duration = Duration::from_secs(30);
-/// More than the largest output that a request may allow.
-const ANSWER_BYTES_MAX: usize = 129 << 20;
-const SIGXFSZ: i32 = 25;
+/// The largest answer that is not a file.
+const ANSWER_BYTES_MAX: u64 = 16 << 20;
 
 #[derive(Clone)]
 pub struct Access {
@@ -60,28 +60,6 @@ fn locked(files: &Mutex<Files>) -> MutexGuard<'_, Files> {
     files.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-#[derive(Default, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
-struct RunResult {
-    status: String,
-    exit_status: i32,
-    error: String,
-    time: u64,
-    memory: u64,
-    files: HashMap<String, String>,
-    file_ids: HashMap<String, String>,
-    file_error: Vec<FileError>,
-}
-
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-struct FileError {
-    name: String,
-    #[serde(rename = "type")]
-    kind: String,
-    message: String,
-}
-
 #[async_trait(?Send)]
 impl Sandbox for GoJudge {
     async fn check(&self) -> Result<(), SandboxError> {
@@ -97,7 +75,15 @@ impl Sandbox for GoJudge {
         Ok(())
     }
 
+    fn warning_for_root(&self) -> Option<&'static str> {
+        Some(
+            "programs run as go-judge's own user and can change cached test data; start it as root with \
+             -container-cred-start 40000",
+        )
+    }
+
     async fn put(&self, content: &Content) -> Result<File, SandboxError> {
+        let _reservation = memory::reserve(2 * content.size).await;
         // No content contains its own hash.
         let boundary = &content.hash;
         let head =
@@ -107,20 +93,20 @@ impl Sandbox for GoJudge {
         Ok(self.hold(parsed(&self.call(Method::POST, "/file", Some(form), SLOW).await?)?))
     }
 
-    async fn get(&self, file: &File) -> Result<Bytes, SandboxError> {
-        self.call(Method::GET, &format!("/file/{}", file.id), None, SLOW).await
+    async fn get(&self, file: &File, bytes_max: u64) -> Result<Beginning, SandboxError> {
+        self.exchange(Method::GET, &format!("/file/{}", file.id), None, SLOW, bytes_max).await
     }
 
     async fn run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
         // With a proxy, what one side writes after the other has ended is discarded instead of ending the writer.
         let pipe = |from, to| json!({"in": {"index": from, "fd": 1}, "out": {"index": to, "fd": 0}, "proxy": true});
         let pipes = if commands.len() == 2 { vec![pipe(0, 1), pipe(1, 0)] } else { Vec::new() };
-        let request = json!({"cmd": commands.iter().map(encoded).collect::<Vec<_>>(), "pipeMapping": pipes});
+        let request = json!({"cmd": commands.iter().map(wire::encoded).collect::<Vec<_>>(), "pipeMapping": pipes});
         let body = ("application/json".to_owned(), request.to_string().into_bytes());
         let limit = commands.iter().map(|command| command.limits.wall).max().unwrap_or_default() + SLOW;
         let (answer, ()) = tokio::join!(self.call(Method::POST, "/run", Some(body), limit), self.delete_released());
-        let results: Vec<RunResult> = parsed(&answer?)?;
-        commands.iter().zip(results).map(|(command, result)| self.outcome(command, result)).collect()
+        let results: Vec<wire::RunResult> = parsed(&answer?)?;
+        commands.iter().zip(results).map(|(command, result)| result.outcome(command, |id| self.hold(id))).collect()
     }
 }
 
@@ -137,6 +123,18 @@ impl GoJudge {
         body: Option<(String, Vec<u8>)>,
         limit: Duration,
     ) -> Result<Bytes, SandboxError> {
+        Ok(self.exchange(method, path, body, limit, ANSWER_BYTES_MAX).await?.bytes)
+    }
+
+    async fn exchange(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<(String, Vec<u8>)>,
+        limit: Duration,
+        bytes_max: u64,
+    ) -> Result<Beginning, SandboxError> {
+        let is_upload = method == Method::POST && path == "/file";
         let failed = |why: String| SandboxError::Failed(format!("go-judge {why}"));
         let exchange = async {
             let mut request = Request::builder().method(method).uri(format!("http://{}{path}", self.address));
@@ -149,14 +147,22 @@ impl GoJudge {
             };
             let no_answer = |error| failed(format!("does not answer: {error}"));
             let answer = http_client::send(&self.access.client, request, body).await.map_err(no_answer)?;
-            let (status, body) =
-                (answer.status(), http_client::read(answer, ANSWER_BYTES_MAX).await.map_err(no_answer)?);
+            let status = answer.status();
+            let size = answer.body().size_hint().exact();
+            let body = http_client::read(answer, bytes_max).await.map_err(no_answer)?;
             let text = String::from_utf8_lossy(&body[..body.len().min(300)]);
             match status {
-                StatusCode::OK => Ok(body),
+                StatusCode::OK if size.is_none() && body.len() as u64 == bytes_max => {
+                    Err(failed("sends a file without its length; remove any proxy in front of it".to_owned()))
+                }
+                StatusCode::OK => Ok(Beginning { size: size.unwrap_or(body.len() as u64), bytes: body }),
                 StatusCode::UNAUTHORIZED => Err(failed("refuses the token; set JUDGER_SANDBOX_TOKEN".to_owned())),
                 StatusCode::NOT_FOUND if path.starts_with("/file/") => Err(SandboxError::FileGone),
                 _ if text.contains("file does not exist") => Err(SandboxError::FileGone),
+                // A failed upload has no text.
+                StatusCode::INTERNAL_SERVER_ERROR if is_upload || text.contains("no space left") => {
+                    Err(wire::full_store())
+                }
                 status => Err(failed(format!("answers {path} with {}: {text}", status.as_u16()))),
             }
         };
@@ -191,42 +197,6 @@ impl GoJudge {
         let delete = async |id| drop(self.call(Method::DELETE, &format!("/file/{id}"), None, QUICK).await);
         drop(timeout(QUICK, stream::iter(ids).for_each_concurrent(4, delete)).await);
     }
-
-    fn outcome(&self, command: &Command<'_>, mut result: RunResult) -> Result<Outcome, SandboxError> {
-        let file = result.file_ids.into_values().next().map(|id| self.hold(id));
-        let end = match result.status.as_str() {
-            // Too much in any collector gives this status, also in one that is only a message.
-            "Accepted" | "Nonzero Exit Status" | "Output Limit Exceeded" | "File Error" => {
-                End::Exited(result.exit_status)
-            }
-            "Signalled" | "Dangerous Syscall" => End::Signalled(result.exit_status),
-            "Time Limit Exceeded" => End::TimeLimit,
-            "Memory Limit Exceeded" => End::MemoryLimit,
-            status => return Err(SandboxError::NotStarted(format!("{status}: {}", result.error))),
-        };
-        let mut has_too_much_output = result.status == "Output Limit Exceeded" && result.exit_status == SIGXFSZ;
-        for FileError { name, kind, message } in &result.file_error {
-            match kind.as_str() {
-                "CollectSizeExceeded" => has_too_much_output |= name == OUTPUT,
-                "CopyOutSizeExceeded" => has_too_much_output = true,
-                _ => return Err(cannot_copy(&format!("{kind} for {name}: {message}"))),
-            }
-        }
-        if result.status == "File Error" && result.file_error.is_empty() {
-            return Err(cannot_copy(&result.error));
-        }
-        let numbered = command.descriptors.iter().enumerate();
-        let messages = numbered
-            .filter(|(_, descriptor)| matches!(descriptor, Descriptor::Message(_)))
-            .map(|(number, _)| result.files.remove(&collector(number)).unwrap_or_default())
-            .collect();
-        let outcome = Outcome { end, cpu: Duration::from_nanos(result.time), memory: result.memory, messages, file };
-        Ok(outcome.within(command.limits, has_too_much_output))
-    }
-}
-
-fn cannot_copy(why: &str) -> SandboxError {
-    SandboxError::Failed(format!("go-judge cannot copy a file; check the room in its cache and working folder: {why}"))
 }
 
 /// Why a server with this configuration must not judge, and the fix.
@@ -245,41 +215,4 @@ fn flaw(config: &Value) -> Option<&'static str> {
 fn parsed<T: DeserializeOwned>(body: &[u8]) -> Result<T, SandboxError> {
     serde_json::from_slice(body)
         .map_err(|error| SandboxError::Failed(format!("the answer is not go-judge's; check --sandbox: {error}")))
-}
-
-fn collector(descriptor: usize) -> String {
-    format!("descriptor-{descriptor}")
-}
-
-fn encoded(command: &Command<'_>) -> Value {
-    let Command { arguments, environment, files, descriptors, limits, is_compiler, .. } = command;
-    let mut cached = if *is_compiler { vec![format!("{PROGRAM}?")] } else { Vec::new() };
-    // Without `pipe`, what is collected would count as the program's memory.
-    let encoded = descriptors.iter().enumerate().map(|(number, descriptor)| match descriptor {
-        Descriptor::Empty => json!({"content": ""}),
-        Descriptor::Read(file) => json!({"fileId": file.id}),
-        Descriptor::Output => {
-            cached.push(OUTPUT.to_owned());
-            json!({"name": OUTPUT, "max": limits.output, "pipe": true})
-        }
-        Descriptor::Message(bytes) => json!({"name": collector(number), "max": bytes, "pipe": true}),
-        Descriptor::Discard => json!({"name": collector(number), "max": 0, "pipe": true}),
-        Descriptor::Peer => Value::Null,
-    });
-    let descriptors: Vec<Value> = encoded.collect();
-    let has_path = environment.iter().any(|pair| pair.starts_with("PATH="));
-    let path = (!has_path).then(|| format!("PATH={PATH}"));
-    json!({
-        "args": arguments,
-        "env": path.iter().chain(*environment).collect::<Vec<_>>(),
-        "files": descriptors,
-        "cpuLimit": limits.cpu.as_nanos() as u64,
-        "clockLimit": limits.wall.as_nanos() as u64,
-        "memoryLimit": limits.memory,
-        "stackLimit": STACK_BYTES.min(limits.memory),
-        "procLimit": TASKS_MAX,
-        "copyIn": files.iter().map(|(name, file)| (name, json!({"fileId": file.id}))).collect::<HashMap<_, _>>(),
-        "copyOutCached": cached,
-        "copyOutMax": limits.output,
-    })
 }

@@ -1,0 +1,156 @@
+//! Compiles a program, and makes the command that runs it.
+
+use std::rc::Rc;
+
+use judge_relay_protocol::job;
+use judge_relay_protocol::job::result::CompilerResult;
+
+use super::confirmation::{Allowance, Doubt};
+use super::{Runner, cut};
+use crate::content::Content;
+use crate::job::{AdmittedProgram, Role};
+use crate::languages::Recipe;
+use crate::sandbox::{Command, Descriptor, End, File, Limits, PROGRAM, SandboxError};
+
+const MESSAGE_BYTES_MAX: usize = 10 << 10;
+const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
+/// How gcc, rustc and go report that one of their own processes was killed.
+const KILLED_PASS: [&str; 4] = ["Killed signal terminated program", "signal 9 [Killed]", "signal: 9", "signal: killed"];
+
+#[derive(Clone)]
+pub struct Compilation {
+    /// The error is how the compiler ended.
+    pub result: Result<Rc<Compiled>, End>,
+    /// `None` for a language without a compiler.
+    pub report: Option<CompilerResult>,
+    pub doubt: Option<Doubt>,
+}
+
+pub struct Compiled {
+    /// The compiled program, or the source of a language without a compiler.
+    file: File,
+    recipe: Recipe,
+}
+
+/// A program that is ready to run.
+pub struct Executable<'a> {
+    pub program: &'a AdmittedProgram,
+    compiled: Rc<Compiled>,
+}
+
+impl<'p> Executable<'p> {
+    pub fn new(program: &'p AdmittedProgram, compiled: Rc<Compiled>) -> Executable<'p> {
+        Executable { program, compiled }
+    }
+
+    pub fn command<'a>(&'a self, descriptors: Vec<Descriptor<'a>>, allowance: Allowance) -> Command<'a> {
+        let recipe = &self.compiled.recipe;
+        let name = if recipe.compile.is_empty() { &recipe.source } else { PROGRAM };
+        let limits = allowance.widen(self.program.spec.limits.into());
+        let limits = Limits { memory: limits.memory + recipe.extra_memory, stack: recipe.stack_bytes, ..limits };
+        Command {
+            environment: &recipe.environment,
+            files: vec![(name, &self.compiled.file)],
+            ..Command::new(recipe.run.clone(), descriptors, limits)
+        }
+    }
+}
+
+/// A recipe depends on the source, which was not at hand when a job with a URL arrived.
+async fn recipe_for(program: &AdmittedProgram, source: &Content) -> Result<Recipe, SandboxError> {
+    if !matches!(program.spec.source, job::File::Text(_))
+        && source.size <= READ_SOURCE_BYTES_MAX
+        && let Ok(text) = std::str::from_utf8(&source.read().await?)
+        && let Ok(recipe) = program.recipe.for_source(&program.spec, text)
+    {
+        return Ok(recipe);
+    }
+    Ok(program.recipe.clone())
+}
+
+impl Runner {
+    /// Only the user's program is compiled each time; the sandbox keeps the others.
+    pub(super) async fn compile(
+        &self,
+        program: &AdmittedProgram,
+        source: &Content,
+        allowance: Allowance,
+    ) -> Result<Compilation, SandboxError> {
+        if program.role == Role::User {
+            return self.try_recipes(program, source, allowance).await;
+        }
+        let spec = &program.spec;
+        let key =
+            format!("{:?}", (&source.hash, &spec.language, &spec.options, spec.defaults, spec.limits.memory_bytes));
+        let renew = async |cached: Option<Compilation>| match cached.filter(|cached| cached.result.is_ok()) {
+            Some(compilation) => Ok((compilation, 0)),
+            None => Ok((self.try_recipes(program, source, allowance).await?, 0)),
+        };
+        self.programs.get(&key, renew).await
+    }
+
+    /// If every recipe gives a compile error, the user gets the message of the first.
+    pub(super) async fn try_recipes(
+        &self,
+        program: &AdmittedProgram,
+        source: &Content,
+        allowance: Allowance,
+    ) -> Result<Compilation, SandboxError> {
+        let may_be_fault = |compilation: &Compilation| compilation.doubt.is_some_and(Doubt::may_pass);
+        let recipe = recipe_for(program, source).await?;
+        let first = self.compile_once(program, &recipe, source, allowance).await?;
+        if first.result.is_ok() || may_be_fault(&first) {
+            return Ok(first);
+        }
+        for fallback in std::iter::successors(recipe.fallback.as_deref(), |recipe| recipe.fallback.as_deref()) {
+            let next = self.compile_once(program, fallback, source, allowance).await?;
+            if next.result.is_ok() || may_be_fault(&next) {
+                return Ok(next);
+            }
+        }
+        Ok(first)
+    }
+
+    async fn compile_once(
+        &self,
+        program: &AdmittedProgram,
+        recipe: &Recipe,
+        source: &Content,
+        allowance: Allowance,
+    ) -> Result<Compilation, SandboxError> {
+        let compiled = |file| Rc::new(Compiled { file, recipe: recipe.clone() });
+        let changed_source = recipe.text.clone().map(Content::from);
+        let source = self.sandbox.put(changed_source.as_ref().unwrap_or(source)).await?;
+        if recipe.compile.is_empty() {
+            return Ok(Compilation { result: Ok(compiled(source)), report: None, doubt: None });
+        }
+        let testlib = match &recipe.testlib {
+            Some(content) => Some(self.upload(content).await?),
+            None => None,
+        };
+        let mut files = vec![(recipe.source.as_str(), &source)];
+        files.extend(testlib.as_deref().map(|file| ("testlib.h", file)));
+        let message = Descriptor::Message(MESSAGE_BYTES_MAX);
+        let limits = allowance.widen(program.spec.compiler_limits.into());
+        let command = Command {
+            environment: &recipe.environment,
+            files,
+            may_change_files: true,
+            kept_file: Some(PROGRAM),
+            ..Command::new(recipe.compile.clone(), vec![Descriptor::Empty, message, message], limits)
+        };
+        let [mut outcome] = self.run([command]).await?;
+        let message = outcome.messages.concat();
+        let result =
+            outcome.kept_file.take().filter(|_| outcome.end == End::Exited(0)).map(compiled).ok_or(outcome.end);
+        let doubt = match result {
+            Ok(_) => None,
+            Err(End::Exited(_)) if KILLED_PASS.iter().any(|sign| message.contains(sign)) => {
+                Some(Doubt::Killed { memory: outcome.memory })
+            }
+            Err(_) => Doubt::of_end(&outcome).or(Some(Doubt::Toolchain)),
+        };
+        let message = cut(&message, program.spec.message_bytes.min(MESSAGE_BYTES_MAX)).to_owned();
+        Ok(Compilation { result, report: Some(CompilerResult { time: outcome.milliseconds(), message }), doubt })
+    }
+}

@@ -1,0 +1,60 @@
+//! Collects what a person needs to understand the result of a case.
+
+use judge_relay_protocol::job::Explain;
+use judge_relay_protocol::job::result::{EXCERPT_BYTES, Excerpt, Explanation, RUN_EXCERPT_BYTES};
+
+use super::cases::{CaseRun, Trial};
+use super::cut;
+use crate::sandbox::{End, SandboxError};
+
+/// Beyond an excerpt, this many bytes are read. They complete its last character, and show that the file goes on.
+const LOOKAHEAD: usize = 4;
+/// Linux's signals from 1 on, without the prefix `SIG`.
+const SIGNALS: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP \
+                       TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
+
+impl CaseRun<'_> {
+    pub async fn explain(&self, index: usize, trial: &Trial) -> Result<Explanation, SandboxError> {
+        let output_bytes = if self.job.spec.explain == Explain::Every { RUN_EXCERPT_BYTES } else { EXCERPT_BYTES };
+        let mut explanation = Explanation {
+            case: index + 1,
+            public: self.job.spec.cases[index].is_public,
+            input: readable(&self.input.beginning(EXCERPT_BYTES + LOOKAHEAD)?, EXCERPT_BYTES),
+            error_output: end_of(&trial.run.error_output.text, output_bytes),
+            difference: trial.ruling.difference.clone(),
+            ..Explanation::default()
+        };
+        if let Some(answer) = &self.answer {
+            explanation.expected = Some(readable(&answer.beginning(EXCERPT_BYTES + LOOKAHEAD)?, EXCERPT_BYTES));
+        }
+        if let Some(output) = &trial.output {
+            let beginning = self.runner.sandbox.get(output, (output_bytes + LOOKAHEAD) as u64).await?;
+            explanation.output = Some(readable(&beginning.bytes, output_bytes));
+        }
+        match trial.run.end {
+            End::Exited(code) => explanation.exit_code = Some(code),
+            End::Signalled(number) => explanation.signal = Some(signal_name(number)),
+            _ => {}
+        }
+        Ok(explanation)
+    }
+}
+
+fn end_of(text: &str, bytes_max: usize) -> Excerpt {
+    let text = text.replace('\0', "\u{fffd}");
+    let start = text.ceil_char_boundary(text.len().saturating_sub(bytes_max));
+    Excerpt { text: text[start..].to_owned(), truncated: start > 0 }
+}
+
+/// The beginning of any bytes, as a text of at most `bytes_max` that PostgreSQL can store.
+pub fn readable(bytes: &[u8], bytes_max: usize) -> Excerpt {
+    let text = String::from_utf8_lossy(&bytes[..bytes.len().min(bytes_max + LOOKAHEAD)]).replace('\0', "\u{fffd}");
+    Excerpt { text: cut(&text, bytes_max).to_owned(), truncated: text.len() > bytes_max }
+}
+
+fn signal_name(number: i32) -> String {
+    match (1..).zip(SIGNALS.split_whitespace()).find(|(known, _)| *known == number) {
+        Some((_, name)) => format!("SIG{name}"),
+        None => format!("signal {number}"),
+    }
+}

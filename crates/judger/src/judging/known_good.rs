@@ -1,0 +1,135 @@
+//! Programs whose result is known. They show whether a sandbox and its languages work.
+
+use std::sync::Arc;
+
+use judge_relay_protocol::job::{Defaults, File, Limits, Program};
+use judge_relay_protocol::problem::Convention;
+
+use super::compiler::Executable;
+use super::confirmation::Allowance;
+use super::runner::ROOM_MIN;
+use super::{Runner, cut};
+use crate::job::{AdmittedProgram, Role};
+use crate::languages::Language;
+use crate::sandbox::Descriptor::{Empty, Message};
+use crate::sandbox::{Command, End, Outcome, SandboxError};
+
+const LIMITS: Limits = Limits { cpu_ms: 30_000, memory_bytes: 256 << 20, output_bytes: 4 << 20 };
+const COMPILER_LIMITS: Limits = Limits { cpu_ms: 60_000, memory_bytes: 1 << 30, output_bytes: 64 << 20 };
+const MESSAGE_BYTES: usize = 300;
+const VERSION_BYTES: usize = 100;
+/// A host that has killed a program for lack of memory cannot give this much more either.
+const MEMORY_MARGIN: u64 = 32 << 20;
+/// Computes for some hundredths of a second.
+const BUSY_LOOP: &str = "count=0; while [ $count -lt 30000 ]; do count=$((count + 1)); done";
+/// Bounds the wall time of a repeated run.
+const SLOWDOWN_MAX: u32 = 30;
+
+/// The inner error is the language's, and the outer one the sandbox's.
+type Tested<T> = Result<Result<T, String>, SandboxError>;
+
+impl Runner {
+    /// The self-test of a language. Returns the version of its toolchain, which may be empty.
+    pub async fn test(&self, language: &Arc<Language>) -> Tested<String> {
+        if let Err(reason) = self.run_known_good(language, true).await? {
+            return Ok(Err(reason));
+        }
+        if language.version.is_empty() {
+            return Ok(Ok(String::new()));
+        }
+        let recipe = known_good(language)?.recipe;
+        let command = Command { environment: &recipe.environment, ..tool(&language.version, COMPILER_LIMITS) };
+        let printed = match self.run([command]).await {
+            Ok([outcome]) if outcome.end == End::Exited(0) => outcome.messages.concat(),
+            Ok(_) | Err(SandboxError::NotStarted(_)) => String::new(),
+            Err(error) => return Err(error),
+        };
+        Ok(Ok(cut(printed.trim().lines().next().unwrap_or_default(), VERSION_BYTES).to_owned()))
+    }
+
+    /// Runs the language's known good program. Unless `compiles_anew`, an earlier compilation of it will do.
+    pub(super) async fn run_known_good(&self, language: &Arc<Language>, compiles_anew: bool) -> Tested<()> {
+        let result = match self.compile_and_run(language, compiles_anew).await {
+            Err(error @ SandboxError::NotStarted(_)) => Err(error.to_string()),
+            other => other?,
+        };
+        if result.is_err() {
+            // The language is not to blame if the sandbox is full or runs nothing.
+            self.check_room(ROOM_MIN).await?;
+            let [Outcome { end, .. }] = self.run([tool(&["true"], LIMITS)]).await?;
+            if end != End::Exited(0) {
+                return Err(SandboxError::Failed(format!("even the command `true` {end}")));
+            }
+        }
+        Ok(result)
+    }
+
+    async fn compile_and_run(&self, language: &Arc<Language>, compiles_anew: bool) -> Tested<()> {
+        let program = known_good(language)?;
+        let source = language.test.clone().into();
+        let compilation = if compiles_anew {
+            self.try_recipes(&program, &source, Allowance::default()).await?
+        } else {
+            self.compile(&program, &source, Allowance::default()).await?
+        };
+        let executable = match compilation.result {
+            Ok(compiled) => Executable::new(&program, compiled),
+            Err(end) => {
+                let message = compilation.report.map(|report| report.message).unwrap_or_default();
+                return Ok(Err(format!("the compiler {end}, and made no program: {}", message.trim())));
+            }
+        };
+        let descriptors = vec![Empty, Message(MESSAGE_BYTES), Message(MESSAGE_BYTES)];
+        let [Outcome { end, messages, .. }] = self.run([executable.command(descriptors, Allowance::default())]).await?;
+        let is_good = end == End::Exited(0) && messages.first().is_some_and(|output| output.trim() == "ok");
+        let printed = messages.concat();
+        Ok(if is_good { Ok(()) } else { Err(format!("the program must print ok, but {end} after {printed:?}")) })
+    }
+
+    /// What the operator should change in the set-up of a working sandbox.
+    pub async fn warnings(&self) -> Result<Vec<String>, SandboxError> {
+        let Some(warning) = self.sandbox.warning_for_root() else { return Ok(Vec::new()) };
+        let [outcome] = self.run([tool(&["sh", "-c", "id -u"], LIMITS)]).await?;
+        Ok(if outcome.messages.concat().trim() == "0" { vec![warning.to_owned()] } else { Vec::new() })
+    }
+
+    /// Fails if the host kills a program that uses a little more memory than this.
+    pub(super) async fn check_memory(&self, bytes: u64) -> Result<(), SandboxError> {
+        let needed = bytes + MEMORY_MARGIN;
+        let fill = format!("dd if=/dev/zero of=/dev/null bs={needed} count=1 iflag=fullblock");
+        let limits = Limits { memory_bytes: 2 * needed, ..LIMITS };
+        let [outcome] = self.run([tool(&["sh", "-c", &fill], limits)]).await?;
+        if outcome.end.is_kill() || outcome.end == End::MemoryLimit {
+            let why = format!("the sandbox cannot give a program {} MiB; give its host more memory", needed >> 20);
+            return Err(SandboxError::NoRoom(why));
+        }
+        Ok(())
+    }
+
+    /// The wall time that the host now needs for one unit of CPU time; at least 1.
+    pub(super) async fn measure_slowdown(&self) -> Result<u32, SandboxError> {
+        let [outcome] = self.run([tool(&["sh", "-c", BUSY_LOOP], LIMITS)]).await?;
+        Ok((outcome.wall.div_duration_f64(outcome.cpu).round() as u32).clamp(1, SLOWDOWN_MAX))
+    }
+}
+
+/// A command that needs no files.
+fn tool(arguments: &[impl ToString], limits: Limits) -> Command<'static> {
+    let descriptors = vec![Empty, Message(MESSAGE_BYTES), Message(MESSAGE_BYTES)];
+    Command::new(arguments.iter().map(ToString::to_string).collect(), descriptors, limits.into())
+}
+
+fn known_good(language: &Arc<Language>) -> Result<AdmittedProgram, SandboxError> {
+    let spec = Program {
+        language: language.name.clone(),
+        options: Default::default(),
+        defaults: Defaults::Heng,
+        source: File::Text(language.test.clone()),
+        limits: LIMITS,
+        compiler_limits: COMPILER_LIMITS,
+        message_bytes: MESSAGE_BYTES,
+    };
+    let recipe = language.known_good().map_err(SandboxError::NotStarted)?;
+    // The sandbox keeps it like a checker.
+    Ok(AdmittedProgram { role: Role::Checker, spec, recipe, convention: Convention::Heng, arguments: Vec::new() })
+}

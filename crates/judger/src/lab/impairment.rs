@@ -1,0 +1,110 @@
+//! Faults with which the stand-in for go-judge answers as a real server on an impaired host does.
+
+use std::collections::HashMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use crate::sandbox::local::LocalSandbox;
+use crate::sandbox::{Command, End, Outcome, Sandbox, SandboxError};
+
+/// The room that is left in a [full store](Impairment::FullStore): enough for a small source.
+const ROOM_BYTES: usize = 4096;
+/// How many times as long a command takes on an [overloaded](Impairment::Overloaded) host.
+const SLOWDOWN: u32 = 20;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Impairment {
+    /// It accepts connections and answers nothing.
+    Hung,
+    /// It loses every output without an error, and refuses all but small uploads.
+    FullStore,
+    /// Every compiler and program exits with 1. Tools that need no file still work.
+    BrokenToolchains,
+    /// Commands get a small share of the processor.
+    Overloaded,
+    /// Every case is killed, and so is `dd`, with which the judger tests the memory.
+    LowMemory,
+    /// A command's working folder holds only one file.
+    SmallWorkingFolder,
+    /// The next case reaches its wall limit. The server is healthy after it, as with the following ones.
+    StallOnce,
+    /// The next case is killed below its memory limit.
+    KillOnce,
+    /// The next case is charged with the page cache, up to its memory limit.
+    ColdCacheOnce,
+    /// The next case loses its output.
+    CutOutputOnce,
+}
+
+/// The stand-in's impairment, and a count of its commands.
+#[derive(Default)]
+pub struct Condition {
+    impairment: Mutex<Option<Impairment>>,
+    /// By command line.
+    runs: Mutex<HashMap<String, usize>>,
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Condition {
+    pub fn set(&self, impairment: Option<Impairment>) {
+        *locked(&self.impairment) = impairment;
+    }
+
+    pub fn is(&self, impairment: Impairment) -> bool {
+        *locked(&self.impairment) == Some(impairment)
+    }
+
+    pub fn has_room_for(&self, bytes: usize) -> bool {
+        bytes <= ROOM_BYTES || !self.is(Impairment::FullStore)
+    }
+
+    pub fn runs_of(&self, text: &str) -> usize {
+        locked(&self.runs).iter().filter(|(line, _)| line.contains(text)).map(|(_, count)| count).sum()
+    }
+
+    /// Runs the commands, and changes their outcomes as the impairment would.
+    pub async fn run(&self, sandbox: &LocalSandbox, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
+        let mut outcomes = sandbox.run(commands).await?;
+        for (command, outcome) in commands.iter().zip(&mut outcomes) {
+            let line = command.arguments.join(" ");
+            *locked(&self.runs).entry(line.clone()).or_default() += 1;
+            let is_case = outcome.output.is_some();
+            match self.impairment_for(is_case) {
+                Some(Impairment::FullStore | Impairment::CutOutputOnce) => {
+                    outcome.messages.iter_mut().for_each(String::clear);
+                    if is_case {
+                        outcome.output = Some(sandbox.put(&String::new().into()).await?);
+                    }
+                }
+                Some(Impairment::BrokenToolchains) if !command.files.is_empty() => outcome.end = End::Exited(1),
+                Some(Impairment::Overloaded) => take_wall_time(outcome, outcome.wall.max(outcome.cpu * SLOWDOWN)),
+                Some(Impairment::StallOnce) => take_wall_time(outcome, command.limits.wall),
+                Some(Impairment::LowMemory | Impairment::KillOnce) if is_case || line.contains("dd if=") => {
+                    outcome.end = End::Signalled(9);
+                }
+                Some(Impairment::ColdCacheOnce) => outcome.memory = command.limits.memory,
+                _ => {}
+            }
+        }
+        Ok(outcomes)
+    }
+
+    fn impairment_for(&self, is_case: bool) -> Option<Impairment> {
+        use Impairment::{ColdCacheOnce, CutOutputOnce, KillOnce, StallOnce};
+        let mut impairment = locked(&self.impairment);
+        match *impairment {
+            Some(StallOnce | KillOnce | ColdCacheOnce | CutOutputOnce) => impairment.take_if(|_| is_case),
+            lasting => lasting,
+        }
+    }
+}
+
+fn take_wall_time(outcome: &mut Outcome, wall: Duration) {
+    outcome.wall = wall.min(outcome.limits.wall);
+    if wall >= outcome.limits.wall {
+        outcome.end = End::WallLimit;
+    }
+}

@@ -1,0 +1,125 @@
+//! Finds the names that a Java source needs: that of its file, and that of the class to start.
+
+/// Leaves room for the names of inner classes within the 255 bytes of a file name.
+const NAME_BYTES_MAX: usize = 128;
+
+/// What comes from the source has only letters, digits, `_` and `.`, so it is safe in a shell command.
+pub struct Names {
+    /// The class to start, with its package.
+    pub main: String,
+    /// The name of the file, without extension.
+    pub file: String,
+}
+
+/// The package and the top-level classes of a source.
+#[derive(Default)]
+pub struct Outline<'a> {
+    package: Option<String>,
+    classes: Vec<Class<'a>>,
+}
+
+struct Class<'a> {
+    name: &'a str,
+    is_public: bool,
+    has_main: bool,
+}
+
+impl<'a> Outline<'a> {
+    /// Accepts any text; the compiler reports the errors.
+    pub fn read(source: &'a str) -> Outline<'a> {
+        let tokens = tokens(source);
+        let mut outline = Outline { package: package(&tokens), classes: Vec::new() };
+        let mut depth = 0_usize;
+        let mut is_public = false;
+        for index in 0..tokens.len() {
+            match (depth, &tokens[index..]) {
+                (_, ["{" | "(", ..]) => depth += 1,
+                (_, ["}" | ")", ..]) => depth = depth.saturating_sub(1),
+                (0, ["public", ..]) => is_public = true,
+                // A compact source is one class, which has the name of its file.
+                (0, ["void", "main", "(", ..]) => return Outline::default(),
+                (0, ["class" | "interface" | "enum" | "record", name, ..]) if is_name(name) => {
+                    outline.classes.push(Class { name, is_public, has_main: false });
+                    is_public = false;
+                }
+                (1, ["void", "main", "(", ..]) => {
+                    if let Some(class) = outline.classes.last_mut() {
+                        class.has_main = true;
+                    }
+                }
+                _ => {}
+            }
+        }
+        outline
+    }
+
+    pub fn declares(&self, name: &str) -> bool {
+        self.classes.iter().any(|class| class.name == name)
+    }
+
+    /// The class with a method `main`. Among several, `usual` comes first, and then the public one.
+    pub fn main_class(&self, usual: &'a str) -> &'a str {
+        let candidates = self.classes.iter().filter(|class| class.has_main);
+        candidates.min_by_key(|class| (class.name != usual, !class.is_public)).map_or(usual, |class| class.name)
+    }
+
+    pub fn names(&self, main_class: &str) -> Names {
+        let main = match &self.package {
+            Some(package) if !main_class.contains('.') => format!("{package}.{main_class}"),
+            _ => main_class.to_owned(),
+        };
+        let file = self.classes.iter().find(|class| class.is_public).map_or(main_class, |class| class.name);
+        Names { main, file: file.to_owned() }
+    }
+}
+
+fn package(tokens: &[&str]) -> Option<String> {
+    let rest = tokens.strip_prefix(&["package"])?;
+    let name: String = rest.iter().copied().take_while(|token| *token != ";").collect();
+    (name.len() <= NAME_BYTES_MAX && name.split('.').all(is_name)).then_some(name)
+}
+
+fn is_name(token: &str) -> bool {
+    (1..=NAME_BYTES_MAX).contains(&token.len()) && token.chars().all(is_in_word)
+}
+
+fn is_in_word(character: char) -> bool {
+    character.is_alphanumeric() || character == '_'
+}
+
+/// Words and single signs, without comments and literals.
+fn tokens(source: &str) -> Vec<&str> {
+    let mut tokens = Vec::new();
+    let mut rest = source.trim_start_matches('\u{feff}').trim_start();
+    while let Some(first) = rest.chars().next() {
+        if let Some(comment) = rest.strip_prefix("//") {
+            rest = comment.split_once(['\n', '\r']).map_or("", |(_, after)| after);
+        } else if let Some(comment) = rest.strip_prefix("/*") {
+            rest = comment.split_once("*/").map_or("", |(_, after)| after);
+        } else if let Some(quote) = ["\"\"\"", "\"", "'"].into_iter().find(|quote| rest.starts_with(*quote)) {
+            rest = after_literal(&rest[quote.len()..], quote);
+        } else {
+            let word_bytes = rest.find(|character| !is_in_word(character)).unwrap_or(rest.len());
+            let (token, after) = rest.split_at(word_bytes.max(first.len_utf8()));
+            tokens.push(token);
+            rest = after;
+        }
+        rest = rest.trim_start();
+    }
+    tokens
+}
+
+/// `text` begins after the opening quote.
+fn after_literal<'a>(text: &'a str, quote: &str) -> &'a str {
+    let mut characters = text.chars();
+    loop {
+        if let Some(after) = characters.as_str().strip_prefix(quote) {
+            return after;
+        }
+        match characters.next() {
+            Some('\\') => _ = characters.next(),
+            Some(_) => {}
+            None => return "",
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! The languages: the built-in ones with the operator's changes.
+
+mod java;
+mod recipe;
+mod table;
+
+use std::sync::Arc;
+
+use anyhow::{Context, bail, ensure};
+use judge_relay_protocol::job::{Defaults, File, Program};
+use judge_relay_protocol::problem::stored::LanguageOptions;
+use regex_lite::Regex;
+use serde_json::Value;
+
+pub use self::recipe::Recipe;
+use self::recipe::Request;
+use self::table::Tables;
+use crate::content::Content;
+use crate::sandbox::PROGRAM;
+
+const KNOWN_GOOD_MEMORY: u64 = 256 << 20;
+
+pub struct Languages {
+    all: Vec<Arc<Language>>,
+    testlib: Option<Content>,
+}
+
+#[derive(Clone)]
+pub struct Language {
+    pub name: String,
+    pub aliases: Vec<String>,
+    pub can_check: bool,
+    /// A program that prints `ok`.
+    pub test: String,
+    /// A command whose first line of output is the toolchain's version. May be empty.
+    pub version: Vec<String>,
+    /// It is built in, and the operator has not named it.
+    pub is_optional: bool,
+    out_of_memory: Vec<Regex>,
+    cannot_start: Vec<Regex>,
+    tables: Arc<Tables>,
+}
+
+impl Languages {
+    /// `changes` is the text of the operator's file.
+    pub fn new(changes: &str, testlib: Option<Content>) -> anyhow::Result<Languages> {
+        let mut languages = Languages { all: Vec::new(), testlib };
+        for (name, tables) in table::read(changes)? {
+            let language = Language::new(&name, tables).with_context(|| format!("language {name}"))?;
+            if let Some(other) = language.names().find_map(|name| languages.find(name)) {
+                bail!("the languages {} and {name} have a name or alias in common; remove it from one", other.name);
+            }
+            languages.all.push(language);
+        }
+        Ok(languages)
+    }
+
+    /// An empty list keeps all.
+    pub fn keep_only(&mut self, names: &[String]) -> anyhow::Result<()> {
+        let mut kept = Vec::new();
+        for name in names.iter().map(|name| name.trim()).filter(|name| !name.is_empty()) {
+            kept.push(self.find(name).with_context(|| self.unknown(name))?.name.clone());
+        }
+        if !kept.is_empty() {
+            self.all.retain(|language| kept.contains(&language.name));
+            self.all.iter_mut().for_each(|language| Arc::make_mut(language).is_optional = false);
+        }
+        Ok(())
+    }
+
+    pub fn all(&self) -> &[Arc<Language>] {
+        &self.all
+    }
+
+    pub fn find(&self, name: &str) -> Option<&Arc<Language>> {
+        self.all.iter().find(|language| language.names().any(|known| known.eq_ignore_ascii_case(name)))
+    }
+
+    /// The error begins with the field: `language` or `options`.
+    pub fn recipe(&self, program: &Program) -> Result<Recipe, String> {
+        let name = &program.language;
+        let language = self.find(name).ok_or_else(|| format!("language {}", self.unknown(name)))?;
+        let mut testlib = None;
+        if language.tables.long_form.testlib && program.options.get("testlib") == Some(&Value::Bool(true)) {
+            let missing = "options.testlib needs a testlib.h; start the judger with --testlib FILE";
+            testlib = Some(self.testlib.as_ref().ok_or(missing)?);
+        }
+        let text = match &program.source {
+            File::Text(text) => text.as_str(),
+            File::Uploaded { .. } | File::Remote { .. } => "",
+        };
+        let memory = program.limits.memory_bytes;
+        Request { language, options: &program.options, defaults: program.defaults, memory, text, testlib }.recipe()
+    }
+
+    fn unknown(&self, name: &str) -> String {
+        let known: Vec<&str> = self.all.iter().map(|language| language.name.as_str()).collect();
+        format!("{name:.64} is unknown to the judger; use one of {}, or add it with --languages", known.join(", "))
+    }
+}
+
+impl Language {
+    fn new(name: &str, tables: Tables) -> anyhow::Result<Arc<Language>> {
+        let table = &tables.long_form;
+        let language = Arc::new(Language {
+            name: name.to_owned(),
+            aliases: table.aliases.clone(),
+            can_check: table.can_check,
+            test: table.test.clone(),
+            version: table.version.clone(),
+            is_optional: !tables.is_in_operators_file,
+            out_of_memory: patterns(&table.out_of_memory).context("out_of_memory")?,
+            cannot_start: patterns(&table.cannot_start).context("cannot_start")?,
+            tables: Arc::new(tables),
+        });
+        for defaults in [Defaults::Heng, Defaults::Contest { online_judge: true }] {
+            check(&language.test_recipe(defaults).map_err(anyhow::Error::msg)?)?;
+        }
+        Ok(language)
+    }
+
+    fn names(&self) -> impl Iterator<Item = &String> {
+        std::iter::once(&self.name).chain(&self.aliases)
+    }
+
+    /// The recipe of [`Language::test`], for 256 MiB. An old compiler needs its fallback.
+    pub fn known_good(self: &Arc<Self>) -> Result<Recipe, String> {
+        self.test_recipe(Defaults::Contest { online_judge: true })
+    }
+
+    fn test_recipe(self: &Arc<Self>, defaults: Defaults) -> Result<Recipe, String> {
+        let options = &LanguageOptions::new();
+        let text = &self.test;
+        Request { language: self, options, defaults, memory: KNOWN_GOOD_MEMORY, text, testlib: None }.recipe()
+    }
+
+    /// Whether the runtime says that a failed program ran out of memory.
+    pub fn is_out_of_memory(&self, error_output: &str) -> bool {
+        self.out_of_memory.iter().any(|pattern| pattern.is_match(error_output))
+    }
+
+    /// Whether a checker or interactor failed before it could look at anything.
+    pub fn cannot_start(&self, error_output: &str) -> bool {
+        self.cannot_start.iter().any(|pattern| pattern.is_match(error_output))
+    }
+}
+
+fn patterns(texts: &[String]) -> anyhow::Result<Vec<Regex>> {
+    texts.iter().map(|text| Regex::new(text).with_context(|| format!("{text} must be a regular expression"))).collect()
+}
+
+fn check(recipe: &Recipe) -> anyhow::Result<()> {
+    ensure!(!recipe.run.is_empty(), "run must list a command and its arguments");
+    ensure!(!recipe.source.is_empty() && !recipe.source.contains('/'), "source must be a file name without folder");
+    ensure!(
+        recipe.compile.is_empty() || recipe.compile.iter().any(|argument| argument.contains(PROGRAM)),
+        "compile must write its result to {{program}}"
+    );
+    ensure!(recipe.environment.iter().all(|pair| pair.contains('=')), "environment must list NAME=value");
+    Ok(())
+}

@@ -1,0 +1,201 @@
+//! Makes the commands for one program from the tables of its language.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use judge_relay_protocol::job::{Defaults, Program};
+use judge_relay_protocol::problem::stored::LanguageOptions;
+use serde_json::Value;
+
+use super::table::Table;
+use super::{Language, java};
+use crate::content::Content;
+use crate::sandbox::PROGRAM;
+
+const MIB: u64 = 1 << 20;
+const LONG_FORM_STACK_BYTES: u64 = 64 * MIB;
+/// The least memory that a Java virtual machine needs beside its heap.
+const JVM_BYTES: u64 = 16 * MIB;
+const ONLINE_JUDGE: &str = "ONLINE_JUDGE";
+const CLASS_OPTION: &str = "className";
+const OWN_PIPES: &str = include_str!("own_pipes.bash");
+/// A source with one of these texts runs under [`OWN_PIPES`].
+const STREAM_PATHS: [&str; 3] = ["/dev/std", "/dev/fd/", "/proc/self/fd/"];
+
+/// How one program is compiled and run.
+#[derive(Clone)]
+pub struct Recipe {
+    pub language: Arc<Language>,
+    /// The name of the source file.
+    pub source: String,
+    /// Replaces the text of the source.
+    pub text: Option<String>,
+    /// Empty if the language has no compiler.
+    pub compile: Vec<String>,
+    pub run: Vec<String>,
+    /// `NAME=value`, for both commands.
+    pub environment: Vec<String>,
+    pub testlib: Option<Content>,
+    /// The stack of the run.
+    pub stack_bytes: u64,
+    /// The bytes that the run may use above the memory limit.
+    pub extra_memory: u64,
+    /// What to try after a compile error. It differs only in `compile`, and may have a fallback itself.
+    pub fallback: Option<Box<Recipe>>,
+}
+
+impl Recipe {
+    /// The recipe of the same program, once its source has been downloaded.
+    pub fn for_source(&self, program: &Program, text: &str) -> Result<Recipe, String> {
+        let request = Request {
+            language: &self.language,
+            options: &program.options,
+            defaults: program.defaults,
+            memory: program.limits.memory_bytes,
+            text,
+            testlib: self.testlib.as_ref(),
+        };
+        request.recipe()
+    }
+}
+
+/// What a recipe depends on.
+pub struct Request<'a> {
+    pub language: &'a Arc<Language>,
+    pub options: &'a LanguageOptions,
+    pub defaults: Defaults,
+    pub memory: u64,
+    /// The source. Empty if it is not at hand.
+    pub text: &'a str,
+    pub testlib: Option<&'a Content>,
+}
+
+impl<'a> Request<'a> {
+    pub fn recipe(&self) -> Result<Recipe, String> {
+        let table = self.table();
+        let placeholders = self.placeholders(table)?;
+        let mut environment = placeholders.fill_all(&table.environment);
+        if self.defaults == (Defaults::Contest { online_judge: true }) {
+            environment.push(format!("{ONLINE_JUDGE}=1"));
+        }
+        let mut run = Vec::new();
+        if STREAM_PATHS.iter().any(|path| self.text.contains(path)) {
+            run.extend(["bash", "-c", OWN_PIPES, "bash"].map(str::to_owned));
+        }
+        run.extend(placeholders.fill_all(&table.run));
+        // Interpreters skip a byte order mark themselves, and in plain text it is a part of the output.
+        let without_mark = self.text.strip_prefix('\u{feff}').filter(|_| !table.compile.is_empty());
+        let mut recipe = Recipe {
+            language: Arc::clone(self.language),
+            source: placeholders.fill(&table.source),
+            text: without_mark.map(str::to_owned),
+            compile: placeholders.fill_all(&table.compile),
+            run,
+            environment,
+            testlib: self.testlib.cloned(),
+            stack_bytes: self.stack_bytes(),
+            extra_memory: u64::from(table.extra_memory_mib) * MIB,
+            fallback: None,
+        };
+        for compile in self.older_compile_commands()?.into_iter().rev() {
+            if compile != recipe.compile {
+                recipe.fallback = Some(Box::new(Recipe { compile, ..recipe.clone() }));
+            }
+        }
+        Ok(recipe)
+    }
+
+    /// The commands for a source that compiles only as in the long form: by an older standard, or without the macro.
+    fn older_compile_commands(&self) -> Result<Vec<Vec<String>>, String> {
+        let template = &self.table().compile;
+        let mut placeholders = self.placeholders(&self.language.tables.long_form)?;
+        let mut commands = vec![placeholders.fill_all(template)];
+        if self.text.contains(ONLINE_JUDGE) {
+            placeholders.values.remove("online_judge");
+            commands.push(placeholders.fill_all(template));
+        }
+        commands.dedup();
+        Ok(commands)
+    }
+
+    fn table(&self) -> &'a Table {
+        match self.defaults {
+            Defaults::Heng => &self.language.tables.long_form,
+            Defaults::Contest { .. } => &self.language.tables.contest,
+        }
+    }
+
+    fn stack_bytes(&self) -> u64 {
+        match self.defaults {
+            Defaults::Heng => self.memory.min(LONG_FORM_STACK_BYTES),
+            Defaults::Contest { .. } => self.memory,
+        }
+    }
+
+    /// An option that the request does not set has its default in `defaults`.
+    fn placeholders(&self, defaults: &Table) -> Result<Placeholders<'a>, String> {
+        let mut values = self.sizes();
+        values.insert("program", PROGRAM.to_owned());
+        if self.defaults == (Defaults::Contest { online_judge: true }) {
+            values.insert("online_judge", ONLINE_JUDGE.to_owned());
+        }
+        for (name, own_default) in &self.table().options {
+            let default = defaults.options.get(name).unwrap_or(own_default);
+            let given = self.options.get(name).unwrap_or(&Value::Null);
+            values.insert(name.as_str(), default.value(given).map_err(|rule| format!("options.{name} {rule}"))?);
+        }
+        if let Some(class) = values.remove(CLASS_OPTION) {
+            let names = self.class_names(&class);
+            values.insert(CLASS_OPTION, names.main);
+            values.insert("public_class", names.file);
+        }
+        let mut placeholders = Placeholders { values };
+        let source = placeholders.fill(&self.table().source);
+        placeholders.values.insert("source", source);
+        Ok(placeholders)
+    }
+
+    /// `class` is the value of the option, or its default.
+    fn class_names(&self, class: &str) -> java::Names {
+        if self.defaults == Defaults::Heng || !self.table().source.ends_with(".java") {
+            return java::Names { main: class.to_owned(), file: class.to_owned() };
+        }
+        let outline = java::Outline::read(self.text);
+        let is_given = self.options.get(CLASS_OPTION).is_some_and(|given| given == class);
+        // The command line passes the name of the file, which may be that of a class without `main`.
+        outline.names(if is_given && !outline.declares(class) { class } else { outline.main_class(class) })
+    }
+
+    fn sizes(&self) -> BTreeMap<&'a str, String> {
+        let memory = self.memory;
+        // One array must fit into the old generation, so that alone gets nearly the whole limit.
+        let old_heap = memory.saturating_sub(JVM_BYTES).max(4 * MIB);
+        let young_heap = (memory / 8).clamp(16 * MIB, 64 * MIB);
+        let kib = |bytes: u64| (bytes / 1024).to_string();
+        BTreeMap::from([
+            ("memory_mib", (memory / MIB).to_string()),
+            ("most_memory_kib", kib(memory / 8 * 7)),
+            ("most_stack_kib", kib(self.stack_bytes() / 8 * 7)),
+            ("heap_kib", kib(memory * 3 / 2)),
+            ("initial_heap_kib", kib(memory * 3 / 8)),
+            ("fitted_heap_kib", kib(old_heap + young_heap)),
+            ("young_heap_kib", kib(young_heap)),
+        ])
+    }
+}
+
+struct Placeholders<'a> {
+    values: BTreeMap<&'a str, String>,
+}
+
+impl Placeholders<'_> {
+    fn fill(&self, template: &str) -> String {
+        self.values.iter().fold(template.to_owned(), |text, (name, value)| text.replace(&format!("{{{name}}}"), value))
+    }
+
+    /// An argument is left out if it becomes empty, or names `{online_judge}` where that has no value.
+    fn fill_all(&self, templates: &[String]) -> Vec<String> {
+        let filled = templates.iter().map(|template| self.fill(template));
+        filled.filter(|argument| !argument.is_empty() && !argument.contains("{online_judge}")).collect()
+    }
+}

@@ -1,0 +1,166 @@
+//! The tables of the languages file: their keys, and how the operator's tables combine with the built-in ones.
+
+use std::collections::BTreeMap;
+
+use anyhow::Context;
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+const BUILT_IN: &str = include_str!("built_in.toml");
+/// Operators have defined these before they were built in, so these give way to an operator's own definition.
+const REPLACEABLE: [&str; 3] = ["go", "javascript", "pypy"];
+/// The key of the table with the changes for uploaded problems.
+const CONTEST: &str = "contest";
+const OPTION_BYTES_MAX: usize = 64;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Table {
+    #[serde(default)]
+    pub aliases: Vec<String>,
+    pub source: String,
+    #[serde(default)]
+    pub compile: Vec<String>,
+    pub run: Vec<String>,
+    #[serde(default)]
+    pub environment: Vec<String>,
+    #[serde(default)]
+    pub options: BTreeMap<String, OptionDefault>,
+    #[serde(default)]
+    pub extra_memory_mib: u16,
+    #[serde(default)]
+    pub testlib: bool,
+    #[serde(default = "yes")]
+    pub can_check: bool,
+    #[serde(default)]
+    pub version: Vec<String>,
+    #[serde(default)]
+    pub out_of_memory: Vec<String>,
+    #[serde(default)]
+    pub cannot_start: Vec<String>,
+    pub test: String,
+}
+
+fn yes() -> bool {
+    true
+}
+
+#[derive(Deserialize)]
+#[serde(untagged, deny_unknown_fields, expecting = "an option must be a text, or a table with `on` and `off`")]
+pub enum OptionDefault {
+    Text(String),
+    /// On, unless the request says exactly `false`.
+    Switch {
+        on: String,
+        #[serde(default)]
+        off: String,
+    },
+}
+
+impl OptionDefault {
+    /// A request's text is one plain word, so it is safe as an argument, in a file name and in a shell command.
+    pub fn value(&self, given: &Value) -> Result<String, String> {
+        let text = match (self, given) {
+            (OptionDefault::Switch { off, .. }, Value::Bool(false)) => return Ok(off.clone()),
+            (OptionDefault::Switch { on, .. }, _) => return Ok(on.clone()),
+            (OptionDefault::Text(default), given) if given.is_null() || given == "" => return Ok(default.clone()),
+            (_, Value::String(text)) => text.clone(),
+            (_, Value::Number(number)) => number.to_string(),
+            _ => String::new(),
+        };
+        let is_word = text.starts_with(|first: char| first.is_ascii_alphanumeric() || first == '_')
+            && text.chars().all(|character| character.is_ascii_alphanumeric() || "_+.:-".contains(character));
+        if is_word && text.len() <= OPTION_BYTES_MAX {
+            Ok(text)
+        } else {
+            Err(format!("must be one word of at most {OPTION_BYTES_MAX} letters, digits and _+.:-"))
+        }
+    }
+}
+
+/// One language, for each kind of request.
+pub struct Tables {
+    pub long_form: Table,
+    pub contest: Table,
+    pub is_in_operators_file: bool,
+}
+
+/// All languages by name. `changes` is the text of the operator's file.
+pub fn read(changes: &str) -> anyhow::Result<BTreeMap<String, Tables>> {
+    let mut built_in: Map<String, Value> = toml::from_str(BUILT_IN)?;
+    let changes: Map<String, Value> = toml::from_str(changes)?;
+    give_way(&mut built_in, &changes);
+    let read_one = |name: &String| {
+        let tables = combine(built_in.get(name), changes.get(name)).with_context(|| format!("language {name}"))?;
+        Ok((name.clone(), tables))
+    };
+    built_in.keys().chain(changes.keys()).map(read_one).collect()
+}
+
+/// Removes those of [`REPLACEABLE`], and those of their aliases, whose names the operator has given to other languages.
+fn give_way(built_in: &mut Map<String, Value>, changes: &Map<String, Value>) {
+    let mut taken = Vec::new();
+    for (name, table) in changes {
+        if ["source", "run", "test"].iter().all(|key| table.get(key).is_some()) {
+            taken.push(name.as_str());
+        }
+        taken.extend(table["aliases"].as_array().into_iter().flatten().filter_map(Value::as_str));
+    }
+    let is_taken = |name: &str| taken.iter().any(|other| other.eq_ignore_ascii_case(name));
+    for name in REPLACEABLE {
+        if is_taken(name) {
+            built_in.remove(name);
+        } else if let Some(Value::Array(aliases)) = built_in.get_mut(name).and_then(|table| table.get_mut("aliases")) {
+            aliases.retain(|alias| !alias.as_str().is_some_and(is_taken));
+        }
+    }
+}
+
+/// Whatever the operator sets wins over the built-in keys, also over those for uploaded problems.
+fn combine(built_in: Option<&Value>, changes: Option<&Value>) -> anyhow::Result<Tables> {
+    let (mut base, mut base_contest) = split(built_in);
+    let (changed, changed_contest) = split(changes);
+    // The extra memory and the version describe the built-in commands.
+    if changed.get("run").is_some() {
+        take(&mut base, "extra_memory_mib");
+        take(&mut base_contest, "extra_memory_mib");
+    }
+    let toolchain = if base.get("compile").is_some() { "compile" } else { "run" };
+    if changed.get(toolchain).is_some_and(|command| command[0] != base[toolchain][0]) {
+        take(&mut base, "version");
+    }
+    Ok(Tables {
+        long_form: layered(&[&base, &changed])?,
+        contest: layered(&[&base, &base_contest, &changed, &changed_contest]).context(CONTEST)?,
+        is_in_operators_file: changes.is_some(),
+    })
+}
+
+/// A table without [`CONTEST`], and the value of that key.
+fn split(table: Option<&Value>) -> (Value, Value) {
+    let mut table = table.cloned().unwrap_or_else(|| json!({}));
+    let contest = take(&mut table, CONTEST).unwrap_or_else(|| json!({}));
+    (table, contest)
+}
+
+fn take(table: &mut Value, key: &str) -> Option<Value> {
+    table.as_object_mut()?.remove(key)
+}
+
+fn layered(layers: &[&Value]) -> serde_json::Result<Table> {
+    let mut table = Value::Null;
+    for &layer in layers {
+        merge(&mut table, layer.clone());
+    }
+    serde_json::from_value(table)
+}
+
+/// Tables are merged key by key; any other value replaces the old one.
+fn merge(old: &mut Value, new: Value) {
+    match (old, new) {
+        (Value::Object(old), Value::Object(new)) => {
+            new.into_iter().for_each(|(key, value)| merge(old.entry(key).or_insert(Value::Null), value));
+        }
+        (old, new) => *old = new,
+    }
+}

@@ -1,0 +1,119 @@
+//! Impaired sandboxes give no wrong verdicts, and failing programs harm no sandbox.
+
+use judge_relay_judger::stand_in::Impairment;
+use judge_relay_protocol::judger_status::JobState;
+use serde_json::json;
+
+use crate::harness::{GoJudge, Rig, kinds_of, until, with};
+use crate::sandboxes::{judger, until_fault, until_working};
+use crate::scheduling::state;
+use crate::typed::{CPU, job, jury, obeying, three};
+
+fn count(rig: &Rig, metric: &str, sandbox: &GoJudge) -> u32 {
+    let series = format!("judge_relay_judger_{metric}_total{{sandbox=\"{}\"}} ", sandbox.address);
+    rig.get("/metrics").body.lines().find_map(|line| line.strip_prefix(&series)?.parse().ok()).unwrap_or(0)
+}
+
+#[test]
+fn a_passing_fault_is_no_verdict() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "python", &[]).ready();
+    // The alert sees no increase in a series that begins at 1.
+    assert!(
+        rig.get("/metrics").body.contains(&format!("unconfirmed_failures_total{{sandbox=\"{}\"}} 0", sandbox.address))
+    );
+    let faults = [Impairment::StallOnce, Impairment::KillOnce, Impairment::ColdCacheOnce, Impairment::CutOutputOnce];
+    for (number, fault) in (1..).zip(faults) {
+        sandbox.server.impair(Some(fault));
+        rig.expect(&three("print(3)"), "Accepted");
+        assert_eq!(count(&rig, "unconfirmed_failures", &sandbox), number, "{fault:?}");
+    }
+    sandbox.server.impair(Some(Impairment::CutOutputOnce));
+    let checker = jury("testlib", "exit(int(input()) != 3)");
+    rig.expect(&with(three("print(3)"), "/check", json!({"checker": checker})), "Accepted");
+    assert_eq!(count(&rig, "repeats", &sandbox), 0);
+}
+
+#[test]
+fn a_run_is_repeated_elsewhere() {
+    let mut sandboxes = [GoJudge::start(), GoJudge::start()];
+    // Of two idle sandboxes, the first by name gets the job.
+    sandboxes.sort_by_key(GoJudge::url);
+    let rig = judger(&sandboxes.each_ref(), "python", &[]);
+    until_working(&rig, 2);
+    sandboxes[0].server.impair(Some(Impairment::StallOnce));
+    assert_eq!(rig.expect(&three("print(3)"), "Accepted")["sandbox"], sandboxes[1].address.to_string());
+    assert_eq!(count(&rig, "unconfirmed_failures", &sandboxes[0]), 1);
+}
+
+#[test]
+fn a_busy_host_keeps_judging() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "python", &[]).ready();
+    sandbox.server.impair(Some(Impairment::Overloaded));
+    let computes = obeying(&[("while time.process_time() < 0.3: pass", ""); 2]);
+    rig.expect(&with(computes, CPU, 1000), "Accepted Accepted");
+    assert_eq!(count(&rig, "unconfirmed_failures", &sandbox), 1);
+}
+
+#[test]
+fn jobs_wait_for_a_broken_toolchain() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "c,python", &[]).ready();
+    sandbox.server.impair(Some(Impairment::BrokenToolchains));
+    let interpreted = rig.submit(&three("print(3)"));
+    let compiled = rig.submit(&job("c", "int main() {}", &[("", "")]));
+    until(|| (rig.status().sandboxes[0].failed_languages.len() == 2).then_some(()));
+    let later = rig.submit(&three("print(3)"));
+    assert_eq!(state(&rig, later), Some(JobState::Blocked));
+    assert_eq!(json!(rig.status().waiting_languages), json!({"c": 1, "python": 2}));
+
+    sandbox.server.impair(None);
+    assert_eq!([interpreted, compiled, later].map(|job| kinds_of(&rig.result(job))), ["Accepted"; 3]);
+}
+
+#[test]
+fn jobs_wait_for_a_full_store() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "python", &[]).ready();
+    sandbox.server.impair(Some(Impairment::FullStore));
+    let waiting = rig.submit(&three("print(3)"));
+    until_fault(&rig, "file store is full");
+    sandbox.server.impair(None);
+    assert_eq!(kinds_of(&rig.result(waiting)), "Accepted");
+}
+
+#[test]
+fn a_case_that_does_not_fit_fails_only_its_job() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "python", &[]).ready();
+    let checked = with(three("print(3)"), "/check", json!({"checker": jury("testlib", "")}));
+    for (fault, cause) in [(Impairment::LowMemory, "more memory"), (Impairment::SmallWorkingFolder, "working folder")] {
+        sandbox.server.impair(Some(fault));
+        rig.expect_message(&checked, "SystemError", cause);
+        assert_eq!(count(&rig, "repeats", &sandbox), 0);
+    }
+}
+
+#[test]
+fn real_failures_count_at_a_bounded_cost() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "python", &[]).ready();
+    // The last number counts the repetitions and the runs of the known good program.
+    for (code, kind, further_runs) in [
+        ("print(3)", "Accepted", 0),
+        ("print(4)", "WrongAnswer", 0),
+        ("1 / 0", "RuntimeError", 1),
+        ("os.kill(os.getpid(), 9)", "RuntimeError", 2),
+        ("", "WrongAnswer", 3),
+    ] {
+        let before = sandbox.server.runs_of("src.py");
+        rig.expect(&obeying(&[(code, "3"); 4]), &[kind; 4].join(" "));
+        assert_eq!(sandbox.server.runs_of("src.py") - before, 4 + further_runs, "{code}");
+    }
+    let result = rig.expect(&with(obeying(&[("time.sleep(999)", "")]), CPU, 200), "TimeLimitExceeded");
+    assert_eq!(result["cases"][0]["limit"], "wall_time");
+    assert_eq!(count(&rig, "unconfirmed_failures", &sandbox) + count(&rig, "repeats", &sandbox), 0);
+    let result = rig.expect(&with(three("while True: pass"), CPU, 200), "TimeLimitExceeded");
+    assert_eq!(result["cases"][0]["limit"], "cpu_time");
+}

@@ -1,0 +1,86 @@
+//! The judger's own job format: its route, scores and the files that a program may write.
+
+use judge_relay_protocol::job::{FEATURES_HEADER, Features, SOURCE_BYTES_MAX};
+use serde_json::{Value, json};
+
+use crate::harness::{JOBS, Rig, Sandbox, in_both_sandboxes, job_id, with};
+use crate::typed::{job, jury, obeying, three};
+use crate::web;
+
+in_both_sandboxes!(scratch_files, named_files);
+
+#[test]
+fn a_job_is_judged_once() {
+    let rig = Rig::new(Sandbox::Local, "python", &["--slots", "1"]);
+    let large = three(&format!("print(3)#{}", "\"".repeat(SOURCE_BYTES_MAX - 9)));
+    let result = rig.expect(&large, "Accepted");
+    assert_eq!(result["sandbox"], "local");
+    assert_eq!(result["cases"][0]["name"], "secret/1");
+    assert!(result["cases"][0]["wallTime"].as_u64().unwrap() > 0, "{result}");
+
+    let answer = rig.post_job(&large, 1);
+    assert_eq!(answer.word(), "201");
+    assert_eq!(answer.header(FEATURES_HEADER).map(Features::from_header), Some(Features::all()));
+    rig.expect(&large, "Accepted");
+    assert_eq!(rig.web.requests("/job/1/finish").len(), 1);
+}
+
+#[test]
+fn wrong_jobs_are_refused() {
+    let rig = Rig::new(Sandbox::Local, "python", &[]);
+    rig.expect_refusal(&with(three(""), "/passes", 2), "unknown field `passes`");
+    rig.expect_refusal(&with(three(""), "/check", "none"), "without an interactor");
+    rig.expect_refusal(&with(three(""), "/named_files/output", "a/b"), "the file name a/b");
+    rig.expect_refusal(&scored(three("")), "only cases that exist");
+    for (method, path) in [("POST", JOBS.to_owned()), ("DELETE", format!("{JOBS}/{}", job_id(1)))] {
+        assert_eq!(web::call(rig.address, method, &path, &[("x-heng-accesskey", "HENG_AK")], "").word(), "403");
+    }
+}
+
+/// For five cases.
+fn scored(job: Value) -> Value {
+    let groups = json!([
+        {"name": "small", "points": 20, "rule": "all", "cases": [0, 1], "requires": []},
+        {"name": "large", "points": 35, "rule": "all", "cases": [2], "requires": [0]},
+        {"name": "mixed", "points": 45, "rule": "each", "cases": [0, 3, 4], "requires": []},
+    ]);
+    with(with(job, "/groups", groups), "/policy", "fuse")
+}
+
+#[test]
+fn groups_earn_points() {
+    let rig = Rig::new(Sandbox::Local, "c,plaintext", &[]);
+    let cases = ["4", "3", "3", "4", "3"].map(|answer| ("", answer));
+    let result =
+        rig.expect(&scored(job("plaintext", "3", &cases)), "WrongAnswer Unjudged Unjudged WrongAnswer Accepted");
+    assert_eq!(result["score"]["score"], 15.0);
+    assert_eq!(result["score"]["max_score"], 100.0);
+    assert_eq!(result["score"]["groups"][2], json!({"name": "mixed", "score": 15.0, "max_score": 45.0}));
+    let result = rig.expect(&scored(job("c", "int", &cases)), &["CompileError"; 5].join(" "));
+    assert_eq!(result["score"]["score"], 0.0);
+}
+
+#[test]
+fn a_failing_checker_costs_no_points() {
+    let rig = Rig::new(Sandbox::Local, "python,plaintext", &[]);
+    let checker = jury("testlib", "import sys; sys.exit(int(open(sys.argv[1]).read()))");
+    let codes = scored(job("plaintext", "3", &["1", "0", "0", "3", "0"].map(|code| (code, ""))));
+    let result = rig.expect(&with(codes, "/check", json!({"checker": checker})), &["SystemRuntimeError"; 5].join(" "));
+    assert_eq!(result.get("score"), None);
+    assert!(result["cases"][0]["extraMessage"].as_str().unwrap().contains("secret/4"), "{result}");
+}
+
+fn scratch_files(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "python", &[]);
+    let writes = "open('log', 'x').write('a'); open('/tmp/log', 'x').write('a'); print(3)";
+    rig.expect(&obeying(&[(writes, "3"); 2]), "Accepted Accepted");
+}
+
+fn named_files(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "python", &[]);
+    let copies = "print('noise'); open('a.out', 'w').write(open('a.in', 'r+').read(5)); open('a.in', 'w')";
+    let too_much = "open('a.out', 'w').write('x' * (5 << 20))";
+    let job = obeying(&[(copies, "print"), (copies, "print"), ("print(3)", "3"), ("", "3"), (too_much, "")]);
+    let job = with(job, "/named_files", json!({"input": "a.in", "output": "a.out"}));
+    rig.expect(&job, "Accepted Accepted Accepted WrongAnswer OutpuLimitExceeded");
+}

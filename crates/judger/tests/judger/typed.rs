@@ -1,0 +1,60 @@
+//! Builders of jobs in the judger's own format.
+
+use serde_json::{Map, Value, json};
+
+pub const CPU: &str = "/program/limits/cpu_ms";
+
+pub fn program(language: &str, source: &str) -> Value {
+    json!({
+        "language": language,
+        "options": {},
+        "defaults": {"contest": {"online_judge": true}},
+        "source": {"text": source},
+        "limits": {"cpu_ms": 10_000, "memory_bytes": 64 << 20, "output_bytes": 4 << 20},
+        "compiler_limits": {"cpu_ms": 60_000, "memory_bytes": 1 << 30, "output_bytes": 64 << 20},
+        "message_bytes": 1000,
+    })
+}
+
+/// A checker or interactor in Python.
+pub fn jury(convention: &str, source: &str) -> Value {
+    json!({"convention": convention, "program": program("python", source), "arguments": []})
+}
+
+/// A job with these inputs and expected outputs, in the files `1.in`, `1.out` and so on.
+pub fn job(language: &str, source: &str, texts: &[(&str, &str)]) -> Value {
+    let mut files = Map::new();
+    let mut cases = Vec::new();
+    for (number, (input, answer)) in (1..).zip(texts) {
+        files.insert(format!("{number}.in"), json!({"text": input}));
+        files.insert(format!("{number}.out"), json!({"text": answer}));
+        cases.push(json!({
+            "name": format!("secret/{number}"),
+            "input": format!("{number}.in"),
+            "answer": format!("{number}.out"),
+            "is_sample": false,
+            "is_public": false,
+        }));
+    }
+    json!({
+        "origin": {"tenant": "default", "lane": "default", "weight": 4},
+        "program": program(language, source),
+        "named_files": {},
+        "check": "heng_comparison",
+        "files": files,
+        "cases": cases,
+        "policy": "all",
+        "groups": [],
+        "explain": "failures",
+    })
+}
+
+/// A Python program that must print 3.
+pub fn three(source: &str) -> Value {
+    job("python", source, &[("", "3")])
+}
+
+/// A Python program that executes the input of each case.
+pub fn obeying(texts: &[(&str, &str)]) -> Value {
+    job("python", "import os, sys, time\nexec(sys.stdin.read())", texts)
+}
