@@ -5,6 +5,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use judge_relay::actors::operator::rejudge_runner;
+use judge_relay_lab::judger::PrivateJudger;
 use judge_relay_store::migrations;
 use serde_json::Value;
 
@@ -56,7 +57,8 @@ async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
                         'judge_attempts', 'results', 'outbox_events', 'dead_letters', 'rejudge_batches', 'rejudge_items',
                         'event_replays', 'api_tokens', 'operator_actions', 'lanes', 'event_log', 'feed_readers', 'own_events',
                         'webhook_endpoints', 'webhook_deliveries', 'imported_submissions', 'submission_keys', 'cutover_rules',
-                        'display_names', 'my_cursor', 'my_board') group by table_name";
+                        'display_names', 'my_cursor', 'my_board', 'problem_versions', 'problem_files',
+                        'problem_file_chunks') group by table_name";
     let contents = database.rows(contents).await.join(";");
     // A migration adds this lane.
     let contents = contents.replace("from lanes", "from lanes where name <> 'run'");
@@ -166,4 +168,42 @@ async fn a_database_of_the_second_release_keeps_its_data_and_its_consumers_conti
         assert!(started.elapsed() < PATIENCE, "{found:#?}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
+}
+
+/// `format-3.sql.gz` is a dump of a database that version 0.2.0 wrote. It adds uploaded problems and real verdicts.
+#[actix::test]
+async fn the_third_release_keeps_its_verdicts() {
+    let database = TestDatabase::fresh().await;
+    restore_and_migrate(&database, "format-3").await;
+    let operate = |command: &str| {
+        let output = run(&database, &command.split(' ').collect::<Vec<_>>());
+        assert!(output.status.success(), "{command}: {output:?}");
+    };
+    let options = ["--sandbox", "local", "--only-languages", "c,cpp,python,rust"];
+    let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
+    judger.until_ready().await.unwrap();
+    operate("database original");
+    let variables = [
+        ("DATABASE_URL", &*database.stores.database_url),
+        ("HENG_BASE_URL", &judger.base_url()),
+        ("JUDGE_RELAY_KEEP_EVENTS_DAYS", "0"),
+        ("JUDGE_RELAY_KEEP_HISTORY_DAYS", "0"),
+    ];
+    let _service = Service::start(&variables, "judge_relay=info").await;
+
+    operate("lanes resume default");
+    until(&database.client, "select state from submissions where external_id = 'waits'", "judged").await;
+    let batch = database.row("select id from rejudge_batches where state = 'compared'").await;
+    operate(&format!("rejudge --tenant default apply {batch}"));
+    until(&database.client, "select state from rejudge_items", "applied").await;
+    operate("problems verify third --tenant default");
+
+    let same = "from submissions where external_id like 'same-%'";
+    let verdicts = format!("select external_id, verdict {same} order by 1");
+    let before = database.rows(&verdicts).await;
+    for id in database.rows(&format!("select id {same}")).await {
+        operate(&format!("rejudge --tenant default submission {id}"));
+    }
+    until(&database.client, &format!("select count(*) {same} and verdict_generation = 2"), "8").await;
+    assert_eq!(database.rows(&verdicts).await, before);
 }
