@@ -60,5 +60,6 @@ mod supervision;
 mod system_errors;
 mod tabular;
 mod terminal;
+mod typed_jobs;
 mod upgrade;
 mod webhooks;

@@ -61,6 +61,9 @@ pub const QUICK: [Program; 7] = [
     program("lacks a semicolon", "c", Verdict::CompileError, "int main(void) { return 0 }"),
 ];
 
+/// It holds its slot until the wall limit of each case.
+pub const SLEEPER: Program = program("sleeps", "python", Verdict::TimeLimitExceeded, "import time\ntime.sleep(60)");
+
 const HEAVY_HEADER: &str =
     "#include <regex>\nint main() { return std::regex_match(\"1 2\", std::regex(\"[0-9 ]+\")); }";
 

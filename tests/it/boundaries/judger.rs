@@ -7,12 +7,14 @@ use judge_relay::actors::PostTimedOut;
 use judge_relay::actors::delivery::controller_monitor::ControllerMonitor;
 use judge_relay::actors::periodic::Periodic;
 use judge_relay_controller::Controller;
+use judge_relay_fake_controller::{Config as FakeConfig, FakeController};
 use judge_relay_lab::judger::PrivateJudger;
 use judge_relay_operations::redaction::Clearance;
 use judge_relay_operations::status::Facts;
 use judge_relay_store::dead_letters::TenantScope;
 
 use crate::harness::engine::{Options, PATIENCE, Relay, on_relay};
+use crate::harness::problems::upload_pairs;
 use crate::harness::seed::TENANT;
 
 const HAS_STATUS: &str = "select report -> 'sandboxes' -> 0 is not null from controller_reports";
@@ -56,13 +58,20 @@ fn the_jobs_of_an_earlier_start_are_sent_again_and_cost_no_attempt() {
     before(judger, async |relay, judger| {
         let (accepted, unanswered) = (relay.submit("").await, relay.submit("").await);
         relay.rounds_until("select count(*) from judge_attempts where state = 'accepted'", "2").await;
-        let sql = format!("update judge_attempts set state = 'ambiguous' where submission_id = '{}'", unanswered.0);
+        let ambiguous = "update judge_attempts set state = 'ambiguous', answered_at = clock_timestamp()";
+        let sql = format!("{ambiguous} where submission_id = '{unanswered}'");
         relay.database.execute(&sql).await;
         poll(relay).await;
         relay.reconcile().await;
         assert_eq!(relay.standing(accepted).await, "judging 1 ∅");
+        assert_eq!(
+            relay.database.row("select distinct state from judge_attempts").await,
+            "accepted",
+            "both are listed"
+        );
 
         judger.kill().unwrap();
+        relay.database.execute(&sql).await;
         relay.rounds_until("select state from controller_state", "unreachable").await;
         judger.start_again().unwrap();
         let closed = "select count(*) from judge_attempts where close_reason = 'probe'";
@@ -115,5 +124,50 @@ fn free_slots_are_filled_at_once_and_an_unknown_language_is_parked_with_the_reas
         relay.rounds_until("select count(*) from submissions where state = 'parked' and attempts_used = 1", "9").await;
         let reasons = relay.database.rows("select distinct cause_class, message from dead_letters").await;
         assert!(reasons[0].starts_with("refused_400") && reasons[0].contains("environment.language"), "{reasons:?}");
+    });
+}
+
+#[test]
+fn a_listed_job_is_not_lost() {
+    let (judger, _sandbox) = without_working_sandbox();
+    before(judger, async |relay, _| {
+        relay.submit("").await;
+        relay.rounds_until("select state from judge_attempts", "accepted").await;
+        let long_ago = "update judge_attempts set deadline_at = now() - interval '1 hour', overtaken_at = now() - interval '1 hour'";
+        relay.database.execute(long_ago).await;
+        poll(relay).await;
+        relay.reconcile().await;
+        assert_eq!(relay.database.row("select state, deadline_at > now() from judge_attempts").await, "accepted t");
+    });
+}
+
+#[test]
+fn a_frozen_judger_is_reported() {
+    let (judger, _sandbox) = without_working_sandbox();
+    before(judger, async |relay, judger| {
+        judger.freeze().unwrap();
+        poll(relay).await;
+        assert!(has_problem(relay, "judger_frozen").await && !has_problem(relay, "observer_failing").await);
+        judger.kill().unwrap();
+    });
+}
+
+#[test]
+fn a_replaced_judge_costs_no_attempt() {
+    let (judger, _sandbox) = without_working_sandbox();
+    before(judger, async |relay, judger| {
+        upload_pairs(&relay.database.pool, TENANT, "p", &[("1", "1")]).await;
+        let enqueue = |key| format!("select enqueue_source('p', 'u', 'c', '// verdict: ac', '{key}', '{TENANT}')");
+        relay.database.execute(&enqueue("before")).await;
+        relay.rounds_until("select state from judge_attempts", "accepted").await;
+
+        judger.kill().unwrap();
+        let address = url::Url::parse(&judger.base_url()).unwrap().authority().parse().unwrap();
+        let _heng = FakeController::spawn_thread(FakeConfig { address, ..FakeConfig::default() }).unwrap();
+        let id = relay.database.row(&enqueue("after")).await;
+        relay
+            .rounds_until(&format!("select state, attempts_used from submissions where id = '{id}'"), "judged 1")
+            .await;
+        relay.rounds_until("select features from controller_state", "{}").await;
     });
 }

@@ -1,5 +1,8 @@
 //! The drill `real-programs`: `judge-relay judger` compiles and runs programs in two sandboxes, while it, a sandbox and a replica are
-//! killed. Each sandbox is a process that offers go-judge's API on top of the local sandbox.
+//! killed, and a sandbox is impaired. Each sandbox offers go-judge's API on top of the local sandbox.
+
+mod impairments;
+mod sleepers;
 
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
@@ -26,20 +29,20 @@ use crate::spawning::SpawningThread;
 pub(super) const DRILL: Drill = Drill {
     name: "real-programs",
     boundary: "the judger and its sandboxes",
-    what: "real programs are judged while the judger, a sandbox and a replica are killed; a contest submission overtakes a backlog",
+    what: "real programs are judged while the judger, a sandbox and a replica are killed, and a sandbox is impaired; a contest submission overtakes a backlog and sleeping jobs",
     size: Size { count: 400, replicas: 2, seconds: 60.0 },
     dies_at_points: false,
     kind: Kind::RealPrograms,
 };
 
-/// Each stage has its share of the submissions.
+/// The backlog and each kill have their share of the submissions. Those of the other stages come on top.
 const STAGES: usize = 4;
 /// A smaller share could be judged before its stage's fault.
 const SHARE_MIN: usize = 20;
 /// Items of one request.
 const BATCH: usize = 100;
-/// Seconds from the judger's start until the jobs of the earlier start are sent again: in full, and with `--short`.
-const RESEND_LIMITS: (f64, f64) = (10.0, 60.0);
+/// With `--short`, which may share its machine, every time has this limit instead of its own.
+const SHORT_LIMIT_SECONDS: f64 = 60.0;
 const BOTH_SLOTS_BUSY: &str =
     "(select count(*) from judge_attempts where finished_at is null and progress_at is not null) >= 2";
 const ALL_ENDED: &str = "not exists (select from submissions where state in ('pending', 'judging'))";
@@ -50,7 +53,7 @@ pub async fn serve_sandbox(port: u16) -> anyhow::Result<()> {
     std::future::pending().await
 }
 
-/// Starts a sandbox, whose files go into `directory`. Returns it with its URL.
+/// Starts a sandbox as a process, whose files go into `directory`. Returns it with its URL.
 fn sandbox(number: usize, directory: &Path, logs: &Path) -> anyhow::Result<(Replica, String)> {
     let (name, port) = (format!("sandbox-{number}"), free_port()?.to_string());
     let (spawner, log) = (Arc::new(SpawningThread::start(&name)?), logs.join(format!("{name}.log")));
@@ -63,7 +66,9 @@ fn sandbox(number: usize, directory: &Path, logs: &Path) -> anyhow::Result<(Repl
 pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     judge_relay_judger::check_local_sandbox().map_err(|why| anyhow!(why))?;
     let directory = tempfile::tempdir()?;
-    let (_first, first_url) = sandbox(1, directory.path(), course.logs)?;
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+    let first_url = format!("http://{}", listener.local_addr()?);
+    let first = judge_relay_judger::stand_in::serve(listener)?;
     let (mut second, second_url) = sandbox(2, directory.path(), course.logs)?;
     let options = ["--sandbox", &first_url, "--sandbox", &second_url, "--slots", "1", "--only-languages", "c,python"];
     let mut judger = PrivateJudger::start(std::env::current_exe()?, &options, Some(course.logs))?;
@@ -75,10 +80,13 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
 
     stages.until_working_sandboxes(2).await?;
     stages.overtake().await?;
+    stages.pass_sleepers().await?;
     stages.kill_sandbox(&mut second).await?;
     stages.kill_judger(&mut judger).await?;
     stages.kill_replica().await?;
+    stages.impair(&first).await?;
     judger.check_running()?;
+    stages.count_wrong_verdicts().await?;
     stages.examine().await
 }
 
@@ -139,10 +147,7 @@ impl Stages<'_> {
         ))
         .await?;
         let seconds = started.elapsed().as_secs_f64();
-        self.figure("from the judger's start until its lost jobs were sent again", seconds, "s");
-        if seconds > if self.course.is_short { RESEND_LIMITS.1 } else { RESEND_LIMITS.0 } {
-            self.report.violations.push(format!("the jobs of the earlier start were sent again after {seconds:.1} s"));
-        }
+        self.within("from the judger's start until its lost jobs were sent again", seconds, 10.0);
         self.until(ALL_ENDED).await?;
         let counted = self.number("select count(*) from submissions where attempts_used > 1").await?;
         if counted > 0.0 {
@@ -181,7 +186,7 @@ impl Stages<'_> {
         let duplicates_of_judging = self.repeated().await? as u64;
         let DrillReport { faults, figures, mut violations, .. } = self.report;
         violations.extend([environment.anomalies().await, self.client.heard().anomalies].concat());
-        if findings.judged != findings.submissions {
+        if findings.judged + sleepers::COUNT != findings.submissions {
             violations.push(format!("only {} of {} submissions have a verdict", findings.judged, findings.submissions));
         }
         let mut report =
@@ -235,6 +240,14 @@ impl Stages<'_> {
         let at_seconds = self.began.elapsed()?.as_secs_f64();
         self.report.faults.push(Injected { at_seconds, judged, what: what.to_owned() });
         Ok(())
+    }
+
+    /// Notes a time, and a violation if it is above its limit.
+    fn within(&mut self, name: &str, seconds: f64, limit: f64) {
+        self.figure(name, seconds, "s");
+        if seconds > if self.course.is_short { SHORT_LIMIT_SECONDS } else { limit } {
+            self.report.violations.push(format!("{name}: {seconds:.1} s"));
+        }
     }
 
     fn figure(&mut self, name: &str, value: f64, unit: &'static str) {
