@@ -39,6 +39,7 @@ mod interleaving;
 mod journey;
 mod keeping;
 mod kill_nine;
+mod languages;
 mod limits;
 mod operate;
 mod oracle;
