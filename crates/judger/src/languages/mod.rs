@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, bail, ensure};
 use judge_relay_protocol::job::{Defaults, File, Program};
+use judge_relay_protocol::judger_status::UNKNOWN_LANGUAGE;
 use judge_relay_protocol::problem::stored::LanguageOptions;
 use regex_lite::Regex;
 use serde_json::Value;
@@ -95,7 +96,7 @@ impl Languages {
 
     fn unknown(&self, name: &str) -> String {
         let known: Vec<&str> = self.all.iter().map(|language| language.name.as_str()).collect();
-        format!("{name:.64} is unknown to the judger; use one of {}, or add it with --languages", known.join(", "))
+        format!("{name:.64} {UNKNOWN_LANGUAGE}; use one of {}, or add it with --languages", known.join(", "))
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use judge_relay_protocol::judger_status::{FailedLanguage, SandboxStatus};
+use judge_relay_protocol::judger_status::{FailedLanguage, SandboxStatus, UNUSED_LANGUAGE};
 use log::Level;
 use tokio::time::Instant;
 
@@ -119,8 +119,9 @@ impl Member {
             let role = program.role.field();
             let language = &program.recipe.language.name;
             let reason = self.failure(language).filter(|_| !self.has_worked(language))?;
+            let state = if program.recipe.language.is_optional { UNUSED_LANGUAGE } else { "works in no sandbox" };
             Some(format!(
-                "judge.{role}.environment.language {language} failed its self-test, and no sandbox can judge this \
+                "judge.{role}.environment.language {language} failed its self-test, and {state} that could judge this \
                  request; install its toolchain. In {}, {reason}",
                 self.name
             ))
