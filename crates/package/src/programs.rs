@@ -103,7 +103,8 @@ pub fn jury_program(
     let Some(found) = paster.find(path) else { refuse!("the checker or interactor {path} is not among the files") };
     let Some(language) = language_of(&found) else {
         refuse!(
-            "the checker or interactor {path} must be a source in C, C++, Python 3, Java or Rust, with its extension"
+            "the checker or interactor {path} must be a source in C, C++, Python 3, Java, JavaScript, Go or Rust, \
+             with its extension"
         );
     };
     let source = if matches!(language, "c" | "cpp") { paster.paste(&found)? } else { paster.read(&found)? };
