@@ -108,3 +108,21 @@ async fn heng_controller_gets_pairs_with_a_deadline_that_fits_but_never_the_icpc
     assert!(parked[0].starts_with("unusable_problem the problem needs the ICPC rules"), "{parked:?}");
     assert_eq!(service.controller.with_journal(|journal| journal.jobs().len()), 1);
 }
+
+#[actix::test]
+async fn real_programs_get_scores() {
+    let options = ["--sandbox", "local", "--only-languages", "python"];
+    let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
+    judger.until_ready().await.unwrap();
+    let (service, database) = start(&[("HENG_BASE_URL", &judger.base_url())]).await;
+    upload(&service, &["--time-limit-ms", "10000", "--points", "1=40,2=60"]);
+    let programs = [
+        ("print(2)", "judged wrong_answer"),
+        ("print(max(3, len(open(0).readlines())))", "judged wrong_answer"),
+        ("print(len(open(0).readlines()))", "judged accepted"),
+    ];
+    for (source, expected) in programs {
+        until(&database, &submit(&service, source).await, expected).await;
+    }
+    assert_eq!(rows(&database, "select score from submissions order by id").await, ["40", "60", "100"]);
+}
