@@ -95,6 +95,7 @@ pub async fn judge(judging: Judging<'_>, compiled: impl AsyncFn()) -> Result<Fin
         }
         if needs_room {
             progress.borrow_mut().doubts.runs_alone = true;
+            progress.borrow_mut().lacks_room_in = Some(runner.name.clone());
             return Err(Stop::Repeat { prefers_other_sandbox: true });
         }
     }

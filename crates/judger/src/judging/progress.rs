@@ -25,6 +25,8 @@ pub struct Progress {
     programs: Vec<(String, Role, Rc<Compiled>)>,
     /// Failures of sandboxes since the last case ended.
     failures: u32,
+    /// The sandbox that last had too little room or memory for this job.
+    pub lacks_room_in: Option<String>,
     pub(super) doubts: Doubts,
 }
 

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::harness::{GoJudge, Rig, kinds_of, until, with};
 use crate::sandboxes::{judger, until_fault, until_working};
-use crate::scheduling::state;
+use crate::scheduling::{state, withdraw};
 use crate::typed::{CPU, job, jury, obeying, three};
 
 fn count(rig: &Rig, metric: &str, sandbox: &GoJudge) -> u32 {
@@ -44,6 +44,20 @@ fn a_run_is_repeated_elsewhere() {
     sandboxes[0].server.impair(Some(Impairment::StallOnce));
     assert_eq!(rig.expect(&three("print(3)"), "Accepted")["sandbox"], sandboxes[1].address.to_string());
     assert_eq!(count(&rig, "unconfirmed_failures", &sandboxes[0]), 1);
+}
+
+#[test]
+fn a_job_waits_for_a_sandbox_with_memory() {
+    let mut sandboxes = [GoJudge::start(), GoJudge::start()];
+    sandboxes.sort_by_key(GoJudge::url);
+    let rig = judger(&sandboxes.each_ref(), "python", &[]);
+    until_working(&rig, 2);
+    sandboxes[1].server.impair(Some(Impairment::LowMemory));
+    let in_healthy = rig.submit(&with(obeying(&[("time.sleep(999)", "")]), CPU, 60_000));
+    let waiting = rig.submit(&three("print(3)"));
+    until(|| (state(&rig, waiting) == Some(JobState::Yielded)).then_some(()));
+    withdraw(&rig, in_healthy);
+    assert_eq!(kinds_of(&rig.result(waiting)), "Accepted");
 }
 
 #[test]

@@ -27,7 +27,7 @@ pub fn state(rig: &Rig, job: u32) -> Option<JobState> {
     rig.status().jobs.iter().find(|held| held.id == job_id(job)).map(|held| held.state)
 }
 
-fn withdraw(rig: &Rig, job: u32) {
+pub fn withdraw(rig: &Rig, job: u32) {
     assert_eq!(rig.signed("DELETE", &format!("{JOBS}/{}", job_id(job)), "").word(), "204");
 }
 

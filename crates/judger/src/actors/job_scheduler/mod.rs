@@ -114,6 +114,13 @@ impl JobScheduler {
         free
     }
 
+    /// A job waits for another sandbox rather than return to one that had no room for it.
+    fn suits(&self, member: &Member, held: &Held) -> bool {
+        let had_room = |member: &Member| held.progress.borrow().lacks_room_in.as_ref() != Some(&member.name);
+        let has_better = || self.members.values().any(|other| had_room(other) && other.can_judge(&held.job));
+        member.can_judge(&held.job) && (had_room(member) || !has_better())
+    }
+
     /// The jobs that wait or run, with their numbers.
     fn unfinished(&self) -> impl Iterator<Item = (&u64, &Rc<Held>)> {
         self.running.iter().map(|(number, running)| (number, &running.held)).chain(&self.queue)
@@ -145,7 +152,7 @@ impl JobScheduler {
             if firsts.contains_key(&held.lane) {
                 continue;
             }
-            let able = members.iter().filter(|member| member.can_judge(&held.job));
+            let able = members.iter().filter(|member| self.suits(member, held));
             if let Some(best) = able.min_by_key(|member| !held.progress.borrow().has_programs_in(&member.name)) {
                 firsts.insert(held.lane, (*number, Rc::clone(&best.runner)));
             }
@@ -210,7 +217,7 @@ impl JobScheduler {
             Ok(finish) => self.finish(number, &finish, ctx),
             Err(Stop::Job(error)) => self.finish(number, &system_error(&held.job.spec, &format!("{error:#}")), ctx),
             Err(Stop::Repeat { prefers_other_sandbox }) => {
-                let able = self.free_members().into_iter().filter(|member| member.can_judge(&held.job));
+                let able = self.free_members().into_iter().filter(|member| self.suits(member, held));
                 let best = able.min_by_key(|member| (member.name == runner.name) == prefers_other_sandbox);
                 if let Some(runner) = best.map(|member| Rc::clone(&member.runner)) {
                     // The first run counts as the one that a slice grants.
