@@ -792,7 +792,8 @@ begin
             ('language', case when language is null then 'must be given'
                               when language !~ '^[ -~]{1,64}$' or language ~ '["\\]'
                               then 'must be 1 to 64 ASCII characters without quotes or backslashes, such as cpp' end),
-            ('source', case when source is null then 'must be given' end),
+            ('source', case when source is null then 'must be given'
+                            when octet_length(source) > 262144 then 'must have at most 262144 bytes (256 KiB)' end),
             ('options', case when jsonb_typeof(options) <> 'object' then 'must be an object'
                              when exists (select from jsonb_each(options) where key !~ '^[A-Za-z][A-Za-z0-9_]*$' or not (
                                  jsonb_typeof(value) in ('string', 'boolean') or value::text ~ '^-?[0-9]{1,15}([.]0+)?$'))
@@ -1121,11 +1122,22 @@ CREATE OR REPLACE FUNCTION public.link_problem_version()
  LANGUAGE plpgsql
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
+declare
+    version record;
 begin
     new.problem_version := substr(new.body, 24, 36);
+    -- The foreign key takes the same lock. A deletion either waits for this request, or is seen here.
+    select tenant, case_count, cpu_time_ms, compile_time_ms into version
+    from public.problem_versions where id = new.problem_version for key share;
+    if starts_with(version.tenant, '~deleted:') then
+        -- store::problems::deletion has the same text.
+        raise exception using errcode = 'invalid_parameter_value',
+            message = 'the problem was deleted; upload it again to judge its submissions';
+    end if;
     if new.case_count is null then
-        select case_count, cpu_time_ms, compile_time_ms into new.case_count, new.cpu_time_ms, new.compile_time_ms
-        from public.problem_versions where id = new.problem_version;
+        new.case_count := version.case_count;
+        new.cpu_time_ms := version.cpu_time_ms;
+        new.compile_time_ms := version.compile_time_ms;
     end if;
     return new;
 end
@@ -1254,6 +1266,19 @@ begin
 end
 $function$;
 
+CREATE OR REPLACE FUNCTION public.number_problem_version()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+begin
+    new.number := greatest(new.number, (
+        select max(number) + 1 from problem_versions
+        where tenant = '~deleted:' || new.tenant and problem_id = new.problem_id
+    ));
+    return new;
+end
+$function$;
+
 CREATE OR REPLACE FUNCTION public.own_events_lock()
  RETURNS bigint
  LANGUAGE sql
@@ -1327,8 +1352,9 @@ CREATE OR REPLACE FUNCTION public.queue_for_archive()
  SET search_path TO 'public', 'pg_temp'
 AS $function$
 begin
-    if exists (select from archive_switch) then
-        insert into archive_queue (line) select format('{"table": "%s", "row": %s}', tg_table_name, to_jsonb(deleted)) from deleted;
+    if exists (select from archive_switch) and current_setting('judge_relay.skip_archive', true) is distinct from 'on' then
+        insert into archive_queue (line)
+        select format('{"table": "%s", "row": %s}', tg_table_name, to_jsonb(deleted)) from deleted;
     end if;
     return null;
 end
@@ -1585,6 +1611,7 @@ CREATE OR REPLACE FUNCTION public.version_to_submit(tenant text, problem_id text
 AS $function$
     select v.id, v.case_count, v.cpu_time_ms, v.compile_time_ms,
            case when $4 <= v.source_room then null
+                when (select 'jobs' = any(features) from public.controller_state) then null
                 when not exists (select from public.submissions s where s.tenant in ($1, '~shadow:'::text || $1) and s.idempotency_key = $3)
                 then v.source_room end
     from public.problem_versions v where v.tenant = $1 and v.problem_id = $2 order by v.number desc limit 1

@@ -88,6 +88,7 @@ CREATE TABLE controller_state (
     state text COLLATE "C" NOT NULL DEFAULT 'available'::text,
     model jsonb NOT NULL DEFAULT '{}'::jsonb,
     started_until timestamp with time zone,
+    features text[] COLLATE "C",
     CONSTRAINT controller_state_pkey PRIMARY KEY (only_row),
     CONSTRAINT controller_state_only_row_check CHECK (only_row)
 ) WITH (fillfactor=25);
@@ -118,6 +119,14 @@ CREATE TABLE counter_moves (
     eligible integer[] NOT NULL,
     CONSTRAINT counter_moves_pkey PRIMARY KEY (id)
 ) WITH (autovacuum_vacuum_scale_factor=0.02, autovacuum_vacuum_threshold=5000);
+
+CREATE TABLE crash_suspects (
+    submission_id uuid NOT NULL,
+    generation integer NOT NULL,
+    crashes integer NOT NULL,
+    released_at timestamp with time zone,
+    CONSTRAINT crash_suspects_pkey PRIMARY KEY (submission_id, generation)
+);
 
 CREATE TABLE cutover_rules (
     tenant text COLLATE "C" NOT NULL,
@@ -349,6 +358,7 @@ CREATE TABLE instances (
     troubles jsonb NOT NULL DEFAULT '[]'::jsonb,
     awaits_decision boolean NOT NULL DEFAULT false,
     supports_problems boolean NOT NULL DEFAULT false,
+    supports_jobs boolean NOT NULL DEFAULT false,
     CONSTRAINT instances_pkey PRIMARY KEY (instance_id)
 ) WITH (fillfactor=50);
 
@@ -401,6 +411,8 @@ CREATE TABLE judge_attempts (
     is_graced boolean NOT NULL DEFAULT false,
     overtaken_at timestamp with time zone,
     refunded_at timestamp with time zone,
+    cases_done integer,
+    cases_total integer,
     CONSTRAINT judge_attempts_pkey PRIMARY KEY (judge_id),
     CONSTRAINT judge_attempts_submission_id_fkey FOREIGN KEY (submission_id) REFERENCES submissions(id) ON DELETE CASCADE,
     CONSTRAINT judge_attempts_closed_why CHECK ((state = 'closed'::text) = (close_reason IS NOT NULL)),
@@ -654,6 +666,7 @@ CREATE TABLE problem_versions (
     source_room integer NOT NULL,
     created_by text COLLATE "C" NOT NULL,
     created_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    details jsonb,
     is_scored boolean NOT NULL GENERATED ALWAYS AS (definition ? 'groups'::text) STORED,
     CONSTRAINT problem_versions_pkey PRIMARY KEY (id),
     CONSTRAINT problem_versions_tenant_problem_id_number_key UNIQUE (tenant, problem_id, number),

@@ -71,6 +71,11 @@ CREATE TRIGGER own_events_archived
     FOR EACH STATEMENT
     EXECUTE FUNCTION queue_for_archive();
 
+CREATE TRIGGER problem_versions_numbered
+    BEFORE INSERT ON problem_versions
+    FOR EACH ROW
+    EXECUTE FUNCTION number_problem_version();
+
 CREATE TRIGGER rejudge_items_format
     BEFORE INSERT OR UPDATE OF state ON rejudge_items
     FOR EACH ROW WHEN (current_setting('judge_relay.batch_format'::text, true) IS DISTINCT FROM '2'::text)

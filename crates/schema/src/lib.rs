@@ -506,6 +506,7 @@ pub const TABLES: &[&str] = &[
     "controller_state",
     "counted_scores",
     "counter_moves",
+    "crash_suspects",
     "cutover_rules",
     "data_losses",
     "dead_letters",
