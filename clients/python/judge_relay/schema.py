@@ -146,6 +146,42 @@ class OwnEventBody(TypedDict):
     schema_version: NotRequired[int | None]
 
 
+ProblemChangeKind: TypeAlias = Literal["added", "removed", "changed"]
+
+
+ProblemChangeSubject: TypeAlias = Literal[
+    "name",
+    "time_limit_ms",
+    "time_limit_guessed",
+    "time_rule",
+    "time_factor",
+    "memory_limit_mib",
+    "output_limit_mib",
+    "policy",
+    "comparison",
+    "checker",
+    "interactor",
+    "interactor_file",
+    "input_file",
+    "output_file",
+    "online_judge",
+    "open",
+    "group_points",
+    "group_rule",
+    "group_cases",
+    "group_requires",
+    "group_order",
+    "case_order",
+    "test_data",
+    "case",
+    "input",
+    "answer",
+    "sample",
+    "solution",
+    "skipped_solution",
+]
+
+
 class ProblemDetails(TypedDict):
     detail: str
     oldest_cursor: NotRequired[str | None]
@@ -297,12 +333,6 @@ class TimelineEvent(TypedDict):
     event: Happened
 
 
-class UploadedProblem(ProblemVersion):
-    changed: bool
-    outdated_verdicts: NotRequired[Count | None]
-    warnings: list[str]
-
-
 class Whereabouts(TypedDict):
     holder: str
     next: str
@@ -347,6 +377,14 @@ class JudgeDynamicFile(TypedDict):
 class JudgeLimits(TypedDict):
     compiler: JudgeCompilerLimits
     runtime: JudgeRuntimeLimits
+
+
+class ProblemChange(TypedDict):
+    after: NotRequired[str | None]
+    before: NotRequired[str | None]
+    kind: ProblemChangeKind
+    name: NotRequired[str | None]
+    subject: ProblemChangeSubject
 
 
 class Run(TypedDict):
@@ -410,6 +448,14 @@ class SubmissionList(TypedDict):
     next: NotRequired[str | None]
     next_url: NotRequired[str | None]
     search_incomplete: NotRequired[bool]
+
+
+class UploadedProblem(ProblemVersion):
+    changed: bool
+    changes: list[ProblemChange]
+    dry_run: bool
+    outdated_verdicts: NotRequired[Count | None]
+    warnings: list[str]
 
 
 class VerdictDetails(TypedDict):

@@ -420,6 +420,17 @@ export interface components {
             /** Format: int32 */
             schema_version?: number | null;
         };
+        ProblemChange: {
+            after?: string | null;
+            before?: string | null;
+            kind: components["schemas"]["ProblemChangeKind"];
+            name?: string | null;
+            subject: components["schemas"]["ProblemChangeSubject"];
+        };
+        /** @enum {string} */
+        ProblemChangeKind: "added" | "removed" | "changed";
+        /** @enum {string} */
+        ProblemChangeSubject: "name" | "time_limit_ms" | "time_limit_guessed" | "time_rule" | "time_factor" | "memory_limit_mib" | "output_limit_mib" | "policy" | "comparison" | "checker" | "interactor" | "interactor_file" | "input_file" | "output_file" | "online_judge" | "open" | "group_points" | "group_rule" | "group_cases" | "group_requires" | "group_order" | "case_order" | "test_data" | "case" | "input" | "answer" | "sample" | "solution" | "skipped_solution";
         ProblemDetails: {
             detail: string;
             oldest_cursor?: string | null;
@@ -665,6 +676,8 @@ export interface components {
         };
         UploadedProblem: components["schemas"]["ProblemVersion"] & {
             changed: boolean;
+            changes: components["schemas"]["ProblemChange"][];
+            dry_run: boolean;
             outdated_verdicts?: components["schemas"]["Count"] | null;
             warnings: string[];
         };
@@ -1658,6 +1671,8 @@ export interface operations {
                 samples?: string;
                 open?: boolean;
                 points?: string;
+                keep_options?: boolean;
+                dry_run?: boolean;
             };
             header?: never;
             path: {
