@@ -48,6 +48,11 @@ const ADDRESSES: &[(&str, &str, Role, &str)] = &[
     ("GET", "/v1/admin/problems", Role::Viewer, "problems list"),
     ("GET", "/v1/admin/problems/{problem_id}", Role::Viewer, "problems show"),
     ("PUT", "/v1/admin/problems/{problem_id}", Role::Operator, "problems upload"),
+    ("PATCH", "/v1/admin/problems/{problem_id}", Role::Operator, "problems set"),
+    ("DELETE", "/v1/admin/problems/{problem_id}", Role::Operator, "problems delete"),
+    ("POST", "/v1/admin/problems/{problem_id}/versions/{number}:restore", Role::Operator, "problems restore"),
+    ("GET", "/v1/admin/problems/{problem_id}/cases/{number}", Role::Operator, "problems case"),
+    ("GET", "/v1/admin/problems/{problem_id}/zip", Role::Operator, "problems download"),
     ("POST", "/v1/admin/event-replays", Role::Operator, "events replay"),
     ("GET", "/v1/admin/event-replays", Role::Viewer, "events list"),
     ("POST", "/v1/admin/event-replays/{id}:cancel", Role::Operator, "events cancel"),
@@ -122,7 +127,7 @@ fn every_address_for_operators_has_its_command() {
 /// These names do not exist, so an authorised call changes nothing.
 fn filled(path: &str) -> String {
     let path = path.replace("{id}", "01890000-0000-7000-8000-000000000000");
-    path.replace("{name}", "nobody").replace("{problem_id}", "nobody")
+    path.replace("{name}", "nobody").replace("{problem_id}", "nobody").replace("{number}", "1")
 }
 
 #[actix::test]

@@ -25,7 +25,7 @@ fn an_invalid_event_blocks_only_its_aggregate_until_it_is_repaired_or_skipped() 
         assert_eq!(delivered(relay).await, "b1");
         assert_eq!(command(relay, "quarantine list", 0)[0]["blocked_events"], 5);
         assert_eq!(command(relay, &format!("quarantine show {first}"), 0)["aggregate_id"], "a");
-        assert_eq!(command(relay, "outbox summary", 0)[4]["quarantined"], 1);
+        assert_eq!(command(relay, "outbox summary", 0)[5]["quarantined"], 1);
         let metrics = Metrics::fresh();
         gauge_collector::collect(relay.engine(), &metrics).await.unwrap();
         assert_eq!(metrics.outbox_quarantined.get(), 1.0);

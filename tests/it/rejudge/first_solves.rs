@@ -105,15 +105,18 @@ async fn accepts_of_the_previous_version_are_migrated() {
     database.accept(ann).await;
     counters::sum(&database.pool, 1_000).await.unwrap();
     database.judged(by("expired"), "Accepted").await;
+    // Scores depend on exclusions.
+    database.execute(include_str!("../../../migrations/2026-12-27-173000_scores/down.sql")).await;
     database.execute(include_str!("../../../migrations/2026-12-25-020100_first_solves/down.sql")).await;
     database.execute(include_str!("../../../migrations/2026-12-25-020000_exclusions/down.sql")).await;
-    let previous = "delete from __diesel_schema_migrations where version in ('20261225020000', '20261225020100');
+    let previous = "delete from __diesel_schema_migrations
+                    where version in ('20261225020000', '20261225020100', '20261227173000');
                     delete from submissions where id = (select id from submissions where user_id = 'expired' order by id limit 1);
                     create view mine as select user_id from first_accepts_now
                     where scope_id = 'contest' and accepted_count > 0 order by first_accepted_at";
     database.execute(previous).await;
     assert_eq!(database.rows("table mine").await, ["expired", "bob", "ann"]);
-    assert_eq!(migrations::run(&database.stores.database_url).await.unwrap().len(), 2);
+    assert_eq!(migrations::run(&database.stores.database_url).await.unwrap().len(), 3);
     assert_eq!(database.rows("table mine").await, ["expired", "ann", "bob"]);
     let table = "select user_id from first_accepts where scope_id = 'contest' order by first_accepted_at";
     assert_eq!(database.rows(table).await, ["revoked", "expired", "ann", "bob"]);
