@@ -37,7 +37,9 @@ impl Stages<'_> {
             self.until_working_sandboxes(2).await?;
         }
         let repeated = self.repeated().await? - repeated;
-        self.figure("jobs that the service repeated beside an impaired sandbox", repeated, "");
+        if repeated > 0.0 {
+            self.report.violations.push(format!("an impaired sandbox made the service repeat {repeated} jobs"));
+        }
         Ok(())
     }
 
