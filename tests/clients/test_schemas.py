@@ -79,7 +79,7 @@ class Schemas(unittest.TestCase):
             if "{" in path:
                 item |= next(iter(HTTP.get(path.split("/{")[0]).json().get("items", [])), {})
             known = {"id": item.get("id") or item["event_id"], "name": item["name"]}
-            self.call(method, path, **known, generation="1", problem_id="schemas")
+            self.call(method, path, **known, generation="1", number="1", problem_id="schemas")
 
     def test_every_event_of_a_submission_has_the_documented_payload(self) -> None:
         HTTP.get("/v1/events?judging=true")
