@@ -3,7 +3,7 @@
 name: judge-relay
 
 x-judge-relay: &judge-relay
-  image: judge-relay:0.2.0
+  image: judge-relay:0.3.0
   pull_policy: never
   restart: unless-stopped
   read_only: true
@@ -48,7 +48,7 @@ services:
     depends_on: [sandbox]
 
   sandbox:
-    image: judge-relay-sandbox:0.2.0
+    image: judge-relay-sandbox:0.3.0
     pull_policy: never
     build: deploy/go-judge
     restart: unless-stopped
