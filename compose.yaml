@@ -54,10 +54,11 @@ services:
     restart: unless-stopped
     # It makes namespaces and cgroups for the programs.
     privileged: true
+    # Under cgroup v2, go-judge divides the cgroup that it runs in. A private cgroup namespace hides its name.
     cgroup: host
     # Its file cache, which takes only the memory that it uses. This holds the largest cases in four slots: docs/sandbox.md.
     shm_size: ${SANDBOX_CACHE:-4g}
-    # Its log would show the token. Remove -silent only to find out why it does not start.
+    # -silent keeps the token out of the log with any image. Our image still logs warnings and errors.
     command: [-http-addr, ":5050", -parallelism, "${SLOTS:-2}", -file-timeout, 30m, -container-cred-start, "40000",
               -no-fallback, -silent]
     environment:

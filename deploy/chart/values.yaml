@@ -110,7 +110,8 @@ sandbox:
   replicas: 2
   # Jobs at once in each.
   slots: 2
-  # go-judge's flags as variables. Its log would show its token; turn the log on only to find out why it does not start.
+  # go-judge's flags as variables. ES_SILENT keeps the token out of the log with any image.
+  # The image of deploy/go-judge still logs warnings and errors.
   env: { ES_SILENT: true }
   # go-judge's file cache, which counts as memory. By default 512Mi, and 768Mi for each slot.
   cacheSize: ""

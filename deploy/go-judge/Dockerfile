@@ -15,3 +15,6 @@ RUN grep -F "source: $(ls -d /etc/java-*-openjdk)," /opt/mount.yaml
 
 # Programs run as users from this id on. As root, they could change the cached test data.
 ENV ES_CONTAINER_CRED_START=40000
+
+COPY --chmod=755 start /opt/start
+ENTRYPOINT ["/opt/start"]

@@ -36,7 +36,8 @@ spec:
         - name: go-judge
           image: {{ quote $sandbox.image }}
           imagePullPolicy: {{ .Values.imagePullPolicy }}
-          # It makes namespaces and cgroups for the programs.
+          # go-judge makes namespaces and cgroups for the programs. A privileged container also gets the host's
+          # cgroup namespace, which go-judge needs under cgroup v2.
           securityContext: { privileged: true }
           args: [-http-addr, ":5050", -parallelism, {{ quote $sandbox.slots }}, -file-timeout, 30m, -no-fallback,
                  -container-cred-start, "40000"]
