@@ -48,7 +48,8 @@ pub struct Judged {
 /// Starts everything. `sandbox` is `local` or the URL of a go-judge. Errors name what cannot run, and why.
 pub async fn start(sandbox: &str) -> anyhow::Result<Stack<PrivateJudger>> {
     if sandbox == "local" {
-        judge_relay_judger::check_local_sandbox().map_err(|why| anyhow!("{why}\n{ALTERNATIVES}"))?;
+        judge_relay_judger::check_local_sandbox(judge_relay_judger::Isolation::ANY)
+            .map_err(|why| anyhow!("{why}\n{ALTERNATIVES}"))?;
     }
     let options = ["--sandbox", sandbox];
     let mut judger = PrivateJudger::start_with(std::env::current_exe()?, &options, judger_variables(), None)?;

@@ -29,4 +29,4 @@ pub use app::Judger;
 #[cfg(feature = "lab")]
 pub use lab::{direct::judge_directly, stand_in};
 pub use options::{HELP, Options};
-pub use sandbox::local::check_local_sandbox;
+pub use sandbox::local::{Isolation, check_local_sandbox};

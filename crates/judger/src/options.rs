@@ -6,6 +6,8 @@ use std::path::PathBuf;
 use clap::builder::BoolishValueParser;
 use clap::{Parser, value_parser};
 
+use crate::Isolation;
+
 /// The end of `judger --help`.
 pub const HELP: &str = "\
 Secrets are read from the environment only:
@@ -22,6 +24,9 @@ pub struct Options {
     /// `local`, or URLs of go-judge servers, comma-separated; a host name stands for all its addresses
     #[arg(long, env = "JUDGER_SANDBOX", required = true, value_delimiter = ',', value_name = "local|URL")]
     pub sandbox: Vec<String>,
+    /// How `local` may isolate programs, comma-separated; it takes the first that works on this machine
+    #[arg(long, env = "JUDGER_ISOLATION", value_delimiter = ',', default_values_t = Isolation::DEFAULT.to_vec())]
+    pub isolation: Vec<Isolation>,
     /// Jobs at once in each sandbox; by default 2 for go-judge, and one per core for `local`
     #[arg(long, env = "JUDGER_SLOTS", value_parser = value_parser!(u16).range(1..=256))]
     pub slots: Option<u16>,

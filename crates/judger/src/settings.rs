@@ -62,9 +62,12 @@ impl Settings {
                  Listen on 127.0.0.1, use go-judge, or pass --allow-public-local",
                 options.listen
             );
-            let sandbox = LocalSandbox::new(folder.path(), languages.find("rust").is_some()).map_err(|cause| {
+            let with_rust = languages.find("rust").is_some();
+            let sandbox = LocalSandbox::new(folder.path(), &options.isolation, with_rust).map_err(|cause| {
                 anyhow!("--sandbox local: {cause}. Or use a go-judge server: --sandbox http://HOST:5050")
             })?;
+            let isolation = sandbox.isolation;
+            log::info!("the local sandbox's isolation is {isolation}. {}", isolation.gaps().join(" "));
             (vec![Source::Local(Arc::new(sandbox))], thread::available_parallelism().map_or(1, usize::from))
         } else {
             let access =

@@ -11,7 +11,8 @@ use crate::sandbox::{Command, Descriptor, End, File, Outcome};
 
 pub const ACCEPTED: End = End::Exited(42);
 pub const REJECTED: End = End::Exited(43);
-const FEEDBACK_FOLDER: &str = "/tmp/";
+/// The working folder, which is new for each run.
+const FEEDBACK_FOLDER: &str = "./";
 
 /// Runs the validator, and copies its message to descriptor 3.
 ///
@@ -22,7 +23,7 @@ const FEEDBACK_FOLDER: &str = "/tmp/";
 const WRAPPER: &str = r#"
 "$@" 3>&- 4>&-
 code=$?
-[ -s /tmp/judgemessage.txt ] && head -c 1024 /tmp/judgemessage.txt >&3
+[ -s judgemessage.txt ] && head -c 1024 judgemessage.txt >&3
 if [ $code = 43 ]; then
     timeout 0.1 cat >/dev/null
     [ "$(dd iflag=nonblock count=1 2>/dev/null && echo end)" = end ] || echo running >&4

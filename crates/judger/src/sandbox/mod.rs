@@ -111,7 +111,7 @@ impl Drop for File {
     }
 }
 
-/// It runs in a new working folder and with an empty `/tmp`, and may write to both.
+/// It runs in a new working folder and with an empty `$TMPDIR` or else `/tmp`, and may write to both.
 pub struct Command<'a> {
     pub arguments: Vec<String>,
     /// `NAME=value`, beside `PATH`.

@@ -118,8 +118,10 @@ impl Rig {
 
     pub fn start(flags: &[&str], token: &str) -> Result<Rig, String> {
         let listen = if flags.contains(&"--listen") { &[][..] } else { &["--listen", "127.0.0.1:0"] };
-        let options =
-            Options::try_parse_from([&["judger"], listen, flags].concat()).map_err(|error| error.to_string())?;
+        let has_isolation = flags.contains(&"--isolation") || std::env::var_os("JUDGER_ISOLATION").is_some();
+        let isolation = if has_isolation { &[][..] } else { &["--isolation", "bubblewrap,landlock,none"] };
+        let options = Options::try_parse_from([&["judger"], listen, isolation, flags].concat())
+            .map_err(|error| error.to_string())?;
         let token = token.to_owned();
         let environment =
             move |name: &str| Some(if name.starts_with("HENG_") { name.to_owned() } else { token.clone() });

@@ -72,7 +72,8 @@ fn a_failing_checker_costs_no_points() {
 
 fn scratch_files(sandbox: Sandbox) {
     let rig = Rig::new(sandbox, "python", &[]);
-    let writes = "open('log', 'x').write('a'); open('/tmp/log', 'x').write('a'); print(3)";
+    let writes =
+        "import tempfile; open('log', 'x').write('a'); open(tempfile.gettempdir() + '/log', 'x').write('a'); print(3)";
     rig.expect(&obeying(&[(writes, "3"); 2]), "Accepted Accepted");
 }
 

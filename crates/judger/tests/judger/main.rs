@@ -6,6 +6,7 @@ mod downloads;
 mod explanations;
 mod harness;
 mod icpc;
+mod isolation;
 mod jobs;
 mod manual;
 mod protocol;

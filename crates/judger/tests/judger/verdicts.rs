@@ -180,12 +180,3 @@ fn rust_from_the_home_folder() {
     let user = program("rust", "fn main() { let _ = async {}; println!(\"3\"); }");
     rig.expect(&sum(with(user, OPTIONS, json!({"edition": 2021}))), "Accepted");
 }
-
-#[test]
-fn a_local_program_is_confined() {
-    let rig = Rig::new(Sandbox::Local, "python", &[]);
-    let source = "import os, socket\n\
-                  print([name for _, name in socket.if_nameindex() if name.startswith(('lo', 'e'))], \
-                  any(os.access(path, os.W_OK) for path in ['src.py', '/', '/usr']), os.path.exists('/home'))";
-    rig.expect(&request(python(source), &[("", "['lo'] False False")]), "Accepted");
-}

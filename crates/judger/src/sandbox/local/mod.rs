@@ -1,27 +1,32 @@
-//! The local sandbox: bubblewrap hides the machine, and `watcher.c` inside it applies the limits. Not for hostile programs.
+//! The local sandbox: an [`Isolation`] hides the machine, and `watcher.c` applies the limits. Not for hostile programs.
 
+mod bubblewrap;
+mod isolation;
+mod launch;
+mod restriction;
 mod setup;
+mod system_calls;
+mod toolchains;
 
-use std::ffi::OsString;
 use std::fs;
-use std::io;
+use std::io::{self, PipeReader, PipeWriter};
 use std::os::unix::fs::PermissionsExt;
-use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
-use std::process::{self, Child, Stdio};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Stdio};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use futures_util::future::try_join_all;
+pub use isolation::Isolation;
+use launch::{Launch, Launcher, WORKING_FOLDER};
+use rustix::process::{Pid, Signal, kill_process};
 pub use setup::check_local_sandbox;
 use tempfile::TempDir;
 use tokio::io::AsyncReadExt;
-use tokio::net::unix::pipe::{Receiver, Sender};
+use tokio::net::unix::pipe::Receiver;
 use uuid::Uuid;
 
 use super::{
     Beginning, Command, Descriptor, End, ErrorOutput, File, Limits, Outcome, PROGRAM, SIGXFSZ, Sandbox, SandboxError,
-    TASKS_MAX,
 };
 use crate::content::{Content, beginning_of, read_file};
 use crate::work_folder;
@@ -31,26 +36,39 @@ const REPORT_LIMIT: Duration = Duration::from_secs(30);
 /// A compiler may write files of this size, as in go-judge, and the size of its program decides. gcc would report the signal for a
 /// file that is too large as an internal error.
 const COMPILER_FILE_BYTES: u64 = 256 << 20;
+/// The mode of the sandbox's files. Commands get hard links to them.
+const READ_ONLY: u32 = 0o500;
+const WRITABLE: u32 = 0o700;
 
 pub struct LocalSandbox {
     /// Holds the files, each named by its id.
     folder: PathBuf,
-    /// The arguments of bubblewrap that all commands share.
-    shared: Vec<OsString>,
+    pub isolation: Isolation,
+    launcher: Box<dyn Launcher>,
 }
 
 /// A started command. Dropping it ends all its processes and deletes its folder.
 struct Running {
-    bubblewrap: Child,
-    /// Has the working folder `w`, and a file for each descriptor that is written.
+    /// The watcher, or bubblewrap around it.
+    process: Child,
+    /// See [`Launch::folder`].
     folder: TempDir,
 }
 
 impl Drop for Running {
     fn drop(&mut self) {
-        drop(self.bubblewrap.kill());
-        drop(self.bubblewrap.wait());
+        // The process may have been suspended, and the wait must not hang.
+        for signal in [Signal::TERM, Signal::CONT] {
+            kill_process(Pid::from_child(&self.process), signal).unwrap_or(());
+        }
+        drop(self.process.wait());
     }
+}
+
+/// The pipes from and to the other command.
+struct Peer {
+    input: PipeReader,
+    output: PipeWriter,
 }
 
 #[async_trait(?Send)]
@@ -63,7 +81,7 @@ impl Sandbox for LocalSandbox {
         work_folder::restore(&self.folder)?;
         let file = self.new_file();
         content.link(&self.path(&file))?;
-        fs::set_permissions(self.path(&file), fs::Permissions::from_mode(0o700))?;
+        fs::set_permissions(self.path(&file), fs::Permissions::from_mode(READ_ONLY))?;
         Ok(file)
     }
 
@@ -73,16 +91,16 @@ impl Sandbox for LocalSandbox {
     }
 
     async fn run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
-        let mut running = commands.iter().map(|command| self.start(command)).collect::<Result<Vec<_>, _>>()?;
-        let mut pipes = Vec::new();
-        if let [one, other] = &mut running[..] {
-            pipes.extend([forward(one, other)?, forward(other, one)?]);
-        }
-        let outcomes = commands.iter().zip(&mut running).map(|(command, running)| self.finish(command, running));
-        let both = async { tokio::try_join!(try_join_all(outcomes), try_join_all(pipes)) };
+        let outcomes = async {
+            match commands {
+                [only] => Ok(vec![self.finish(only, self.start(only, None)?).await?]),
+                [first, second] => self.run_pair(first, second).await,
+                _ => Err(SandboxError::Failed("a run must have one or two commands".to_owned())),
+            }
+        };
         let limit = commands.iter().map(|command| command.limits.wall).max().unwrap_or_default() + REPORT_LIMIT;
-        let silent = |_| SandboxError::Failed(format!("bubblewrap has not ended after {limit:?}"));
-        Ok(tokio::time::timeout(limit, both).await.map_err(silent)??.0)
+        let silent = |_| SandboxError::Failed(format!("the sandbox's watcher has not ended after {limit:?}"));
+        tokio::time::timeout(limit, outcomes).await.map_err(silent)?
     }
 }
 
@@ -97,60 +115,99 @@ impl LocalSandbox {
         File { id: Uuid::new_v4().simple().to_string(), release: Box::new(release) }
     }
 
-    fn bubblewrap(&self) -> process::Command {
-        let mut bubblewrap = process::Command::new("bwrap");
-        // In a process group of its own, so that Ctrl-C drains the judger instead of ending the programs.
-        bubblewrap.args(&self.shared).stderr(Stdio::piped()).process_group(0);
-        bubblewrap
+    async fn run_pair(&self, first: &Command<'_>, second: &Command<'_>) -> Result<Vec<Outcome>, SandboxError> {
+        let (from_first, to_second) = io::pipe()?;
+        let (from_second, to_first) = io::pipe()?;
+        let outcomes = tokio::try_join!(
+            self.run_peer(first, Peer { input: from_second, output: to_second }),
+            self.run_peer(second, Peer { input: from_first, output: to_first }),
+        )?;
+        Ok(vec![outcomes.0, outcomes.1])
     }
 
-    /// bubblewrap ends with the thread that starts it, so this must not run on a thread of the blocking pool.
-    fn start(&self, command: &Command<'_>) -> Result<Running, SandboxError> {
+    /// Once the command has ended, the judger reads its input instead, so the other command can still write.
+    async fn run_peer(&self, command: &Command<'_>, peer: Peer) -> Result<Outcome, SandboxError> {
+        let unread = peer.input.try_clone()?;
+        let outcome = self.finish(command, self.start(command, Some(peer))?).await?;
+        tokio::io::copy(&mut Receiver::from_owned_fd(unread.into())?, &mut tokio::io::sink()).await?;
+        Ok(outcome)
+    }
+
+    fn start(&self, command: &Command<'_>, peer: Option<Peer>) -> Result<Running, SandboxError> {
         self.restore_watcher()?;
         let folder = tempfile::tempdir_in(&self.folder)?;
-        let work = folder.path().join("w");
-        fs::create_dir(&work)?;
-        let mut bubblewrap = self.bubblewrap();
-        bubblewrap.args(["--tmpfs", "/tmp", "--bind"]).arg(&work).args(["/w", "--chdir", "/w"]);
-        for (name, file) in &command.files {
-            if command.may_change_files {
-                fs::copy(self.path(file), work.join(name))?;
-            } else {
-                // A deleted file must not look like a failure of bubblewrap.
-                fs::metadata(self.path(file))?;
-                bubblewrap.arg("--ro-bind").arg(self.path(file)).arg(format!("/w/{name}"));
-            }
-        }
-        for (number, descriptor) in command.descriptors.iter().enumerate() {
-            let (written, inside) = (folder.path().join(number.to_string()), format!("/run/{number}"));
-            match (number, descriptor) {
-                (0, Descriptor::Read(file)) => bubblewrap.stdin(fs::File::open(self.path(file))?),
-                (0, Descriptor::Peer) => bubblewrap.stdin(Stdio::piped()),
-                (0, _) => bubblewrap.stdin(Stdio::null()),
-                (1, Descriptor::Peer) => bubblewrap.stdout(Stdio::piped()),
-                (1, Descriptor::Discard) => bubblewrap.stdout(Stdio::null()),
-                (1, _) => bubblewrap.stdout(fs::File::create(written)?),
-                (_, Descriptor::Read(file)) => bubblewrap.arg("--ro-bind").arg(self.path(file)).arg(inside),
-                (_, Descriptor::Message(_) | Descriptor::ErrorOutput(_)) => {
-                    fs::File::create(&written)?;
-                    bubblewrap.arg("--bind").arg(written).arg(inside)
-                }
-                _ => continue,
-            };
-        }
-        for (name, value) in command.environment.iter().filter_map(|pair| pair.split_once('=')) {
-            bubblewrap.args(["--setenv", name, value]);
-        }
         let is_compiler = command.kept_file == Some(PROGRAM);
         let output = command.limits.output.max(if is_compiler { COMPILER_FILE_BYTES } else { 0 });
-        bubblewrap.args(watcher(Limits { output, ..command.limits })).args(&command.arguments);
-        let cannot_start = |error| SandboxError::Failed(format!("bubblewrap cannot be started: {error}"));
-        Ok(Running { bubblewrap: bubblewrap.spawn().map_err(cannot_start)?, folder })
+        let mut launch = Launch {
+            folder: folder.path(),
+            linked: Vec::new(),
+            written: Vec::new(),
+            stdin: Stdio::null(),
+            stdout: Stdio::null(),
+            environment: command.environment.iter().filter_map(|pair| pair.split_once('=')).collect(),
+            limits: Limits { output, ..command.limits },
+            arguments: &command.arguments,
+        };
+        self.add_files(command, &mut launch)?;
+        self.add_descriptors(command, &mut launch)?;
+        if let Some(peer) = peer {
+            launch.stdin = peer.input.into();
+            launch.stdout = peer.output.into();
+        }
+        let process = self.launcher.launch(launch).map_err(|error| match error.kind() {
+            io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => SandboxError::WorkDiskFull,
+            _ => SandboxError::Failed(format!("the sandbox cannot be started: {error}")),
+        })?;
+        Ok(Running { process, folder })
     }
 
-    async fn finish(&self, command: &Command<'_>, running: &mut Running) -> Result<Outcome, SandboxError> {
+    fn add_files(&self, command: &Command<'_>, launch: &mut Launch<'_>) -> io::Result<()> {
+        fs::create_dir(launch.folder.join(WORKING_FOLDER))?;
+        for (name, file) in &command.files {
+            let relative = Path::new(WORKING_FOLDER).join(name);
+            let path = launch.folder.join(&relative);
+            fs::create_dir_all(path.parent().unwrap_or(launch.folder))?;
+            if command.may_change_files {
+                fs::copy(self.path(file), &path)?;
+                fs::set_permissions(path, fs::Permissions::from_mode(WRITABLE))?;
+            } else {
+                fs::hard_link(self.path(file), path)?;
+                launch.linked.push(relative);
+            }
+        }
+        Ok(())
+    }
+
+    /// The watcher inherits descriptors 0 and 1, and opens the others itself.
+    fn add_descriptors(&self, command: &Command<'_>, launch: &mut Launch<'_>) -> io::Result<()> {
+        for (number, descriptor) in command.descriptors.iter().enumerate() {
+            let name = PathBuf::from(number.to_string());
+            let path = launch.folder.join(&name);
+            match descriptor {
+                Descriptor::Empty | Descriptor::Discard | Descriptor::Peer => {}
+                Descriptor::Read(file) => {
+                    // Under Landlock, /dev/stdin works only for a file in the command's folder.
+                    fs::hard_link(self.path(file), &path)?;
+                    match number {
+                        0 => launch.stdin = fs::File::open(path)?.into(),
+                        _ => launch.linked.push(name),
+                    }
+                }
+                Descriptor::Output | Descriptor::Message(_) | Descriptor::ErrorOutput(_) => {
+                    let created = fs::File::create(path)?;
+                    match number {
+                        1 => launch.stdout = created.into(),
+                        _ => launch.written.push(name),
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn finish(&self, command: &Command<'_>, mut running: Running) -> Result<Outcome, SandboxError> {
         let mut report = Vec::new();
-        if let Some(stderr) = running.bubblewrap.stderr.take() {
+        if let Some(stderr) = running.process.stderr.take() {
             Receiver::from_owned_fd(stderr.into())?.read_to_end(&mut report).await?;
         }
         let mut outcome = read_report(&report, command.limits)?;
@@ -161,7 +218,7 @@ impl LocalSandbox {
             has_too_much_output |= metadata.len() > command.limits.output;
             let file = self.new_file();
             fs::rename(path, self.path(&file))?;
-            fs::set_permissions(self.path(&file), fs::Permissions::from_mode(0o700))?;
+            fs::set_permissions(self.path(&file), fs::Permissions::from_mode(READ_ONLY))?;
             io::Result::Ok(Some(file))
         };
         for (number, descriptor) in command.descriptors.iter().enumerate() {
@@ -182,20 +239,13 @@ impl LocalSandbox {
             }
         }
         if let Some(name) = command.kept_file {
-            outcome.kept_file = keep(running.folder.path().join("w").join(name))?;
+            outcome.kept_file = keep(running.folder.path().join(WORKING_FOLDER).join(name))?;
         }
         Ok(outcome.within_limits(has_too_much_output))
     }
 }
 
-/// The last arguments of bubblewrap before the command.
-fn watcher(limits: Limits) -> impl Iterator<Item = String> {
-    let Limits { cpu, wall, memory, stack, output } = limits;
-    let numbers = [cpu.as_millis() as u64, wall.as_millis() as u64, memory, output + 1, stack, TASKS_MAX];
-    ["--remount-ro", "/", "/watcher"].map(str::to_owned).into_iter().chain(numbers.map(|number| number.to_string()))
-}
-
-/// Without a report, the text is bubblewrap's own error.
+/// Without a report, the text is an error of the watcher or of bubblewrap.
 fn read_report(bytes: &[u8], limits: Limits) -> Result<Outcome, SandboxError> {
     let text = String::from_utf8_lossy(bytes);
     let line = text.lines().last().unwrap_or("it was killed");
@@ -223,18 +273,5 @@ fn read_report(bytes: &[u8], limits: Limits) -> Result<Outcome, SandboxError> {
             kept_file: None,
         })
     };
-    outcome().ok_or_else(|| SandboxError::Failed(format!("bubblewrap failed: {line}")))
-}
-
-/// Copies one command's output to the other's input, and discards it once the other has ended.
-fn forward(from: &mut Running, to: &mut Running) -> io::Result<impl Future<Output = Result<(), SandboxError>> + use<>> {
-    let pipes = from.bubblewrap.stdout.take().zip(to.bubblewrap.stdin.take());
-    let (output, input) = pipes.ok_or_else(|| io::Error::other("two commands must be peers"))?;
-    let (mut output, mut input) = (Receiver::from_owned_fd(output.into())?, Sender::from_owned_fd(input.into())?);
-    Ok(async move {
-        if tokio::io::copy(&mut output, &mut input).await.is_err() {
-            tokio::io::copy(&mut output, &mut tokio::io::sink()).await?;
-        }
-        Ok(())
-    })
+    outcome().ok_or_else(|| SandboxError::Failed(format!("the sandbox failed: {line}")))
 }

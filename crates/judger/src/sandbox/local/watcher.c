@@ -2,9 +2,12 @@
  *
  * Usage: watcher CPU_MS WALL_MS MEMORY_BYTES FILE_BYTES STACK_BYTES TASKS COMMAND...
  *
- * The command inherits descriptors 0 and 1, and gets /run/3 and /run/4 as further ones, if they exist. Its error output goes
- * through a pipe, so that the limit on files does not apply; /run/2 gets the beginning and the end of it.
+ * The command inherits descriptors 0 and 1, and gets ../3 and ../4 as further ones, if they exist. Its error output goes
+ * through a pipe, so that the limit on files does not apply; ../2 gets the beginning and the end of it.
  * The report is one line on descriptor 2: "report END NUMBER CPU_MICROSECONDS WALL_MS PEAK_BYTES", or "cannot-start TEXT".
+ * After SIGTERM, or once nobody reads descriptor 2, it ends the command without a report.
+ *
+ * It may share /proc with the whole machine, so it counts and ends only its own descendants.
  *
  * This is C because a forked child inherits its parent's peak memory, so the parent has to be tiny.
  */
@@ -12,10 +15,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -67,28 +72,76 @@ static number now_ms(void) {
     return now.tv_sec * 1000LL + now.tv_nsec / 1000000;
 }
 
-/* Sums up all other processes of the sandbox, so that the passes of a compiler count while they run. */
-static struct usage measure(void) {
-    struct usage sum = {0, 0, 0};
-    DIR *processes = opendir("/proc");
-    for (struct dirent *entry; processes && (entry = readdir(processes));) {
-        char path[32], line[1024];
-        int id = atoi(entry->d_name);
-        snprintf(path, sizeof path, "/proc/%d/stat", id);
-        FILE *file = id > 1 ? fopen(path, "r") : NULL;
-        if (!file) continue;
-        char *fields = fgets(line, sizeof line, file) ? strrchr(line, ')') : NULL;
-        fclose(file);
-        number user, system, children_user, children_system, threads, pages;
-        /* Fields 14 to 17, 20 and 24 of proc_pid_stat(5). */
-        const char *format = ") %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %lld %lld %lld %lld %*s %*s %lld %*s %*s %*s %lld";
-        if (!fields || sscanf(fields, format, &user, &system, &children_user, &children_system, &threads, &pages) != 6) continue;
-        sum.cpu_ms += (user + system + children_user + children_system) * 1000 / sysconf(_SC_CLK_TCK);
-        sum.memory += pages * sysconf(_SC_PAGESIZE);
-        sum.tasks += threads;
+/* Calls `visit` for each child of each thread of a process, and returns their number. */
+static int visit_children(pid_t parent, void (*visit)(pid_t, struct usage *), struct usage *sum) {
+    char path[64];
+    int count = 0;
+    snprintf(path, sizeof path, "/proc/%d/task", parent);
+    DIR *threads = opendir(path);
+    if (!threads) return 0;
+    for (struct dirent *entry; (entry = readdir(threads));) {
+        int thread = atoi(entry->d_name);
+        snprintf(path, sizeof path, "/proc/%d/task/%d/children", parent, thread);
+        FILE *children = thread ? fopen(path, "r") : NULL;
+        if (!children) continue;
+        for (pid_t child; fscanf(children, "%d", &child) == 1; count++) visit(child, sum);
+        fclose(children);
     }
-    if (processes) closedir(processes);
+    closedir(threads);
+    return count;
+}
+
+/* Adds a process with its descendants, so that the passes of a compiler count while they run. */
+static void add_usage(pid_t process, struct usage *sum) {
+    char path[32], line[1024];
+    snprintf(path, sizeof path, "/proc/%d/stat", process);
+    FILE *file = fopen(path, "r");
+    if (!file) return;
+    char *fields = fgets(line, sizeof line, file) ? strrchr(line, ')') : NULL;
+    fclose(file);
+    number user, system, children_user, children_system, threads, pages;
+    /* Fields 14 to 17, 20 and 24 of proc_pid_stat(5). */
+    const char *format = ") %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %lld %lld %lld %lld %*s %*s %lld %*s %*s %*s %lld";
+    if (!fields || sscanf(fields, format, &user, &system, &children_user, &children_system, &threads, &pages) != 6) return;
+    sum->cpu_ms += (user + system + children_user + children_system) * 1000 / sysconf(_SC_CLK_TCK);
+    sum->memory += pages * sysconf(_SC_PAGESIZE);
+    sum->tasks += threads;
+    visit_children(process, add_usage, sum);
+}
+
+static struct usage measure(pid_t command) {
+    struct usage sum = {0, 0, 0};
+    /* A kernel without CONFIG_PROC_CHILDREN lists no children. */
+    if (!visit_children(getpid(), add_usage, &sum)) add_usage(command, &sum);
     return sum;
+}
+
+static void kill_child(pid_t child, struct usage *unused) {
+    (void)unused;
+    kill(child, SIGKILL);
+}
+
+/* Ends the command's process group, and then those who have left it: each becomes our child when its parent dies. */
+static void end_descendants(pid_t command) {
+    kill(-command, SIGKILL);
+    while (visit_children(getpid(), kill_child, NULL) && wait(NULL) > 0) {}
+    while (waitpid(-command, NULL, 0) > 0) {}
+}
+
+static int is_judger_gone(void) {
+    struct pollfd report = {.fd = 2};
+    return poll(&report, 1, 0) > 0;
+}
+
+/* Under Landlock, a further domain keeps the command from sending signals to the watcher. Before Linux 6.12 the first
+ * call fails. The numbers are spelled out, because older headers lack them. */
+static void shield_watcher(void) {
+    enum { CREATE_RULESET = 444, RESTRICT_SELF = 446, SCOPE_SIGNAL = 2 };
+    struct {
+        number files, network, scopes;
+    } handled = {0, 0, SCOPE_SIGNAL};
+    long ruleset = syscall(CREATE_RULESET, &handled, sizeof handled, 0);
+    if (ruleset >= 0) syscall(RESTRICT_SELF, ruleset, 0);
 }
 
 static int limit(int resource, number value) {
@@ -111,28 +164,34 @@ static void start(char **command, number file_bytes, number stack_bytes) {
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     if (dup2(errors.pipe[1], 2) < 0) return;
-    /* A file to read is mounted read-only. */
-    if (open_as(3, "/run/3", O_WRONLY) < 0) open_as(3, "/run/3", O_RDONLY);
-    if (open_as(4, "/run/4", O_WRONLY) < 0) open_as(4, "/run/4", O_RDONLY);
+    /* A file to read cannot be opened for writing. */
+    if (open_as(3, "../3", O_WRONLY) < 0) open_as(3, "../3", O_RDONLY);
+    if (open_as(4, "../4", O_WRONLY) < 0) open_as(4, "../4", O_RDONLY);
+    if (setsid() < 0 || prctl(PR_SET_PDEATHSIG, SIGKILL)) return;
+    if (getppid() != 1) shield_watcher();
     /* No limit on the address space: it would turn too much memory into a crash. */
     if (limit(RLIMIT_FSIZE, file_bytes) || limit(RLIMIT_STACK, stack_bytes) || limit(RLIMIT_CORE, 0)) return;
-    execvp(command[0], command);
+    /* A program that was just written is busy while another starting process has inherited its descriptor. */
+    for (int tries = 0; execvp(command[0], command) && errno == ETXTBSY && tries < 1000; tries++) usleep(1000);
 }
 
 int main(int count, char **arguments) {
     if (count < 8) return 2;
     number cpu_ms = atoll(arguments[1]), wall_ms = atoll(arguments[2]), memory = atoll(arguments[3]), tasks = atoll(arguments[6]);
-    sigset_t child_ended;
-    sigemptyset(&child_ended);
-    sigaddset(&child_ended, SIGCHLD);
-    sigprocmask(SIG_BLOCK, &child_ended, NULL);
+    sigset_t awaited;
+    sigemptyset(&awaited);
+    sigaddset(&awaited, SIGCHLD);
+    sigaddset(&awaited, SIGTERM);
+    sigprocmask(SIG_BLOCK, &awaited, NULL);
+    /* The watcher adopts the command's orphans, and the command cannot reach the report through /proc. */
+    if (prctl(PR_SET_CHILD_SUBREAPER, 1) || prctl(PR_SET_DUMPABLE, 0)) return perror("prctl"), 2;
 
     /* Closed by a successful exec; otherwise it carries the error number. */
     int failure[2], error = 0;
     if (pipe2(failure, O_CLOEXEC) || pipe2(errors.pipe, O_CLOEXEC)) return perror("pipe"), 2;
     fcntl(errors.pipe[0], F_SETFL, O_NONBLOCK);
     fcntl(errors.pipe[0], F_SETPIPE_SZ, PIPE_BYTES);
-    errors.file = open("/run/2", O_WRONLY | O_CLOEXEC);
+    errors.file = open("../2", O_WRONLY | O_CLOEXEC);
     number began = now_ms();
     pid_t child = fork();
     if (child < 0) return perror("fork"), 2;
@@ -156,12 +215,17 @@ int main(int count, char **arguments) {
     number peak = 0;
     int status = 0;
     while (!end) {
-        sigtimedwait(&child_ended, NULL, read_errors() > 0 ? &short_interval : &interval);
+        siginfo_t sender;
+        int received = sigtimedwait(&awaited, &sender, read_errors() > 0 ? &short_interval : &interval);
+        if ((received == SIGTERM && sender.si_pid != child) || is_judger_gone()) {
+            end_descendants(child);
+            return 1;
+        }
         if (waitpid(child, &status, WNOHANG) == child) {
             end = WIFEXITED(status) ? "exit" : "signal";
             break;
         }
-        struct usage usage = measure();
+        struct usage usage = measure(child);
         if (usage.memory > peak) peak = usage.memory;
         if (usage.cpu_ms > cpu_ms) end = "cpu";
         else if (now_ms() - began > wall_ms) end = "wall";
@@ -169,9 +233,7 @@ int main(int count, char **arguments) {
         else if (usage.tasks > tasks) end = "signal", status = SIGKILL;
     }
     number took_ms = now_ms() - began;
-    /* Outside of a sandbox, this would end all processes of the user. */
-    kill(getpid() == 1 ? -1 : child, SIGKILL);
-    while (wait(NULL) > 0) {}
+    end_descendants(child);
     save_last_errors();
 
     /* The kernel's figures include short peaks between two measurements. */

@@ -64,7 +64,7 @@ fn sandbox(number: usize, directory: &Path, logs: &Path) -> anyhow::Result<(Repl
 }
 
 pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
-    judge_relay_judger::check_local_sandbox().map_err(|why| anyhow!(why))?;
+    judge_relay_judger::check_local_sandbox(judge_relay_judger::Isolation::ANY).map_err(|why| anyhow!(why))?;
     let directory = tempfile::tempdir()?;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let first_url = format!("http://{}", listener.local_addr()?);

@@ -1,0 +1,133 @@
+//! Isolation without namespaces: a new thread gives up its rights, and starts the watcher, which inherits that.
+//!
+//! Landlock decides which files can be opened, and [`system_calls`] refuses what Landlock does not cover. The hard links
+//! to cached files are protected by their mode, which a program can neither change nor override.
+
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::{fs, io, thread};
+
+use anyhow::ensure;
+use landlock::{
+    ABI, Access, AccessFs, CompatLevel, Compatible, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetStatus, Scope,
+    path_beneath_rules,
+};
+use rustix::thread::{CapabilitySet, CapabilitySets, capabilities, set_capabilities, set_no_new_privs};
+use seccompiler::BpfProgram;
+
+use super::launch::{Launch, Launcher, WORKING_FOLDER};
+use super::system_calls;
+use super::toolchains::{Toolchains, in_etc};
+use crate::sandbox::PATH;
+
+/// An older kernel enforces the part of this that it knows.
+const LANDLOCK_VERSION: ABI = ABI::V6;
+/// Stands in for `/tmp`, which is shared with the whole machine.
+const TEMPORARY_FOLDER: &str = "tmp";
+const DEVICES: [&str; 5] = ["/dev/full", "/dev/null", "/dev/random", "/dev/urandom", "/dev/zero"];
+/// Node.js does without these files if they are missing, but fails if they are refused.
+const OPENSSL_SETTINGS: [&str; 3] = ["/etc/ssl/openssl.cnf", "/etc/pki/tls/openssl.cnf", "/etc/crypto-policies"];
+
+pub struct Restriction {
+    watcher: PathBuf,
+    /// The value of `PATH`.
+    path: String,
+    /// `None` leaves only the watcher's limits.
+    rules: Option<Rules>,
+}
+
+struct Rules {
+    readable: Vec<PathBuf>,
+    filters: Vec<BpfProgram>,
+}
+
+impl Restriction {
+    pub fn limits_only(watcher: &Path, toolchains: &Toolchains) -> Restriction {
+        let path = match &toolchains.rust {
+            Some(toolchain) => format!("{}/bin:{PATH}", toolchain.display()),
+            None => PATH.to_owned(),
+        };
+        Restriction { watcher: watcher.to_owned(), path, rules: None }
+    }
+
+    pub fn landlock(watcher: &Path, toolchains: &Toolchains) -> anyhow::Result<Restriction> {
+        // Landlock hides the memory, environment and files of other processes in /proc.
+        let mut readable = vec![watcher.to_owned(), PathBuf::from("/proc")];
+        readable.extend(toolchains.system.iter().chain(&toolchains.rust).cloned());
+        readable.extend(OPENSSL_SETTINGS.map(PathBuf::from));
+        // Python would complain of a refused sitecustomize.py in each program's error output.
+        readable.extend(in_etc("python").chain(in_etc("pypy")));
+        let rules = Rules { readable, filters: system_calls::filters()? };
+        Ok(Restriction { rules: Some(rules), ..Restriction::limits_only(watcher, toolchains) })
+    }
+}
+
+impl Launcher for Restriction {
+    fn launch(&self, launch: Launch<'_>) -> io::Result<Child> {
+        let folder = launch.folder;
+        fs::create_dir(folder.join(TEMPORARY_FOLDER))?;
+        let mut watcher = Command::new(&self.watcher);
+        watcher.args(launch.watcher_arguments()).current_dir(folder.join(WORKING_FOLDER));
+        watcher.env_clear().env("PATH", &self.path).env("TMPDIR", folder.join(TEMPORARY_FOLDER));
+        watcher.envs(launch.environment);
+        watcher.stdin(launch.stdin).stdout(launch.stdout).stderr(Stdio::piped()).process_group(0);
+        let restrict_and_spawn = || {
+            drop_privileges()?;
+            if let Some(rules) = &self.rules {
+                rules.enforce(folder).map_err(io::Error::other)?;
+            }
+            watcher.spawn()
+        };
+        thread::scope(|scope| {
+            let thread = thread::Builder::new().spawn_scoped(scope, restrict_and_spawn)?;
+            thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        })
+    }
+}
+
+/// Root keeps only the capability to read, because its work folder may lie below another user's home folder.
+fn drop_privileges() -> io::Result<()> {
+    let kept = capabilities(None)?.effective & CapabilitySet::DAC_READ_SEARCH;
+    set_capabilities(None, CapabilitySets { effective: kept, permitted: kept, inheritable: CapabilitySet::empty() })?;
+    Ok(set_no_new_privs(true)?)
+}
+
+impl Rules {
+    /// Restricts the calling thread for good.
+    fn enforce(&self, folder: &Path) -> anyhow::Result<()> {
+        let everything = AccessFs::from_all(LANDLOCK_VERSION);
+        // The judger reads the descriptors' files afterwards, so a program must not replace one with a symbolic link.
+        let existing_files = AccessFs::from_file(LANDLOCK_VERSION);
+        let status = Ruleset::default()
+            .handle_access(everything)?
+            .scope(Scope::from_all(LANDLOCK_VERSION))?
+            .create()?
+            .add_rules(path_beneath_rules(&self.readable, AccessFs::from_read(LANDLOCK_VERSION)))?
+            .add_rules(path_beneath_rules(DEVICES, existing_files))?
+            .add_rules(path_beneath_rules([folder], existing_files))?
+            .add_rules(path_beneath_rules([folder.join(WORKING_FOLDER), folder.join(TEMPORARY_FOLDER)], everything))?
+            .restrict_self()?;
+        ensure!(status.ruleset != RulesetStatus::NotEnforced, "this kernel offers no Landlock");
+        for filter in &self.filters {
+            seccompiler::apply_filter(filter)?;
+        }
+        Ok(())
+    }
+}
+
+/// What Landlock cannot prevent on the running kernel.
+pub fn landlock_gaps() -> Vec<&'static str> {
+    let required = || Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
+    let mut gaps = vec![
+        "A program can make most system calls, and so exploit a flaw of the kernel.",
+        "A program can see the command lines of other processes, and whether a file exists.",
+    ];
+    if required().scope(Scope::Signal).is_err() {
+        gaps.push("A program can end this user's other processes, and so escape its limits. Linux 6.12 prevents that.");
+    }
+    if required().handle_access(AccessFs::Truncate).is_err() {
+        gaps.push("A program can empty files that this user owns. Linux 6.2 prevents that.");
+    }
+    gaps
+}

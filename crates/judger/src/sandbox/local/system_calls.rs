@@ -1,0 +1,107 @@
+//! The seccomp filters beside Landlock: system calls that reach other processes or files without opening a file.
+
+use std::collections::BTreeMap;
+
+use libc::c_long;
+use seccompiler::{
+    BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule,
+};
+
+// Calls that are newer than Linux 5.0 have the same number on all architectures. libc lacks these on some.
+const FCHMODAT2: c_long = 452;
+const SETXATTRAT: c_long = 463;
+const REMOVEXATTRAT: c_long = 466;
+const FILE_SETATTR: c_long = 469;
+/// On x86-64, a kernel may offer each call a second time with this bit in its number.
+const X32_BIT: c_long = 0x4000_0000;
+
+/// These calls fail.
+const REFUSED: &[c_long] = &[
+    // The network and the stores' sockets. io_uring can make sockets too.
+    libc::SYS_socket,
+    libc::SYS_connect,
+    libc::SYS_io_uring_setup,
+    // Memory, queues and keys that all processes of a user share. PostgreSQL has such memory.
+    libc::SYS_shmget,
+    libc::SYS_shmat,
+    libc::SYS_shmctl,
+    libc::SYS_semget,
+    libc::SYS_semop,
+    libc::SYS_semtimedop,
+    libc::SYS_semctl,
+    libc::SYS_msgget,
+    libc::SYS_msgsnd,
+    libc::SYS_msgrcv,
+    libc::SYS_msgctl,
+    libc::SYS_mq_open,
+    libc::SYS_mq_unlink,
+    libc::SYS_add_key,
+    libc::SYS_request_key,
+    libc::SYS_keyctl,
+    // Root's way to a file without its path.
+    libc::SYS_open_by_handle_at,
+];
+
+/// These calls change the attributes of any file that the user owns, or the priority of any of the user's processes.
+/// They report success and do nothing, because linkers and copying functions use them on their own files.
+const IGNORED: &[c_long] = &[
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_chmod,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_chown,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_lchown,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_utime,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_utimes,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_futimesat,
+    libc::SYS_fchmod,
+    libc::SYS_fchmodat,
+    FCHMODAT2,
+    libc::SYS_fchown,
+    libc::SYS_fchownat,
+    libc::SYS_utimensat,
+    libc::SYS_setxattr,
+    libc::SYS_lsetxattr,
+    libc::SYS_fsetxattr,
+    SETXATTRAT,
+    libc::SYS_removexattr,
+    libc::SYS_lremovexattr,
+    libc::SYS_fremovexattr,
+    REMOVEXATTRAT,
+    FILE_SETATTR,
+    libc::SYS_setpriority,
+];
+
+/// By system call, the arguments with which it is filtered. An empty list stands for any arguments.
+type Calls = BTreeMap<c_long, Vec<SeccompRule>>;
+
+pub fn filters() -> anyhow::Result<Vec<BpfProgram>> {
+    let mut refused = with_any_arguments(REFUSED);
+    // The limits of another process.
+    refused.insert(libc::SYS_prlimit64, if_argument(0, SeccompCmpOp::Ne, 0)?);
+    // A datagram socket can send to any address, also if it is one of a pair. SOCK_RAW has the same bit.
+    let datagram = libc::SOCK_DGRAM as u64;
+    refused.insert(libc::SYS_socketpair, if_argument(1, SeccompCmpOp::MaskedEq(datagram), datagram)?);
+    Ok(vec![answering(refused, libc::EACCES as u32)?, answering(with_any_arguments(IGNORED), 0)?])
+}
+
+fn with_any_arguments(calls: &[c_long]) -> Calls {
+    calls.iter().map(|call| (*call, Vec::new())).collect()
+}
+
+fn if_argument(index: u8, comparison: SeccompCmpOp, value: u64) -> anyhow::Result<Vec<SeccompRule>> {
+    let condition = SeccompCondition::new(index, SeccompCmpArgLen::Dword, comparison, value)?;
+    Ok(vec![SeccompRule::new(vec![condition])?])
+}
+
+/// A filter that answers these calls with an error number, and allows all others.
+fn answering(mut calls: Calls, error_number: u32) -> anyhow::Result<BpfProgram> {
+    if cfg!(target_arch = "x86_64") {
+        calls.extend(calls.clone().into_iter().map(|(call, rules)| (call | X32_BIT, rules)));
+    }
+    let architecture = std::env::consts::ARCH.try_into()?;
+    Ok(SeccompFilter::new(calls, SeccompAction::Allow, SeccompAction::Errno(error_number), architecture)?.try_into()?)
+}
