@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::builder::BoolishValueParser;
-use clap::{Parser, value_parser};
+use clap::{ArgAction, Parser, value_parser};
 
 use crate::Isolation;
 
@@ -30,6 +30,10 @@ pub struct Options {
     /// Jobs at once in each sandbox; by default 2 for go-judge, and one per core for `local`
     #[arg(long, env = "JUDGER_SLOTS", value_parser = value_parser!(u16).range(1..=256))]
     pub slots: Option<u16>,
+    /// Let a job run further cases in the idle slots of its sandbox
+    #[arg(long, env = "JUDGER_PARALLEL_CASES", default_value_t = true, value_name = "true|false")]
+    #[arg(action = ArgAction::Set, value_parser = BoolishValueParser::new(), hide_possible_values = true)]
+    pub parallel_cases: bool,
     /// Address of the HTTP server
     #[arg(long, env = "JUDGER_LISTEN", default_value = "127.0.0.1:8180", value_name = "IP:PORT")]
     pub listen: SocketAddr,
@@ -65,7 +69,7 @@ pub struct Options {
     #[arg(long, env = "JUDGER_CACHE_BYTES", default_value_t = 2 << 30, value_name = "BYTES")]
     pub cache_bytes: u64,
     /// Size of the test data that stays in each sandbox between jobs
-    #[arg(long, env = "JUDGER_SANDBOX_CACHE_BYTES", default_value_t = 256 << 20, value_name = "BYTES")]
+    #[arg(long, env = "JUDGER_SANDBOX_CACHE_BYTES", default_value_t = 1 << 30, value_name = "BYTES")]
     pub sandbox_cache_bytes: u64,
     /// Where the judger makes its private folder; by default the system's temporary folder
     #[arg(long, env = "JUDGER_WORK_DIR", value_name = "FOLDER")]

@@ -9,7 +9,7 @@ use super::confirmation::{Allowance, Doubt};
 use super::{Runner, cut};
 use crate::content::Content;
 use crate::job::{AdmittedProgram, Role};
-use crate::languages::Recipe;
+use crate::languages::{Recipe, header};
 use crate::sandbox::{Command, Descriptor, End, File, Limits, PROGRAM, SandboxError};
 
 const MESSAGE_BYTES_MAX: usize = 10 << 10;
@@ -98,12 +98,21 @@ impl Runner {
     ) -> Result<Compilation, SandboxError> {
         let may_be_fault = |compilation: &Compilation| compilation.doubt.is_some_and(Doubt::may_pass);
         let recipe = recipe_for(program, source).await?;
-        let first = self.compile_once(program, &recipe, source, allowance).await?;
+        // Only a success with the header counts, so the header can neither cause a compile error nor change its message.
+        if program.role == Role::User
+            && let Some(header) = self.header_for(&recipe).await
+        {
+            match self.compile_once(program, &recipe, source, Some(&header), allowance).await {
+                Ok(Compilation { result: Err(_), .. }) | Err(SandboxError::TooLarge(_)) => {}
+                other => return other,
+            }
+        }
+        let first = self.compile_once(program, &recipe, source, None, allowance).await?;
         if first.result.is_ok() || may_be_fault(&first) {
             return Ok(first);
         }
         for fallback in std::iter::successors(recipe.fallback.as_deref(), |recipe| recipe.fallback.as_deref()) {
-            let next = self.compile_once(program, fallback, source, allowance).await?;
+            let next = self.compile_once(program, fallback, source, None, allowance).await?;
             if next.result.is_ok() || may_be_fault(&next) {
                 return Ok(next);
             }
@@ -116,6 +125,7 @@ impl Runner {
         program: &AdmittedProgram,
         recipe: &Recipe,
         source: &Content,
+        precompiled: Option<&File>,
         allowance: Allowance,
     ) -> Result<Compilation, SandboxError> {
         let compiled = |file| Rc::new(Compiled { file, recipe: recipe.clone() });
@@ -132,13 +142,19 @@ impl Runner {
         files.extend(testlib.as_deref().map(|file| ("testlib.h", file)));
         let message = Descriptor::Message(MESSAGE_BYTES_MAX);
         let limits = allowance.widen(program.spec.compiler_limits.into());
-        let command = Command {
+        let mut command = Command {
             environment: &recipe.environment,
             files,
             may_change_files: true,
             kept_file: Some(PROGRAM),
             ..Command::new(recipe.compile.clone(), vec![Descriptor::Empty, message, message], limits)
         };
+        if let Some(precompiled) = precompiled {
+            command.files.push((header::PATH, precompiled));
+            command.arguments.extend(header::ARGUMENTS.map(str::to_owned));
+            // g++ changes none of its files, and a copy of the header would take long.
+            command.may_change_files = false;
+        }
         let [mut outcome] = self.run([command]).await?;
         let message = outcome.messages.concat();
         let result =

@@ -103,6 +103,8 @@ pub struct Doubts {
     pub allowance: Allowance,
     /// Whether the current step must have its sandbox to itself, because neighbours may have taken its memory or room.
     pub runs_alone: bool,
+    /// Whether the job borrows no more slots, because its own cases may have got in each other's way.
+    pub runs_one_by_one: bool,
 }
 
 /// A failed run that has not been confirmed yet.
@@ -113,15 +115,17 @@ struct OpenDoubt {
 }
 
 impl Judging<'_> {
-    /// Returns `Ok` if the result of this step counts. The caller still holds the step's output, so a store that this
-    /// output has filled is still full.
+    /// The caller still holds the step's output, so a store that this output has filled is still full.
+    pub(super) async fn rule_out_lasting_fault(&self, step: Step, doubt: Option<Doubt>) -> Result<(), Stop> {
+        let Some(doubt) = doubt else { return Ok(()) };
+        let checked = self.check_sandbox(step, doubt).await;
+        checked.inspect_err(|_| Counter::UnconfirmedFailures.count(&self.runner.name))
+    }
+
+    /// Returns `Ok` if the result of this step counts. A lasting fault must have been ruled out.
     pub(super) async fn confirm(&self, step: Step, doubt: Option<Doubt>) -> Result<(), Stop> {
-        if let Some(doubt) = doubt {
-            let checked = self.rule_out_lasting_fault(step, doubt).await;
-            checked.inspect_err(|_| Counter::UnconfirmedFailures.count(&self.runner.name))?;
-            if doubt.may_pass() {
-                self.rule_out_passing_fault(step, doubt).await?;
-            }
+        if let Some(doubt) = doubt.filter(|doubt| doubt.may_pass()) {
+            self.rule_out_passing_fault(step, doubt).await?;
         }
         let doubts = &mut self.progress.borrow_mut().doubts;
         for open in doubts.open.extract_if(.., |open| open.step == step) {
@@ -142,7 +146,7 @@ impl Judging<'_> {
         Ok(())
     }
 
-    async fn rule_out_lasting_fault(&self, step: Step, doubt: Doubt) -> Result<(), Stop> {
+    async fn check_sandbox(&self, step: Step, doubt: Doubt) -> Result<(), Stop> {
         let is_compiler = matches!(step, Step::Compile(_));
         self.runner.check_room(if is_compiler { ROOM_AFTER_COMPILER } else { ROOM_AFTER_RUN }).await?;
         if let Doubt::Killed { memory } = doubt {

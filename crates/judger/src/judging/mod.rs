@@ -1,4 +1,4 @@
-//! Judges a job in one sandbox: get the data, compile, and run the cases in order.
+//! Judges a job in one sandbox: get the data, compile, and run the cases.
 //!
 //! All that a job has achieved is in its [`Progress`]. So the future of [`judge`] may be dropped at any time, and the
 //! job continues later, in any sandbox, with its first unfinished case.
@@ -9,8 +9,11 @@ mod compiler;
 mod confirmation;
 mod dialogue;
 mod explanation;
+mod headers;
 mod icpc;
+mod idle_slots;
 mod known_good;
+mod parallel;
 mod progress;
 mod rulings;
 mod runner;
@@ -21,8 +24,8 @@ use std::rc::Rc;
 use anyhow::{Context, anyhow};
 use cases::CaseRun;
 use compiler::{Compiled, Executable};
-use confirmation::Step;
-use judge_relay_protocol::job::result::{Finish, Kind};
+use confirmation::{Doubt, Step};
+use judge_relay_protocol::job::result::{CaseResult, Explanation, Finish, Kind};
 pub use progress::{Progress, deciding_kind, system_error};
 pub use runner::Runner;
 
@@ -66,6 +69,13 @@ pub struct Judging<'a> {
     pub progress: &'a RefCell<Progress>,
 }
 
+/// The result of one run of a case, in which no lasting fault of the sandbox had a part.
+struct JudgedCase {
+    result: CaseResult,
+    explanation: Option<Explanation>,
+    doubt: Option<Doubt>,
+}
+
 /// Awaits `compiled` before the cases. Lost files and full stores are repaired here, as far as that is possible.
 pub async fn judge(judging: Judging<'_>, compiled: impl AsyncFn()) -> Result<Finish, Stop> {
     let Judging { runner, data, progress, .. } = judging;
@@ -95,6 +105,7 @@ pub async fn judge(judging: Judging<'_>, compiled: impl AsyncFn()) -> Result<Fin
         }
         if needs_room {
             progress.borrow_mut().doubts.runs_alone = true;
+            progress.borrow_mut().doubts.runs_one_by_one = true;
             progress.borrow_mut().lacks_room_in = Some(runner.name.clone());
             return Err(Stop::Repeat { prefers_other_sandbox: true });
         }
@@ -116,13 +127,8 @@ impl Judging<'_> {
             }
         }
         compiled().await;
-        loop {
-            let next = progress.borrow_mut().next_case(&job.spec);
-            match next {
-                Some(index) => self.judge_case(index, &executables, archive.as_deref()).await?,
-                None => return Ok(progress.borrow().finish(&job.spec, Kind::Unjudged, &runner.name)),
-            }
-        }
+        self.judge_cases(&executables, archive.as_deref()).await?;
+        Ok(progress.borrow().finish(&job.spec, Kind::Unjudged, &runner.name))
     }
 
     /// The inner error is the kind of all cases of a job whose program does not compile.
@@ -137,6 +143,7 @@ impl Judging<'_> {
         let runs_alone = progress.borrow().doubts.runs_alone;
         let _turn = runner.turn(runs_alone).await;
         let compilation = runner.compile(program, &source, allowance).await?;
+        self.rule_out_lasting_fault(Step::Compile(program.role), compilation.doubt).await?;
         self.confirm(Step::Compile(program.role), compilation.doubt).await?;
 
         let mut progress = progress.borrow_mut();
@@ -152,12 +159,13 @@ impl Judging<'_> {
         }
     }
 
+    /// Earlier cases may still run. Their results can make the doubt and the explanation needless, but never needed.
     async fn judge_case(
         &self,
         index: usize,
         executables: &[Executable<'_>],
         archive: Option<&Archive>,
-    ) -> Result<(), Stop> {
+    ) -> Result<JudgedCase, Stop> {
         let Judging { job, runner, progress, .. } = *self;
         let case = &job.spec.cases[index];
         let input = self.file(&case.input, archive).await?;
@@ -175,18 +183,17 @@ impl Judging<'_> {
             input,
             answer,
             allowance: progress.borrow().doubts.allowance,
-            needs_error_end: progress.borrow().is_explained(&job.spec, Kind::RuntimeError),
+            needs_error_end: progress.borrow().is_explained(&job.spec, index, Kind::RuntimeError),
         };
         let runs_alone = progress.borrow().doubts.runs_alone;
         let _turn = runner.turn(runs_alone).await;
         let trial = run.run().await?;
-        let doubt = trial.doubt.filter(|_| progress.borrow().can_change_result(&job.spec, trial.ruling.kind));
-        self.confirm(Step::Case(index), doubt).await?;
+        let doubt = trial.doubt.filter(|_| progress.borrow().can_change_result(&job.spec, index, trial.ruling.kind));
+        self.rule_out_lasting_fault(Step::Case(index), doubt).await?;
 
-        let is_explained = progress.borrow().is_explained(&job.spec, trial.ruling.kind);
+        let is_explained = progress.borrow().is_explained(&job.spec, index, trial.ruling.kind);
         let explanation = if is_explained { Some(run.explain(index, &trial).await?) } else { None };
-        progress.borrow_mut().add_case(&job.spec, trial.result(), explanation);
-        Ok(())
+        Ok(JudgedCase { result: trial.result(), explanation, doubt })
     }
 
     async fn file(&self, name: &str, archive: Option<&Archive>) -> anyhow::Result<Content> {

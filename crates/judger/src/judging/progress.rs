@@ -21,6 +21,8 @@ const FAILURES_MAX: u32 = 3;
 pub struct Progress {
     /// Has the cases that have ended or were skipped.
     finish: Finish,
+    /// Whether one of those cases is not accepted.
+    has_failure: bool,
     /// The compiled programs, each with the name of the sandbox that has its file.
     programs: Vec<(String, Role, Rc<Compiled>)>,
     /// Failures of sandboxes since the last case ended.
@@ -66,6 +68,7 @@ impl Progress {
     pub(super) fn add_case(&mut self, job: &Job, case: CaseResult, explanation: Option<Explanation>) {
         let name = job.cases.get(self.cases_done()).map(|case| case.name.clone()).unwrap_or_default();
         let message = cut(&case.message, MESSAGES_BYTES_MAX / job.cases.len().max(1)).to_owned();
+        self.has_failure |= case.kind != Kind::Accepted;
         self.finish.result.cases.push(CaseResult { name, message, ..case });
         self.finish.explanations.extend(explanation);
         self.failures = 0;
@@ -75,7 +78,7 @@ impl Progress {
     /// Skips the cases that the policy leaves out, and returns the index of the next one to run.
     pub(super) fn next_case(&mut self, job: &Job) -> Option<usize> {
         while self.cases_done() < job.cases.len() && self.failure_that_voids_score(job).is_none() {
-            if job.policy == Policy::All || !self.has_failure() || self.matters_for_score(job) {
+            if self.needs_case(job, self.cases_done()) {
                 return Some(self.cases_done());
             }
             self.add_case(job, CaseResult::default(), None);
@@ -83,18 +86,21 @@ impl Progress {
         None
     }
 
-    /// Whether this kind for the current case can change the score or the verdict, in any order of verdicts.
-    pub(super) fn can_change_result(&self, job: &Job, kind: Kind) -> bool {
-        self.finish.result.cases.iter().all(|earlier| earlier.kind != kind) || self.matters_for_score(job)
+    /// Whether the policy asks for a case, by the results so far.
+    pub(super) fn needs_case(&self, job: &Job, case: usize) -> bool {
+        job.policy == Policy::All || !self.has_failure || self.matters_for_score(job, case)
     }
 
-    /// Whether the current case gets an explanation if it has this kind.
-    pub(super) fn is_explained(&self, job: &Job, kind: Kind) -> bool {
+    /// Whether this kind for a case can change the score or the verdict, in any order of verdicts.
+    pub(super) fn can_change_result(&self, job: &Job, case: usize, kind: Kind) -> bool {
+        self.finish.result.cases.iter().all(|earlier| earlier.kind != kind) || self.matters_for_score(job, case)
+    }
+
+    /// Whether a case gets an explanation if it has this kind.
+    pub(super) fn is_explained(&self, job: &Job, case: usize, kind: Kind) -> bool {
         let is_requested = match job.explain {
             Explain::Nothing => false,
-            Explain::Failures => {
-                kind != Kind::Accepted && (!self.has_failure() || job.cases[self.cases_done()].is_sample)
-            }
+            Explain::Failures => kind != Kind::Accepted && (!self.has_failure || job.cases[case].is_sample),
             Explain::Every => true,
         };
         is_requested && self.finish.explanations.len() < EXPLANATIONS_MAX
@@ -117,14 +123,10 @@ impl Progress {
         finish
     }
 
-    fn has_failure(&self) -> bool {
-        deciding_kind(&self.finish) != Kind::Accepted
-    }
-
-    fn matters_for_score(&self, job: &Job) -> bool {
+    fn matters_for_score(&self, job: &Job, case: usize) -> bool {
         let cases = &self.finish.result.cases;
         let has_failed = |index: usize| cases.get(index).is_some_and(|case| case.kind != Kind::Accepted);
-        scoring::matters(&job.groups, cases.len(), has_failed)
+        scoring::matters(&job.groups, case, has_failed)
     }
 
     /// The service takes the first failing case as the verdict, so a later failure of the judge would silently cost points.

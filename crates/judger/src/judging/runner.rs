@@ -7,6 +7,8 @@ use bytes::Bytes;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::compiler::Compilation;
+use super::headers::Headers;
+use super::idle_slots::IdleSlots;
 use crate::cache::{Cache, ENTRY_BYTES_MIN};
 use crate::content::Content;
 use crate::sandbox::{Command, File, Outcome, Sandbox, SandboxError};
@@ -23,6 +25,8 @@ pub struct Runner {
     pub sandbox: Arc<dyn Sandbox>,
     uploads: Cache<Rc<File>>,
     pub(super) programs: Cache<Compilation>,
+    pub(super) headers: Headers,
+    pub idle_slots: IdleSlots,
     turns: Semaphore,
 }
 
@@ -33,6 +37,8 @@ impl Runner {
             sandbox,
             uploads: Cache::new(cache_bytes),
             programs: Cache::new(PROGRAMS_MAX * ENTRY_BYTES_MIN),
+            headers: Headers::default(),
+            idle_slots: IdleSlots::default(),
             turns: Semaphore::new(TURNS as usize),
         }
     }
@@ -40,6 +46,7 @@ impl Runner {
     pub fn forget_files(&self) {
         self.uploads.clear();
         self.programs.clear();
+        self.headers.clear();
     }
 
     /// Every compilation and every case holds a turn. One that must run alone waits until no other does.
@@ -51,6 +58,7 @@ impl Runner {
     pub(super) async fn make_room(&self) -> Result<(), SandboxError> {
         let _turn = self.turn(true).await;
         self.forget_files();
+        self.headers.pause();
         self.sandbox.check().await?;
         self.check_room(ROOM_MIN).await
     }

@@ -1,5 +1,6 @@
 //! The languages: the built-in ones with the operator's changes.
 
+pub mod header;
 mod java;
 mod recipe;
 mod table;

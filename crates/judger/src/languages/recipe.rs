@@ -8,7 +8,7 @@ use judge_relay_protocol::problem::stored::LanguageOptions;
 use serde_json::Value;
 
 use super::table::Table;
-use super::{Language, java};
+use super::{Language, header, java};
 use crate::content::Content;
 use crate::sandbox::PROGRAM;
 
@@ -32,6 +32,8 @@ pub struct Recipe {
     pub text: Option<String>,
     /// Empty if the language has no compiler.
     pub compile: Vec<String>,
+    /// Whether `compile` may be given the precompiled [`header`].
+    pub can_use_header: bool,
     pub run: Vec<String>,
     /// `NAME=value`, for both commands.
     pub environment: Vec<String>,
@@ -90,6 +92,7 @@ impl<'a> Request<'a> {
             source: placeholders.fill(&table.source),
             text: without_mark.map(str::to_owned),
             compile: placeholders.fill_all(&table.compile),
+            can_use_header: header::suits(&table.compile, without_mark.unwrap_or(self.text)),
             run,
             environment,
             testlib: self.testlib.cloned(),

@@ -13,6 +13,7 @@ use crate::harness::{Rig, Sandbox, TOKEN, until, with};
 use crate::scheduling::withdraw;
 use crate::typed::{CPU, job, jury, obeying, three};
 
+#[expect(clippy::print_stdout, reason = "the output of a failed test must name the isolation")]
 fn rigs(isolations: &[Isolation], languages: &str) -> impl Iterator<Item = Rig> {
     let offered = isolations.iter().filter(|isolation| check_local_sandbox(&[**isolation]).is_ok());
     offered.map(|isolation| {
@@ -21,7 +22,7 @@ fn rigs(isolations: &[Isolation], languages: &str) -> impl Iterator<Item = Rig> 
     })
 }
 
-fn is_running(marker: &str) -> bool {
+pub fn is_running(marker: &str) -> bool {
     let mut processes = fs::read_dir("/proc").unwrap().flatten();
     processes.any(|process| fs::read_to_string(process.path().join("cmdline")).is_ok_and(|line| line.contains(marker)))
 }

@@ -135,13 +135,18 @@ impl JobScheduler {
         self.ended.truncate(ENDED_MAX);
     }
 
-    /// Fills the free slots.
+    /// Fills the free slots, and lends the rest to the running jobs.
     fn dispatch(&mut self, ctx: &mut Context<Self>) {
         while !self.is_draining {
             let mut firsts = self.first_of_each_lane(&self.free_members());
             let lane = self.lanes.take_turn(|lane| firsts.contains_key(&lane));
-            let Some((number, runner)) = lane.and_then(|lane| firsts.remove(&lane)) else { return };
+            let Some((number, runner)) = lane.and_then(|lane| firsts.remove(&lane)) else { break };
             self.begin(number, runner, None, ctx);
+        }
+        if self.settings.options.parallel_cases {
+            for member in self.members.values() {
+                member.runner.idle_slots.set(self.settings.slots.saturating_sub(self.load(member)));
+            }
         }
     }
 
@@ -171,7 +176,7 @@ impl JobScheduler {
         }
     }
 
-    /// A job whose slice is over gives its slot to a waiting lane of at least its weight. It loses only its running case.
+    /// A job whose slice is over gives its slot to a waiting lane of at least its weight. It loses only unfinished cases.
     fn yield_if_due(&mut self, number: u64, ctx: &mut Context<Self>) {
         let Some(Running { held, runner, slice, .. }) = self.running.get(&number) else { return };
         let Some(member) = self.members.get(&runner.name) else { return };

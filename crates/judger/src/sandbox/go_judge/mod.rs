@@ -52,6 +52,8 @@ pub struct GoJudge {
 struct Files {
     held: HashSet<String>,
     to_delete: Vec<String>,
+    /// The names of the output files that problems have asked for. A cancelled run leaves such a file behind.
+    output_names: HashSet<String>,
     /// With the time at which each was first seen.
     orphans: HashMap<String, Instant>,
 }
@@ -98,7 +100,10 @@ impl Sandbox for GoJudge {
     }
 
     async fn run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
-        // With a proxy, what one side writes after the other has ended is discarded instead of ending the writer.
+        let kept_files = commands.iter().filter_map(|command| command.kept_file);
+        locked(&self.files).output_names.extend(kept_files.map(str::to_owned));
+        // With a proxy, what one side writes after the other has ended is discarded. A direct pipe would be faster, but
+        // would end the writer with SIGPIPE, and so turn a wrong answer into a crash.
         let pipe = |from, to| json!({"in": {"index": from, "fd": 1}, "out": {"index": to, "fd": 0}, "proxy": true});
         let pipes = if commands.len() == 2 { vec![pipe(0, 1), pipe(1, 0)] } else { Vec::new() };
         let request = json!({"cmd": commands.iter().map(wire::encoded).collect::<Vec<_>>(), "pipeMapping": pipes});
@@ -181,8 +186,9 @@ impl GoJudge {
     }
 
     fn find_orphans(&self, names: HashMap<String, String>) {
-        let Files { held, to_delete, orphans } = &mut *locked(&self.files);
-        let unheld = names.into_iter().filter(|(id, name)| name.starts_with(OURS) && !held.contains(id));
+        let Files { held, to_delete, output_names, orphans } = &mut *locked(&self.files);
+        let is_ours = |name: &String| name.starts_with(OURS) || output_names.contains(name);
+        let unheld = names.into_iter().filter(|(id, name)| is_ours(name) && !held.contains(id));
         let with_time = |(id, _)| {
             let seen = orphans.get(&id).copied().unwrap_or_else(Instant::now);
             (id, seen)

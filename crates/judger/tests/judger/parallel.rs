@@ -1,0 +1,80 @@
+//! Cases that run in idle slots give the result that they would give one by one.
+
+use serde_json::{Value, json};
+
+use crate::harness::{Rig, Sandbox, in_both_sandboxes, until, with};
+use crate::isolation::is_running;
+use crate::scheduling::withdraw;
+use crate::typed::{CPU, obeying};
+
+in_both_sandboxes!(the_first_failing_case_decides);
+
+const SPIN: &str = "while True: pass";
+
+fn two_slots(sandbox: Sandbox, flags: &[&str]) -> Rig {
+    Rig::new(sandbox, "python", &[&["--slots", "2", "--drain-ms", "0", "--download-allow", "loopback"], flags].concat())
+}
+
+/// Judges these cases with a short time limit, and returns how often each was started: every run downloads its input.
+fn starts<const N: usize>(rig: &Rig, codes: [&str; N], kinds: &str) -> [usize; N] {
+    let mut job = with(obeying(&[("", ""); N]), CPU, 500);
+    for (index, code) in codes.iter().enumerate() {
+        let url = rig.web.file(&format!("/case/{index}"), *code);
+        job["files"][format!("{}.in", index + 1)] = json!({"remote": {"url": url}});
+    }
+    rig.expect(&job, kinds);
+    std::array::from_fn(|index| rig.web.requests(&format!("/case/{index}")).len())
+}
+
+fn stopping_at_failure(cases: &[(&str, &str)]) -> Value {
+    with(with(obeying(cases), "/policy", "fuse"), CPU, 60_000)
+}
+
+fn the_first_failing_case_decides(sandbox: Sandbox) {
+    let rig = two_slots(sandbox, &[]);
+    let slow_and_wrong = ("time.sleep(0.5); print(4)", "3");
+    for second in ["1 / 0", "print(3)", "time.sleep(999)"] {
+        rig.expect(&stopping_at_failure(&[slow_and_wrong, (second, "3")]), "WrongAnswer Unjudged");
+    }
+    let lacks_file = with(stopping_at_failure(&[slow_and_wrong; 2]), "/cases/1/input", "missing");
+    rig.expect(&lacks_file, "WrongAnswer Unjudged");
+
+    let finish = rig.finish(rig.submit(&obeying(&[slow_and_wrong, ("1 / 0", "3")])));
+    let explained: Vec<_> = finish["explanations"].as_array().unwrap().iter().map(|one| &one["case"]).collect();
+    assert_eq!(explained, [1]);
+}
+
+#[test]
+fn a_time_out_is_repeated_alone() {
+    let rig = two_slots(Sandbox::Local, &[]);
+    // The first two start together. From then on each case runs alone, so one run of it is enough.
+    assert_eq!(starts(&rig, [SPIN; 3], &["TimeLimitExceeded"; 3].join(" ")), [2, 2, 1]);
+}
+
+#[test]
+fn other_failures_get_no_second_chance() {
+    let rig = two_slots(Sandbox::Local, &[]);
+    assert_eq!(starts(&rig, ["print(4)", "1 / 0", "pass"], "WrongAnswer RuntimeError Accepted"), [1; 3]);
+}
+
+#[test]
+fn a_setting_turns_it_off() {
+    let rig = two_slots(Sandbox::Local, &["--parallel-cases", "false"]);
+    assert_eq!(starts(&rig, [SPIN; 2], "TimeLimitExceeded TimeLimitExceeded"), [1; 2]);
+}
+
+#[test]
+fn a_new_job_gets_the_borrowed_slot() {
+    let rig = two_slots(Sandbox::Local, &[]);
+    let markers = [996, 997, 998].map(|seconds| format!("{seconds}.{}", std::process::id()));
+    let [first, second, other] = markers.each_ref().map(|seconds| format!("os.execlp('sleep', 'sleep', '{seconds}')"));
+    let until_running =
+        |wanted| until(|| (markers.each_ref().map(|marker| is_running(marker)) == wanted).then_some(()));
+
+    rig.submit(&stopping_at_failure(&[(&first, ""), (&second, "")]));
+    until_running([true, true, false]);
+    let newcomer = rig.submit(&stopping_at_failure(&[(&other, "")]));
+    until_running([true, false, true]);
+    withdraw(&rig, newcomer);
+    until_running([true, true, false]);
+}
