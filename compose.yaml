@@ -57,9 +57,9 @@ services:
     # Under cgroup v2, go-judge divides the cgroup that it runs in. A private cgroup namespace hides its name.
     cgroup: host
     # Its file cache, which takes only the memory that it uses. This holds the largest cases in four slots: docs/sandbox.md.
-    shm_size: ${SANDBOX_CACHE:-4g}
+    shm_size: ${SANDBOX_CACHE:-5g}
     # -silent keeps the token out of the log with any image. Our image still logs warnings and errors.
-    command: [-http-addr, ":5050", -parallelism, "${SLOTS:-2}", -file-timeout, 30m, -container-cred-start, "40000",
+    command: [-http-addr, ":5050", -parallelism, "${SLOTS:-2}", -file-timeout, 24h, -container-cred-start, "40000",
               -no-fallback, -silent]
     environment:
       ES_AUTH_TOKEN: ${JUDGER_SANDBOX_TOKEN:?set it in .env}

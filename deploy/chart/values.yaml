@@ -113,10 +113,10 @@ sandbox:
   # go-judge's flags as variables. ES_SILENT keeps the token out of the log with any image.
   # The image of deploy/go-judge still logs warnings and errors.
   env: { ES_SILENT: true }
-  # go-judge's file cache, which counts as memory. By default 512Mi, and 768Mi for each slot.
+  # go-judge's file cache, which counts as memory. By default 2Gi, and 768Mi for each slot.
   cacheSize: ""
   # A core for each slot keeps times comparable. Unless you set a memory limit, the memory follows from the slots:
-  # two request 5632Mi, with a limit of 8448Mi. See docs/sandbox.md.
+  # two request 7168Mi, with a limit of 9984Mi. See docs/sandbox.md.
   resources:
     requests: { cpu: 2 }
   nodeSelector: {}

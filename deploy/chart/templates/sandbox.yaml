@@ -5,12 +5,12 @@
 {{- /* In MiB; docs/sandbox.md explains the numbers. */}}
 {{- $files := mul $sandbox.slots 768 }}
 {{- $programs := mul $sandbox.slots 2304 }}
-{{- $cacheSize := $sandbox.cacheSize | default (printf "%dMi" (add 512 $files)) }}
+{{- $cacheSize := $sandbox.cacheSize | default (printf "%dMi" (add 2048 $files)) }}
 {{- $unit := get (dict "M" 1 "G" 1024 "T" 1048576) (regexFind "[MGT]" $cacheSize) }}
 {{- $cache := regexFind "[0-9.]+" $cacheSize | mulf $unit | ceil | int }}
 {{- $resources := deepCopy ($sandbox.resources | default dict) }}
 {{- if not (dig "limits" "memory" "" $resources) }}
-{{- $request := dict "memory" (printf "%dMi" (add 1024 $programs)) }}
+{{- $request := dict "memory" (printf "%dMi" (add 2560 $programs)) }}
 {{- $limit := dict "memory" (printf "%dMi" (add 256 $cache $files $programs)) }}
 {{- $resources = merge $resources (dict "requests" $request "limits" $limit) }}
 {{- end }}
@@ -39,7 +39,7 @@ spec:
           # go-judge makes namespaces and cgroups for the programs. A privileged container also gets the host's
           # cgroup namespace, which go-judge needs under cgroup v2.
           securityContext: { privileged: true }
-          args: [-http-addr, ":5050", -parallelism, {{ quote $sandbox.slots }}, -file-timeout, 30m, -no-fallback,
+          args: [-http-addr, ":5050", -parallelism, {{ quote $sandbox.slots }}, -file-timeout, 24h, -no-fallback,
                  -container-cred-start, "40000"]
           env:
             - name: ES_AUTH_TOKEN
