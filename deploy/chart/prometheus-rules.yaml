@@ -12,7 +12,7 @@ groups:
           summary: No replica of judge-relay reports metrics
           action: >-
             Check whether its pods run and why they exited (exit codes: docs/deployment.md), then whether Prometheus reaches /metrics. Submissions cannot be
-            made, and the controller repeats its callbacks for a while only.
+            made, and the judge repeats its callbacks for a while only.
 
       - alert: JudgeRelayCollectorFailed
         expr: judge_relay_collector_up == 0
@@ -74,7 +74,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ $labels.actor }} of {{ $labels.instance }} does not work'
-          action: GET /v1/status shows its last error. Most often a store or the controller is unavailable; actors.md says what waits for it.
+          action: GET /v1/status shows its last error. Most often a store or the judge is unavailable; actors.md says what waits for it.
 
       - alert: JudgeRelayActorRestarts
         expr: delta(judge_relay_actor_restarts[15m]) > 2
@@ -90,8 +90,8 @@ groups:
         annotations:
           summary: A submission has waited for {{ $value | humanizeDuration }} to be sent to {{ $labels.destination }}
           action: >-
-            GET /v1/status: is the lane paused or at its cap, or the controller not available? If none of these, the controller judges more slowly than
-            submissions come: add judgers, or raise JUDGE_RELAY_RESERVE_MIN if they are idle.
+            GET /v1/status: is the lane paused or at its cap, or the judge not available? If none of these, the judge works more slowly than
+            submissions come: add workers, or raise JUDGE_RELAY_RESERVE_MIN if they are idle.
 
       - alert: JudgeRelayEventsWait
         expr: max(judge_relay_outbox_oldest_seconds{destination=~"events|own-events"}) > 120
@@ -148,7 +148,7 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: The controller is unreachable or rejects all requests
+          summary: The judge is unreachable or rejects all requests
           action: >-
             judge-relay status and the log of ControllerMonitor name the cause and the fix. Submissions wait and continue automatically.
 
@@ -157,26 +157,26 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: Submissions are at the controller, and nothing has come back for {{ $value | humanizeDuration }}
+          summary: Submissions are at the judge, and nothing has come back for {{ $value | humanizeDuration }}
           action: >-
-            Either no judger works, or callbacks do not reach BASE_URL. Look at the controller's judgers first, then call BASE_URL from its network.
+            Either no worker is running, or callbacks do not reach BASE_URL. Look at the judge's workers first, then call BASE_URL from its network.
             Submissions lose no attempt, and continue with the first callback.
 
       - alert: JudgeRelayJudgeSick
         expr: max(judge_relay_controller_failing_seconds) > 60
         labels: { severity: page }
         annotations:
-          summary: The judgers have failed on every job for {{ $value | humanizeDuration }}
+          summary: The workers have failed on every job for {{ $value | humanizeDuration }}
           action: >-
-            The timeline of any waiting submission has the judger's message. Repair judgers or test data storage; no submission is parked for this, and
+            The timeline of any waiting submission has the judge's message. Repair workers or test data storage; no submission is parked for this, and
             the first verdict releases them all.
 
       - alert: JudgeRelayJudgerBroken
         expr: max(judge_relay_controller_problem{problem="judgers_at_fault"}) == 1
         labels: { severity: page }
         annotations:
-          summary: Several problems end in system errors; a judger is broken
-          action: The history of a waiting submission has the judger's message. Find the judger by its log and stop it. These errors cost no attempt.
+          summary: Several problems end in system errors; a worker is broken
+          action: The history of a waiting submission has the judge's message. Find the worker by its log and stop it. These errors cost no attempt.
 
       - alert: JudgeRelayCheckerFailing
         expr: max(judge_relay_controller_problem{problem="checker_failing"}) == 1
@@ -190,8 +190,8 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: No judger is connected to the controller, or no sandbox works
-          action: Start the judgers or sandboxes. With heng-controller and no observer key, this also fires when callbacks do not reach BASE_URL.
+          summary: No worker is connected to the judge, or no sandbox works
+          action: Start the sandboxes, or the workers of heng-controller. With heng-controller and no observer key, this also fires when callbacks do not reach BASE_URL.
 
       - alert: JudgeRelaySandboxFailing
         expr: max(judge_relay_controller_problem{problem="sandbox_failing"}) == 1
@@ -206,7 +206,7 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: The replicas reach different judgers
+          summary: The replicas reach more than one judger
           action: Run exactly one judger, and give all replicas the same HENG_BASE_URL.
 
       - alert: JudgeRelayCallbacksUndelivered
@@ -214,8 +214,8 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: Results pile up at the controller
-          action: Check that the controller reaches BASE_URL, and the callback addresses of its other clients. Jobs that it has lost stay in this count.
+          summary: Results pile up at the judge
+          action: Check that the judge reaches BASE_URL, and the callback addresses of its other clients. Jobs that it has lost stay in this count.
 
       - alert: JudgeRelayReconcilerFindings
         expr: sum by (kind) (increase(judge_relay_reconciler_findings_total{kind!="astray"}[15m])) > 10
@@ -223,7 +223,7 @@ groups:
         annotations:
           summary: 'Lost work was found and is due again: {{ $value | humanize }} times {{ $labels.kind }}'
           action: >-
-            entries, events, stranded: Redis lost data; check why it restarted or was emptied. overdue: the controller loses jobs, or they take longer than
+            entries, events, stranded: Redis lost data; check why it restarted or was emptied. overdue: the judge loses jobs, or they take longer than
             the JUDGE_RELAY_DEADLINE_ settings allow.
 
       - alert: JudgeRelayAstray
@@ -329,7 +329,7 @@ groups:
         for: 10m
         labels: { severity: page }
         annotations:
-          summary: '{{ $value }} committed submissions are unaccounted for: not waiting, not at the controller, not finished'
+          summary: '{{ $value }} committed submissions are unaccounted for: not waiting, not at the judge, not finished'
           action: >-
             The Reconciler scans all submissions and requeues orphaned ones; on large tables that takes a while. If the number stays, rows
             were deleted manually or lost with a failover of PostgreSQL: compare with the judge's own records, and submit again with the same keys.

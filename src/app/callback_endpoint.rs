@@ -1,7 +1,7 @@
-//! The endpoint for the controller's callbacks. It verifies the tag, takes a permit, then reads the body, which other
+//! The endpoint for the judge's callbacks. It verifies the tag, takes a permit, then reads the body, which other
 //! modules interpret.
 //!
-//! 2xx: stored. 404: not authentic, for whatever reason. 503: not stored, and the controller retries. It never
+//! 2xx: stored. 404: not authentic, for whatever reason. 503: not stored, and the judge retries. It never
 //! redirects. A refusal closes the connection.
 
 use std::sync::Arc;
@@ -22,11 +22,11 @@ use uuid::Uuid;
 use crate::actors::VerifyCallback;
 use crate::actors::delivery::callback_verifier::{self, CallbackVerifier};
 
-/// The controller sends at most 10 MiB. A longer body is truncated, and then recorded as unreadable.
+/// The judge sends at most 10 MiB. A longer body is truncated, and then recorded as unreadable.
 pub const BODY_BYTES_MAX: usize = 10 * 1024 * 1024;
 /// Permits for bytes are counted in units of this.
 const UNIT: usize = 4 * 1024;
-/// The longest wait for a permit. After that the controller has to retry.
+/// The longest wait for a permit. After that the judge has to retry.
 const PERMIT_LIMIT: Duration = Duration::from_millis(500);
 /// Timeout for reading the body.
 const BODY_LIMIT: Duration = Duration::from_secs(10);
@@ -136,7 +136,7 @@ fn count(kind: CallbackKind, outcome: &str) {
     METRICS.callbacks_total.with_label_values(&[kind.as_str(), outcome]).inc();
 }
 
-/// The controller retries after 30 to 70 seconds, whatever the response says.
+/// The judge retries after 30 to 70 seconds, whatever the response says.
 fn again(kind: CallbackKind, why: &str) -> HttpResponse {
     count(kind, why);
     HttpResponse::ServiceUnavailable()

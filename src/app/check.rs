@@ -197,7 +197,7 @@ async fn check_controller(config: &Arc<Config>, findings: &mut Findings) -> anyh
     } else if let Some(observer) = &config.controller.observer {
         let status = controller.system_status(observer).await;
         let advice = |why| anyhow!("{why}. Correct HENG_OBSERVER_AK and HENG_OBSERVER_SK, or unset both");
-        findings.add("observer", status.map(|_| "the controller accepts this key".to_owned()).map_err(advice));
+        findings.add("observer", status.map(|_| "the judge accepts this key".to_owned()).map_err(advice));
     }
     Ok(())
 }

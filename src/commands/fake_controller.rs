@@ -1,4 +1,4 @@
-//! `fake-controller`: runs the fake controller as a separate process, controlled over HTTP.
+//! `fake-controller`: runs the fake judge as a separate process, controlled over HTTP.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use judge_relay_cli::output::fail;
 use judge_relay_fake_controller as fake_controller;
 use judge_relay_fake_controller::{Config, JournalDetail, Key, Switches, Timing};
 
-/// The options of the fake controller.
+/// The options of the fake judge.
 #[derive(Args)]
 pub(super) struct FakeControllerOptions {
     /// The address to listen on; port 0 picks a free port.
@@ -29,10 +29,10 @@ pub(super) struct FakeControllerOptions {
     /// Random seed. The same seed gives the same behaviour.
     #[arg(long, value_name = "SEED", default_value_t = 1)]
     seed: u64,
-    /// How many jobs are judged at the same time; 0 means that no judger is connected [default: that of the switches file, else 16].
+    /// How many jobs are judged at the same time; 0 means that no worker is connected [default: that of the switches file, else 16].
     #[arg(long, value_name = "N")]
     judgers: Option<usize>,
-    /// How many of the judgers fail every job at once [default: that of the switches file, else 0].
+    /// How many of the workers fail every job at once [default: that of the switches file, else 0].
     #[arg(long, value_name = "N")]
     broken_judgers: Option<usize>,
     /// How many seconds a judging takes, before --time-scale [default: that of the switches file, else 0.5].
@@ -101,7 +101,7 @@ fn run(options: FakeControllerOptions) -> anyhow::Result<()> {
     let config = config(options)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let running = fake_controller::run(config, |handle| out!("{}", handle.base_url()));
-    runtime.block_on(running).with_context(|| format!("the fake controller cannot run at {address}"))
+    runtime.block_on(running).with_context(|| format!("the fake judge cannot run at {address}"))
 }
 
 fn config(options: FakeControllerOptions) -> anyhow::Result<Config> {

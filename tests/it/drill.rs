@@ -227,14 +227,14 @@ fn the_oracle_finds_a_doubled_effect_a_wrong_verdict_and_a_lost_row() {
             format!("update submissions set verdict = '{to}', counted_verdict = '{to}' where verdict = '{from}'")
         };
         relay.database.execute(&verdict("wrong_answer", "runtime_error")).await;
-        expect(relay, &evidence, "stands as runtime_error, the controller said [Some(\"wrong_answer\")]").await;
+        expect(relay, &evidence, "stands as runtime_error, the judge said [Some(\"wrong_answer\")]").await;
         expect(relay, &evidence, "stands as runtime_error, its source asks for wrong_answer").await;
         relay.database.execute(&verdict("runtime_error", "wrong_answer")).await;
         assert_eq!(found(relay, &evidence).await.violations, Vec::<String>::new());
 
         relay.database.execute("delete from submissions where verdict = 'wrong_answer'").await;
         assert_eq!(expect(relay, &evidence, "was answered 202 and is not there").await.lost, 1);
-        expect(relay, &evidence, "the controller has a job of submission").await;
+        expect(relay, &evidence, "the judge has a job of submission").await;
     });
 }
 
@@ -246,7 +246,7 @@ fn the_oracle_finds_what_only_streams_connections_and_the_controller_show() {
         assert_eq!(found(relay, &evidence).await.violations, Vec::<String>::new());
 
         let without_jobs = Observations { jobs: Some(Vec::new()), ..evidence.clone() };
-        expect(relay, &without_jobs, "never reached the controller and has no dead letter").await;
+        expect(relay, &without_jobs, "never reached the judge and has no dead letter").await;
 
         let from_now = SystemTime::now() + Duration::from_secs(60);
         let reborn = Observations { running_since: vec![from_now], ..evidence.clone() };

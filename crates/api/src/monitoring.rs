@@ -35,20 +35,20 @@ pub struct Health {
 pub struct Readiness {
     /// True if it is ready.
     pub ready: bool,
-    /// The reasons why it is not ready. Once it has been ready, outages of the stores or the controller do not count.
+    /// The reasons why it is not ready. Once it has been ready, outages of the stores or the judge do not count.
     pub reasons: Vec<String>,
     /// The actors, without error texts.
     pub actors: Vec<ActorStatus>,
 }
 
-/// A lane and its jobs at the controller.
+/// A lane and its jobs at the judge.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct LaneStatus {
     /// Its name.
     pub name: String,
     /// The lane's share of the dispatches while several lanes have a backlog.
     pub weight: i32,
-    /// Maximum number of its jobs at the controller; null: only the global cap applies.
+    /// Maximum number of its jobs at the judge; null: only the global cap applies.
     pub in_flight_cap: Option<i32>,
     /// The part of the global cap that is reserved for this lane.
     pub reserve: i32,
@@ -76,9 +76,9 @@ pub struct Status {
     pub problems: Option<Vec<Problem>>,
     /// The lanes in reading order; null when PostgreSQL does not answer.
     pub lanes: Option<Vec<LaneStatus>>,
-    /// The controller's state as recorded in PostgreSQL; null when PostgreSQL does not answer.
+    /// The judge's state as recorded in PostgreSQL; null when PostgreSQL does not answer.
     pub controller: Option<ControllerStatus>,
-    /// Would the controller's callbacks arrive?
+    /// Would the judge's callbacks arrive?
     pub callbacks: Arrival,
     /// The actors of this process.
     pub actors: Vec<ActorStatus>,

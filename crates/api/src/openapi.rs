@@ -72,7 +72,7 @@ impl Modify for Bearer {
     responses(
         (status = 200, description = "Taken"),
         (status = 404, description = "The signature does not match the URL"),
-        (status = 503, description = "Not stored; the controller retries"),
+        (status = 503, description = "Not stored; the judge retries"),
     )
 )]
 #[expect(dead_code, reason = "describes a route that is handled elsewhere")]
@@ -92,7 +92,7 @@ fn heng_update() {}
     responses(
         (status = 200, description = "Applied, or buffered in Redis until PostgreSQL is available"),
         (status = 404, description = "The signature does not match the URL"),
-        (status = 503, description = "Not stored; the controller retries"),
+        (status = 503, description = "Not stored; the judge retries"),
     )
 )]
 #[expect(dead_code, reason = "describes a route that is handled elsewhere")]

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use utoipa::{PartialSchema, ToSchema};
 use uuid::Uuid;
 
-/// The submission is being sent to the controller. Each attempt has one such event.
+/// The submission is being sent to the judge. Each attempt has one such event.
 #[derive(ToSchema)]
 struct SubmissionData {
     /// The submission's tenant.

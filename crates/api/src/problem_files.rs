@@ -1,4 +1,4 @@
-//! Serves the files of uploaded problems to judgers, under signed URLs. A download holds one chunk in memory, and a database
+//! Serves the files of uploaded problems to workers, under signed URLs. A download holds one chunk in memory, and a database
 //! connection only while it reads that.
 
 use std::time::Duration;

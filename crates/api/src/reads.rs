@@ -61,7 +61,7 @@ pub struct SubmissionAnswer {
     /// Why its current request cannot work as it is meant. Left out if there is no such reason.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
-    /// The cases of the current verdict; without the judger's messages for viewers.
+    /// The cases of the current verdict; without the judge's messages for viewers.
     pub cases: Vec<ReportedCase>,
     /// What the program did in the first failing case and in failing samples. Operators get all, clients those that
     /// are `public`, and viewers none.

@@ -1,4 +1,4 @@
-//! What reads and pages show of a judger's report. A report can have ten megabytes: a large one is truncated, and read only once.
+//! What reads and pages show of a judge's report. A report can have ten megabytes: a large one is truncated, and read only once.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -21,9 +21,9 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List the lanes with their settings, backlog and jobs at the controller.
+    /// List the lanes with their settings, backlog and jobs at the judge.
     List,
-    /// Stop dispatching from lanes until they are resumed. Jobs at the controller continue.
+    /// Stop dispatching from lanes until they are resumed. Jobs at the judge continue.
     Pause {
         /// The lanes.
         #[arg(required = true)]
@@ -45,7 +45,7 @@ struct Numbers {
     /// The lane's share of the dispatches while several lanes have a backlog.
     #[arg(long, value_parser = clap::value_parser!(i32).range(1..=i64::from(store::WEIGHT_MAX)))]
     weight: Option<i32>,
-    /// Maximum number of its jobs at the controller; `none`: only the global cap applies.
+    /// Maximum number of its jobs at the judge; `none`: only the global cap applies.
     #[arg(long, value_name = "NUMBER|none", value_parser = cap)]
     in_flight_cap: Option<Cap>,
     /// The part of the global cap that is reserved for this lane.
@@ -101,7 +101,7 @@ fn show(rows: &[LaneReport]) -> CommandOutput {
         cells.push(paused.to_owned());
         cells
     };
-    let head = ["lane", "weight", "cap", "reserve", "waiting", "at the controller", "paused"];
+    let head = ["lane", "weight", "cap", "reserve", "waiting", "at the judge", "paused"];
     let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
     CommandOutput::of(&rows, text, true)
 }

@@ -71,7 +71,7 @@ pub enum OperatorCommand {
     Exclude(exclusions::Arguments),
     /// Count excluded submissions again.
     Include(exclusions::Arguments),
-    /// Move a judge here from another pipeline: shadow, compare, go live, roll back.
+    /// Move a site here from another pipeline: shadow, compare, go live, roll back.
     Cutover(cutover::Arguments),
     /// List, group, show and dismiss dead letters.
     DeadLetters(dead_letters::Arguments),

@@ -70,12 +70,12 @@ enum Verb {
         /// The batch.
         id: Uuid,
     },
-    /// Cancel the rejudges of a batch that have not started, or discard a shadow batch.
+    /// Cancel the rejudges of a batch that have not started, or discard a comparison.
     Cancel {
         /// The batch.
         id: Uuid,
     },
-    /// List the submissions whose verdict a batch changed, or a shadow batch would change or found to be unstable.
+    /// List the submissions whose verdict a batch changed, or a comparison would change or found to be unstable.
     Diff {
         /// The batch.
         id: Uuid,
@@ -92,7 +92,7 @@ enum Verb {
         #[command(flatten)]
         filter: DifferenceConditions,
     },
-    /// Give up unfinished submissions of a shadow batch. They keep their verdict, and the batch goes on without them.
+    /// Give up unfinished submissions of a comparison. They keep their verdict, and the batch goes on without them.
     CancelItems {
         /// The batch.
         id: Uuid,
@@ -100,7 +100,7 @@ enum Verb {
         #[arg(required = true, value_name = "SUBMISSION", value_parser = parse_id)]
         submissions: Vec<String>,
     },
-    /// Apply the verdicts of a shadow batch, each as a new generation.
+    /// Apply the verdicts of a comparison, each as a new generation.
     Apply {
         /// The batch.
         id: Uuid,

@@ -81,7 +81,7 @@ fn text(status: &Status) -> String {
         vec![lane.name.clone(), state.to_owned(), lane.waiting.to_string(), lane.in_flight.to_string()]
     };
     let lanes: Vec<Vec<String>> = status.facts.lanes.iter().map(lane).collect();
-    let lanes = table(&["lane", "", "waiting", "at the controller"], &lanes);
+    let lanes = table(&["lane", "", "waiting", "at the judge"], &lanes);
     let hosts: Vec<&str> = status.facts.processes.iter().map(|process| process.hostname.as_str()).collect();
     let processes = if hosts.is_empty() { "none".to_owned() } else { visible::line(&hosts.join(", ")) };
     let controller = &status.facts.controller;
@@ -90,11 +90,11 @@ fn text(status: &Status) -> String {
         controller.judgers.as_ref().filter(|_| controller.sandboxes.is_none()).map_or_else(String::new, |all| {
             let (load, capacity) =
                 all.iter().fold((0, 0), |sum, judger| (sum.0 + judger.load, sum.1 + judger.capacity));
-            format!("; {} judgers hold {load} of at most {capacity} jobs", all.len())
+            format!("; {} workers hold {load} of at most {capacity} jobs", all.len())
         });
     let sandboxes = controller.sandboxes.as_deref().map_or_else(String::new, sandboxes_text);
     format!(
-        "{problems}\n{lanes}\n\n{sandboxes}controller: {state}{judgers}\nprocesses: {processes}\n{}",
+        "{problems}\n{lanes}\n\n{sandboxes}judge: {state}{judgers}\nprocesses: {processes}\n{}",
         reconciliation_counts(&status.submissions)
     )
 }

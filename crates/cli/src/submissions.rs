@@ -87,7 +87,7 @@ struct Show {
     /// Also the stored request, the program's source included.
     #[arg(long)]
     request: bool,
-    /// Also the controller's report for the current verdict.
+    /// Also the judge's report for the current verdict.
     #[arg(long)]
     report: bool,
 }

@@ -85,7 +85,7 @@ pub struct Config {
     pub drills: bool,
 }
 
-/// How the controller is reached.
+/// How the judge is reached.
 #[derive(Debug)]
 pub struct ControllerConfig {
     /// Its address with the prefix, without a trailing slash.
@@ -94,7 +94,7 @@ pub struct ControllerConfig {
     pub credentials: Credentials,
     /// A second key, of role `observer`.
     pub observer: Option<Credentials>,
-    /// The prefix of paths as the controller sees it, without a trailing slash.
+    /// The prefix of paths as the judge sees it, without a trailing slash.
     pub signed_prefix: String,
     /// Certificate authorities beside the system's.
     pub ca_file: Option<PathBuf>,
@@ -107,7 +107,7 @@ pub struct ControllerConfig {
 /// Settings of the callback endpoint.
 #[derive(Debug)]
 pub struct CallbackConfig {
-    /// Our address as the controller reaches it, without a trailing slash.
+    /// Our address as the judge reaches it, without a trailing slash.
     pub base_url: String,
     /// The first signs, all verify.
     pub keys: CallbackKeys,
@@ -132,7 +132,7 @@ pub struct Pace {
     pub dedup_ttl: Duration,
     /// Longest interval between polls of the outbox.
     pub poll: Duration,
-    /// Limits on the jobs at the controller, across all replicas.
+    /// Limits on the jobs at the judge, across all replicas.
     pub in_flight: Bounds,
     /// A job is lost this long after a later one has started.
     pub lost_after: Duration,
@@ -142,7 +142,7 @@ pub struct Pace {
     pub deliveries_max: usize,
     /// Wait before the attempt after a system error.
     pub retry: Backoff,
-    /// Judgers are blamed only for system errors of at least this many submissions.
+    /// Workers are blamed only for system errors of at least this many submissions.
     pub streak_max: usize,
     /// How long an attempt may be silent.
     pub deadlines: DeadlinePolicy,
@@ -207,9 +207,9 @@ pub const VARIABLES: &[Variable] = &[
         "Redis: redis://host:6379/0, rediss:// for verified TLS; with Sentinels redis+sentinel://host:26379,host:26379/name/0",
     ),
     required("HENG_BASE_URL", "the judger or heng-controller, with its prefix: http://controller.judge.svc:8080/c/v1"),
-    required("HENG_AK", "access key at the controller, role user"),
+    required("HENG_AK", "access key at the judge, role user"),
     required("HENG_SK", "secret key of that access key"),
-    required("BASE_URL", "this service as the controller reaches it; its host needs a dot or an IP address"),
+    required("BASE_URL", "this service as the judge reaches it; its host needs a dot or an IP address"),
     required(
         "JUDGE_RELAY_CALLBACK_KEYS",
         "id:secret,id:secret of the callback tags; the first signs, all verify; secrets of 32 bytes or more",
@@ -231,13 +231,13 @@ pub const VARIABLES: &[Variable] = &[
         "",
         "PEM file of the certificate authorities to trust for Redis, unless the URL has sslrootcert",
     ),
-    optional("HENG_CA_FILE", "", "PEM file of certificate authorities for the controller, beside the system's"),
-    optional("HENG_OBSERVER_AK", "", "second access key, role observer: shows the judgers and finds lost jobs sooner"),
+    optional("HENG_CA_FILE", "", "PEM file of certificate authorities for the judge, beside the system's"),
+    optional("HENG_OBSERVER_AK", "", "second access key, role observer: shows the workers and finds lost jobs sooner"),
     optional("HENG_OBSERVER_SK", "", "secret key of that access key"),
     optional(
         "HENG_SIGNED_PREFIX",
         "",
-        "the controller's own prefix, such as /c/v1, if a proxy rewrites the path of HENG_BASE_URL",
+        "the judge's own prefix, such as /c/v1, if a proxy rewrites the path of HENG_BASE_URL",
     ),
     optional("JUDGE_RELAY_ADMIN_TOKEN", "", "first administrator's bearer token, 32 characters or more; or new,old"),
     optional("JUDGE_RELAY_ADMIN_TENANT", "default", "the tenant of that token"),
@@ -286,11 +286,11 @@ pub const VARIABLES: &[Variable] = &[
     optional("JUDGE_RELAY_LEASE_MS", "10000", "how long a claim on outbox rows lasts"),
     optional("JUDGE_RELAY_DEDUP_TTL_MS", "600000", "how long a stream entry's deduplication key lives"),
     optional("JUDGE_RELAY_POLL_MS", "200", "interval between polls of the outbox; grows to 700 ms while it is empty"),
-    optional("JUDGE_RELAY_IN_FLIGHT_CAP", "512", "most jobs at the controller, started or not, all replicas together"),
+    optional("JUDGE_RELAY_IN_FLIGHT_CAP", "512", "most jobs at the judge, started or not, all replicas together"),
     optional(
         "JUDGE_RELAY_RESERVE_MIN",
         "1",
-        "smallest limit on unstarted jobs; raise it if other clients use the controller too",
+        "smallest limit on unstarted jobs; raise it if other clients use the judge too",
     ),
     optional(
         "JUDGE_RELAY_LOST_AFTER_MS",
@@ -300,7 +300,7 @@ pub const VARIABLES: &[Variable] = &[
     optional(
         "JUDGE_RELAY_CONTROLLER_TIMEOUT_MS",
         "5000",
-        "wait for the controller's answer to a POST; up to 12 s more while POSTs are slow",
+        "wait for the judge's answer to a POST; up to 12 s more while POSTs are slow",
     ),
     optional(
         "JUDGE_RELAY_CONTROLLER_CONCURRENCY",
@@ -319,10 +319,10 @@ pub const VARIABLES: &[Variable] = &[
     optional(
         "JUDGE_RELAY_STREAK_MAX",
         "3",
-        "judgers are blamed only for system errors of at least this many submissions",
+        "workers are blamed only for system errors of at least this many submissions",
     ),
     optional("JUDGE_RELAY_DEADLINE_FACTOR", "3", "judging may take the sum of the CPU limits times this"),
-    optional("JUDGE_RELAY_DEADLINE_QUEUE_MS", "600000", "allowance for the controller's own queue"),
+    optional("JUDGE_RELAY_DEADLINE_QUEUE_MS", "600000", "allowance for the judge's own queue"),
     optional("JUDGE_RELAY_DEADLINE_FLOOR_MS", "120000", "no deadline is shorter"),
     optional("JUDGE_RELAY_DEADLINE_CEILING_MS", "7200000", "no deadline is longer"),
     optional("JUDGE_RELAY_CALLBACK_CONCURRENCY", "512", "callbacks being read or applied at once"),

@@ -177,7 +177,7 @@ impl Controller {
         match response.status {
             200 => Ok(body),
             403 => Err("403: HENG_OBSERVER_SK is wrong, or the key does not have the role observer".to_owned()),
-            500 => Err("500: the controller does not know the access key in HENG_OBSERVER_AK".to_owned()),
+            500 => Err("500: the judge does not know the access key in HENG_OBSERVER_AK".to_owned()),
             status => Err(format!("{status} for GET /judger/systemStatus")),
         }
     }

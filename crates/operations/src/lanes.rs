@@ -12,7 +12,7 @@ command! {
         /// The lane's share of the dispatches while several lanes have a backlog.
         #[schema(minimum = 1, maximum = 1_000)]
         pub weight: Option<i32>,
-        /// Maximum number of its jobs at the controller; null: only the global cap applies.
+        /// Maximum number of its jobs at the judge; null: only the global cap applies.
         #[schema(value_type = Option<i32>, minimum = 1)]
         pub in_flight_cap: Nullable<i32>,
         /// The part of the global cap that is reserved for this lane.

@@ -76,7 +76,7 @@ impl Redact for Journey {
                 Some("door") => clearance.replace_below(
                     Clearance::Everything,
                     attempt.answer.as_mut(),
-                    "the controller was not available",
+                    "the judge was not available",
                 ),
                 _ => clearance.tenant_text(attempt.answer.as_mut()),
             }

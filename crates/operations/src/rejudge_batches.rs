@@ -60,7 +60,7 @@ command! {
 }
 
 command! {
-    /// Which submissions of a shadow batch are applied; by default all.
+    /// Which submissions of a comparison are applied; by default all.
     #[schema(as = ApplyBody)]
     pub struct ApplyBatch {
         /// Submissions whose verdict is to stay.
@@ -68,13 +68,13 @@ command! {
         /// Instead of `except`: apply these submissions and no others.
         pub only: Option<Vec<Uuid>>,
         /// Apply a batch that is still running or paused. Submissions that it has not judged yet keep their verdict, and their
-        /// shadows are cancelled.
+        /// copies are cancelled.
         pub leave_out_unfinished: Option<bool>,
     }
 }
 
 command! {
-    /// Unfinished submissions that a shadow batch is to give up.
+    /// Unfinished submissions that a comparison is to give up.
     #[schema(as = CancelItemsBody)]
     pub struct CancelItems {
         /// The submissions.
@@ -200,7 +200,7 @@ pub async fn control(session: Session<'_>, id: Uuid, control: Control) -> Outcom
     read(session, id).await
 }
 
-/// Starts to apply the verdicts of a shadow batch. Returns it as it is now.
+/// Starts to apply the verdicts of a comparison. Returns it as it is now.
 pub async fn apply(session: Session<'_>, id: Uuid, input: Input<ApplyBatch>) -> Outcome<BatchRow> {
     let ApplyBatch { except, only, leave_out_unfinished } = input.validated(|command, validation| {
         if command.except.is_some() && command.only.is_some() {
@@ -215,7 +215,7 @@ pub async fn apply(session: Session<'_>, id: Uuid, input: Input<ApplyBatch>) -> 
     read(session, id).await
 }
 
-/// Cancels unfinished items of a shadow batch, which goes on without them. Returns it as it is now.
+/// Cancels unfinished items of a comparison, which goes on without them. Returns it as it is now.
 pub async fn cancel_items(session: Session<'_>, id: Uuid, input: Input<CancelItems>) -> Outcome<BatchRow> {
     let ids = input.validated(|command, validation| {
         validation.count("$.ids", Some(command.ids.as_slice()), TOGETHER_MAX);

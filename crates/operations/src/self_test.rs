@@ -2,7 +2,7 @@
 //! Only a process with the same callback keys can answer it, which rules out other installations and servers that
 //! answer 200 to everything.
 //!
-//! The result appears in the log, in `/v1/status` and in a gauge. Nothing depends on it, because the controller may use
+//! The result appears in the log, in `/v1/status` and in a gauge. Nothing depends on it, because the judge may use
 //! a different network path.
 
 use std::cell::Cell;
@@ -88,7 +88,7 @@ impl SelfTest {
         let before = std::mem::replace(&mut *FOUND.lock().unwrap_or_else(PoisonError::into_inner), arrival.clone());
         match &arrival.problem {
             Some(problem) if before.would_arrive != Some(false) => {
-                log::error!("callbacks of the controller would not arrive: {problem}");
+                log::error!("callbacks of the judge would not arrive: {problem}");
             }
             None if before.would_arrive == Some(false) => log::info!("BASE_URL leads to this service again"),
             _ => {}
@@ -104,7 +104,7 @@ impl SelfTest {
         let url = format!("{}/heng/proof/{key}/{question}", callbacks.base_url);
         let sent = self.client.post(url).send().await;
         let mut response = sent.map_err(|error| {
-            format!("BASE_URL cannot be called from here ({error}); it must lead to this service's port, for the controller, too")
+            format!("BASE_URL cannot be called from here ({error}); it must lead to this service's port, for the judge, too")
         })?;
         let status = response.status();
         let answer = response.body().limit(ANSWER_BYTES_MAX).await.unwrap_or_default();

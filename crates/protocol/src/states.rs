@@ -25,7 +25,7 @@ named_enum! {
         Leased = "leased",
         /// It waits for the end of a backoff.
         Later = "later",
-        /// It waits while the judgers fail repeatedly.
+        /// It waits while the workers fail repeatedly.
         Held = "held",
         Quarantined = "quarantined",
         Published = "published",
@@ -39,9 +39,9 @@ named_enum! {
         Running = "running",
         Paused = "paused",
         Cancelled = "cancelled",
-        /// All shadows are judged; an operator applies or discards their verdicts.
+        /// All copies are judged; an operator applies or discards their verdicts.
         Compared = "compared",
-        /// The verdicts of its shadows are being applied.
+        /// The verdicts of its copies are being applied.
         Applying = "applying",
         Done = "done",
     }
@@ -59,7 +59,7 @@ named_enum! {
         Overtaken = "overtaken",
         /// It could not be begun.
         Failed = "failed",
-        /// Its shadow's verdict is in effect.
+        /// Its copy's verdict is in effect.
         Applied = "applied",
         /// The operator left it out when applying the batch.
         Excluded = "excluded",

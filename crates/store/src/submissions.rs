@@ -143,7 +143,7 @@ pub fn tenant_problem(tenant: &str) -> Option<&'static str> {
     if tenant.starts_with(crate::problems::deletion::TENANT_PREFIX) {
         return Some("must not begin with ~deleted:, which is reserved for deleted problems");
     }
-    tenant.starts_with("~shadow:").then_some("must not begin with ~shadow:, which is reserved for shadow rejudges")
+    tenant.starts_with("~shadow:").then_some("must not begin with ~shadow:, which is reserved for hidden submissions")
 }
 
 /// The outcome for one submission of a batch.

@@ -4,7 +4,7 @@
 //! Boundary: untrusted → verified; stored before the 2xx.
 //! Takes: `VerifyCallback`, which requires a valid tag.
 //! Leaves: a finish applied by ResultApplier, or buffered in the `results` stream if PostgreSQL is unavailable; then the answer.
-//! If it dies here: the controller gets no 2xx and retries within 70 seconds.
+//! If it dies here: the judge gets no 2xx and retries within 70 seconds.
 //! Poison: an authentic but unreadable body is recorded as a system error of its attempt, and answered 2xx.
 
 use std::cell::{Cell, RefCell};
@@ -36,10 +36,10 @@ use crate::actors::{ApplyResults, CallbackNews, Effect, Engine, NotStored, Store
 pub const NAME: &str = "CallbackVerifier";
 /// A finish that is not applied within this time is buffered in Redis.
 const APPLY_LIMIT: Duration = Duration::from_secs(1);
-/// The timeout for buffering. After it, the controller has to retry.
+/// The timeout for buffering. After it, the judge has to retry.
 const BUFFER_LIMIT: Duration = Duration::from_millis(700);
 /// Extra time per MiB of body; otherwise a large result might never be stored while the stores are slow. For 10 MiB,
-/// three of the controller's ten seconds remain for the transfer.
+/// three of the judge's ten seconds remain for the transfer.
 const APPLY_MORE: Duration = Duration::from_millis(300);
 const BUFFER_MORE: Duration = Duration::from_millis(200);
 /// The interval between writes of progress. It is short because the next job is sent only after a start is recorded.
@@ -144,7 +144,7 @@ impl VerifierState {
         Rc::new(VerifierState { engine, applier, progress: RefCell::default(), last_told: Cell::default() })
     }
 
-    /// Any authentic callback shows that the controller calls back, even one that cannot be stored.
+    /// Any authentic callback shows that the judge calls back, even one that cannot be stored.
     fn tell_arrival(&self, is_update: bool) {
         let covers = |(at, was_update): (Instant, bool)| at.elapsed() < ARRIVALS_EVERY && (was_update || !is_update);
         if !self.last_told.get().is_some_and(covers) {
@@ -222,7 +222,7 @@ impl VerifierState {
         self.buffer_finish(&buffered, &why).await
     }
 
-    /// The controller will not send this finish again, even if PostgreSQL loses it.
+    /// The judge will not send this finish again, even if PostgreSQL loses it.
     fn remember(&self, callback: &AuthenticCallback, stored: Stored) {
         if stored != Stored::DeadLettered {
             self.engine.evidence.confirm(Confirmed {
@@ -246,7 +246,7 @@ impl VerifierState {
             }
             Err(error) => {
                 log::warn!(
-                    "finish of attempt {} is not stored, the controller has to retry: {why}; {error}",
+                    "finish of attempt {} is not stored, the judge has to retry: {why}; {error}",
                     finish.judge_id
                 );
                 Err(NotStored)

@@ -1,9 +1,9 @@
-//! ControllerMonitor: probes the controller with the check request, reads its status, and ends obsolete jobs.
+//! ControllerMonitor: probes the judge with the check request, reads its status, and ends obsolete jobs.
 //!
-//! Boundary: the controller's condition → the shared model.
+//! Boundary: the judge's condition → the shared model.
 //! Takes: the start of the process, idle periods, POSTs that timed out, outages whose probe is due, and one poll a
 //! second: of all replicas together with heng-controller, and of each with `judge-relay judger`.
-//! Leaves: `unreachable` or `rejecting` set or cleared, the controller's report, and one log line for each change.
+//! Leaves: `unreachable` or `rejecting` set or cleared, the judge's report, and one log line for each change.
 //! If it dies here: each of its requests can be repeated; it checks again when it restarts.
 //! Poison: none; an answer that cannot be read is reported as such.
 
@@ -216,10 +216,10 @@ impl ControllerMonitor {
         match &fault {
             _ if fault == self.logged => return,
             Some(RequestFault { state, cause, .. }) => log::error!(
-                "{NAME}: the controller is {}: {cause}. Submissions wait and lose no attempt",
+                "{NAME}: the judge is {}: {cause}. Submissions wait and lose no attempt",
                 state.as_str()
             ),
-            None => log::info!("{NAME}: the controller is available again"),
+            None => log::info!("{NAME}: the judge is available again"),
         }
         self.logged = fault;
         self.engine.addresses.dispatcher.wake();
@@ -296,10 +296,10 @@ impl ControllerMonitor {
     }
 
     fn log_poll(&mut self, error: Option<&String>) {
-        // An outage of the controller has its own line.
+        // An outage of the judge has its own line.
         let error = error.filter(|_| self.logged.is_none());
         if let Some(why) = error.filter(|_| error != self.logged_poll.as_ref()) {
-            log::warn!("{NAME}: the controller's status cannot be read: {why}");
+            log::warn!("{NAME}: the judge's status cannot be read: {why}");
         }
         self.logged_poll = error.cloned();
     }

@@ -1,4 +1,4 @@
-//! The way of a submission to the controller, and of its result back.
+//! The way of a submission to the judge, and of its result back.
 
 pub mod callback_verifier;
 pub mod controller_monitor;

@@ -47,7 +47,7 @@ fn each_wrong_setting_is_named() {
             relay.engine().addresses.post_timed_out.tell(PostTimedOut);
             relay.rounds_until(STATE, "rejecting").await;
             let shown = problems(relay).await;
-            assert!(shown.contains(cause) && !shown.contains("typo") && !shown.contains("add judgers"), "{shown}");
+            assert!(shown.contains(cause) && !shown.contains("typo") && !shown.contains("add workers"), "{shown}");
         });
     }
     on_relay(Options::default(), async |relay| {
@@ -116,7 +116,7 @@ fn the_observer_key_shows_the_judgers_and_at_once_that_there_is_none() {
             collect(relay.engine(), &metrics).await.unwrap();
             let capacity: f64 = by_label(&metrics.judger_capacity).iter().map(|(_, capacity)| capacity).sum();
             assert_eq!(capacity as usize, judgers);
-            assert_eq!(problems(relay).await.contains("No judger connected"), judgers == 0);
+            assert_eq!(problems(relay).await.contains("No worker is connected"), judgers == 0);
         }
         relay.fake.remove_key(Fake::OBSERVER_ACCESS_KEY);
         poll(relay).await;
@@ -130,9 +130,9 @@ fn without_the_observer_key_no_judger_is_reported_after_30_seconds() {
     on_relay(Options::default(), async |relay| {
         relay.fake.set(|s| s.judge_parallel = 0);
         relay.send("// verdict: ac").await;
-        assert!(!problems(relay).await.contains("No judger connected"));
+        assert!(!problems(relay).await.contains("No worker is connected"));
         relay.database.execute("update judge_attempts set answered_at = answered_at - interval '30 s'").await;
-        assert!(problems(relay).await.contains("No judger connected"));
+        assert!(problems(relay).await.contains("No worker is connected"));
     });
 }
 

@@ -42,7 +42,7 @@ fn a_hanging_submission_is_found_from_a_users_name_in_three_clicks() {
         browser.write("main [name=q]", "EMILEzo\n").await;
         until_rows(dashboard, "3").await;
         browser.press("tr[data-key] a.code").await;
-        browser.until_it_says("The controller sends the result.").await;
+        browser.until_it_says("The judge sends the result.").await;
         browser.until_it_says("Émile Zola").await;
         assert_eq!(browser.clicks(), 3);
         dashboard.check("task-hanging-submission").await;

@@ -114,7 +114,7 @@ fn on_the_wall_a_paused_contest_lane_is_the_first_of_five_notices() {
         let order = "lane_paused bad,judgers_lost bad,dead_letters bad,comparison_waiting ,lane_paused ";
         browser.until(&format!("{notices}.map((one) => `${{one.dataset.code}} ${{one.className}}`).join() === '{order}'")).await;
         browser.until(&format!("{notices}[0].innerText.startsWith('Lane contest is paused')")).await;
-        browser.until_it_says("5 of 8 judgers were lost").await;
+        browser.until_it_says("5 of 8 workers were lost").await;
         until_tile(&dashboard, "judgers", "value === '3 / 8' && tile.matches('.bad')").await;
         let fits = "return [document.querySelector('.notices'), document.documentElement].map((box) => box.scrollHeight <= box.clientHeight)";
         dashboard.check("task-wall").await;

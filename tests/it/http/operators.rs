@@ -30,7 +30,7 @@ impl Scene {
             generation: Generation(1),
             boundary: "JudgeDispatcher",
             cause_class: "refused_400".to_owned(),
-            summary: "the controller refused the request",
+            summary: "the judge refused the request",
             message: "no".to_owned(),
             event_id: None,
         };

@@ -87,7 +87,7 @@ async fn more_judgers_are_advised_only_if_nothing_else_explains_the_wait() {
     database.execute("update outbox_events set occurred_at = occurred_at - interval '1 hour'").await;
     let instance = Uuid::new_v4();
     for (change, expected) in [
-        ("", "add judgers"),
+        ("", "add workers"),
         ("update lanes set paused = true", "until it is resumed"),
         ("update lanes set updated_at = clock_timestamp()", "resumed or changed"),
         ("update lanes set in_flight_cap = 1", "in-flight cap"),
@@ -99,7 +99,7 @@ async fn more_judgers_are_advised_only_if_nothing_else_explains_the_wait() {
         database.execute(&format!("{usual}; {change}")).await;
         let problems = json_of(&database, &["status", "--json"]).0["problems"].to_string();
         assert!(
-            problems.contains(expected) && problems.contains("add judgers") == change.is_empty(),
+            problems.contains(expected) && problems.contains("add workers") == change.is_empty(),
             "{change}: {problems}"
         );
     }
@@ -130,7 +130,7 @@ fn a_rejecting_controller_is_reported_with_its_reason_until_it_recovers() {
         assert_eq!(submissions::submit(&outside.pool, TENANT, &[item]).await.unwrap(), [Submitted::New]);
     });
     let is_turned_away =
-        |text: &str| text.starts_with("The controller has rejected all requests for ") && text.contains("429");
+        |text: &str| text.starts_with("The judge has rejected all requests for ") && text.contains("429");
     assert_eq!(until("turned away", &is_turned_away), Some(1));
     stack.controller.set(|switches| *switches = Default::default());
     assert_eq!(until("well again", &|text| text == "none"), Some(0));

@@ -114,7 +114,7 @@ async fn a_publisher_that_still_holds_an_old_intent_cannot_mark_it_after_a_redri
         generation: judge_relay_protocol::Generation(1),
         boundary: "test",
         cause_class: "test".to_owned(),
-        summary: "the controller refused the request",
+        summary: "the judge refused the request",
         message: "test".to_owned(),
         event_id: None,
     };

@@ -31,7 +31,7 @@ use crate::query::Query;
 pub struct BatchAnswer {
     /// Its id.
     pub id: Uuid,
-    /// running, paused, cancelled or done. A shadow batch can also be compared (all items are rejudged; apply or cancel
+    /// running, paused, cancelled or done. A comparison can also be compared (all items are rejudged; apply or cancel
     /// it) or applying.
     #[schema(value_type = String, example = "running")]
     pub state: OrUnknown<BatchState>,
@@ -78,7 +78,7 @@ pub struct BatchAnswer {
     pub failures: Vec<FailureAnswer>,
     /// The first 100 submissions that it skipped as `overtaken`; not included in lists.
     pub overtaken: Vec<Uuid>,
-    /// Of a shadow batch that can be applied, or was: the submissions that arrived meanwhile. Null in lists.
+    /// Of a comparison that can be applied, or was: the submissions that arrived meanwhile. Null in lists.
     pub arrived: Option<Arrivals>,
 }
 
@@ -99,7 +99,7 @@ pub struct ItemsAnswer {
     pub overtaken: i64,
     /// They could not be started or applied.
     pub failed: i64,
-    /// The verdict of their shadow was applied.
+    /// The verdict of their copy was applied.
     pub applied: i64,
     /// They were left out when the batch was applied.
     pub excluded: i64,
@@ -286,7 +286,7 @@ controls! {
     pause "/v1/admin/rejudge-batches/{id}:pause" Control::Pause;
     /// Resumes a paused batch.
     resume "/v1/admin/rejudge-batches/{id}:resume" Control::Resume;
-    /// Cancels a batch. Rejudges that have started continue and can be cancelled individually. A shadow batch is
+    /// Cancels a batch. Rejudges that have started continue and can be cancelled individually. A comparison is
     /// discarded entirely.
     cancel "/v1/admin/rejudge-batches/{id}:cancel" Control::Cancel;
 }

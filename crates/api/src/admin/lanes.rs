@@ -20,7 +20,7 @@ pub struct LaneList {
     pub items: Vec<LaneReport>,
 }
 
-/// Lists the lanes with their settings, backlog and jobs at the controller.
+/// Lists the lanes with their settings, backlog and jobs at the judge.
 #[utoipa::path(
     get, path = "/v1/admin/lanes", tag = "operators", security(("bearer" = [])),
     responses(
@@ -55,7 +55,7 @@ macro_rules! verbs {
 }
 
 verbs! {
-    /// Pauses a lane. Every replica stops dispatching from it within a second; jobs at the controller continue.
+    /// Pauses a lane. Every replica stops dispatching from it within a second; jobs at the judge continue.
     pause "/v1/admin/lanes/{name}:pause" true;
     /// Resumes a paused lane.
     resume "/v1/admin/lanes/{name}:resume" false;

@@ -1,4 +1,4 @@
-//! Below `/v1/admin/rejudge-batches/{id}`: lists a batch's submissions and changes, and decides on those of a shadow batch.
+//! Below `/v1/admin/rejudge-batches/{id}`: lists a batch's submissions and changes, and decides on those of a comparison.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_operations::rejudge_batches::{self as batches, ApplyBatch, CancelItems};
@@ -30,7 +30,7 @@ pub struct DifferenceList {
     pub next_url: Option<String>,
 }
 
-/// Lists the submissions whose verdict a batch changed, or a shadow batch would change or found to be unstable.
+/// Lists the submissions whose verdict a batch changed, or a comparison would change or found to be unstable.
 #[utoipa::path(
     get, path = "/v1/admin/rejudge-batches/{id}/differences", tag = "operators", security(("bearer" = [])),
     params(
@@ -132,7 +132,7 @@ pub async fn list_items(
     Ok(HttpResponse::Ok().json(ItemList { items, next, next_url }))
 }
 
-/// Cancels unfinished items of a shadow batch. Their submissions keep their verdict, and the batch goes on without them.
+/// Cancels unfinished items of a comparison. Their submissions keep their verdict, and the batch goes on without them.
 #[utoipa::path(
     post, path = "/v1/admin/rejudge-batches/{id}/items:cancel", tag = "operators", security(("bearer" = [])),
     params(
@@ -143,7 +143,7 @@ pub async fn list_items(
     responses(
         (status = 200, description = "The batch as it is now", body = BatchAnswer),
         (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "It is not a shadow batch, or none of the submissions is unfinished in it", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "It is not a comparison, or none of the submissions is unfinished in it", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )
@@ -160,7 +160,7 @@ pub async fn cancel_items(
     Ok(HttpResponse::Ok().json(BatchAnswer::from(batches::cancel_items(api.session(&caller), id, input).await?)))
 }
 
-/// Applies the verdicts of a shadow batch, each as a new generation. Submissions that were rejudged or
+/// Applies the verdicts of a comparison, each as a new generation. Submissions that were rejudged or
 /// cancelled meanwhile are left out, and `arrived` reports those that are newer than the batch. To discard the verdicts, cancel the batch.
 #[utoipa::path(
     post, path = "/v1/admin/rejudge-batches/{id}:apply", tag = "operators", security(("bearer" = [])),
@@ -172,7 +172,7 @@ pub async fn cancel_items(
     responses(
         (status = 200, description = "The verdicts are being applied", body = BatchAnswer),
         (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "It is not a shadow batch, or some of its items are not rejudged yet and `leave_out_unfinished` is not set", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "It is not a comparison, or some of its items are not rejudged yet and `leave_out_unfinished` is not set", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
         ForOperators, WithBody,
     )

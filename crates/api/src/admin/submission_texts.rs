@@ -13,7 +13,7 @@ use crate::auth::{Caller, Permission, caller};
 use crate::error::{ApiError, ProblemDetails};
 use crate::error_responses::ForOperators;
 
-/// Reads the request of the current generation as it is sent to the controller, without callback addresses. It holds the program.
+/// Reads the request of the current generation as it is sent to the judge, without callback addresses. It holds the program.
 /// For an uploaded problem it has only the version's id, the language and the source.
 #[utoipa::path(
     get, path = "/v1/admin/submissions/{id}/request", tag = "operators", security(("bearer" = [])),
@@ -65,7 +65,7 @@ pub async fn source(
         .body(text))
 }
 
-/// Reads the judger's report behind the current verdict. It may hold what the program printed.
+/// Reads the judge's report behind the current verdict. It may hold what the program printed.
 #[utoipa::path(
     get, path = "/v1/admin/submissions/{id}/report", tag = "operators", security(("bearer" = [])),
     params(

@@ -89,7 +89,7 @@ metrics! {
     outbox_oldest_seconds: GaugeVec ["destination"],
     /// Rows in quarantine now.
     outbox_quarantined: Gauge,
-    /// Submissions that failed by the judgers' fault and wait for their retry.
+    /// Submissions that failed by the workers' fault and wait for their retry.
     outbox_held: Gauge,
     /// Entries in a stream.
     stream_length: IntGaugeVec ["stream"],
@@ -111,35 +111,35 @@ metrics! {
     stream_losses_total: IntCounterVec ["stream"],
     /// Entries taken over from a dead or stuck process.
     stream_reclaimed_total: IntCounterVec ["outcome"],
-    /// POSTs to the controller, by outcome.
+    /// POSTs to the judge, by outcome.
     dispatch_total: IntCounterVec ["outcome"],
-    /// Seconds a POST to the controller took.
+    /// Seconds a POST to the judge took.
     dispatch_seconds: Histogram,
     /// Entries that needed no POST, by reason.
     dispatch_skipped_total: IntCounterVec ["reason"],
-    /// Attempts at the controller, by lane.
+    /// Attempts at the judge, by lane.
     attempts_in_flight: IntGaugeVec ["lane"],
     /// Live attempts by state.
     attempts_live: IntGaugeVec ["state"],
-    /// 1 while this process sends no job because the controller is unreachable or rejecting.
+    /// 1 while this process sends no job because the judge is unreachable or rejecting.
     breaker_open: IntGauge,
-    /// Offset of the controller's clock.
+    /// Offset of the judge's clock.
     controller_clock_offset_seconds: Gauge,
-    /// Seconds since the last authentic message from the controller; -1: never.
+    /// Seconds since the last authentic message from the judge; -1: never.
     controller_silent_seconds: Gauge,
-    /// Seconds for which the judgers have been failing every job; 0 if they are healthy.
+    /// Seconds for which the workers have been failing every job; 0 if they are healthy.
     controller_failing_seconds: Gauge,
-    /// 1 for the state that the controller is in, 0 for the others.
+    /// 1 for the state that the judge is in, 0 for the others.
     controller_state: IntGaugeVec ["state"],
-    /// 1 while the controller has this problem, else 0.
+    /// 1 while the judge has this problem, else 0.
     controller_problem: IntGaugeVec ["problem"],
-    /// Jobs that were sent and have not started; with the controller's status also queued and undelivered jobs.
+    /// Jobs that were sent and have not started; with the judge's status also queued and undelivered jobs.
     controller_jobs: GaugeVec ["stage"],
     /// The current limit on unstarted jobs.
     controller_unstarted_limit: Gauge,
-    /// Jobs that the judgers or the sandbox of this name take at once; needs the controller's status.
+    /// Jobs that the workers of this name take at once; needs the judge's status.
     judger_capacity: GaugeVec ["judger"],
-    /// Jobs that the judgers or the sandbox of this name hold; needs the controller's status.
+    /// Jobs that the workers of this name hold; needs the judge's status.
     judger_load: GaugeVec ["judger"],
     /// Callbacks, by kind and outcome.
     callbacks_total: IntCounterVec ["kind", "outcome"],
@@ -155,7 +155,7 @@ metrics! {
     apply_seconds: Histogram,
     /// Items of rejudge batches, by outcome.
     rejudge_items_total: IntCounterVec ["outcome"],
-    /// Submissions that wait for a judging or are at the controller, by state.
+    /// Submissions that wait for a judging or are at the judge, by state.
     submissions_open: IntGaugeVec ["state"],
     /// Reconciliation counts of submissions: committed must equal the sum of all other entries.
     ledger: IntGaugeVec ["entry"],

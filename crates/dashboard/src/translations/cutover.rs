@@ -2,7 +2,7 @@
 
 labels! {
     Cutover "Cutover" "迁移切换"
-    CutoverHelp "While a judge moves here, a submission is either live, or a shadow whose verdict comes from the old pipeline." "迁移期间，每个提交要么正式评测，要么只做影子评测、仍以旧系统的结果为准。"
+    CutoverHelp "While a site moves here, a submission is either live, or a shadow whose verdict comes from the old pipeline." "迁移期间，每个提交要么正式评测，要么只做影子评测、仍以旧系统的结果为准。"
     CutoverRule "Which new submissions are live" "哪些新提交正式评测"
     CutoverPercent "Users (%)" "用户比例（%）"
     CutoverContests "Contests, for all users" "比赛（所有用户）"

@@ -31,7 +31,7 @@ labels! {
     RejudgeAtOnce "Rejudge directly" "直接重判"
     SourceCode "Source code" "源代码"
     SourceIsForOperators "Only operators can see source code and compiler messages." "只有操作员可以查看源代码和编译信息。"
-    SourceIsAtUrl "The judger fetches this source from the URL in the request. It is not stored here." "评测机从请求中的地址获取源代码，这里没有保存。"
+    SourceIsAtUrl "The judge fetches this source from the URL in the request. It is not stored here." "评测后端从请求中的地址获取源代码，这里没有保存。"
     SourceIsNotStored "Its source code is not stored." "没有保存它的源代码。"
     WholeSource "Source" "完整代码"
     DiffToPrevious "Diff to previous" "与上次提交对比"

@@ -36,8 +36,8 @@ impl fmt::Display for Line {
         f.write_str(match self {
             Line::Postgres => "the line to PostgreSQL",
             Line::Redis => "the line to Redis",
-            Line::Controller => "the line to the controller",
-            Line::Callbacks => "the controller's line back",
+            Line::Controller => "the line to the judge",
+            Line::Callbacks => "the judge's line back",
         })
     }
 }
@@ -155,10 +155,10 @@ impl fmt::Display for Act {
             Act::Refuse { refusal, seconds } => write!(f, "{refusal}, for {seconds:.1} s"),
             Act::Callbacks { sort, count } => write!(f, "{count} callbacks from elsewhere: {sort}"),
             Act::Rejudge { count } => write!(f, "{count} rejudges"),
-            Act::Trouble { trouble, seconds } => write!(f, "the controller for {seconds:.0} s: {}", trouble.name),
+            Act::Trouble { trouble, seconds } => write!(f, "the judge for {seconds:.0} s: {}", trouble.name),
             Act::RestartController { restart } => {
                 let queue = if restart.flush { "its queue and keys lost" } else { "its queue kept" };
-                write!(f, "the controller restarts, {:.1} s down, {queue}", restart.down_seconds)
+                write!(f, "the judge restarts, {:.1} s down, {queue}", restart.down_seconds)
             }
         }
     }

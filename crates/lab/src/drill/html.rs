@@ -36,7 +36,7 @@ pub(super) fn page(report: &DrillRunReport) -> String {
     summary(&mut page, report);
     page.push_str(
         "<p class=\"small\">Lost: promised by a 202, or in the tables, and without an end. Doubled: an effect that was made more often than once. \
-         Judged again: jobs that the controller got beyond those that were asked for; at-least-once delivery allows them. Recovery: from the end \
+         Judged again: jobs that the judge got beyond those that were asked for; at-least-once delivery allows them. Recovery: from the end \
          of the last fault to the last verdict.</p>\n",
     );
     for why in &report.left_out {

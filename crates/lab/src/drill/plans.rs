@@ -106,7 +106,7 @@ pub(super) fn callback_storm(size: &Size, random: &mut Random) -> Plan {
 
 /// Nearly no judger works for a quarter of the time. A machine that can do no more than twice the load needs as long again to catch up.
 pub(super) fn backlog(size: &Size, random: &mut Random) -> Plan {
-    let trouble = ControllerUpset { name: "all judgers but one are gone", set: |switches| switches.judge_parallel = 1 };
+    let trouble = ControllerUpset { name: "all workers but one are gone", set: |switches| switches.judge_parallel = 1 };
     let act = Act::Trouble { trouble, seconds: 0.3 * size.seconds };
     let fault = DrillFault { when: Trigger::Seconds(size.seconds * (0.15 + 0.1 * random.fraction())), act };
     // So few at the controller that the others wait in PostgreSQL.

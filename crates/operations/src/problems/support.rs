@@ -71,7 +71,7 @@ impl Support {
             Feature::Jobs | Feature::NamedFiles => "remove the names of files from the settings",
         };
         Err(invalid(format!(
-            "the problem needs {needed}, which heng-controller and older judgers would ignore; use a current \
+            "the problem needs {needed}, which heng-controller and an older judger would ignore; use a current \
              `judge-relay judger`, or {alternative}"
         )))
     }

@@ -55,7 +55,7 @@ async fn require_support(session: Session<'_>) -> Outcome<()> {
         _ if !older.is_empty() => "a replica of an older version cannot send runs; update all replicas",
         None => "no replica has reached the judge yet; see `judge-relay status`",
         Some(features) if features.has(Feature::Jobs) => return Ok(()),
-        Some(_) => "heng-controller and older judgers return no output; runs need a current `judge-relay judger`",
+        Some(_) => "heng-controller and an older judger return no output; runs need a current `judge-relay judger`",
     };
     Err(OperationError::NotNow(reason.to_owned()))
 }

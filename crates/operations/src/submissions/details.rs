@@ -1,4 +1,4 @@
-//! The details of a verdict, read from the judger's report, and who may see which of them.
+//! The details of a verdict, read from the judge's report, and who may see which of them.
 
 use judge_relay_protocol::job::result::{EXPLANATIONS_MAX, ExceededLimit, Explanation};
 use judge_relay_store::reports::Journey;
@@ -25,7 +25,7 @@ pub struct Details {
 }
 
 impl Details {
-    /// What clients and events get of a judger's report.
+    /// What clients and events get of a judge's report.
     pub fn of(report: &Value) -> Details {
         let mut details = Details::for_operators(report);
         details.remove_secrets();
@@ -70,11 +70,11 @@ impl Details {
     }
 }
 
-/// A case as the judger reported it. Missing fields and fields of the wrong type are null.
+/// A case as the judge reported it. Missing fields and fields of the wrong type are null.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ReportedCase {
-    /// The judger's own name for the result.
+    /// The judge's own name for the result.
     #[schema(example = "WrongAnswer")]
     pub kind: Option<String>,
     /// Milliseconds.
@@ -83,7 +83,7 @@ pub struct ReportedCase {
     /// Bytes.
     #[schema(value_type = Option<f64>)]
     pub memory: Option<serde_json::Number>,
-    /// The judger's message.
+    /// The judge's message.
     pub extra_message: Option<String>,
     /// Its name. It is left out only if heng-controller or an older judger has judged the long form.
     #[serde(skip_serializing_if = "Option::is_none")]

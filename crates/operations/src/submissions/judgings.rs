@@ -69,7 +69,7 @@ pub async fn list(session: Session<'_>, id: Uuid) -> Outcome<Vec<Judging>> {
     Ok(rows.into_iter().map(judging).collect())
 }
 
-/// The result of a case, from the judger's word for it.
+/// The result of a case, from the judge's word for it.
 pub fn case_result(kind: &str) -> &'static str {
     case_verdict(kind).map_or(if kind == "Unjudged" { "not_run" } else { "system_error" }, Verdict::as_str)
 }

@@ -45,7 +45,7 @@ fn shape_of(name: &str) -> String {
 
 /// The rule that the tenant of a new token breaks.
 pub fn token_tenant_problem(tenant: &str) -> Option<&'static str> {
-    let rule = "must not begin with ~shadow:, which is reserved for shadow rejudges";
+    let rule = "must not begin with ~shadow:, which is reserved for hidden submissions";
     id_problem(tenant).or(tenant.starts_with("~shadow:").then_some(rule))
 }
 

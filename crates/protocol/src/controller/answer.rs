@@ -10,9 +10,9 @@ use super::Availability;
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
 /// A controller without its Redis answers 500 for a few seconds and then exits.
 const REDIS_OUTAGE_MAX: Duration = Duration::from_secs(10);
-const KEY_OR_REDIS: &str = "500: the controller does not know the access key in HENG_AK, or has just lost its Redis. \
+const KEY_OR_REDIS: &str = "500: the judge does not know the access key in HENG_AK, or has just lost its Redis. \
     If this lasts longer than 10 s, correct HENG_AK or create the key again";
-const UNKNOWN_KEY: &str = "500: the controller does not know the access key. Correct HENG_AK, or create the key again";
+const UNKNOWN_KEY: &str = "500: the judge does not know the access key. Correct HENG_AK, or create the key again";
 
 /// How one request ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -169,7 +169,7 @@ impl Answer {
             }
             Answer::Rejected(response) => {
                 let fields = response.invalid_fields();
-                let summary = "400: the controller refuses the callback URLs. Correct BASE_URL";
+                let summary = "400: the judge refuses the callback URLs. Correct BASE_URL";
                 let cause = format!("400: {}. Correct BASE_URL", fields.first()?);
                 fields
                     .iter()
@@ -183,7 +183,7 @@ impl Answer {
     /// The fault that this answer to the check request shows. A healthy controller lists the fields that `{}` lacks.
     pub fn fault_of_check(&self) -> Option<RequestFault> {
         let unreachable = |why: &str| {
-            let advice = "Check that the controller runs, and HENG_BASE_URL";
+            let advice = "Check that the judge runs, and HENG_BASE_URL";
             RequestFault::new(Availability::Unreachable, &format!("no answer. {advice}"))
                 .quoting(&format!("{why}. {advice}"))
         };
@@ -201,17 +201,17 @@ impl Answer {
             (status @ 502..=504, _) => unreachable(&format!("{status} from a gateway")),
             (404, Some(path)) => {
                 let advice = "HENG_BASE_URL must end with its prefix, by default /c/v1";
-                rejecting(&format!("404: the controller has no such route. {advice}"))
-                    .quoting(&format!("404: the controller has no route {path}. {advice}"))
+                rejecting(&format!("404: the judge has no such route. {advice}"))
+                    .quoting(&format!("404: the judge has no route {path}. {advice}"))
             }
             (429, _) => {
-                rejecting("429: too many requests. Raise the rate limit of the proxy in front of the controller")
+                rejecting("429: too many requests. Raise the rate limit of the proxy in front of the judge")
             }
             (status @ 300..=399, _) => {
                 rejecting(&format!("{status}: a redirect. Set HENG_BASE_URL to the final address"))
             }
             (status, _) => rejecting(&format!(
-                "{status} for every request. Check HENG_BASE_URL and the proxy in front of the controller"
+                "{status} for every request. Check HENG_BASE_URL and the proxy in front of the judge"
             )),
         };
         let retry_after = response.retry_after.unwrap_or_default().min(RETRY_AFTER_MAX);
@@ -262,7 +262,7 @@ impl Forbidden {
             }
             None if self.is_clock_known => {
                 "the signature is wrong. Check that HENG_SK is the secret of HENG_AK; \
-                if a proxy sets the Date header, compare the controller's clock, too"
+                if a proxy sets the Date header, compare the judge's clock, too"
             }
             None => {
                 "the signature or the time is wrong, and the answer has no Date header. \

@@ -154,7 +154,7 @@ impl Model {
         let all_fail = spans_problems && !is_recent(failures.verdict_at, WORKING, now);
         let nothing_works = if failure.is_checker { all_fail && parks_unproven } else { all_fail || parks_unproven };
         if nothing_works && failures.consecutive.len() >= threshold {
-            let cause = "every job ends in a system error. Check the judgers and their access to test data";
+            let cause = "every job ends in a system error. Check the workers and their access to test data";
             self.judging.begin(RequestFault::new(Availability::Failing, cause), now);
         }
         let is_counted = !is_widespread && self.state() == Availability::Available;

@@ -72,7 +72,7 @@ impl Model {
     /// A job is overdue and not known to be lost. The controller is silent unless other callbacks arrive.
     pub fn overdue(&mut self, watch: &Watch<'_>) {
         if self.has_caught_up(watch) && !is_recent(self.last_heard_at, watch.lost_after, watch.now) {
-            let cause = "a result is overdue, and no callback arrives. Check that judgers are connected and that the controller reaches BASE_URL";
+            let cause = "a result is overdue, and no callback arrives. Check that workers are connected and that the judge reaches BASE_URL";
             self.callbacks.begin(RequestFault::new(Availability::Silent, cause), watch.now);
         }
     }

@@ -1,4 +1,4 @@
-//! The model of the controller: whether it is available, whose fault a failure is, how many jobs it gets, which jobs it has lost.
+//! The model of the judge: whether it is available, whose fault a failure is, how many jobs it gets, which jobs it has lost.
 //!
 //! All replicas share one [`Model`] in PostgreSQL. Every time in here is the database's. `docs/controller.md` describes the rules.
 
@@ -50,7 +50,7 @@ fn is_recent(then: Option<Time>, span: Duration, now: Time) -> bool {
     then.is_some_and(|then| elapsed(then, now).max(elapsed(now, then)) < span)
 }
 
-/// The state of the controller. Unless it is `available`, no attempt counts against a submission.
+/// The state of the judge. Unless it is `available`, no attempt counts against a submission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Availability {
@@ -62,7 +62,7 @@ pub enum Availability {
     Rejecting,
     /// A callback is overdue, and no other arrives.
     Silent,
-    /// The judgers fail whatever they get.
+    /// The workers fail whatever they get.
     Failing,
 }
 
@@ -136,7 +136,7 @@ impl Outage {
     }
 }
 
-/// What all replicas know of the controller.
+/// What all replicas know of the judge.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Model {
@@ -148,9 +148,9 @@ pub struct Model {
     pub judging: Outage,
     /// Recent system errors.
     pub failures: Failures,
-    /// How many unstarted jobs the controller gets.
+    /// How many unstarted jobs the judge gets.
     pub reserve: Reserve,
-    /// How many jobs the judgers take at once.
+    /// How many jobs the workers take at once.
     pub places: Places,
     /// The check request gets this status although jobs are accepted, so it is no fault. A proxy may replace error answers.
     pub harmless_status: Option<u16>,
@@ -186,7 +186,7 @@ impl Model {
         self.fault().map_or(Availability::Available, |fault| fault.state)
     }
 
-    /// Has the controller been available all the time since then?
+    /// Has the judge been available all the time since then?
     pub fn is_available_since(&self, then: Time) -> bool {
         self.outages().iter().all(|outage| !outage.is_active() && outage.changed_at <= Some(then))
     }

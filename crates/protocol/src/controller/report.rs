@@ -1,4 +1,4 @@
-//! What the controller reports of itself: heng-controller to a key of role `observer`, and `judge-relay judger` to any replica.
+//! What the judge reports of itself: heng-controller to a key of role `observer`, and `judge-relay judger` to any replica.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,12 +16,12 @@ use crate::judger_status::{JudgerStatus, KIND, KnownLanguage, SandboxStatus};
 
 /// An older report decides nothing and is not shown.
 const FRESH: Duration = Duration::from_secs(5);
-/// More undelivered results than this, for this long, are a problem. Judgers report every 3 s, so a few are only noise.
+/// More undelivered results than this, for this long, are a problem. Workers report every 3 s, so a few are only noise.
 const PILE: usize = 20;
 const PILE_FOR: Duration = Duration::from_secs(60);
 const NAME_CHARACTERS_MAX: usize = 64;
 
-/// A judger that the controller considers connected, or a sandbox of `judge-relay judger`.
+/// A worker that heng-controller considers connected, or a sandbox of `judge-relay judger`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Judger {
     /// The name that it gave itself; not unique.
@@ -38,17 +38,17 @@ pub struct Judger {
 pub struct SystemStatus {
     /// Just before it was requested.
     pub at: Time,
-    /// Jobs that wait for a judger.
+    /// Jobs that wait for a worker.
     pub queued: usize,
     /// Callbacks that wait for their first try.
     pub callbacks_queued: usize,
     /// Jobs that neither wait nor run: undelivered results and lost jobs.
     pub undelivered: usize,
-    /// The judgers, by name.
+    /// The workers, by name.
     pub judgers: Vec<Judger>,
-    /// Judgers that worked recently and no longer do.
+    /// Workers that worked recently and no longer do.
     pub lost_judgers: Option<LostJudgers>,
-    /// When the controller last held no job at all.
+    /// When the judge last held no job at all.
     pub empty_at: Option<Time>,
     pile_since: Option<Time>,
     /// Empty for heng-controller, and for a judger of version 0.2.0.
@@ -89,7 +89,7 @@ impl SystemStatus {
     pub fn with_judger(&self, status: JudgerStatus, at: Time, now: Time) -> SystemStatus {
         let mut starts = self.starts.clone();
         starts.hear(&status.start_id, Duration::from_millis(status.uptime_ms), now);
-        // While several judgers answer, one that is empty says nothing about the jobs of the others.
+        // While several workers answer, one that is empty says nothing about the jobs of the others.
         let is_empty = [status.queued, status.running, status.undelivered] == [0; 3] && !starts.are_concurrent(now);
         let lists_jobs = status.features.has(Feature::Jobs) && !starts.are_concurrent(now);
         let judger = |sandbox: &SandboxStatus| Judger {
@@ -124,18 +124,18 @@ impl SystemStatus {
         (undelivered > PILE).then(|| self.pile_since.unwrap_or(at))
     }
 
-    /// The usable slots of `judge-relay judger`. None for heng-controller, which can list dead judgers.
+    /// The usable slots of `judge-relay judger`. None for heng-controller, which can list dead workers.
     pub fn slots(&self) -> Option<usize> {
         let capacities = self.judgers.iter().map(|judger| judger.capacity);
         self.sandboxes.is_some().then(|| capacities.fold(0, usize::saturating_add))
     }
 
-    /// Does it still describe the controller?
+    /// Does it still describe the judge?
     pub fn is_fresh(&self, now: Time) -> bool {
         is_recent(Some(self.at), FRESH, now)
     }
 
-    /// Does any judger take jobs?
+    /// Does any worker take jobs?
     pub fn has_judger(&self) -> bool {
         working(&self.judgers) > 0
     }
@@ -169,7 +169,7 @@ fn count(value: &Value) -> Option<usize> {
     usize::try_from(u32::try_from(value.as_u64()?).ok()?).ok()
 }
 
-/// The controller passes on unchecked what a judger says of itself.
+/// heng-controller passes on unchecked what a worker says of itself.
 fn judger(listed: &Value) -> Option<Judger> {
     let capacity = match listed["status"].as_str()? {
         "online" => count(&listed["info"]["maxTaskCount"]).unwrap_or(0),

@@ -18,7 +18,7 @@ named_enum! {
         /// Its intent waits in the outbox or in a stream. In: submit, system error, a failed POST, redrive, rejudge. Out: an
         /// attempt begins, a late verdict, cancel, park. A crash here loses nothing: the row is the intent.
         Pending = "pending",
-        /// An attempt is, or may be, at the controller. In: the attempt row. Out: a verdict, a system error, a refusal, cancel. A
+        /// An attempt is, or may be, at the judge. In: the attempt row. Out: a verdict, a system error, a refusal, cancel. A
         /// crash here is found through the stream entry (not yet acked) or the attempt's deadline.
         Judging = "judging",
         /// The current generation has its verdict. In: a usable finish, the cancel of a rejudge. Out: only a rejudge.
@@ -42,7 +42,7 @@ named_enum! {
     pub enum AttemptState {
         /// The row is written. After a crash it is unknown whether the POST was sent.
         Sending = "sending",
-        /// The controller answered 201, or a callback came.
+        /// The judge answered 201, or a callback came.
         Accepted = "accepted",
         /// The POST went out and its answer is unknown; the callback will tell.
         Ambiguous = "ambiguous",
@@ -181,7 +181,7 @@ pub enum Applied {
     Retry(String),
     /// The attempt failed on the judge's side and the budget is spent: an operator must act.
     Park(String),
-    /// The attempt failed, and the controller or its judgers are at fault: another one follows, and this one does not count.
+    /// The attempt failed, and the judge or its workers are at fault: another one follows, and this one does not count.
     Held(String),
     /// The same again: no effect.
     Duplicate,

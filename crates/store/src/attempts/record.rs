@@ -110,7 +110,7 @@ fn park(sent: &Sent) -> Park {
     let is_for_language = message.contains(UNKNOWN_LANGUAGE) || message.contains(UNUSED_LANGUAGE);
     let (cause_class, summary) = match sent.http_status {
         Some(status) if is_for_language => (format!("refused_{status}"), LANGUAGE_NOT_OFFERED),
-        Some(status) => (format!("refused_{status}"), "the controller refused the request"),
+        Some(status) => (format!("refused_{status}"), "the judge refused the request"),
         None => ("unusable_problem".to_owned(), "no request can be made for its problem"),
     };
     Park {

@@ -46,7 +46,7 @@ pub async fn refund(pool: &Pool, judge_ids: &[Uuid]) -> StoreResult<()> {
                 .await?;
             let parked: Vec<Uuid> =
                 refunded.into_iter().filter_map(|(id, is_parked)| is_parked.then_some(id)).collect();
-            transitions::end_open_work(connection, &parked, "the judgers were at fault", "judge-relay").await?;
+            transitions::end_open_work(connection, &parked, "the workers were at fault", "judge-relay").await?;
             transitions::requeue(
                 connection,
                 &Requeue::at_once(&parked, OutboxCause::JudgeUnhealthy, BudgetChange::Keep),

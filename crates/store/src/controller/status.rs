@@ -1,4 +1,4 @@
-//! The controller's status, as `/v1/status`, `judge-relay status`, the dashboard and the metrics show it.
+//! The judge's status, as `/v1/status`, `judge-relay status`, the dashboard and the metrics show it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,10 +18,10 @@ use super::in_flight;
 use crate::statement::statement;
 use crate::{Pool, StoreResult};
 
-/// Without a report, no judger is assumed when nothing runs and a job has waited this long.
+/// Without a report, no worker is assumed when nothing runs and a job has waited this long.
 const NO_JUDGER_AFTER: Duration = Duration::from_secs(30);
 
-/// What is known of the controller and the judgers behind it.
+/// What is known of the judge and the workers behind it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct ControllerStatus {
     /// The database's time when this was read.
@@ -38,36 +38,36 @@ pub struct ControllerStatus {
     pub summary: Option<String>,
     /// When a callback last arrived; null: never.
     pub last_heard_at: Option<DateTime<Utc>>,
-    /// Since when the judgers have failed every job; null while they work.
+    /// Since when the workers have failed every job; null while they work.
     pub failing_since: Option<DateTime<Utc>>,
     /// Different submissions that ended in a system error since a verdict last came; not counted beyond `JUDGE_RELAY_STREAK_MAX`.
     pub failing: usize,
-    /// Submissions that failed by the judgers' fault and wait for their retry; counted up to 100,000.
+    /// Submissions that failed by the workers' fault and wait for their retry; counted up to 100,000.
     pub held: i64,
-    /// Several problems ended in system errors within the last minute: at least one judger is broken.
+    /// Several problems ended in system errors within the last minute: at least one worker is broken.
     pub judgers_at_fault: bool,
     /// Of all tenants, so callers see them only as problems of their own status.
     #[serde(skip)]
     pub failed_checkers: Vec<FailedChecker>,
-    /// No judger is connected, or no sandbox works. Without a status of the controller: nothing runs, and a job has not started after 30 s.
+    /// No worker is connected, or no sandbox works. Without a status of the judge: nothing runs, and a job has not started after 30 s.
     pub no_judger: bool,
-    /// Finishes arrive without updates, so only `JUDGE_RELAY_IN_FLIGHT_CAP` limits the controller's queue.
+    /// Finishes arrive without updates, so only `JUDGE_RELAY_IN_FLIGHT_CAP` limits the judge's queue.
     pub updates_missing: bool,
     /// Jobs that were sent and have not started.
     pub unstarted: usize,
-    /// The connected judgers, or the sandboxes. Null without a current status, like the next two fields; heng-controller gives it only to
+    /// The connected workers. Null without a current status, like the next two fields; heng-controller gives it only to
     /// the observer key.
     pub judgers: Option<Vec<Judger>>,
     /// Callers see it as a problem of the status.
     #[serde(skip)]
     pub lost_judgers: Option<LostJudgers>,
-    /// Jobs in the controller's queue, of all its clients.
+    /// Jobs in the judge's queue, of all its clients.
     pub queued: Option<usize>,
     /// Jobs that neither wait nor run: undelivered results and lost jobs.
     pub undelivered: Option<usize>,
     /// More than 20 of these, for a minute.
     pub undelivered_pile_up: bool,
-    /// Why the controller's status cannot be read.
+    /// Why the judge's status cannot be read.
     pub observer_error: Option<String>,
     /// The sandboxes of `judge-relay judger`. Null with heng-controller, or without a current status. Only the environment's
     /// administrator sees error texts here.
@@ -76,7 +76,7 @@ pub struct ControllerStatus {
     pub different_judgers: bool,
     /// The number of jobs that wait for a sandbox with their language, by language.
     pub waiting_languages: BTreeMap<String, usize>,
-    /// Whether the controller is `judge-relay judger`.
+    /// Whether the judge is `judge-relay judger`.
     #[serde(skip)]
     pub is_judger: bool,
 }

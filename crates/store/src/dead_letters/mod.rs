@@ -149,7 +149,7 @@ pub struct DeadLetter {
     /// The cause by which dead letters are grouped.
     #[schema(example = "refused_400")]
     pub cause_class: String,
-    /// What happened, without error texts of the controller, a judger or a store.
+    /// What happened, without error texts of the judge, a worker or a store.
     pub summary: String,
     /// What happened. Only operators see error texts here; others get the summary.
     pub message: String,

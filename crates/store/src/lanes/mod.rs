@@ -22,7 +22,7 @@ pub struct Lane {
     pub name: String,
     /// Share of the permits while several lanes wait.
     pub weight: i32,
-    /// At most this many at the controller.
+    /// At most this many at the judge.
     pub in_flight_cap: Option<i32>,
     /// This many of the global cap are kept for it.
     pub reserve: i32,
@@ -63,7 +63,7 @@ pub struct LaneReport {
     pub name: String,
     /// Share of the permits while several lanes wait.
     pub weight: i32,
-    /// At most this many at the controller; null: only the global cap.
+    /// At most this many at the judge; null: only the global cap.
     pub in_flight_cap: Option<i32>,
     /// This many of the global cap are kept for it.
     pub reserve: i32,

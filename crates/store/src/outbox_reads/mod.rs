@@ -34,7 +34,7 @@ pub struct Waiting {
     pub leased: i64,
     /// To be published later: a back-off.
     pub later: i64,
-    /// Held back while the judgers fail repeatedly.
+    /// Held back while the workers fail repeatedly.
     pub held: i64,
     /// Quarantined until an operator acts.
     pub quarantined: i64,

@@ -36,7 +36,7 @@ pub struct DataLoss {
     pub searched_at: Option<DateTime<Utc>>,
     /// Submissions that are known to be missing, and that the caller may see.
     pub missing: i64,
-    /// Submissions of all tenants that were sent to the controller again because their result was lost.
+    /// Submissions of all tenants that were sent to the judge again because their result was lost.
     pub resent: i64,
     /// When an operator marked it as handled.
     pub acknowledged_at: Option<DateTime<Utc>>,

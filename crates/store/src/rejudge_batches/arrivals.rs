@@ -1,4 +1,4 @@
-//! Submissions that arrived while a shadow batch was judged and reviewed. Applying the batch leaves them with their old tests.
+//! Submissions that arrived while a comparison was judged and reviewed. Applying the batch leaves them with their old tests.
 
 use judge_relay_protocol::states::BatchState;
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,7 @@ pub struct Arrivals {
     pub examples: Vec<Uuid>,
 }
 
-/// `None` unless the batch is a shadow batch that can be applied, or was.
+/// `None` unless the batch is a comparison that can be applied, or was.
 pub(super) async fn since(pool: &Pool, tenant: &str, batch: &BatchRow) -> StoreResult<Option<Arrivals>> {
     let is_relevant = batch.state.is_any_of(&[BatchState::Compared, BatchState::Applying, BatchState::Done])
         || batch.state != BatchState::Cancelled && batch.items.judged > 0;

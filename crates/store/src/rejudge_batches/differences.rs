@@ -26,11 +26,11 @@ pub struct Difference {
     /// The new verdict: that of the last run.
     #[schema(value_type = String)]
     pub after: OrUnknown<Verdict>,
-    /// `judged`: the new verdict is in effect or, in a shadow batch, not applied yet. In a shadow batch also `applied`,
+    /// `judged`: the new verdict is in effect or, in a comparison, not applied yet. In a comparison also `applied`,
     /// `excluded`, or `overtaken`: it was rejudged or cancelled meanwhile, and is not applied.
     #[schema(value_type = String, example = "judged")]
     pub state: OrUnknown<ItemState>,
-    /// In a shadow batch, the copy that was judged. Read it like a submission to see its cases.
+    /// In a comparison, the copy that was judged. Read it like a submission to see its cases.
     pub shadow_id: Option<Uuid>,
     /// The verdict of each run, in order.
     #[schema(value_type = Vec<String>)]

@@ -44,7 +44,7 @@ pub struct Item {
     /// The new verdict, once its last run has one.
     #[schema(value_type = Option<String>)]
     pub after: Option<OrUnknown<Verdict>>,
-    /// In a shadow batch, the copy that is judged. Read it like a submission to see its status and cases.
+    /// In a comparison, the copy that is judged. Read it like a submission to see its status and cases.
     pub shadow_id: Option<Uuid>,
     /// The verdict of each finished run, in order.
     #[schema(value_type = Vec<String>)]

@@ -126,7 +126,7 @@ impl LockedBatch {
     fn refusal(&self, unfinished: Unfinished) -> Option<String> {
         let state = &self.state;
         Some(match state.known() {
-            _ if !self.is_shadow => "it is not a shadow batch, so its verdicts take effect as they arrive".to_owned(),
+            _ if !self.is_shadow => "it is not a comparison, so its verdicts take effect as they arrive".to_owned(),
             Some(BatchState::Compared) => return None,
             Some(BatchState::Running | BatchState::Paused) => match unfinished {
                 Unfinished::LeaveOut if self.is_selected => return None,
@@ -245,7 +245,7 @@ async fn apply_these(
 ) -> StoreResult<()> {
     let generations = applicable(connection, batch, rows).await?;
     let to_item = |(row, from): (&Judged, i32)| {
-        let unreadable = |_| StoreError::Refused(format!("the request of {}'s shadow cannot be read", row.submission));
+        let unreadable = |_| StoreError::Refused(format!("the request of {}'s copy cannot be read", row.submission));
         // The submission gets the version that its shadow was judged with, even if that is no longer the current one.
         let request = match StoredRequest::version_of(&row.request) {
             Some(_) => NewRequest { text: row.request.clone(), facts: None },
@@ -275,7 +275,7 @@ async fn apply_these(
     let orders = rows.iter().map(|row| (row.submission, cutover::stored_order(row.verdict_order.clone()))).collect();
     let done = results::apply_in(connection, &incoming, orders, rules, 0.0).await?;
     if let Some(other) = done.applied.iter().find(|applied| !matches!(applied, Applied::Verdict(_))) {
-        return Err(StoreError::Refused(format!("a shadow's verdict could not be applied: {}", other.disposition())));
+        return Err(StoreError::Refused(format!("a copy's verdict could not be applied: {}", other.disposition())));
     }
     mark(connection, batch, rows, &started).await
 }

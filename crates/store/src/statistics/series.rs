@@ -16,7 +16,7 @@ use super::Span;
 pub enum Stage {
     /// Accepted submissions; this stage has no duration.
     Submit,
-    /// From the submit, retry or rejudge to the POST. Failed: the controller rejected it or was unavailable, or the
+    /// From the submit, retry or rejudge to the POST. Failed: the judge rejected it or was unavailable, or the
     /// sender died.
     Post,
     /// From the POST to the callback with a verdict. Failed: system errors and deadlines.

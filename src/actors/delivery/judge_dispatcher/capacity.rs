@@ -56,7 +56,7 @@ pub(super) struct Capacity {
     starts: Vec<Start>,
     /// Callbacks that are not yet in the model; `None` if there were none.
     news: Option<News>,
-    /// From reading an entry to the controller's answer: the shortest since the model was written, and the one written then.
+    /// From reading an entry to the judge's answer: the shortest since the model was written, and the one written then.
     send_time: (Option<Duration>, Duration),
 }
 
@@ -83,12 +83,12 @@ impl Capacity {
         self.changes.extend(attempt.map(|judge_id| (judge_id, true)));
     }
 
-    /// A job reached the controller this long after its entry was read.
+    /// A job reached the judge this long after its entry was read.
     pub(super) fn accepted(&mut self, took: Duration) {
         self.send_time.0 = Some(self.send_time.0.map_or(took, |shortest| shortest.min(took)));
     }
 
-    /// The controller did not take this job.
+    /// The judge did not take this job.
     pub(super) fn rejected(&mut self, judge_id: JudgeId) {
         self.changes.push((judge_id, false));
         self.ended += 1;

@@ -1,4 +1,4 @@
-//! JudgeDispatcher: POSTs each requested judging to the controller, once unless the outcome is unknown. It applies no verdict.
+//! JudgeDispatcher: POSTs each requested judging to the judge, once unless the outcome is unknown. It applies no verdict.
 //!
 //! Boundary: Redis → controller; the POST may have arrived.
 //! Takes: entries of the lanes' streams, one permit each, and entries that the PelReaper took over.

@@ -1,4 +1,4 @@
-//! What the dispatcher hears from other actors about callbacks and the controller, and the status that it tells them.
+//! What the dispatcher hears from other actors about callbacks and the judge, and the status that it tells them.
 
 use std::time::Duration;
 
@@ -9,10 +9,10 @@ use tokio::time::Instant;
 use super::DispatcherState;
 use crate::actors::{CallbackNews, ControllerFault, DispatcherStatus, Receives};
 
-/// The check request may be wrong about the controller. So a job is tried when none has failed for this long.
+/// The check request may be wrong about the judge. So a job is tried when none has failed for this long.
 const TRIAL_EVERY: Duration = Duration::from_secs(30);
 
-/// Why requests to the controller fail.
+/// Why requests to the judge fail.
 #[derive(Debug, Default)]
 pub(super) struct Faults {
     /// The last request of this replica. It may be the only one with a wrong key or a broken route.

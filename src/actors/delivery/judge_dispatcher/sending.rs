@@ -31,7 +31,7 @@ const AGAIN: Backoff = Backoff { base: Duration::from_millis(100), max: Duration
 const BEGIN_PAUSE: u32 = 4;
 /// Outcomes recorded by one statement.
 const RECORD_MAX: usize = 64;
-/// How long to wait for further outcomes before recording. They are not urgent: the jobs are already at the controller.
+/// How long to wait for further outcomes before recording. They are not urgent: the jobs are already at the judge.
 const GATHER: Duration = Duration::from_millis(3);
 
 impl DispatcherState {
@@ -213,14 +213,14 @@ impl DispatcherState {
         };
         match controller::change(&self.engine.pool, accepted).await {
             Ok(model) => self.faults.borrow_mut().follow(&model),
-            Err(error) => log::warn!("{NAME}: cannot record that the controller accepts jobs: {error}"),
+            Err(error) => log::warn!("{NAME}: cannot record that the judge accepts jobs: {error}"),
         }
         self.faults.borrow_mut().own = None;
         self.faults.borrow_mut().tried_at = None;
         self.tell_status();
     }
 
-    /// What is wrong with the controller, if anything. A new fault stops all replicas until a check or a trial passes.
+    /// What is wrong with the judge, if anything. A new fault stops all replicas until a check or a trial passes.
     async fn fault_behind(&self, answer: &Answer) -> Option<RequestFault> {
         let known = self.faults.borrow().own.clone();
         let fault = match answer.evident_fault().or(known) {
@@ -238,7 +238,7 @@ impl DispatcherState {
                 controller::change(&self.engine.pool, |model, now| model.requests.begin(fault.clone(), now)).await
         {
             log::warn!(
-                "{NAME}: cannot record that the controller is unavailable; the other replicas will detect it \
+                "{NAME}: cannot record that the judge is unavailable; the other replicas will detect it \
                  themselves: {error}"
             );
         }

@@ -153,7 +153,7 @@ impl ApplyQueue {
         let (mut taken, mut count, mut bytes) = (Vec::new(), 0, 0);
         while let Some((next, answer)) = queue.pop_front() {
             if answer.is_closed() {
-                // The caller has timed out: the finish was buffered in Redis, or the controller retries.
+                // The caller has timed out: the finish was buffered in Redis, or the judge retries.
                 continue;
             }
             count += next.len();

@@ -84,7 +84,7 @@ pub(super) async fn look(engine: &Engine, memory: &Memory, listening_for: Durati
     found("overdue", ended);
     if ended > 0 {
         log::warn!(
-            "{NAME}: the controller sent no result for {ended} jobs; they are sent again, or parked if their attempts are spent"
+            "{NAME}: the judge sent no result for {ended} jobs; they are sent again, or parked if their attempts are spent"
         );
     }
     let mut released = release_held(engine, &model).await?;

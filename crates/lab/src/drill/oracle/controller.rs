@@ -56,22 +56,22 @@ pub(super) fn violations(rows: &[Row], jobs: &[Job]) -> Vec<String> {
     for row in rows {
         let submission = &*row.submission;
         if !given.contains(submission) && !row.has_dead_letter && row.state != "cancelled" {
-            found.push(format!("submission {submission} never reached the controller and has no dead letter"));
+            found.push(format!("submission {submission} never reached the judge and has no dead letter"));
         }
         let (Some(verdict), Some(judge_id)) = (&row.verdict, &row.judge_id) else { continue };
         match said.get(&(&*row.judged_as, &**judge_id)) {
             Some(words) if words.contains(&Some(verdict)) => {}
             Some(words) => {
-                found.push(format!("submission {submission} stands as {verdict}, the controller said {words:?}"))
+                found.push(format!("submission {submission} stands as {verdict}, the judge said {words:?}"))
             }
             None => found
-                .push(format!("submission {submission} stands by attempt {judge_id}, which the controller never had")),
+                .push(format!("submission {submission} stands by attempt {judge_id}, which the judge never had")),
         }
     }
     let known: HashSet<&str> = rows.iter().map(|row| &*row.submission).collect();
     let unknown = given.iter().filter(|submission| !known.contains(*submission));
     found.extend(
-        unknown.map(|submission| format!("the controller has a job of submission {submission}, which is not there")),
+        unknown.map(|submission| format!("the judge has a job of submission {submission}, which is not there")),
     );
     found
 }
@@ -138,9 +138,9 @@ mod tests {
             let found = violations(rows, jobs);
             assert!(found.iter().any(|violation| violation.contains(what)), "{found:?}");
         };
-        expect(&[row("one", "a")], &fits, "the controller said [Some(\"wrong_answer\")]");
-        expect(&[row("one", "c")], &fits, "attempt c, which the controller never had");
-        expect(&[row("one", "b"), row("two", "b")], &fits, "submission two never reached the controller");
+        expect(&[row("one", "a")], &fits, "the judge said [Some(\"wrong_answer\")]");
+        expect(&[row("one", "c")], &fits, "attempt c, which the judge never had");
+        expect(&[row("one", "b"), row("two", "b")], &fits, "submission two never reached the judge");
         expect(&[], &fits, "a job of submission one, which is not there");
     }
 

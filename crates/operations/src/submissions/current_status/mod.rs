@@ -54,11 +54,11 @@ pub enum Stage {
     Quarantined,
     /// Its entry waits in the lane's stream.
     InStream,
-    /// A process is sending it to the controller.
+    /// A process is sending it to the judge.
     BeingSent,
-    /// The controller has it.
+    /// The judge has it.
     AtController,
-    /// It was sent, and whether the controller has it is not known.
+    /// It was sent, and whether the judge has it is not known.
     AnswerAmbiguous,
     /// It is orphaned; Reconciler looks for such submissions.
     Unheld,
@@ -217,7 +217,7 @@ fn waiting(journey: &Journey, intent: &IntentRow) -> CurrentStatus {
     }
 }
 
-/// Describes what blocks the lane or the controller, or else returns the next step.
+/// Describes what blocks the lane or the judge, or else returns the next step.
 fn stopped_or(journey: &Journey, next: Phrase) -> Phrase {
     match &journey.blocked_by {
         _ if journey.lane_paused => Phrase::new(T::NextLanePaused, [Argument::verbatim(&journey.submission.lane)]),

@@ -46,7 +46,7 @@ pub enum Happened {
     Quarantined,
     /// An attempt was begun and its POST sent.
     Dispatched,
-    /// The controller answered the POST, or sent its first callback for the attempt.
+    /// The judge answered the POST, or sent its first callback for the attempt.
     Answered,
     /// The newest progress update of an attempt came.
     Progress,

@@ -110,7 +110,7 @@ pub fn dead_letter() -> DeadLetterRow {
     DeadLetterRow {
         boundary: "JudgeDispatcher".to_owned(),
         cause_class: "refused_400".to_owned(),
-        summary: "the controller refused the request".to_owned(),
+        summary: "the judge refused the request".to_owned(),
         message: "test.cases should not be empty".to_owned(),
         created_at: later(-10),
         resolved_at: None,

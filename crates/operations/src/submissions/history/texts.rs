@@ -28,7 +28,7 @@ crate::phrase::texts! {
     CameAgain "attempt {}: its result came again, {} times the same, {} times another"
     ResultByCallback "result of attempt {} by callback, {}{}"
     ResultFromRedis "result of attempt {} by callback, buffered in Redis while PostgreSQL was unavailable, {}{}"
-    ResultOfShadow "result of attempt {} from its shadow rejudge, applied by an operator, {}{}"
+    ResultOfShadow "result of attempt {} from a comparison, applied by an operator, {}{}"
     Applied "the result of attempt {} is the verdict of generation {}"
     Parked "by {}: {}: {}"
     Resolved "by {}: {}"

@@ -101,7 +101,7 @@ fn described(name: &'static str) -> (&'static str, &'static str) {
         "test" => ("JudgeTest", ""),
         "cases" => ("JudgeCase", "The file names of each case's input and expected output."),
         "policy" => (name, "`fuse` stops at the first case that fails."),
-        "options" => (name, "Options of the language, passed to the judger. Numbers must be whole."),
+        "options" => (name, "Options of the language, passed to the judge. Numbers must be whole."),
         _ => (name, ""),
     }
 }

@@ -252,7 +252,7 @@ fn intake_refuses_what_would_break_the_judger() {
         ),
         (with(r#"{"type":"direct","content":""}"#, r#"[{"type":"direct","content":""}]"#), "$.judge.user.source"),
     ] {
-        assert_eq!(messages(&text, Expected::Absent), Vec::<String>::new(), "the controller accepts {text}");
+        assert_eq!(messages(&text, Expected::Absent), Vec::<String>::new(), "the judge accepts {text}");
         let paths: Vec<String> = intake_problems(&text).into_iter().map(|(path, _)| path).collect();
         assert_eq!(paths, [path]);
     }

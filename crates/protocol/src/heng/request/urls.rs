@@ -141,7 +141,7 @@ pub fn callback_host_problem(base: &str) -> Option<String> {
         return Some("has a query or a fragment; end it with the path".to_owned());
     }
     if !base.is_ascii() {
-        return Some("has characters outside ASCII, which the controller cannot send; percent-encode them".to_owned());
+        return Some("has characters outside ASCII, which heng-controller cannot send; percent-encode them".to_owned());
     }
     if base.contains(|character: char| character.is_ascii_control()) {
         return Some("has control characters; remove them".to_owned());
@@ -156,16 +156,16 @@ fn refusal(base: &str) -> String {
     let reason = if base.contains(|character| is_javascript_space(character) || character == '<' || character == '>') {
         "has spaces, < or > in it; remove or percent-encode them"
     } else if host.is_empty() || host_and_port.starts_with('[') {
-        "has no host that the controller accepts; write a name or an IP address"
+        "has no host that heng-controller accepts; write a name or an IP address"
     } else if host.contains('_') {
-        "has an underscore in its host name, which the controller refuses; use a name without"
+        "has an underscore in its host name, which heng-controller refuses; use a name without"
     } else if !host.contains('.') {
-        "has a host name of a single label (like localhost or a bare service name), which the controller refuses; use \
+        "has a host name of a single label (like localhost or a bare service name), which heng-controller refuses; use \
          an IP address or a name with a dot, in Kubernetes service.namespace.svc.cluster.local"
     } else if is_accepted_name(host) || host.parse::<Ipv4Addr>().is_ok() {
-        "has a port or user info that the controller refuses; the port must lie between 1 and 65535"
+        "has a port or user info that heng-controller refuses; the port must lie between 1 and 65535"
     } else {
-        "has a host name that the controller refuses; each label must be of letters, digits and hyphens, and the last \
+        "has a host name that heng-controller refuses; each label must be of letters, digits and hyphens, and the last \
          of at least two letters"
     };
     reason.to_owned()

@@ -1,4 +1,4 @@
-//! What the controller accepts in a request, but a judger cannot judge or would judge otherwise than its author meant.
+//! What the judge accepts in a request, but a judger cannot judge or would judge otherwise than its author meant.
 //!
 //! Such a request is still stored: refusing it would lose the submission, and a rejudge with a patch can mend it.
 
@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 
 use super::super::json::{Value, parse};
 
-/// A flaw of a request that was accepted. The judger will fail on it, or ignore a part of it.
+/// A flaw of a request that was accepted. The judge will fail on it, or ignore a part of it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = RequestWarning)]
 pub struct Warning {
@@ -122,7 +122,7 @@ impl Found {
         if !["http", "https"].iter().any(|known| scheme.eq_ignore_ascii_case(known)) {
             self.add(NOT_HTTP, || format!("{}.url", path()));
         }
-        // Judgers take an empty hash for none.
+        // Workers take an empty hash for none.
         let is_sound = |hash: &str| {
             matches!(hash.len(), 0 | 64) && hash.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
         };
