@@ -1,19 +1,6 @@
--- Creates replay items from the next page of the problem's submissions, in id order, and advances the cursor. A short
--- page completes the selection.
+-- Part of select_page.sql: the problem's next submissions, in id order, and their events.
 --
--- An event that is published again meanwhile moves beyond the replay's time range, so the cursor neither visits it
--- twice nor skips another event.
---
--- $1: replay id
 -- $2: page size
-
--- Empty if another replica is working on the replay.
-with locked_replay as (
-    select *
-    from event_replays
-    where id = $1 and state = 'running' and selected_at is null
-    for update skip locked
-),
 
 page as materialized (
     select null::timestamptz as at, p.id
@@ -29,36 +16,13 @@ page as materialized (
     ) p
 ),
 
-item as (
-    insert into event_replay_items (replay_id, submission_id, from_sequence)
-    select $1, f.submission_id, min(f.sequence)
-    from (
-        select o.aggregate_id as submission_id, o.aggregate_sequence as sequence
-        from locked_replay
-        cross join page
-        join outbox_events o on o.aggregate_id = page.id
-        where o.destination = 'events'
-            and o.published_at is not null
-            and o.published_at >= locked_replay.from_at
-            and o.published_at < locked_replay.until_at
-    ) f
-    group by f.submission_id
-    on conflict (replay_id, submission_id) do update
-    set from_sequence = least(event_replay_items.from_sequence, excluded.from_sequence)
-),
-
-last as (
-    select at, id
-    from page
-    order by at desc nulls last, id desc
-    limit 1
+selected as (
+    select o.aggregate_id as submission_id, o.aggregate_sequence as sequence
+    from locked_replay
+    cross join page
+    join outbox_events o on o.aggregate_id = page.id
+    where o.destination = 'events'
+        and o.published_at is not null
+        and o.published_at >= locked_replay.from_at
+        and o.published_at < locked_replay.until_at
 )
-
-update event_replays r
-set
-    cursor_at = coalesce((select at from last), r.cursor_at),
-    cursor_id = coalesce((select id from last), r.cursor_id),
-    selected_at = case when (select count(*) from page) < $2 then clock_timestamp() end,
-    updated_at = clock_timestamp()
-from locked_replay
-where r.id = locked_replay.id

@@ -1,19 +1,6 @@
--- Creates replay items from the next page of events, in order of publication, and advances the cursor. A short page
--- completes the selection.
+-- Part of select_page.sql: the next events, in order of publication.
 --
--- An event that is published again meanwhile moves beyond the replay's time range, so the cursor neither visits it
--- twice nor skips another event.
---
--- $1: replay id
 -- $2: page size
-
--- Empty if another replica is working on the replay.
-with locked_replay as (
-    select *
-    from event_replays
-    where id = $1 and state = 'running' and selected_at is null
-    for update skip locked
-),
 
 page as materialized (
     select e.at, e.id, e.submission_id, e.sequence, s.tenant = locked_replay.tenant as is_own
@@ -39,27 +26,4 @@ page as materialized (
     left join submissions s on s.id = e.submission_id
 ),
 
-item as (
-    insert into event_replay_items (replay_id, submission_id, from_sequence)
-    select $1, f.submission_id, min(f.sequence)
-    from (select submission_id, sequence from page where is_own) f
-    group by f.submission_id
-    on conflict (replay_id, submission_id) do update
-    set from_sequence = least(event_replay_items.from_sequence, excluded.from_sequence)
-),
-
-last as (
-    select at, id
-    from page
-    order by at desc nulls last, id desc
-    limit 1
-)
-
-update event_replays r
-set
-    cursor_at = coalesce((select at from last), r.cursor_at),
-    cursor_id = coalesce((select id from last), r.cursor_id),
-    selected_at = case when (select count(*) from page) < $2 then clock_timestamp() end,
-    updated_at = clock_timestamp()
-from locked_replay
-where r.id = locked_replay.id
+selected as (select submission_id, sequence from page where is_own)

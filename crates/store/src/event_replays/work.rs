@@ -7,6 +7,7 @@ use judge_relay_protocol::states::ReplayState;
 use uuid::Uuid;
 
 use crate::schema::event_replays;
+use crate::sql::template;
 use crate::statement::{command, statement};
 use crate::{Pool, StoreResult};
 
@@ -43,8 +44,11 @@ pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<OpenReplay>> {
 /// Creates items from the next `limit` events or submissions. Returns false if another replica holds the replay, or if
 /// the selection is already complete.
 pub async fn select(pool: &Pool, replay: &OpenReplay, limit: i32) -> StoreResult<bool> {
-    let sql =
-        if replay.is_of_problem { include_str!("select_by_problem.sql") } else { include_str!("select_by_time.sql") };
+    let sql = if replay.is_of_problem {
+        template!("select_page.sql", page = include_str!("select_by_problem.sql"))
+    } else {
+        template!("select_page.sql", page = include_str!("select_by_time.sql"))
+    };
     let moved =
         command(sql).bind::<SqlUuid, _>(replay.id).bind::<Integer, _>(limit).execute(&mut pool.get().await?).await?;
     Ok(moved > 0)

@@ -29,7 +29,7 @@ use super::operator::{Answered, Creation, find_by_key, hash_of};
 use super::reports::decoded;
 use super::schema::rejudge_batches;
 use super::selection::{Selection, queued};
-use super::sql::clock_timestamp;
+use super::sql::{clock_timestamp, template};
 use super::statement::statement;
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
@@ -314,7 +314,7 @@ pub struct BatchRow {
 
 /// Up to `limit` batches of a tenant, the newest first; only those older than `before`, if it is given.
 pub async fn list(pool: &Pool, tenant: &str, before: Option<Uuid>, limit: i64) -> StoreResult<Vec<BatchRow>> {
-    let sql = include_str!("list.sql");
+    let sql = template!("list.sql", fields = include_str!("fields.sql"));
     let rows: Vec<String> = statement::<Text>(sql)
         .bind::<Text, _>(tenant)
         .bind::<SqlUuid, _>(before.unwrap_or(Uuid::max()))
@@ -326,7 +326,7 @@ pub async fn list(pool: &Pool, tenant: &str, before: Option<Uuid>, limit: i64) -
 
 /// One batch of the tenant, with what it changed.
 pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<BatchRow>> {
-    let sql = include_str!("read.sql");
+    let sql = template!("read.sql", fields = include_str!("fields.sql"));
     let rows: Vec<String> =
         statement::<Text>(sql).bind::<Text, _>(tenant).bind::<SqlUuid, _>(id).load(&mut pool.get().await?).await?;
     let Some(text) = rows.into_iter().next() else { return Ok(None) };

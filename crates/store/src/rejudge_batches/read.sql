@@ -4,30 +4,7 @@
 -- $2: batch id
 
 select json_build_object(
-    'id', b.id,
-    'reason', b.reason,
-    'created_by', b.created_by,
-    'created_at', b.created_at,
-    'selection', b.selection,
-    'is_patched', b.patch is not null,
-    'lane', b.lane,
-    'open_max', b.open_max,
-    'state', b.state,
-    'is_shadow', b.is_shadow,
-    'repeat', b.repeat,
-    'selected_at', b.selected_at,
-    'item_count', b.item_count,
-    'updated_at', b.updated_at,
-    'finished_at', b.finished_at,
-    'items', (
-        select coalesce(json_object_agg(state, number), '{}')
-        from (
-            select state, count(*) as number
-            from rejudge_items i
-            where i.batch_id = b.id
-            group by state
-        ) n
-    ),
+    {fields},
     'changes', (
         select coalesce(json_agg(c), '[]')
         from (

@@ -9,11 +9,4 @@
 
 insert into api_tokens (token_hash, name, tenant, role, shared_controls, expires_at)
 values ($1, $2, $3, $4, $5, $6)
-returning json_build_object(
-    'name', name,
-    'tenant', tenant,
-    'role', role,
-    'shared_controls', shared_controls,
-    'expires_at', expires_at,
-    'seconds_left', extract(epoch from expires_at - clock_timestamp())
-)::text
+returning {token}

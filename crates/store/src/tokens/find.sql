@@ -4,14 +4,7 @@
 
 select
     token_hash,
-    json_build_object(
-        'name', name,
-        'tenant', tenant,
-        'role', role,
-        'shared_controls', shared_controls,
-        'expires_at', expires_at,
-        'seconds_left', extract(epoch from expires_at - clock_timestamp())
-    )::text
+    {token}
 from api_tokens
 where token_hash = any($1)
     and revoked_at is null

@@ -3,14 +3,7 @@
 -- $1: name
 -- $2: tenant, or null for any
 
-select json_build_object(
-    'name', name,
-    'tenant', tenant,
-    'role', role,
-    'shared_controls', shared_controls,
-    'expires_at', expires_at,
-    'seconds_left', extract(epoch from expires_at - clock_timestamp())
-)::text
+select {token}
 from api_tokens
 where name = $1
     and ($2::text is null or tenant = $2)

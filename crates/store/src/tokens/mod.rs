@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 use super::operator::audit::{self, Action, DONE};
 use super::reports::decoded;
 use super::schema::api_tokens;
-use super::sql::clock_timestamp;
+use super::sql::{clock_timestamp, template};
 use super::statement::{command, statement};
 use super::{Pool, StoreError, StoreResult};
 use crate::OrUnknown;
@@ -56,7 +56,7 @@ pub struct Token {
 
 /// The tokens with these hashes that are neither revoked nor expired.
 pub async fn find(pool: &Pool, hashes: &[[u8; 32]]) -> StoreResult<HashMap<Vec<u8>, Token>> {
-    let sql = include_str!("find.sql");
+    let sql = template!("find.sql", token = include_str!("token.sql"));
     let rows: Vec<(Vec<u8>, String)> = statement::<(Binary, Text)>(sql)
         .bind::<Array<Binary>, _>(hashes.iter().map(|hash| &hash[..]).collect::<Vec<_>>())
         .load(&mut pool.get().await?)
@@ -107,7 +107,7 @@ pub async fn list(pool: &Pool, tenant: &str) -> StoreResult<Vec<TokenReport>> {
 
 /// Stores a new token and writes the audit log. Fails with `Refused` if the name is taken.
 pub async fn create(pool: &Pool, by: &str, row: &TokenRow, settings: Settings, hash: &[u8; 32]) -> StoreResult<Token> {
-    let sql = include_str!("create.sql");
+    let sql = template!("create.sql", token = include_str!("token.sql"));
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
@@ -176,7 +176,7 @@ pub async fn change(
     if name.contains('\0') {
         return Ok(Err(TokenRefusal::Missing));
     }
-    let sql = include_str!("lock.sql");
+    let sql = template!("lock.sql", token = include_str!("token.sql"));
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
