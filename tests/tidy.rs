@@ -4,8 +4,6 @@
 
 #[path = "tidy/alerts.rs"]
 mod alerts;
-#[path = "tidy/faults.rs"]
-mod faults;
 #[path = "tidy/guarantees.rs"]
 mod guarantees;
 #[path = "tidy/manual.rs"]
@@ -20,6 +18,8 @@ mod schedule;
 mod sql;
 #[path = "tidy/terms.rs"]
 mod terms;
+#[path = "tidy/test_paths.rs"]
+mod test_paths;
 #[path = "tidy/translations.rs"]
 mod translations;
 

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 use judge_relay_fake_controller::{Restart, When};
 
 use crate::harness::engine::PATIENCE;
+use crate::harness::installation::{JUDGED, Replica, STANDSTILL, World, assert_exactly_once, number, until};
 use crate::harness::proxy::Proxy;
-use crate::kill_nine::{JUDGED, STANDSTILL, Service, World, assert_exactly_once, number, until};
 
 const COUNT: usize = 60;
 const HOURS: i64 = 8;
@@ -39,7 +39,7 @@ fn a_clock_that_is_hours_off_changes_nothing_but_the_log() {
             let mut variables = world.variables.clone();
             let offset_ms = hours * 3_600_000;
             variables.push(("JUDGE_RELAY_CLOCK_OFFSET_MS".to_owned(), offset_ms.to_string()));
-            let _service = Service::start(&variables);
+            let _service = Replica::start(&variables);
             world.wait_until_ready(&http).await;
             let database = world.database().await;
             world.submit(&http, COUNT).await;
@@ -92,7 +92,7 @@ fn a_finish_that_waits_in_redis_comes_when_it_came_whatever_the_clocks_of_those_
                 let mut variables = world.variables.clone();
                 variables.push(("JUDGE_RELAY_CLOCK_OFFSET_MS".to_owned(), (offset * 3_600_000).to_string()));
                 variables.push(("DATABASE_URL".to_owned(), database_url.clone()));
-                Service::start(&variables)
+                Replica::start(&variables)
             };
             let keeps = with_clock(-hours);
             world.wait_until_ready(&http).await;

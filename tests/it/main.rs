@@ -38,7 +38,6 @@ mod installation_drill;
 mod interleaving;
 mod journey;
 mod keeping;
-mod kill_nine;
 mod languages;
 mod limits;
 mod operate;

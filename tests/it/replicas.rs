@@ -5,7 +5,7 @@ use judge_relay_fake_controller::{Restart, When};
 use judge_relay_lab::ports::free_port;
 use judge_relay_store::migrations;
 
-use crate::kill_nine::{JUDGED, STANDSTILL, Service, World, assert_exactly_once, number, until};
+use crate::harness::installation::{JUDGED, Replica, STANDSTILL, World, assert_exactly_once, number, until};
 
 const COUNT: usize = 240;
 const ALL: i64 = 240;
@@ -20,9 +20,9 @@ const PATIENT: [(&str, &str); 4] = [
 
 /// Three of them; callbacks go to the first. The others come with the name of their process.
 struct Three {
-    _first: Service,
-    _second: Service,
-    third: Service,
+    _first: Replica,
+    _second: Replica,
+    third: Replica,
     name_of_third: String,
 }
 
@@ -33,7 +33,7 @@ async fn three(world: &World, http: &awc::Client, variables: &[(&str, &str)]) ->
         let mut all = world.variables.clone();
         all.extend(variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
         all.extend(port.map(|port| ("JUDGE_RELAY_LISTEN".to_owned(), format!("127.0.0.1:{port}"))));
-        Service::start(&all)
+        Replica::start(&all)
     };
     // Ready means that callbacks are taken; the tables might come later.
     migrations::run(&world.postgres.url()).await.unwrap();

@@ -2,8 +2,8 @@
 
 use judge_relay_lab::drill::DRILLS;
 
-use super::faults::is_a_test;
 use super::pages::quoted;
+use super::test_paths::is_a_test;
 use super::{assert_none, text_of};
 
 #[test]

@@ -1,7 +1,7 @@
 //! `tests/schedule.txt` against the tests that it names, and against the guarantees.
 
-use super::faults::is_a_test;
 use super::pages::quoted;
+use super::test_paths::is_a_test;
 use super::{assert_none, sources, text_of};
 
 /// Group, when and pattern of each line.

@@ -104,7 +104,9 @@ impl SelfTest {
         let url = format!("{}/heng/proof/{key}/{question}", callbacks.base_url);
         let sent = self.client.post(url).send().await;
         let mut response = sent.map_err(|error| {
-            format!("BASE_URL cannot be called from here ({error}); it must lead to this service's port, for the judge, too")
+            format!(
+                "BASE_URL cannot be called from here ({error}); it must lead to this service's port, for the judge, too"
+            )
         })?;
         let status = response.status();
         let answer = response.body().limit(ANSWER_BYTES_MAX).await.unwrap_or_default();

@@ -215,10 +215,9 @@ impl ControllerMonitor {
         let fault = self.request_fault().or_else(|| self.model.fault().cloned());
         match &fault {
             _ if fault == self.logged => return,
-            Some(RequestFault { state, cause, .. }) => log::error!(
-                "{NAME}: the judge is {}: {cause}. Submissions wait and lose no attempt",
-                state.as_str()
-            ),
+            Some(RequestFault { state, cause, .. }) => {
+                log::error!("{NAME}: the judge is {}: {cause}. Submissions wait and lose no attempt", state.as_str())
+            }
             None => log::info!("{NAME}: the judge is available again"),
         }
         self.logged = fault;

@@ -1,4 +1,4 @@
-//! Faults that other systems of this kind have suffered, tried here: `tests/fixtures/faults.tsv` is the list of all of them.
+//! Faults that other systems of this kind have suffered, tried here.
 //! Not the boundaries' own tests, which lie beside each actor.
 
 mod commits;

@@ -5,6 +5,7 @@ pub mod command;
 pub mod database;
 pub mod engine;
 pub mod frozen;
+pub mod installation;
 pub mod problems;
 pub mod process;
 pub mod proxy;

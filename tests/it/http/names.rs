@@ -102,10 +102,7 @@ async fn a_download_has_every_matching_row_and_no_formula() {
 
     token_row(&scene.pool, "viewer", "judge", "viewer").await.unwrap();
     let records = download(&scene, "viewer", "dead-letters?search=ore&format=csv").await;
-    assert_eq!(
-        (records.len(), &records[1][4], &records[1][11]),
-        (2, "the judge refused the request", "Łukasz Øre")
-    );
+    assert_eq!((records.len(), &records[1][4], &records[1][11]), (2, "the judge refused the request", "Łukasz Øre"));
     for (token, page, status) in
         [(CLIENT, "audit?", 403), (OPERATOR, "lanes?", 404), (OPERATOR, "submissions?state=x&", 422)]
     {

@@ -204,9 +204,7 @@ impl Answer {
                 rejecting(&format!("404: the judge has no such route. {advice}"))
                     .quoting(&format!("404: the judge has no route {path}. {advice}"))
             }
-            (429, _) => {
-                rejecting("429: too many requests. Raise the rate limit of the proxy in front of the judge")
-            }
+            (429, _) => rejecting("429: too many requests. Raise the rate limit of the proxy in front of the judge"),
             (status @ 300..=399, _) => {
                 rejecting(&format!("{status}: a redirect. Set HENG_BASE_URL to the final address"))
             }

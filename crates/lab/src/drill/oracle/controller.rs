@@ -61,11 +61,10 @@ pub(super) fn violations(rows: &[Row], jobs: &[Job]) -> Vec<String> {
         let (Some(verdict), Some(judge_id)) = (&row.verdict, &row.judge_id) else { continue };
         match said.get(&(&*row.judged_as, &**judge_id)) {
             Some(words) if words.contains(&Some(verdict)) => {}
-            Some(words) => {
-                found.push(format!("submission {submission} stands as {verdict}, the judge said {words:?}"))
+            Some(words) => found.push(format!("submission {submission} stands as {verdict}, the judge said {words:?}")),
+            None => {
+                found.push(format!("submission {submission} stands by attempt {judge_id}, which the judge never had"))
             }
-            None => found
-                .push(format!("submission {submission} stands by attempt {judge_id}, which the judge never had")),
         }
     }
     let known: HashSet<&str> = rows.iter().map(|row| &*row.submission).collect();

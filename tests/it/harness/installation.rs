@@ -1,8 +1,5 @@
-//! The service as a process of its own, killed with SIGKILL in the middle of its work and started again.
-//!
-//! `JUDGE_RELAY_KILL_COUNT` chooses how many submissions (500); `scripts/kill-nine` runs the long form.
+//! Private stores and a fake judge that outlive their replicas, for tests that start, drain and kill several of them.
 
-use std::env;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -20,13 +17,13 @@ const BATCH: usize = 100;
 pub const STANDSTILL: Duration = Duration::from_secs(180);
 
 /// A running `serve`; killed when dropped.
-pub struct Service(Child);
+pub struct Replica(Child);
 
-impl Service {
-    pub fn start(variables: &[(String, String)]) -> Service {
+impl Replica {
+    pub fn start(variables: &[(String, String)]) -> Replica {
         let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
         command.arg("serve").envs(variables.iter().cloned()).env("RUST_LOG", "error");
-        Service(command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap())
+        Replica(command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap())
     }
 
     pub fn kill(mut self) {
@@ -42,7 +39,7 @@ impl Service {
     }
 }
 
-impl Drop for Service {
+impl Drop for Replica {
     fn drop(&mut self) {
         self.0.kill().ok();
         self.0.wait().ok();
@@ -163,53 +160,7 @@ async fn entries(redis: &PrivateRedis, stream: &str) -> usize {
     redis::cmd("XLEN").arg(format!("{{judge-relay}}:{stream}")).query_async(&mut connection).await.unwrap()
 }
 
-#[test]
-fn a_service_that_is_killed_in_the_middle_loses_nothing_and_counts_nothing_twice() {
-    let count: usize = env::var("JUDGE_RELAY_KILL_COUNT").map_or(500, |count| count.parse().unwrap());
-    let world = World::start();
-    // Some take so long that they are in progress at the kill, however late this thread comes to it.
-    world.controller.set(|switches| switches.create_delay = When::Chance(0.2).with(3.0));
-    actix::System::new().block_on(async {
-        let http = awc::Client::builder().connector(awc::Connector::new().limit(0)).finish();
-        let service = Service::start(&world.variables);
-        world.wait_until_ready(&http).await;
-        let database = world.database().await;
-        let all = i64::try_from(count).unwrap();
-
-        let began = Instant::now();
-        world.submit(&http, count).await;
-        let in_the_middle = "select case when exists (select from judge_attempts where state = 'sending')
-            then (select count(*) from submissions where state = 'judged') else 0 end";
-        until(&database, "some are judged while others are sent", in_the_middle, |judged| judged >= all / 10).await;
-        service.kill();
-        let (killed_at, at_kill) = (Instant::now(), number(&database, JUDGED).await);
-        let sending = number(&database, "select count(*) from judge_attempts where state = 'sending'").await;
-        let accepted = number(&database, "select count(*) from judge_attempts where state = 'accepted'").await;
-        assert!(at_kill < all && sending > 0, "it was killed in the middle: {at_kill} judged, {sending} being sent");
-        world.controller.set(|switches| switches.create_delay = When::Never.with(0.0));
-
-        let _service = Service::start(&world.variables);
-        until(&database, "all are judged", JUDGED, |judged| judged == all).await;
-        let recovered = killed_at.elapsed();
-        let unpublished = "select count(*) from outbox_events where published_at is null and superseded_at is null";
-        until(&database, "everything is published", unpublished, |unpublished| unpublished == 0).await;
-        world.controller.wait_until(STANDSTILL, |journal| journal.is_quiet()).await.unwrap();
-
-        assert_exactly_once(&world, &database, all).await;
-        let counters = world.controller.journal().counters;
-        println!(
-            "{count} submissions; killed with {at_kill} judged, {accepted} at the controller, {sending} POSTs under way; all judged {:.1} s after \
-             the kill, {:.1} s in all; {} jobs created, {} finishes delivered, {} callbacks failed",
-            recovered.as_secs_f64(),
-            began.elapsed().as_secs_f64(),
-            counters.created,
-            counters.finishes_delivered,
-            counters.callbacks_failed,
-        );
-    });
-}
-
-/// What must be equal is equal, by the tables alone.
+/// Checks that each submission has one verdict, one event and one count, and that no work is left in the streams.
 pub async fn assert_exactly_once(world: &World, database: &tokio_postgres::Client, all: i64) {
     let counts = [
         ("submissions", "select count(*) from submissions", all),

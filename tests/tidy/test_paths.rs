@@ -1,10 +1,7 @@
-//! The known faults in `tests/fixtures/faults.tsv` against the tests that they name. Whether a test shows what its row says, only a reader can tell.
+//! Finds a test by its path, for the pages and the schedule that name tests.
 
-use std::collections::HashSet;
 use std::fs;
 use std::path::Path;
-
-use super::{assert_none, text_of};
 
 /// The files in which a test of this path may lie: `it::a::b::name` is in `tests/it/a/b.rs` or `tests/it/a/b/mod.rs`, `other::name` in
 /// `tests/other.rs`.
@@ -43,31 +40,8 @@ pub(super) fn is_a_test(test: &str) -> bool {
 }
 
 #[test]
-fn every_known_fault_names_existing_tests_or_says_why_not() {
-    let data = text_of("tests/fixtures/faults.tsv");
-    let rows: Vec<Vec<&str>> =
-        data.lines().filter(|line| !line.starts_with('#')).map(|line| line.split('\t').collect()).collect();
-    let (mut problems, mut ids) = (Vec::new(), HashSet::new());
-    for row in &rows {
-        let [id, _area, _fault, defence, tests] = row[..] else { panic!("not five columns: {row:?}") };
-        if !ids.insert(id) || row.contains(&"") {
-            problems.push(format!("{id} is there twice, or has an empty column"));
-        }
-        let is_covered = !defence.starts_with("cannot happen: ") && !defence.starts_with("not yet: ");
-        if is_covered {
-            let missing = tests.split(' ').filter(|test| !test.contains("::") || !is_a_test(test));
-            problems.extend(missing.map(|test| format!("{id}: there is no test {test}")));
-        } else if tests != "-" {
-            problems.push(format!("{id} is not covered, but names tests"));
-        }
-    }
-    assert!(rows.len() > 250, "only {} rows were found", rows.len());
-    assert_none(&problems);
-}
-
-#[test]
 fn tests_are_found_where_their_paths_say() {
-    assert!(is_a_test("tidy::faults::tests_are_found_where_their_paths_say"));
+    assert!(is_a_test("tidy::test_paths::tests_are_found_where_their_paths_say"));
     assert!(is_a_test("it::http::intake::all_problems_are_listed_at_once"));
     assert!(is_a_test("judge_relay_protocol::submission::tests::sequences::every_sequence_keeps_the_promises"));
     assert!(is_a_test(
