@@ -1,4 +1,4 @@
-//! A judge's backend that submits the plan by HTTP, one by one and in batches, and repeats some requests as real ones do.
+//! A back end that submits the plan by HTTP, one by one and in batches, and repeats some requests as real ones do.
 //!
 //! It only uses what the API documents. What its answers should have been is said in the report.
 
@@ -6,10 +6,11 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::time::Duration;
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, bail};
 use futures_util::StreamExt;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_lab::workload::{Expected, Planned, Repeat};
+use judge_relay_operations::api_client::{Answer, ApiClient, Outcome, Request, Retry};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -19,9 +20,8 @@ const BATCH: usize = 25;
 const ALONE_EVERY: usize = 2;
 /// Longest wait for an answer.
 const ANSWER_LIMIT: Duration = Duration::from_secs(30);
-/// How often a request without an answer, or with 503, is sent again; its key makes that safe.
-const TRIES: u32 = 40;
-const TRY_AGAIN: Duration = Duration::from_millis(250);
+/// A request without an answer, or with 503, is sent again; its key makes that safe.
+const RETRY: Retry = Retry { pause: Duration::from_millis(250), limit: Duration::from_secs(60) };
 
 /// What the service answered.
 #[derive(Debug, Default)]
@@ -44,15 +44,8 @@ pub struct Answers {
 
 /// The client and its recorded responses.
 pub struct Client {
-    http: awc::Client,
-    base: String,
+    api: ApiClient,
     answers: RefCell<Answers>,
-}
-
-struct Answer {
-    status: u16,
-    is_replay: bool,
-    body: Value,
 }
 
 /// What one request carries.
@@ -64,9 +57,7 @@ enum Unit<'a> {
 impl Client {
     /// A client of the service at this address. Must be made inside an actix system.
     pub fn new(base: String) -> Client {
-        let connector = awc::Connector::new().limit(0).timeout(ANSWER_LIMIT);
-        let http = awc::Client::builder().connector(connector).timeout(ANSWER_LIMIT).finish();
-        Client { http, base, answers: RefCell::default() }
+        Client { api: ApiClient::local(vec![base], ADMIN_TOKEN, None, ANSWER_LIMIT), answers: RefCell::default() }
     }
 
     /// Submits everything, with this many requests in progress at once. Errors: an answer that a valid submission must not get.
@@ -91,9 +82,8 @@ impl Client {
 
     /// Reads a path of the API.
     pub async fn get(&self, path: &str) -> anyhow::Result<Value> {
-        let request = self.http.get(format!("{}{path}", self.base)).bearer_auth(ADMIN_TOKEN);
-        let mut response = request.send().await.map_err(|error| anyhow!("GET {path}: {error}"))?;
-        Ok(response.json().await?)
+        let answer = self.api.send(&Request::get(path)).await.with_context(|| format!("GET {path}"))?;
+        Ok(serde_json::from_slice(&answer.body)?)
     }
 
     /// The responses so far.
@@ -139,9 +129,10 @@ impl Client {
             item
         };
         let body = json!({ "items": batch.iter().map(item).collect::<Vec<_>>() });
-        let answer = self.send("/v1/submissions:batch", None, &body).await?;
-        let items = answer.body["items"].as_array().filter(|items| answer.status == 200 && items.len() == batch.len());
-        let items = items.with_context(|| format!("a batch was answered {}: {}", answer.status, answer.body))?;
+        let answer = self.send(&Request::post("/v1/submissions:batch").body(body)).await?;
+        let json = answer.json();
+        let items = json["items"].as_array().filter(|items| answer.status == 200 && items.len() == batch.len());
+        let items = items.with_context(|| format!("a batch was answered {answer}"))?;
         for (planned, item) in batch.iter().zip(items) {
             let id = item["submission"]["id"].as_str().and_then(|id| Uuid::parse_str(id).ok());
             let id = id.with_context(|| format!("{} of a batch was answered: {item}", planned.key))?;
@@ -151,42 +142,25 @@ impl Client {
     }
 
     async fn post(&self, key: &str, body: &Value) -> anyhow::Result<Answer> {
-        self.send("/v1/submissions", Some(key), body).await
+        self.send(&Request::post("/v1/submissions").idempotency_key(key).raw_body(body.to_string())).await
     }
 
     /// Sends until there is an answer other than 503.
-    async fn send(&self, path: &str, key: Option<&str>, body: &Value) -> anyhow::Result<Answer> {
+    async fn send(&self, request: &Request) -> anyhow::Result<Answer> {
         self.answers.borrow_mut().requests += 1;
-        let mut last = anyhow!("never sent");
-        for _ in 0..TRIES {
-            match self.send_once(path, key, body).await {
-                Ok(answer) if answer.status != 503 => return Ok(answer),
-                Ok(answer) => last = anyhow!("503: {}", answer.body),
-                Err(error) => last = error,
-            }
-            self.answers.borrow_mut().tried_again += 1;
-            tokio::time::sleep(TRY_AGAIN).await;
-        }
-        Err(last.context(format!("POST {path} got no answer in {TRIES} tries")))
-    }
-
-    async fn send_once(&self, path: &str, key: Option<&str>, body: &Value) -> anyhow::Result<Answer> {
-        let mut request = self.http.post(format!("{}{path}", self.base)).bearer_auth(ADMIN_TOKEN);
-        if let Some(key) = key {
-            request = request.insert_header(("Idempotency-Key", key));
-        }
-        let mut response = request.send_json(body).await.map_err(|error| anyhow!("{error}"))?;
-        let is_replay = response.headers().contains_key("Idempotency-Replayed");
-        let bytes = response.body().limit(4 * 1024 * 1024).await.map_err(|error| anyhow!("{error}"))?;
-        let body = serde_json::from_slice(&bytes).unwrap_or(Value::Null);
-        Ok(Answer { status: response.status().as_u16(), is_replay, body })
+        let try_again = |outcome: &Outcome| {
+            let has_failed = matches!(outcome, Err(_) | Ok(Answer { status: 503, .. }));
+            self.answers.borrow_mut().tried_again += usize::from(has_failed);
+            has_failed
+        };
+        self.api.repeat(request, RETRY, try_again).await.with_context(|| request.to_string())
     }
 }
 
 fn accepted_id(answer: &Answer) -> anyhow::Result<Uuid> {
-    match (answer.status, answer.body["id"].as_str().map(Uuid::parse_str)) {
+    match (answer.status, answer.json()["id"].as_str().map(Uuid::parse_str)) {
         (202, Some(Ok(id))) => Ok(id),
-        _ => bail!("a valid submission was answered {}: {}", answer.status, answer.body),
+        _ => bail!("a valid submission was answered {answer}"),
     }
 }
 

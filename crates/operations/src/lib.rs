@@ -2,6 +2,7 @@
 //! input, call this crate and print the result.
 
 pub mod actors;
+pub mod api_client;
 pub mod archive;
 pub mod command;
 pub mod copies;

@@ -3,12 +3,11 @@
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
-use actix_web::web::Bytes;
-use anyhow::{anyhow, ensure};
-use awc::http::StatusCode;
+use anyhow::{Context, ensure};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use futures_util::future::try_join_all;
+use judge_relay_operations::api_client::{Answer, ApiClient, Outcome, Request, Retry};
 use serde_json::{Value, json};
 
 use crate::variables::ADMIN_TOKEN;
@@ -16,10 +15,10 @@ use crate::variables::ADMIN_TOKEN;
 /// The size of a typical source, in bytes.
 const SOURCE_BYTES: usize = 1_500;
 const CASES: usize = 2;
-const TIMEOUT: Duration = Duration::from_secs(30);
-/// The retry interval and the overall timeout.
-const AGAIN: Duration = Duration::from_millis(50);
-const AGAIN_LIMIT: Duration = Duration::from_secs(60);
+/// The time limit of a request, which may be a long poll.
+const TIMEOUT: Duration = Duration::from_secs(60);
+const READY_TIMEOUT: Duration = Duration::from_secs(5);
+const RETRY: Retry = Retry { pause: Duration::from_millis(50), limit: Duration::from_secs(60) };
 
 /// What a submission looks like.
 #[derive(Clone, Debug)]
@@ -55,113 +54,73 @@ impl Job {
 
 /// HTTP clients of some replicas, which take turns. Must be made where they are used: their connections live on that thread.
 pub(super) struct Clients {
-    client: awc::Client,
-    urls: Vec<String>,
+    api: ApiClient,
     job: Job,
 }
 
 impl Clients {
     pub(super) fn new(urls: &[String], connections: usize, job: Job) -> Clients {
-        let connector = awc::Connector::new().limit(connections).timeout(TIMEOUT);
-        let client = awc::Client::builder().connector(connector).timeout(TIMEOUT).finish();
-        Clients { client, urls: urls.to_vec(), job }
+        Clients { api: ApiClient::local(urls.to_vec(), ADMIN_TOKEN, Some(connections), TIMEOUT), job }
     }
 
     /// Reads a path of the API, which may be a long poll. Errors: it was not answered 200.
     pub(super) async fn get(&self, path: &str) -> anyhow::Result<String> {
-        let request = self.client.get(format!("{}{path}", self.urls[0])).bearer_auth(ADMIN_TOKEN).timeout(2 * TIMEOUT);
-        let mut answer = request.send().await.map_err(|error| anyhow!("{path} did not answer: {error}"))?;
-        let body = String::from_utf8_lossy(&answer.body().await?).into_owned();
-        ensure!(answer.status() == StatusCode::OK, "{path} was answered {}: {body}", answer.status());
-        Ok(body)
+        let answer = self.call(Request::get(&self.api.url(0, path)), 200).await?;
+        Ok(String::from_utf8_lossy(&answer.body).into_owned())
     }
 
     /// Submits one, whose key is its number. Errors: it was not accepted.
     pub(super) async fn submit(&self, number: usize) -> anyhow::Result<()> {
-        let url = format!("{}/v1/submissions", self.urls[number % self.urls.len()]);
+        let url = self.api.url(number, "/v1/submissions");
         let body = format!("{{{}}}", self.job.fields(number));
-        self.post(&url, &number.to_string(), body, StatusCode::ACCEPTED).await.map(drop)
+        self.call(Request::post(&url).idempotency_key(&number.to_string()).raw_body(body), 202).await.map(drop)
     }
 
     /// Submits some together. Errors: one of them was not accepted.
     pub(super) async fn submit_batch(&self, numbers: std::ops::Range<usize>) -> anyhow::Result<()> {
-        let url = format!("{}/v1/submissions:batch", self.urls[numbers.start % self.urls.len()]);
+        let url = self.api.url(numbers.start, "/v1/submissions:batch");
         let wanted = numbers.len();
         let item = |number: usize| format!(r#"{{"idempotency_key":"{number}",{}}}"#, self.job.fields(number));
         let body = format!(r#"{{"items":[{}]}}"#, numbers.map(item).collect::<Vec<_>>().join(","));
-        let answer = self.post(&url, "", body, StatusCode::OK).await?;
-        let accepted = String::from_utf8_lossy(&answer).matches(r#""status":202"#).count();
-        ensure!(accepted == wanted, "{accepted} of {wanted} items were accepted: {}", beginning(&answer));
+        let answer = self.call(Request::post(&url).raw_body(body), 200).await?;
+        let accepted = String::from_utf8_lossy(&answer.body).matches(r#""status":202"#).count();
+        ensure!(accepted == wanted, "{accepted} of {wanted} items were accepted: {answer}");
         Ok(())
     }
 
     /// Starts a run and waits for its end. Errors: its verdict is not `accepted`.
     pub(super) async fn run(&self, body: &Value) -> anyhow::Result<()> {
-        let url = format!("{}/v1/runs?wait=25", self.urls[0]);
-        let answer = self.post(&url, "", body.to_string(), StatusCode::OK).await?;
-        ensure!(serde_json::from_slice::<Value>(&answer)?["verdict"] == "accepted", "a run: {}", beginning(&answer));
+        let url = self.api.url(0, "/v1/runs?wait=25");
+        let answer = self.call(Request::post(&url).raw_body(body.to_string()), 200).await?;
+        ensure!(answer.json()["verdict"] == "accepted", "a run: {answer}");
         Ok(())
     }
 
     /// Opens a page of the dashboard as its administrator. Errors: it was not shown.
     pub(super) async fn open_page(&self, page: &str) -> anyhow::Result<()> {
-        let url = format!("{}/dashboard/{page}", self.urls[0]);
+        let url = self.api.url(0, &format!("/dashboard/{page}"));
         let session = format!("judge-relay-session={}", URL_SAFE_NO_PAD.encode(ADMIN_TOKEN));
-        let answer = self.client.get(&url).insert_header(("Cookie", session)).send().await;
-        let mut answer = answer.map_err(|error| anyhow!("{url} did not answer: {error}"))?;
-        let body = answer.body().limit(1024 * 1024).await?;
-        ensure!(answer.status() == StatusCode::OK, "{url} was answered {}: {}", answer.status(), beginning(&body));
-        Ok(())
+        self.call(Request::get(&url).header("Cookie", &session), 200).await.map(drop)
     }
 
     /// Sends a callback, or anything else, to an address. Errors: it was not answered 200.
     pub(super) async fn call_back(&self, url: &str, body: &'static [u8]) -> anyhow::Result<()> {
-        self.post(url, "", body, StatusCode::OK).await.map(drop)
+        self.call(Request::post(url).raw_body(body), 200).await.map(drop)
     }
 
-    /// Posts, and again after a 503, as every caller must: it means that PostgreSQL was silent for a moment.
-    async fn post(
-        &self,
-        url: &str,
-        key: &str,
-        body: impl Into<Bytes>,
-        expected: StatusCode,
-    ) -> anyhow::Result<Vec<u8>> {
-        let (body, began) = (body.into(), Instant::now());
-        loop {
-            let (status, answer) = self.post_once(url, key, body.clone()).await?;
-            if status == expected {
-                return Ok(answer);
-            }
-            let is_passing = status == StatusCode::SERVICE_UNAVAILABLE && began.elapsed() < AGAIN_LIMIT;
-            ensure!(is_passing, "{url} {key} was answered {status}: {}", beginning(&answer));
-            tokio::time::sleep(AGAIN).await;
-        }
+    /// Sends a request, and again after a 503, as every caller must: PostgreSQL was silent for a moment.
+    async fn call(&self, request: Request, expected: u16) -> anyhow::Result<Answer> {
+        let try_again = |outcome: &Outcome| matches!(outcome, Ok(Answer { status: 503, .. }));
+        let answer = self.api.repeat(&request, RETRY, try_again).await.with_context(|| request.to_string())?;
+        ensure!(answer.status == expected, "{request} was answered {answer}");
+        Ok(answer)
     }
-
-    async fn post_once(&self, url: &str, key: &str, body: Bytes) -> anyhow::Result<(StatusCode, Vec<u8>)> {
-        let mut request = self.client.post(url).insert_header(("Content-Type", "application/json"));
-        request = request.insert_header(("Authorization", format!("Bearer {ADMIN_TOKEN}")));
-        if !key.is_empty() {
-            request = request.insert_header(("Idempotency-Key", key));
-        }
-        let answer = request.send_body(body).await;
-        let mut response = answer.map_err(|error| anyhow!("{url} {key} did not answer: {error}"))?;
-        // Read to its end, so that the connection is used again.
-        let answer = response.body().limit(1024 * 1024).await;
-        let answer = answer.map_err(|error| anyhow!("the answer of {url} {key} broke off: {error}"))?;
-        Ok((response.status(), answer.to_vec()))
-    }
-}
-
-fn beginning(answer: &[u8]) -> String {
-    String::from_utf8_lossy(answer).chars().take(500).collect()
 }
 
 /// Whether this replica is ready.
 pub(super) async fn is_ready(url: &str) -> bool {
-    let answer = awc::Client::default().get(format!("{url}/readyz")).send().await;
-    answer.is_ok_and(|answer| answer.status() == StatusCode::OK)
+    let api = ApiClient::local(vec![url.to_owned()], ADMIN_TOKEN, None, READY_TIMEOUT);
+    api.send(&Request::get("/readyz")).await.is_ok_and(|answer| answer.status == 200)
 }
 
 /// Does `one` for the numbers from `from` on, `count` of them, `side_by_side` at a time.

@@ -4,8 +4,9 @@ use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, bail};
 use futures_util::future::try_join_all;
+use judge_relay_operations::api_client::{ApiClient, Outcome, Request, Retry};
 use serde_json::{Value, json};
 
 use crate::variables::ADMIN_TOKEN;
@@ -13,10 +14,8 @@ use crate::workload;
 
 /// Longest wait for one answer.
 const ANSWER_LIMIT: Duration = Duration::from_secs(10);
-/// Before a request is sent again.
-const PAUSE: Duration = Duration::from_millis(100);
-/// If a submission is not accepted within this time, the service has failed to recover.
-const PATIENCE: Duration = Duration::from_secs(120);
+/// If a submission is not accepted within the limit, the service has failed to recover.
+const RETRY: Retry = Retry { pause: Duration::from_millis(100), limit: Duration::from_secs(120) };
 /// Requests in progress at once.
 const CONCURRENCY: usize = 64;
 /// Unexpected answers that are kept.
@@ -46,18 +45,14 @@ pub(super) struct Heard {
 
 /// The client. It must be made inside an actix system.
 pub(super) struct Client {
-    http: awc::Client,
-    replicas: Vec<String>,
-    turn: Cell<usize>,
+    api: ApiClient,
     heard: RefCell<Heard>,
 }
 
 impl Client {
     /// A client of these replicas.
     pub(super) fn new(replicas: Vec<String>) -> Client {
-        let connector = awc::Connector::new().limit(0).timeout(ANSWER_LIMIT);
-        let http = awc::Client::builder().connector(connector).timeout(ANSWER_LIMIT).finish();
-        Client { http, replicas, turn: Cell::new(0), heard: RefCell::default() }
+        Client { api: ApiClient::local(replicas, ADMIN_TOKEN, None, ANSWER_LIMIT), heard: RefCell::default() }
     }
 
     /// The responses so far.
@@ -106,8 +101,7 @@ impl Client {
 
     /// Sends a callback as the controller does, once, and returns the answer's status.
     pub(super) async fn call_back(&self, url: &str, body: String) -> anyhow::Result<u16> {
-        let request = self.http.post(url).content_type("application/json");
-        Ok(request.send_body(body).await.map_err(|error| anyhow!("{error}"))?.status().as_u16())
+        Ok(self.api.send(&Request::post(url).raw_body(body)).await?.status)
     }
 
     /// Submits many in one request and returns their ids.
@@ -133,9 +127,8 @@ impl Client {
 
     /// Reads a JSON answer of the first replica, whatever its status.
     pub(super) async fn get(&self, path: &str) -> anyhow::Result<Value> {
-        let request = self.http.get(format!("{}{path}", self.replicas[0])).bearer_auth(ADMIN_TOKEN);
-        let mut response = request.send().await.map_err(|error| anyhow!("{error}"))?;
-        response.json().await.map_err(|error| anyhow!("{error}"))
+        let answer = self.api.send(&Request::get(&self.api.url(0, path))).await?;
+        Ok(serde_json::from_slice(&answer.body)?)
     }
 
     /// Sends until the answer is the expected one; the key makes that safe.
@@ -146,50 +139,38 @@ impl Client {
         body: &Value,
         expected: u16,
     ) -> anyhow::Result<Value> {
-        let began = Instant::now();
-        loop {
-            let last = match self.send_once(path, key, body).await {
-                Ok((status, answer)) if status == expected => return Ok(answer),
-                Ok((503, answer)) => {
-                    self.heard.borrow_mut().asked_to_retry += 1;
-                    anyhow!("503 {answer}")
-                }
-                Ok((status, answer)) => {
-                    let said = format!("{} was answered {status}: {answer}", key.unwrap_or(path));
-                    let mut heard = self.heard.borrow_mut();
-                    if heard.anomalies.len() < ANOMALIES_MAX {
-                        heard.anomalies.push(said.clone());
-                    }
-                    anyhow!(said)
-                }
-                Err(error) => {
-                    self.heard.borrow_mut().unanswered += 1;
-                    error
-                }
-            };
-            if began.elapsed() > PATIENCE {
-                return Err(last.context(format!(
-                    "{} was not taken for {} s",
-                    key.unwrap_or(path),
-                    PATIENCE.as_secs()
-                )));
+        let name = key.unwrap_or(path);
+        let try_again = |outcome: &Outcome| {
+            let mut heard = self.heard.borrow_mut();
+            match outcome {
+                Ok(answer) if answer.status == expected => return false,
+                Ok(answer) if answer.status == 503 => heard.asked_to_retry += 1,
+                Ok(answer) => heard.anomalies.push(format!("{name} was answered {answer}")),
+                Err(_) => heard.unanswered += 1,
             }
-            tokio::time::sleep(PAUSE).await;
-        }
+            heard.anomalies.truncate(ANOMALIES_MAX);
+            true
+        };
+        let last = match self.api.repeat(&post(path, key, body), RETRY, try_again).await {
+            Ok(answer) if answer.status == expected => return Ok(answer.json()),
+            Ok(answer) => answer.to_string(),
+            Err(why) => why.to_string(),
+        };
+        bail!("{name} was not taken for {} s: {last}", RETRY.limit.as_secs())
     }
 
     /// Sends once, and returns the answer's status and body.
     pub(super) async fn send_once(&self, path: &str, key: Option<&str>, body: &Value) -> anyhow::Result<(u16, Value)> {
-        // Each try goes to the next replica, so that a repetition does not meet the same one.
-        let turn = self.turn.replace(self.turn.get() + 1) % self.replicas.len();
-        let mut request = self.http.post(format!("{}{path}", self.replicas[turn])).bearer_auth(ADMIN_TOKEN);
-        if let Some(key) = key {
-            request = request.insert_header(("Idempotency-Key", key));
-        }
-        let mut response = request.send_json(body).await.map_err(|error| anyhow!("{error}"))?;
-        let bytes = response.body().limit(4 * 1024 * 1024).await.map_err(|error| anyhow!("{error}"))?;
-        let body = serde_json::from_slice(&bytes).unwrap_or_else(|_| json!(String::from_utf8_lossy(&bytes)));
-        Ok((response.status().as_u16(), body))
+        let answer = self.api.send(&post(path, key, body)).await?;
+        Ok((answer.status, answer.json()))
+    }
+}
+
+fn post(path: &str, key: Option<&str>, body: &Value) -> Request {
+    let request = Request::post(path).raw_body(body.to_string());
+    match key {
+        Some(key) => request.idempotency_key(key),
+        None => request,
     }
 }
 
