@@ -31,7 +31,7 @@ pub(super) struct RunOptions {
     /// Names of drills; `drill list` shows them.
     #[arg(required_unless_present = "all", conflicts_with = "all", value_parser = named)]
     names: Vec<&'static Drill>,
-    /// Run every drill.
+    /// Run every drill. None starts if software for one of them is missing.
     #[arg(long)]
     all: bool,
     /// Random seed. The same seed injects the same faults in the same order.
@@ -61,13 +61,13 @@ pub(super) struct RunOptions {
 }
 
 /// The end of `--help`.
-pub(super) const HELP: &str = "Each drill of `drill run` starts a private PostgreSQL and Redis, several replicas and a fake judge (`real-programs`: the judger, which needs bubblewrap). It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the judge's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
+pub(super) const HELP: &str = "Each drill of `drill run` starts a private PostgreSQL and Redis, several replicas and a fake judge (`real-programs`: the judger, with a local sandbox). It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the judge's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
 
 The fake judge repeats failed callbacks after 2 to 3.5 s, not after 40 to 70 s as heng-controller does. Retry delays and deadlines are also shorter than in production, so recovery is faster here.
 
 PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server. Use a release build for meaningful timings.
 
-Exit codes: 0 every drill's oracle is clean, 1 one is not (the output says why), 130 Ctrl-C.";
+Exit codes: 0 every drill's oracle is clean, 1 one is not or software is missing (the output says why), 130 Ctrl-C.";
 
 fn named(name: &str) -> Result<&'static Drill, String> {
     let found = DRILLS.iter().find(|drill| drill.name == name);
@@ -99,6 +99,9 @@ fn list() -> ExitCode {
         out!("  {} submissions, {} replicas, {load}", size.count, size.replicas);
         if let Some(why) = drill.lacks() {
             out!("  cannot run: {why}");
+        }
+        for software in drill.missing_software() {
+            out!("  missing: {software}");
         }
         out!("");
     }

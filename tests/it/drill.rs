@@ -77,6 +77,18 @@ fn real_programs_get_their_verdicts_once_while_the_judger_a_sandbox_and_a_replic
 }
 
 #[test]
+fn the_run_starts_nothing_if_software_is_missing() {
+    let empty = tempfile::tempdir().unwrap();
+    let output = drill(&["--all"]).env("PATH", empty.path()).output().unwrap();
+    let message = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{message}");
+    for fix in ["apt-get install redis-server", "apt-get install gcc"] {
+        assert_eq!(message.matches(fix).count(), 1, "{message}");
+    }
+    assert!(output.stdout.is_empty() && !message.contains("storm:"), "{message}");
+}
+
+#[test]
 fn the_list_names_every_drill_with_its_boundary() {
     let output = Command::new(env!("CARGO_BIN_EXE_judge-relay")).args(["drill", "list"]).output().unwrap();
     let list = String::from_utf8(output.stdout).unwrap();

@@ -10,7 +10,8 @@ static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 
 fn short(drill: &str, variant: &str) {
     let _turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
-    clean(&[drill, "--short", "--variant", variant, "--count", "30", "--duration", "6"]);
+    let (_, faults) = clean(&[drill, "--short", "--variant", variant, "--count", "30", "--duration", "6"]);
+    assert_eq!(faults.len(), 1, "{faults:?}");
 }
 
 #[test]

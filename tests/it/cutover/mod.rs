@@ -53,5 +53,6 @@ async fn until_one_waits_for_a_lock(database: &TestDatabase) {
 
 #[test]
 fn each_submission_is_judged_live_once_while_a_judge_moves_here_and_back() {
-    crate::drill::clean(&["cutover", "--short", "--count", "280", "--duration", "7"]);
+    let (_, faults) = crate::drill::clean(&["cutover", "--short", "--count", "280", "--duration", "7"]);
+    assert_eq!(faults.len(), 5, "{faults:?}");
 }

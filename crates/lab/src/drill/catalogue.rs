@@ -78,9 +78,6 @@ impl Drill {
 
     /// What this build lacks for it, and how to get it.
     pub fn lacks(&self) -> Option<&'static str> {
-        if matches!(self.kind, Kind::OwnEvents) && super::own_events::order_service::PYTHON.is_none() {
-            return Some("it needs Python with psycopg 3 and redis: apt-get install python3-psycopg python3-redis");
-        }
         (self.dies_at_points && !KillPoint::ARE_BUILT).then_some(
             "this program was built without kill points; build it with: cargo build --release --features \
                  kill-points",
@@ -103,32 +100,33 @@ const fn drill(
 pub const DRILLS: &[Drill] = &[
     drill(
         "storm",
-        "all of them at once",
-        "Redis is flushed twice, PostgreSQL is killed, a replica is killed every 10 s, one answer of the controller in ten is lost; \
-         before it the same run without faults",
+        "all boundaries at once",
+        "Redis is emptied twice, PostgreSQL is killed, a replica is killed every 10 s, and one in ten of the \
+         judge's answers is lost. The same load first runs without faults, for comparison.",
         (10_000, 3, 60.0),
         storm,
     ),
     Drill {
         name: "fairness",
-        boundary: "the claim: whose submission goes first",
-        what: "single submissions while another user's thousands wait, in the rejudge lane and in the same lane",
+        boundary: "the order in which waiting submissions are sent",
+        what: "One user has thousands of submissions waiting, in the rejudge lane or in the same lane. Single \
+               submissions of other users must not wait behind them.",
         size: Size { count: 10_000, replicas: 2, seconds: 15.0 },
         dies_at_points: false,
         kind: Kind::Fairness,
     },
     Drill {
         name: "restart",
-        boundary: "each actor's own: it fails alone, and goes on with what it finds",
-        what: "every actor panics, stops and hangs, by name; how long each takes to work again is measured",
+        boundary: "the restart of a single actor",
+        what: "Each actor in turn panics, stops and hangs. The drill measures how soon it works again.",
         size: Size { count: 4_000, replicas: 2, seconds: 60.0 },
         dies_at_points: false,
         kind: Kind::Restart,
     },
     drill(
         "kill",
-        "between a POST and its record, between a commit and its answer",
-        "the only replica is killed 20 times at random moments",
+        "a crash after a job was sent or a verdict was stored, but before that was confirmed",
+        "The only replica is killed 20 times, at random moments.",
         (6_000, 1, 60.0),
         kill,
     ),
@@ -136,87 +134,88 @@ pub const DRILLS: &[Drill] = &[
         dies_at_points: true,
         ..drill(
             "kill-points",
-            "every boundary, between two steps of which a crash may keep one",
-            "a replica dies at each of the places, from before a submission's commit to the middle of the clean-up, while the others go on",
+            "a crash after one step of the work and before the next",
+            "A replica is killed at each marked place in the code, from storing a submission to deleting old \
+             rows. The other replicas keep working.",
             (4_000, 2, 40.0),
             plans::kill_points,
         )
     },
     drill(
         "rolling-restart",
-        "the drain: work in flight is finished or released",
-        "each replica is asked to end and started again, one after the other, twice; no callback may be refused",
+        "shutdown: a replica finishes its work or hands it over",
+        "Each replica in turn gets SIGTERM and starts again, twice. No callback may be refused.",
         (4_500, 3, 45.0),
         rolling_restart,
     ),
     drill(
         "flush",
-        "PostgreSQL to Redis: accepted there, and forgotten there",
-        "FLUSHALL, each stream deleted, consumer groups destroyed, in random order",
+        "entries that Redis accepted and then lost",
+        "Redis is emptied, and its streams and consumer groups are deleted, in random order.",
         (4_000, 2, 40.0),
         flush,
     ),
     drill(
         "redis-restart",
-        "Redis: entries that were never written, connections that broke",
-        "Redis is killed four times; it comes back with what it had written, or empty",
+        "a crash of Redis",
+        "Redis is killed four times. It starts again with the data that it had saved, or empty.",
         (4_000, 2, 40.0),
         redis_restart,
     ),
     drill(
         "postgres-restart",
-        "PostgreSQL: transactions that broke, answers that nobody heard",
-        "PostgreSQL is killed with all its processes three times",
+        "a crash of PostgreSQL during transactions",
+        "All processes of PostgreSQL are killed, three times.",
         (4_000, 2, 40.0),
         postgres_restart,
     ),
     drill(
         "network-postgres",
-        "PostgreSQL: a commit whose answer is lost, a connection that says nothing",
+        "the network to PostgreSQL: a commit succeeds, but its answer is lost",
         NETWORK,
         (4_000, 2, 40.0),
         |size, random| plans::network(size, random, Line::Postgres),
     ),
     drill(
         "network-redis",
-        "Redis: an append whose answer is lost, a connection that says nothing",
+        "the network to Redis: an entry is added, but the answer is lost",
         NETWORK,
         (4_000, 2, 40.0),
         |size, random| plans::network(size, random, Line::Redis),
     ),
     drill(
         "network-controller",
-        "the dispatcher to the controller: a POST that may have happened",
+        "the network to the judge: the service cannot tell whether a job arrived",
         NETWORK,
         (4_000, 2, 40.0),
         |size, random| plans::network(size, random, Line::Controller),
     ),
     drill(
         "network-callbacks",
-        "the controller to the callback endpoint: a verdict that was applied, and not answered",
+        "the network from the judge: a verdict is applied, but the judge gets no answer",
         NETWORK,
         (4_000, 2, 40.0),
         |size, random| plans::network(size, random, Line::Callbacks),
     ),
     drill(
         "refusals",
-        "both stores: they answer, and take nothing",
-        "Redis at its maxmemory, Redis without disk (MISCONF), PostgreSQL read-only as a demoted primary, twice",
+        "stores that are reachable but refuse writes",
+        "Redis runs out of memory, Redis cannot write to its disk, and PostgreSQL becomes read-only.",
         (3_000, 2, 30.0),
         plans::refusals,
     ),
     drill(
         "clocks",
-        "leases, deadlines, signatures: whose time it is",
-        "each replica is restarted with its clock hours off, every second one behind, and the controller's clock is off, too",
+        "leases, deadlines and signatures when clocks disagree",
+        "Each replica restarts with a clock that is hours ahead or behind. The judge's clock is wrong too.",
         (2_500, 2, 25.0),
         plans::clocks,
     ),
     drill(
         "controller-faults",
-        "the controller: every way in which it is known to misbehave",
-        "lost answers, 500s, duplicates, late and odd callbacks, restarts with and without its queue, rejected \
-         requests, one after the other",
+        "the known faults of heng-controller",
+        "The judge loses answers, answers 500, sends duplicate, late and malformed callbacks, restarts with \
+         and without its queue, and rejects requests.",
         (5_000, 2, 125.0),
         controller_faults::controller_faults,
     ),
@@ -235,29 +234,32 @@ pub const DRILLS: &[Drill] = &[
     failover::REDIS,
     drill(
         "callback-storm",
-        "the callback endpoint: what is repeated, late, contradicting, forged or huge",
-        "callbacks of every sort for submissions that are judged, old generations included, while work and rejudges go on",
+        "the callback endpoint",
+        "Repeated, late, contradictory, forged and huge callbacks arrive for judged submissions, while new \
+         submissions and rejudges go on. They must change no verdict.",
         (4_000, 2, 40.0),
         plans::callback_storm,
     ),
     drill(
         "backlog",
-        "the outbox: an hour of submissions that wait",
-        "nearly no judger works while submissions keep coming, as many as an hour brings at one a second; then all of it is drained while others \
-         keep coming, at no more work for PostgreSQL per verdict",
+        "a large backlog in the outbox",
+        "All workers but one stop until thousands of submissions wait. The backlog is then judged while more \
+         arrive. A verdict must not cost PostgreSQL more work than before.",
         (12_000, 2, 150.0),
         plans::backlog,
     ),
     drill(
         "soak",
-        "none: the same load for as long as --duration says",
-        "memory, connections, streams and tables are measured all the time; whatever grows without bound is found",
+        "none; this drill looks for leaks",
+        "A steady load runs for --duration seconds. Memory, connections, streams and tables must not grow \
+         without bound.",
         (6_000, 2, 60.0),
         plans::soak,
     ),
 ];
 
-const NETWORK: &str = "the line is cut, silent for a moment and for longer than every limit, half open so that answers are lost, and slow, in random order";
+const NETWORK: &str = "The connection is cut, stalls briefly, stalls beyond every timeout, loses only the answers, \
+                       and is slow, in random order.";
 
 /// A healthy controller that is never the bottleneck but always has work. Its answers are slow enough that POSTs are
 /// always in flight.

@@ -12,6 +12,7 @@ mod environment;
 mod failover;
 mod fairness;
 mod fault;
+mod fault_log;
 mod feed_reader;
 mod html;
 mod inject;
@@ -22,6 +23,7 @@ mod own_events;
 mod plans;
 mod real_programs;
 mod report;
+mod requirements;
 mod restart;
 mod run;
 mod scenarios;
@@ -69,7 +71,7 @@ pub struct DrillSettings {
 /// Runs the drills; must be called inside an actix system. `say` receives progress messages and the drill's name.
 ///
 /// # Errors
-/// A report cannot be written. A drill that breaks off is a drill that failed, and the next one follows.
+/// Software is missing, or a report cannot be written. A drill that breaks off has failed, and the next one follows.
 pub fn run<'a>(
     options: &'a DrillSettings,
     say: &'a dyn Fn(&str, &str),
@@ -79,12 +81,17 @@ pub fn run<'a>(
 }
 
 async fn run_and_report(options: &DrillSettings, say: &dyn Fn(&str, &str)) -> anyhow::Result<DrillRunReport> {
-    let (mut drills, mut left_out) = (Vec::new(), Vec::new());
+    requirements::check(&options.drills)?;
+    let mut left_out = Vec::new();
     for drill in &options.drills {
-        match drill.lacks() {
-            Some(why) => left_out.push(format!("{}: {why}", drill.name)),
-            None => drills.push(one(drill, options, say).await?),
+        if let Some(why) = drill.lacks() {
+            say(drill.name, &format!("will not run: {why}"));
+            left_out.push(format!("{}: {why}", drill.name));
         }
+    }
+    let mut drills = Vec::new();
+    for drill in options.drills.iter().filter(|drill| drill.lacks().is_none()) {
+        drills.push(one(drill, options, say).await?);
     }
     let report = DrillRunReport::of(drills, left_out);
     if let Some(directory) = &options.directory {

@@ -105,7 +105,8 @@ pub(super) const COLUMNS: [Column; 11] = [
     ("drill", |drill| drill.drill.to_owned()),
     ("result", |drill| if drill.ok { "clean" } else { "FAILED" }.to_owned()),
     ("submissions", |drill| drill.submissions.to_string()),
-    ("faults", |drill| drill.faults.len().to_string()),
+    // A drill that broke off has no record of its faults.
+    ("faults", |drill| if drill.ok || !drill.faults.is_empty() { drill.faults.len().to_string() } else { "?".into() }),
     ("lost", |drill| drill.lost.to_string()),
     ("doubled", |drill| drill.doubled.to_string()),
     ("parked", |drill| drill.parked.to_string()),

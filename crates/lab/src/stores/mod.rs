@@ -19,6 +19,7 @@ use std::time::Duration;
 
 pub use self::mariadb::PrivateMariaDb;
 pub use self::postgres::PrivatePostgres;
+pub(crate) use self::programs::{postgres_directory, program_in_path};
 pub use self::redis::PrivateRedis;
 
 /// A command that ends at once when the thread that spawned it does, with an empty environment: what the owner's shell has set must not

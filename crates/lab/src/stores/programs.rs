@@ -42,7 +42,7 @@ impl Account {
 }
 
 /// The directory that holds both `initdb` and `postgres`: in PATH, else Debian's newest.
-pub(super) fn postgres_directory() -> Result<PathBuf, PrivateStoreError> {
+pub(crate) fn postgres_directory() -> Result<PathBuf, PrivateStoreError> {
     path_directories()
         .chain(debian_postgres())
         .find(|directory| has_all(directory, &["initdb", "postgres"]))
@@ -54,7 +54,7 @@ pub(super) fn postgres_directory() -> Result<PathBuf, PrivateStoreError> {
 }
 
 /// The path of a program that PATH must have.
-pub(super) fn program_in_path(program: &'static str, package: &'static str) -> Result<PathBuf, PrivateStoreError> {
+pub(crate) fn program_in_path(program: &'static str, package: &'static str) -> Result<PathBuf, PrivateStoreError> {
     path_directories()
         .find(|directory| has_all(directory, &[program]))
         .map(|directory| directory.join(program))

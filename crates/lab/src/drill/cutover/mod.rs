@@ -16,6 +16,7 @@ use self::judge::{CONTEST, Judge, Row, problem, verdict};
 use super::catalogue::{Drill, Kind, Size};
 use super::environment::{DrillEnvironment, PREFIX};
 use super::fault::Plan;
+use super::fault_log::FaultLog;
 use super::oracle;
 use super::report::{DrillFigure, DrillReport};
 use super::run::{Course, note_deadlocks};
@@ -23,8 +24,9 @@ use super::waiting::eventually;
 
 pub(super) const DRILL: Drill = Drill {
     name: "cutover",
-    boundary: "two pipelines: which of them judges a submission",
-    what: "a judge on Bull shadows, compares, moves in three steps and rolls back, while replicas and Redis are killed",
+    boundary: "which of two pipelines judges a submission",
+    what: "A site on Bull sends shadows, compares their verdicts, moves here in three steps and rolls back. \
+           Meanwhile replicas and Redis are killed. Each submission must count once.",
     size: Size { count: 7_000, replicas: 2, seconds: 70.0 },
     dies_at_points: false,
     kind: Kind::Cutover,
@@ -39,6 +41,7 @@ struct Migration<'a> {
     course: &'a Course<'a>,
     environment: &'a DrillEnvironment,
     judge: Judge<'a>,
+    faults: FaultLog<'a>,
 }
 
 pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
@@ -46,12 +49,18 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let variables = course.is_short.then(|| ("JUDGE_RELAY_LOST_AFTER_MS".to_owned(), "10000".to_owned()));
     let plan = Plan { variables: variables.into_iter().collect(), ..Plan::default() };
     let environment = DrillEnvironment::start(&plan, course.size.replicas, course.seed, course.logs).await?;
-    let migration = Migration { course, environment: &environment, judge: Judge::new(course, environment.urls()) };
+    let migration = Migration {
+        course,
+        environment: &environment,
+        judge: Judge::new(course, environment.urls()),
+        faults: FaultLog::start(course, &environment.database_url),
+    };
     let began = Instant::now();
     let mut report = tokio::select! {
         report = Box::pin(migration.run()) => report?,
         () = bull::run(&environment.redis_url, &migration.judge) => bail!("the old pipeline has stopped"),
     };
+    report.faults = migration.faults.take();
     report.seconds = began.elapsed().as_secs_f64();
     report.violations.extend([environment.anomalies().await, migration.judge.client.heard().anomalies].concat());
     note_deadlocks(&mut report, environment.keep_logs(course.logs).await?);
@@ -116,15 +125,15 @@ impl Migration<'_> {
     }
 
     async fn kill_replica(&self, number: usize) -> anyhow::Result<()> {
-        (self.course.say)("SIGKILL of a replica");
         let mut replica = self.environment.replicas[number % self.environment.replicas.len()].lock().await;
         replica.kill()?;
-        replica.start()
+        replica.start()?;
+        self.faults.note("SIGKILL of a replica").await
     }
 
     async fn kill_redis(&self) -> anyhow::Result<()> {
-        (self.course.say)("SIGKILL of Redis");
-        self.environment.with_redis(|redis| Ok(redis.kill().and_then(|()| redis.start_again())?)).await
+        self.environment.with_redis(|redis| Ok(redis.kill().and_then(|()| redis.start_again())?)).await?;
+        self.faults.note("SIGKILL of Redis").await
     }
 
     async fn until_none(&self, sql: &str) -> anyhow::Result<()> {

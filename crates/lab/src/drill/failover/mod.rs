@@ -42,6 +42,24 @@ pub(super) enum Failure {
     ForgottenStandby,
 }
 
+impl Failure {
+    /// The failure as the report names it.
+    fn description(self) -> &'static str {
+        match self {
+            Failure::Killed => "SIGKILL of the primary",
+            Failure::Hanging => "SIGSTOP of the primary",
+            Failure::Silent => "the primary stops answering and refuses new connections",
+            Failure::Lagging => "SIGKILL of the primary while its standbys are behind",
+            Failure::Split => "a standby is promoted while the primary still takes writes",
+            Failure::Returns => "the primary ends, and starts again after the failover",
+            Failure::Restored => "the primary is replaced by a backup",
+            Failure::RestoredOlderTimeline => "the primary is replaced by a backup from before a failover",
+            Failure::PromotedStandby => "a standby is promoted for a test, and the replicas restart",
+            Failure::ForgottenStandby => "the primary restarts beside a standby that was promoted for a test",
+        }
+    }
+}
+
 const VARIANTS: [(&str, Failure); 10] = [
     ("killed", Failure::Killed),
     ("hanging", Failure::Hanging),
@@ -71,8 +89,9 @@ const SIZE: Size = Size { count: 400, replicas: 2, seconds: 10.0 };
 
 pub(super) const POSTGRES: Drill = Drill {
     name: "failover-postgres",
-    boundary: "which PostgreSQL server is written to",
-    what: "the primary dies, hangs, returns or is restored: judging goes on within 10 s of the promotion, and every loss is reported",
+    boundary: "which PostgreSQL server the service writes to",
+    what: "The primary dies, hangs, returns or is restored from a backup. Judging must go on within 10 s of a \
+           standby's promotion, and every loss of data must be reported.",
     size: SIZE,
     dies_at_points: false,
     kind: Kind::Failover(Store::Postgres),
@@ -80,8 +99,9 @@ pub(super) const POSTGRES: Drill = Drill {
 
 pub(super) const REDIS: Drill = Drill {
     name: "failover-redis",
-    boundary: "which Redis server is written to",
-    what: "the master dies, hangs, returns or is restored: judging goes on within 10 s of the promotion, and no event is missing",
+    boundary: "which Redis server the service writes to",
+    what: "The primary dies, hangs, returns or is restored from a backup. Judging must go on within 10 s of a \
+           standby's promotion, and no event may be missing.",
     size: SIZE,
     dies_at_points: false,
     kind: Kind::Failover(Store::Redis),

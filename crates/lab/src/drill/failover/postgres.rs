@@ -37,7 +37,7 @@ pub(super) async fn run(failure: Failure, course: &Course<'_>) -> anyhow::Result
     let has_proxy = |replica| failure == Failure::Silent || failure == Failure::Split && replica == 0;
     let url = |replica| if has_proxy(replica) { through_proxy.clone() } else { direct.clone() };
     let service = Service::start(course, url, &redis.url()).await?;
-    let primary = service.under_load(cluster.play(failure, &service, &redis.url())).await?;
+    let primary = service.under_load(failure, cluster.play(failure, &service, &redis.url())).await?;
     if is_synchronous || matches!(failure, Failure::Returns | Failure::PromotedStandby | Failure::ForgottenStandby) {
         service.reports_no_loss().await?;
     } else {

@@ -24,7 +24,7 @@ pub(super) async fn run(failure: Failure, course: &Course<'_>) -> anyhow::Result
     // These two need a master that takes writes without a replica.
     let mut group = Group::start(!matches!(failure, Failure::Lagging | Failure::Split)).await?;
     let service = Service::start(course, |_| postgres.url(), &group.url()?).await?;
-    let master = service.under_load(group.play(failure, &service, &postgres.url())).await?;
+    let master = service.under_load(failure, group.play(failure, &service, &postgres.url())).await?;
     service.reports_no_loss().await?;
     service.finish(&postgres.url(), &group.servers[master].url()).await
 }

@@ -12,9 +12,11 @@ use futures_util::future::try_join_all;
 use judge_relay_fake_controller::{FakeController, FakeThread, Switches};
 use serde_json::Value;
 
+use super::Failure;
 use crate::drill::client::{Client, Submission};
 use crate::drill::environment::{self, PREFIX};
 use crate::drill::fault::Plan;
+use crate::drill::fault_log::FaultLog;
 use crate::drill::feed_reader::FeedReader;
 use crate::drill::load_balancer::LoadBalancer;
 use crate::drill::oracle::{self, Observations};
@@ -65,6 +67,7 @@ pub(super) struct Service<'a> {
     /// One for each replica.
     direct: Vec<Client>,
     feed: FeedReader,
+    faults: FaultLog<'a>,
     accepted: RefCell<Vec<Accepted>>,
     began: SystemTime,
     figures: RefCell<Vec<DrillFigure>>,
@@ -103,6 +106,7 @@ impl<'a> Service<'a> {
             _front: load_balancer,
             controller,
             direct: urls.iter().map(|url| Client::new(vec![url.clone()])).collect(),
+            faults: FaultLog::start(course, &database_url(0)),
             feed: FeedReader::new(&urls),
             client: Client::new(urls),
             accepted,
@@ -125,8 +129,12 @@ impl<'a> Service<'a> {
         Ok(())
     }
 
-    /// Submits at a steady rate before, during and after `failure`.
-    pub(super) async fn under_load<T>(&self, failure: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
+    /// Submits at a steady rate before, during and after `failure`, which `play` brings about.
+    pub(super) async fn under_load<T>(
+        &self,
+        failure: Failure,
+        play: impl Future<Output = anyhow::Result<T>>,
+    ) -> anyhow::Result<T> {
         let (size, is_over) = (self.course.size, Cell::new(false));
         let gap = Duration::from_secs_f64(size.seconds * SUBMITTERS as f64 / size.count.max(1) as f64);
         let submitter = async |number: usize| {
@@ -144,7 +152,8 @@ impl<'a> Service<'a> {
         };
         let story = async {
             half().await;
-            let outcome = failure.await?;
+            self.faults.note(failure.description()).await?;
+            let outcome = play.await?;
             half().await;
             is_over.set(true);
             Ok(outcome)
@@ -268,6 +277,7 @@ impl<'a> Service<'a> {
         let mut report = summary(self.began, None, &findings);
         report.duplicates_of_judging =
             (self.controller.with_journal(jobs_of).len() as u64).saturating_sub(findings.generations);
+        report.faults = self.faults.take();
         report.figures.extend(self.figures.take());
         report.figures.push(DrillFigure::new(
             "end of the load until all is settled",

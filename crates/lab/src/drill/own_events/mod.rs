@@ -24,9 +24,9 @@ use crate::variables::variables_for;
 
 pub(super) const DRILL: Drill = Drill {
     name: "own-events",
-    boundary: "a business transaction, its event and the consumer's effect",
-    what: "an order service rolls back, publishes invalid and old events and builds a backlog (the count); it, its consumer and \
-           the replicas are killed at every boundary",
+    boundary: "from your own transaction to the consumer of its event",
+    what: "A shop publishes its own events, also invalid and old ones, rolls transactions back, and builds a \
+           backlog of --count events. The shop, its consumer and the replicas are killed between steps.",
     size: Size { count: 100_000, replicas: 3, seconds: 60.0 },
     dies_at_points: false,
     kind: Kind::OwnEvents,

@@ -29,7 +29,8 @@ use crate::spawning::SpawningThread;
 pub(super) const DRILL: Drill = Drill {
     name: "real-programs",
     boundary: "the judger and its sandboxes",
-    what: "real programs are judged while the judger, a sandbox and a replica are killed, and a sandbox is impaired; a contest submission overtakes a backlog and sleeping jobs",
+    what: "Real programs are judged while the judger, a sandbox and a replica are killed, and while a sandbox \
+           is faulty. A contest submission must overtake a backlog and programs that sleep.",
     size: Size { count: 400, replicas: 2, seconds: 60.0 },
     dies_at_points: false,
     kind: Kind::RealPrograms,
@@ -63,8 +64,13 @@ fn sandbox(number: usize, directory: &Path, logs: &Path) -> anyhow::Result<(Repl
     Ok((process, format!("http://127.0.0.1:{port}")))
 }
 
-pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
+/// Fails if no local sandbox works on this machine.
+pub(super) fn check_sandbox() -> anyhow::Result<()> {
     judge_relay_judger::check_local_sandbox(judge_relay_judger::Isolation::ANY).map_err(|why| anyhow!(why))?;
+    Ok(())
+}
+
+pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let directory = tempfile::tempdir()?;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let first_url = format!("http://{}", listener.local_addr()?);

@@ -10,6 +10,7 @@ use uuid::Uuid;
 
 use crate::drill::client::{Client, Submission};
 use crate::drill::environment::DrillEnvironment;
+use crate::drill::fault_log::FaultLog;
 use crate::drill::report::DrillFigure;
 use crate::drill::run::Course;
 use crate::drill::watch::Watcher;
@@ -25,6 +26,7 @@ pub(super) struct Environment<'a> {
     pub(super) fake: &'a FakeHandle,
     pub(super) client: Client,
     pub(super) watcher: Watcher<'a>,
+    pub(super) faults: FaultLog<'a>,
     pub(super) figures: RefCell<Vec<DrillFigure>>,
     pub(super) violations: RefCell<Vec<String>>,
 }
@@ -33,7 +35,8 @@ impl<'a> Environment<'a> {
     pub(super) fn new(environment: &'a DrillEnvironment, course: &'a Course<'a>) -> anyhow::Result<Self> {
         let (client, watcher) = (Client::new(environment.urls()), Watcher::new(environment, course.say)?);
         let (figures, violations) = Default::default();
-        Ok(Self { course, fake: &environment.controller, client, watcher, figures, violations })
+        let faults = FaultLog::start(course, &environment.database_url);
+        Ok(Self { course, fake: &environment.controller, client, watcher, faults, figures, violations })
     }
 
     /// Picks the value of the full or the short form.

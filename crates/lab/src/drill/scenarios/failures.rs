@@ -85,6 +85,7 @@ async fn keep_judging(env: &Environment<'_>, parked: usize) -> anyhow::Result<us
 
 /// The controller answers some requests with 500 every time.
 pub(super) async fn bad_requests(env: &Environment<'_>) -> anyhow::Result<()> {
+    env.faults.note("the judge answers some requests with 500").await?;
     let mut bad = body("bad", "default", "accepted");
     bad["request"]["judge"]["user"]["environment"]["options"] = json!({ "constructor": "x" });
     let (_, last_start) = beside_normal(env, &[bad]).await?;
@@ -99,6 +100,7 @@ pub(super) async fn bad_requests(env: &Environment<'_>) -> anyhow::Result<()> {
 /// The checker of these problems does not compile.
 pub(super) async fn broken_checker(env: &Environment<'_>, problems: usize) -> anyhow::Result<()> {
     env.fake.set(|switches| switches.judge_seconds = 0.1);
+    env.faults.note("a checker does not compile").await?;
     let broken = |problem| body(&format!("broken-{problem}"), "default", "system_compile_error");
     let (ids, _) = beside_normal(env, &(0..problems).map(broken).collect::<Vec<_>>()).await?;
     env.at_most("most judgings of one submission", env.most_judgings(&ids), BUDGET, "");
@@ -107,6 +109,7 @@ pub(super) async fn broken_checker(env: &Environment<'_>, problems: usize) -> an
 
 /// The controller answers after the service's timeout.
 pub(super) async fn slow_controller(env: &Environment<'_>, delay: Delay) -> anyhow::Result<()> {
+    env.faults.note("the judge answers after the timeout").await?;
     let (count, healthy) = (env.course.size.count, env.fake.switches());
     env.fake.set(|switches| match delay {
         Delay::Job => switches.create_delay = When::Always.with(SLOW_SECONDS),
@@ -146,6 +149,7 @@ pub(super) async fn lost_jobs(env: &Environment<'_>, loss: Loss) -> anyhow::Resu
     }
     let lost = env.fake.with_journal(|journal| journal.jobs().filter(|job| job.lost).count());
     ensure!(lost > 0, "the controller had no job to lose");
+    env.faults.note(&format!("the judge forgets {lost} jobs")).await?;
     env.figure("jobs lost", lost as f64, "");
     let (id, committed) = env.submit_single().await?;
     if loss == Loss::JobsAndKeys {
@@ -161,6 +165,7 @@ pub(super) async fn lost_jobs(env: &Environment<'_>, loss: Loss) -> anyhow::Resu
 /// Judgers fail every job at once. They are repaired when a submission has outlived its budget, or when none is left.
 pub(super) async fn broken_judgers(env: &Environment<'_>, broken: usize, problems: usize) -> anyhow::Result<()> {
     let count = env.course.size.count;
+    env.faults.note(&format!("workers that fail every job: {broken}")).await?;
     env.fake.set(|switches| (switches.judge_broken, switches.judge_seconds) = (broken, 0.5));
     let ids = env.submit(normal(count, problems)).await?;
     let look = async || {
@@ -178,6 +183,7 @@ pub(super) async fn broken_judgers(env: &Environment<'_>, broken: usize, problem
 
 /// The only open submission meets an outage, and must get its verdict after the repair without help from other traffic.
 pub(super) async fn recovery(env: &Environment<'_>, outage: Outage) -> anyhow::Result<()> {
+    env.faults.note(&format!("the judge is {outage:?}").to_lowercase()).await?;
     let healthy = env.fake.switches();
     match outage {
         Outage::Unreachable => env.fake.go_down().await,

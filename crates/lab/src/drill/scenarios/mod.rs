@@ -17,7 +17,7 @@ use self::priority::Backlog;
 use super::catalogue::{Drill, Kind, Size};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
-use super::report::{DrillFigure, DrillReport};
+use super::report::{DrillFigure, DrillReport, Injected};
 use super::run::{Course, note, note_deadlocks, note_replay, summary};
 
 /// What happens in a variant.
@@ -83,8 +83,9 @@ const fn drill(
 
 pub(super) const PRIORITY: Drill = drill(
     "priority",
-    "the in-flight limit: what waits in PostgreSQL, and what in the controller's queue",
-    "contest submissions during a rejudge: no more jobs start before one than there are judgers, and the judgers stay busy",
+    "the limit on jobs that wait at the judge",
+    "Contest submissions arrive during a large rejudge. At most one job for each worker may start before \
+     such a submission, and the workers must stay busy.",
     2_000,
     &[
         variant("2-judgers", 2, Scenario::Priority(Backlog::Lane)),
@@ -102,16 +103,18 @@ pub(super) const PRIORITY: Drill = drill(
 
 pub(super) const BAD_REQUESTS: Drill = drill(
     "bad-requests",
-    "a 500: the fault of the request or of the controller",
-    "the controller always answers some requests with 500: they are parked, and normal submissions start before any is repeated",
+    "telling a bad request from a broken judge",
+    "The judge always answers some requests with 500. Those submissions must be parked, and normal ones \
+     must start before any of them is retried.",
     100,
     &[variant("constructor", 4, Scenario::BadRequests)],
 );
 
 pub(super) const BROKEN_CHECKER: Drill = drill(
     "broken-checker",
-    "system errors that are a problem's fault",
-    "the checker of one or two problems does not compile: their submissions are parked after at most five judgings each",
+    "system errors that a problem causes",
+    "The checker of one or two problems does not compile. Their submissions must be parked after at most \
+     five attempts each.",
     120,
     &[
         variant("compile-error", 4, Scenario::BrokenChecker { problems: 1 }),
@@ -121,8 +124,8 @@ pub(super) const BROKEN_CHECKER: Drill = drill(
 
 pub(super) const SLOW_CONTROLLER: Drill = drill(
     "slow-controller",
-    "a POST that timed out",
-    "the controller answers after 6 s: each submission gets one job",
+    "a request to the judge that times out",
+    "The judge answers after 6 s, which is later than the timeout. No submission may be judged twice.",
     20,
     &[
         variant("late-job", 4, Scenario::Slow(Delay::Job)),
@@ -133,8 +136,9 @@ pub(super) const SLOW_CONTROLLER: Drill = drill(
 
 pub(super) const LOST_JOBS: Drill = drill(
     "lost-jobs",
-    "jobs that the controller accepted and forgot",
-    "its Redis is emptied, or it restarts with the same process id: new submissions start within seconds, and all get a verdict",
+    "jobs that the judge accepted and then lost",
+    "The judge's own Redis is emptied, or the judge restarts with the same process id. New submissions \
+     must start within seconds, and all must get a verdict.",
     600,
     &[
         variant("keys-kept", 2, Scenario::Lost(Loss::Jobs)),
@@ -148,8 +152,9 @@ pub(super) const LOST_JOBS: Drill = drill(
 
 pub(super) const BROKEN_JUDGERS: Drill = drill(
     "broken-judgers",
-    "system errors that are the judgers' fault",
-    "one judger of four fails every job at once, or all do while one problem is active: nothing is parked",
+    "system errors that workers cause",
+    "One of four workers fails every job, or all four do while only one problem is in use. No submission \
+     may be parked.",
     60,
     &[
         variant("one-of-four", 4, Scenario::BrokenJudgers { broken: 1, problems: 5 }),
@@ -159,8 +164,9 @@ pub(super) const BROKEN_JUDGERS: Drill = drill(
 
 pub(super) const RECOVERY: Drill = drill(
     "recovery",
-    "the states of the controller: how each ends",
-    "a single submission in an idle system gets its verdict after each kind of outage",
+    "the end of an outage of the judge",
+    "The judge is unreachable, rejects requests, stays silent or fails every job. After the repair, a \
+     single waiting submission must get its verdict without other traffic.",
     1,
     &[
         variant("unreachable", 2, Scenario::Recovery(Outage::Unreachable)),
@@ -212,6 +218,7 @@ async fn once(name: &str, variant: &Variant, baseline: f64, course: &Course<'_>)
         }
         Err(error) => report.violations.push(format!("{error:#}")),
     }
+    report.faults = env.faults.take();
     report.figures.splice(..0, env.figures.take());
     report.violations.splice(..0, [env.violations.take(), watcher.anomalies(), client.heard().anomalies].concat());
     note_deadlocks(&mut report, environment.keep_logs(&logs).await?);
@@ -265,6 +272,8 @@ pub(super) fn add(total: &mut DrillReport, name: &str, report: DrillReport) {
     total.seconds += report.seconds;
     let named = |figure: DrillFigure| DrillFigure { name: format!("{name}: {}", figure.name), ..figure };
     total.figures.extend(report.figures.into_iter().map(named));
+    let named = |fault: Injected| Injected { what: format!("{name}: {}", fault.what), ..fault };
+    total.faults.extend(report.faults.into_iter().map(named));
     total.violations.extend(report.violations.iter().map(|text| format!("{name}: {text}")));
 }
 

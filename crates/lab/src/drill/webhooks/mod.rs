@@ -15,6 +15,7 @@ use super::catalogue::{Drill, Kind, Size};
 use super::client::Client;
 use super::environment::{DrillEnvironment, PREFIX};
 use super::fault::Plan;
+use super::fault_log::FaultLog;
 use super::oracle::{self, Observations};
 use super::report::{DrillFigure, DrillReport};
 use super::run::{Course, note_deadlocks, summary};
@@ -27,8 +28,9 @@ use crate::variables::ADMIN_TOKEN;
 
 pub(super) const DRILL: Drill = Drill {
     name: "webhooks",
-    boundary: "the event log to a receiver's database",
-    what: "a judge on MariaDB uses only webhooks; it, the replicas and Redis are killed: each verdict is applied once and in order",
+    boundary: "from the event log to the database of a webhook's receiver",
+    what: "A site on MariaDB gets its verdicts only by webhook. The site, the replicas and Redis are killed. \
+           The site must apply each verdict once, and in order.",
     size: Size { count: 4_000, replicas: 2, seconds: 60.0 },
     dies_at_points: false,
     kind: Kind::Webhooks,
@@ -72,7 +74,7 @@ impl Drop for Judge {
 }
 
 /// A Python with the judge's packages: that of the source tree's tests, or the one in PATH.
-fn python() -> anyhow::Result<PathBuf> {
+pub(super) fn python() -> anyhow::Result<PathBuf> {
     for python in
         [concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/clients/.venv/bin/python"), "python3"].map(PathBuf::from)
     {
@@ -81,8 +83,8 @@ fn python() -> anyhow::Result<PathBuf> {
         }
     }
     bail!(
-        "this drill needs two Python packages: activate a virtual environment, run `pip install pymysql standardwebhooks`, \
-         and start the drill again"
+        "the drill webhooks needs two Python packages: activate a virtual environment, and run \
+         `pip install pymysql standardwebhooks`"
     )
 }
 
@@ -116,13 +118,14 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     });
     let mut judge = Judge::start(&python, &settings, course.logs)?;
 
+    let faults = FaultLog::start(course, &environment.database_url);
     let kills = if course.is_short { 3 } else { 12 };
     for kill in 0..kills {
         until(&format!("(select count(*) from submissions) >= {}", count * (kill + 1) / (kills + 1))).await?;
         match kill % 3 {
             0 => {
                 until("exists (select from webhook_deliveries where state = 'delivered')").await?;
-                (course.say)("SIGKILL of the judge; rejudges while it is down");
+                faults.note("SIGKILL of the site; rejudges while it is down").await?;
                 drop(judge);
                 // Several verdicts of each of these submissions then wait at once, close together in the log.
                 until("not exists (select from submissions where state = 'pending')").await?;
@@ -139,7 +142,7 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
                 settings["secret"] = rotated["secret"].clone();
             }
             1 => {
-                (course.say)("SIGKILL of every replica");
+                faults.note("SIGKILL of every replica").await?;
                 for replica in &environment.replicas {
                     let mut replica = replica.lock().await;
                     replica.kill()?;
@@ -147,7 +150,7 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
                 }
             }
             _ => {
-                (course.say)("SIGKILL of Redis");
+                faults.note("SIGKILL of Redis").await?;
                 environment.with_redis(|redis| Ok(redis.kill().and_then(|()| redis.start_again())?)).await?;
             }
         }
@@ -157,7 +160,7 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let reader = Client::new(vec![url]);
     let tables = eventually(course, async || {
         let tables: Tables = serde_json::from_value(reader.get("/").await?)?;
-        ensure!(tables.submitted.len() == count, "the judge has submitted {} of {count}", tables.submitted.len());
+        ensure!(tables.submitted.len() == count, "the site has submitted {} of {count}", tables.submitted.len());
         Ok(tables)
     })
     .await?;
@@ -177,6 +180,7 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     .await?;
 
     let mut report = summary(began, None, &findings);
+    report.faults = faults.take();
     report.violations = [environment.anomalies().await, client.heard().anomalies].concat();
     report.figures.push(DrillFigure::new("kills", kills as f64, ""));
     compare(&mut report, &ask(VERDICTS).await?, &tables);
@@ -192,12 +196,12 @@ fn compare(report: &mut DrillReport, expected: &[String], tables: &Tables) {
     report.figures.push(DrillFigure::new("verdicts applied in MariaDB", tables.verdicts.len() as f64, ""));
     report.figures.push(DrillFigure::new("duplicate requests ignored", ignored("duplicate"), ""));
     if ignored("signature") > 0.0 {
-        report.violations.push(format!("the judge rejected {} signatures", ignored("signature")));
+        report.violations.push(format!("the site rejected {} signatures", ignored("signature")));
     }
     if let Some(row) = (0..=expected.len()).find(|row| expected.get(*row) != tables.verdicts.get(*row)) {
         let (found, expected) = (tables.verdicts.get(row), expected.get(row));
         report.violations.push(format!(
-            "the judge applied {found:?} in place of {expected:?} (submission, generation, verdict, cases)"
+            "the site applied {found:?} in place of {expected:?} (submission, generation, verdict, cases)"
         ));
     }
 }
