@@ -147,6 +147,7 @@ pub(super) fn script_labels(language: Language) -> String {
         ("about", Label::About),
         ("newest", Label::TheNewest),
         ("changes", Label::WillChange),
+        ("scoreChanges", Label::ScoresWillChange),
         ("unchanged", Label::SameVerdictApplied),
         ("left", Label::Left),
         ("once", Label::ShownOnce),

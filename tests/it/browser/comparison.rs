@@ -139,3 +139,26 @@ fn limits_and_a_checker_are_changed_in_the_form_and_a_hanging_row_is_cancelled()
         dashboard.check_in_all_views(&[("comparison-patched", batch)]).await;
     });
 }
+
+#[test]
+fn a_new_score_is_not_called_a_new_verdict() {
+    on_dashboard(async |dashboard| {
+        let browser = &dashboard.browser;
+        let database = connect(&dashboard.stack.postgres.url()).await;
+        jury::submit(dashboard, 1, 0, 0, ACCEPTED).await;
+        until(&database, VERDICTS, "a").await;
+        dashboard.go("rejudges").await;
+        browser.write("[name='selection.problem_id']", "800").await;
+        browser.press("form.act button").await;
+        browser.press("dialog button[value=yes]").await;
+        until(&database, "select max(state) from rejudge_batches", "compared").await;
+        // The fake judge gives no points.
+        let batch =
+            rows(&database, "update rejudge_items set score_before = 40, score_after = 70 returning batch_id").await;
+
+        dashboard.go(&format!("rejudges/{}", batch[0])).await;
+        browser.press("form[data-url$=':apply'] button").await;
+        let summary = "document.querySelector('dialog p b')?.innerText";
+        browser.until(&format!("{summary} === '1 submission will keep its verdict and get another score.'")).await;
+    });
+}

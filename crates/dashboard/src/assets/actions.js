@@ -25,7 +25,7 @@ async function confirmAction(form, button, body) {
   if (form.dataset.differences) {
     const chosen = await chosenDifferences(form, body);
     number = chosen.changed + chosen.unchanged;
-    effect.prepend(make("b", {}, fill(words.changes, chosen.changed)), " ");
+    effect.prepend(make("b", {}, chosen.summary), " ");
     content.push(...chosen.content);
   }
   if (form.dataset.preview !== undefined) {

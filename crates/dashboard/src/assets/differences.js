@@ -55,6 +55,18 @@ async function allDifferences(form, filters) {
 }
 
 /**
+ * The first words of the confirmation.
+ * @param {number} verdicts Submissions that get another verdict.
+ * @param {number} scores Submissions that only get another score.
+ */
+function summaryOf(verdicts, scores) {
+  const sentences = [];
+  if (verdicts || !scores) sentences.push(fill(words.changes, verdicts));
+  if (scores) sentences.push(fill(words.scoreChanges, scores));
+  return sentences.join(" ");
+}
+
+/**
  * What the confirmation lists. The same rows go into `body`, so nothing else is applied: a submission that finishes
  * while the dialog is open stays left out.
  * @param {HTMLFormElement} form
@@ -90,7 +102,8 @@ async function chosenDifferences(form, body) {
     unfinished.length ? make("p", { class: "alarm" }, fill(leftOut, unfinished.length)) : "",
     tableOf(unfinished.map(namesOf)),
   ];
-  return { changed: changes.length, unchanged, content };
+  const summary = summaryOf(newVerdicts.length, changes.length - newVerdicts.length);
+  return { changed: changes.length, unchanged, summary, content };
 }
 
 {

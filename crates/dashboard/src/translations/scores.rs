@@ -6,6 +6,7 @@ labels! {
     LosesPoints "Loses points" "分数降低"
     GainsPoints "Gains points" "分数提高"
     OnlyScoresChange "The same verdict with another score: {}" "结果相同但分数改变：{} 个"
+    ScoresWillChange "{} submission will keep its verdict and get another score.|{} submissions will keep their verdict and get another score." "{} 个提交的结果不变，分数将改变。|{} 个提交的结果不变，分数将改变。"
     CaseGroup "Group" "子任务"
     CaseGroupRule "Rule" "计分规则"
     CaseGroupRequires "Requires" "依赖"
