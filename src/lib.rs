@@ -1,4 +1,7 @@
-//! The service between an online judge and heng-controller: submissions in, verdicts applied exactly once.
+//! The service between an online judge and what judges its programs. It applies each verdict exactly once.
+//!
+//! Programs go to the judger (`judge-relay judger`, in `crates/judger`) or to heng-controller. Messages call either one
+//! *the judge*. Names in the code and the API say *controller*, because heng-controller came first.
 //!
 //! This crate has the actors and wires up the crates under `crates/`. CONTRIBUTING.md has a map of them.
 

@@ -191,7 +191,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: No worker is connected to the judge, or no sandbox works
-          action: Start the sandboxes, or the workers of heng-controller. With heng-controller and no observer key, this also fires when callbacks do not reach BASE_URL.
+          action: Start the workers. With heng-controller and no observer key, this also fires when callbacks do not reach BASE_URL.
 
       - alert: JudgeRelaySandboxFailing
         expr: max(judge_relay_controller_problem{problem="sandbox_failing"}) == 1

@@ -80,7 +80,7 @@ struct Options {
 
 #[derive(Clone, Copy, ValueEnum)]
 enum RoleName {
-    /// The judge's back end: submits, and reads its submissions.
+    /// The site's back end: submits, and reads its submissions.
     Client,
     /// Reads submissions and the service's state.
     Viewer,

@@ -1,4 +1,4 @@
-//! `POST /v1/admin/submissions/{id}:redrive`, `:rejudge`, `:cancel`, and `POST /v1/submissions/{id}:cancel` for the judge's back end.
+//! `POST /v1/admin/submissions/{id}:redrive`, `:rejudge`, `:cancel`, and `POST /v1/submissions/{id}:cancel` for the site's back end.
 
 use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_operations::rejudge::{self, Rejudge, Rejudged};

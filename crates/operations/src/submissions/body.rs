@@ -60,17 +60,17 @@ pub enum AnySubmissionBody {
 // Used only for the OpenAPI document.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SubmissionBody {
-    /// The judge's id of the problem.
+    /// The site's id of the problem.
     #[schema(min_length = 1, max_length = 128)]
     pub problem_id: String,
-    /// The judge's id of the user. One user's many submissions never delay another user's.
+    /// The site's id of the user. One user's many submissions never delay another user's.
     #[schema(min_length = 1, max_length = 128)]
     pub user_id: String,
     /// In which contest or course it counts.
     pub scope: Option<Scope>,
     /// The lane to wait in; `contest` for submissions of a contest, else `default`.
     pub lane: Option<String>,
-    /// The judge's own id of the submission; it comes back in every event.
+    /// The site's own id of the submission; it comes back in every event.
     #[schema(min_length = 1, max_length = 128)]
     pub external_id: Option<String>,
     /// A judge request as heng-controller takes it, without `callbackUrls`.
@@ -91,10 +91,10 @@ pub struct SubmissionBody {
 /// Where a submission counts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Scope {
-    /// The judge's id of the contest.
+    /// The site's id of the contest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub contest: Option<String>,
-    /// The judge's id of the course.
+    /// The site's id of the course.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub course: Option<String>,
 }

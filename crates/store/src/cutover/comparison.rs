@@ -110,7 +110,7 @@ pub struct ShadowDifference {
     pub id: Uuid,
     /// Its key.
     pub idempotency_key: String,
-    /// The judge's own id.
+    /// The site's own id.
     pub external_id: Option<String>,
     /// The problem.
     pub problem_id: String,

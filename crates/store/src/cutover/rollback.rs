@@ -107,7 +107,7 @@ pub struct OldOpen {
 pub struct Listed {
     pub id: Uuid,
     pub idempotency_key: String,
-    /// The judge's own id.
+    /// The site's own id.
     pub external_id: Option<String>,
     pub user_id: String,
     pub problem_id: String,
