@@ -1,5 +1,5 @@
-//! The endpoint for the judge's callbacks. It verifies the tag, takes a permit, then reads the body, which other
-//! modules interpret.
+//! The endpoint for the judge's callbacks. It verifies the URL's signature, takes a permit, then reads the body, which
+//! other modules interpret.
 //!
 //! 2xx: stored. 404: not authentic, for whatever reason. 503: not stored, and the judge retries. It never
 //! redirects. A refusal closes the connection.
@@ -24,8 +24,8 @@ use crate::actors::delivery::callback_verifier::{self, CallbackVerifier};
 
 /// The judge sends at most 10 MiB. A longer body is truncated, and then recorded as unreadable.
 pub const BODY_BYTES_MAX: usize = 10 * 1024 * 1024;
-/// Permits for bytes are counted in units of this.
-const UNIT: usize = 4 * 1024;
+/// The bytes of a body that one permit stands for.
+const BYTES_PER_PERMIT: usize = 4 * 1024;
 /// The longest wait for a permit. After that the judge has to retry.
 const PERMIT_LIMIT: Duration = Duration::from_millis(500);
 /// Timeout for reading the body.
@@ -35,7 +35,9 @@ const BODY_LIMIT: Duration = Duration::from_secs(10);
 pub struct CallbackEndpoint {
     config: Arc<Config>,
     verifier: Addr<CallbackVerifier>,
+    /// Limits the callbacks that are handled at once.
     callbacks: Arc<Semaphore>,
+    /// Limits the memory that their bodies take.
     bytes: Arc<Semaphore>,
 }
 
@@ -43,17 +45,17 @@ impl CallbackEndpoint {
     /// An endpoint that passes authentic callbacks to `verifier`.
     pub fn new(config: Arc<Config>, verifier: Addr<CallbackVerifier>) -> CallbackEndpoint {
         let callbacks = Arc::new(Semaphore::new(config.callbacks.concurrency));
-        let bytes = Arc::new(Semaphore::new(config.callbacks.bytes_max / UNIT));
+        let bytes = Arc::new(Semaphore::new(config.callbacks.bytes_max / BYTES_PER_PERMIT));
         CallbackEndpoint { config, verifier, callbacks, bytes }
     }
 
     /// Reserves a callback slot and memory for the body before reading it.
     async fn permits(&self, length: usize) -> Option<(OwnedSemaphorePermit, OwnedSemaphorePermit)> {
-        let units = u32::try_from(length.div_ceil(UNIT).max(1)).ok()?;
+        let units = u32::try_from(length.div_ceil(BYTES_PER_PERMIT).max(1)).ok()?;
         let both = async {
-            let place = Arc::clone(&self.callbacks).acquire_owned().await.ok()?;
+            let slot = Arc::clone(&self.callbacks).acquire_owned().await.ok()?;
             let room = Arc::clone(&self.bytes).acquire_many_owned(units).await.ok()?;
-            Some((place, room))
+            Some((slot, room))
         };
         tokio::time::timeout(PERMIT_LIMIT, both).await.ok().flatten()
     }
@@ -112,9 +114,9 @@ async fn receive(
     judge_relay_api::limits::connections::authenticated(request);
     let length = request.headers().get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
     let Some(permits) = endpoint.permits(length.unwrap_or(BODY_BYTES_MAX).min(BODY_BYTES_MAX)).await else {
-        return again(kind, "busy");
+        return ask_to_retry(kind, "busy");
     };
-    let Some(body) = read(payload).await else { return again(kind, "body_incomplete") };
+    let Some(body) = read_body(payload).await else { return ask_to_retry(kind, "body_incomplete") };
     let received_at = Instant::now();
     let limit = callback_verifier::answer_limit(body.len());
     let message = VerifyCallback { callback, body, received_at };
@@ -126,8 +128,8 @@ async fn receive(
             count(kind, stored.as_str());
             HttpResponse::Ok().finish()
         }
-        Ok(Err(_)) => again(kind, "not_stored"),
-        Err(_) => again(kind, "no_answer"),
+        Ok(Err(_)) => ask_to_retry(kind, "not_stored"),
+        Err(_) => ask_to_retry(kind, "no_answer"),
     }
 }
 
@@ -136,8 +138,9 @@ fn count(kind: CallbackKind, outcome: &str) {
     METRICS.callbacks_total.with_label_values(&[kind.as_str(), outcome]).inc();
 }
 
-/// The judge retries after 30 to 70 seconds, whatever the response says.
-fn again(kind: CallbackKind, why: &str) -> HttpResponse {
+/// Answers 503, so that the judge sends the callback again. heng-controller does so after 30 to 70 seconds, whatever
+/// the response says.
+fn ask_to_retry(kind: CallbackKind, why: &str) -> HttpResponse {
     count(kind, why);
     HttpResponse::ServiceUnavailable()
         .force_close()
@@ -146,7 +149,7 @@ fn again(kind: CallbackKind, why: &str) -> HttpResponse {
 }
 
 /// The body, truncated at the limit; `None` if it broke off or timed out.
-async fn read(mut payload: web::Payload) -> Option<Bytes> {
+async fn read_body(mut payload: web::Payload) -> Option<Bytes> {
     let reading = async {
         let mut body = BytesMut::new();
         while let Some(chunk) = payload.next().await {

@@ -22,44 +22,49 @@ use tokio::sync::{Semaphore, SemaphorePermit, oneshot};
 use tokio::time::Instant;
 
 /// How long callers wait in order to share a statement.
-struct Patience {
+struct Batching {
     /// With this many waiting callers, the second write slot is used.
-    many: usize,
-    /// It is also used after a wait this long: the first statement is blocked by a lock or a slow disk.
-    long: Duration,
+    second_slot_callers: usize,
+    /// The second slot is also used after a wait this long: the first statement is blocked by a lock or a slow disk.
+    second_slot_after: Duration,
     /// After a shared batch that is smaller than this, the next one waits for more.
-    few: usize,
-    /// The longest such wait.
+    small_batch: usize,
+    /// The longest time that a batch waits for more callers.
     gather_max: Duration,
 }
 
-/// For quick answers.
-const USUAL: Patience =
-    Patience { many: 32, long: Duration::from_millis(10), few: 8, gather_max: Duration::from_millis(5) };
-/// For few statements. A submission that joins a backlog waits anyway, and judging needs the database.
-const BESIDE_BACKLOG: Patience = Patience {
-    many: TOGETHER_MAX,
-    long: Duration::from_millis(100),
-    few: TOGETHER_MAX,
+/// The usual settings, which favour quick answers.
+const USUAL: Batching = Batching {
+    second_slot_callers: 32,
+    second_slot_after: Duration::from_millis(10),
+    small_batch: 8,
+    gather_max: Duration::from_millis(5),
+};
+/// The settings during a backlog, which favour few statements. A submission that joins a backlog waits anyway, and
+/// judging needs the database.
+const BESIDE_BACKLOG: Batching = Batching {
+    second_slot_callers: BATCH_MAX,
+    second_slot_after: Duration::from_millis(100),
+    small_batch: BATCH_MAX,
     gather_max: Duration::from_millis(20),
 };
 /// The number of concurrent statements when submissions are retried one by one.
 const ALONE_AT_ONCE: usize = 4;
-/// Submissions in one statement.
-const TOGETHER_MAX: usize = 128;
-/// Bytes of their requests in one statement; a single one may be bigger.
+/// The most submissions in one statement.
+const BATCH_MAX: usize = 128;
+/// The most bytes of requests in one statement; a single request may be bigger.
 const BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// The submissions that wait to be written.
 pub struct Intake {
     pool: Pool,
     has_backlog: Arc<AtomicBool>,
-    /// Its holder writes the next batch.
+    /// The caller that holds this slot writes the next batch.
     write_slot: Semaphore,
-    /// Used when one slot is not enough.
+    /// The slot for a second, concurrent statement; [`Batching`] says when it is used.
     second_write_slot: Semaphore,
     waiting: Mutex<VecDeque<Waiting>>,
-    /// The next statement waits until then for more.
+    /// The time until which the next batch waits for more callers.
     gathers_until: Mutex<Option<Instant>>,
 }
 
@@ -69,24 +74,25 @@ struct Waiting {
     answer: oneshot::Sender<StoreResult<Submitted>>,
 }
 
-/// Increments the gauge until it is dropped.
-struct Counted;
+/// Counts a submission in the gauge of uncommitted ones until it is dropped.
+struct Uncommitted;
 
-impl Counted {
-    fn one() -> Counted {
+impl Uncommitted {
+    fn new() -> Uncommitted {
         METRICS.intake_uncommitted.inc();
-        Counted
+        Uncommitted
     }
 }
 
-impl Drop for Counted {
+impl Drop for Uncommitted {
     fn drop(&mut self) {
         METRICS.intake_uncommitted.dec();
     }
 }
 
 impl Intake {
-    /// The pool may be shared. The intake holds up to two connections, and a few more while it isolates a refused submission.
+    /// The pool may be shared. The intake holds up to two connections, and a few more while it isolates a refused
+    /// submission.
     pub fn new(pool: Pool, has_backlog: Arc<AtomicBool>) -> Intake {
         Intake {
             pool,
@@ -100,42 +106,42 @@ impl Intake {
 
     /// Stores a submission if it is new, and returns the outcome. Cancel-safe.
     pub async fn submit(&self, tenant: &str, item: &Arc<NewSubmission>) -> StoreResult<Submitted> {
-        let _counted = Counted::one();
+        let _uncommitted = Uncommitted::new();
         let tenant: Arc<str> = tenant.into();
         loop {
             let (answer, mut answered) = oneshot::channel();
             self.waiting().push_back(Waiting { tenant: Arc::clone(&tenant), item: Arc::clone(item), answer });
-            let became = tokio::select! {
+            let outcome = tokio::select! {
                 biased;
-                became = &mut answered => became.ok(),
+                outcome = &mut answered => outcome.ok(),
                 write_slot = self.acquire_write_slot() => {
                     // Older submissions go first, so keep writing batches until one includes this submission.
-                    while self.waits(item) {
+                    while self.is_queued(item) {
                         self.gather().await;
                         // The holder of the other slot may have taken it meanwhile.
-                        if self.waits(item) {
-                            self.write(self.next()).await;
+                        if self.is_queued(item) {
+                            self.write(self.take_batch()).await;
                         }
                     }
                     drop(write_slot);
                     answered.await.ok()
                 }
             };
-            match became {
+            match outcome {
                 // The first try was committed, but its writer disconnected.
                 Some(Ok(Submitted::Known(id))) if id == item.id => return Ok(Submitted::New),
-                Some(became) => return became,
+                Some(outcome) => return outcome,
                 None => {}
             }
         }
     }
 
-    /// Acquires a write slot.
+    /// Acquires the first write slot, or the second one if many callers wait or the wait is long.
     async fn acquire_write_slot(&self) -> Option<SemaphorePermit<'_>> {
         let second = async {
-            let patience = self.patience();
-            if self.waiting().len() < patience.many {
-                tokio::time::sleep(patience.long).await;
+            let batching = self.batching();
+            if self.waiting().len() < batching.second_slot_callers {
+                tokio::time::sleep(batching.second_slot_after).await;
             }
             self.second_write_slot.acquire().await.ok()
         };
@@ -146,7 +152,7 @@ impl Intake {
         }
     }
 
-    fn patience(&self) -> &'static Patience {
+    fn batching(&self) -> &'static Batching {
         if self.has_backlog.load(Ordering::Relaxed) { &BESIDE_BACKLOG } else { &USUAL }
     }
 
@@ -162,15 +168,16 @@ impl Intake {
     }
 
     /// Whether the submission is still queued.
-    fn waits(&self, item: &Arc<NewSubmission>) -> bool {
-        self.waiting().iter().any(|one| Arc::ptr_eq(&one.item, item))
+    fn is_queued(&self, item: &Arc<NewSubmission>) -> bool {
+        self.waiting().iter().any(|caller| Arc::ptr_eq(&caller.item, item))
     }
 
     /// Takes the next batch, oldest first, skipping callers that have left.
-    fn next(&self) -> Vec<Waiting> {
+    fn take_batch(&self) -> Vec<Waiting> {
         let mut waiting = self.waiting();
-        let (mut taken, mut bytes) = (Vec::new(), 0);
-        while taken.len() < TOGETHER_MAX && bytes < BYTES_MAX {
+        let mut taken = Vec::new();
+        let mut bytes = 0;
+        while taken.len() < BATCH_MAX && bytes < BYTES_MAX {
             let Some(next) = waiting.pop_front() else { break };
             if !next.answer.is_closed() {
                 bytes += next.item.request.len();
@@ -180,44 +187,45 @@ impl Intake {
         taken
     }
 
-    async fn write(&self, together: Vec<Waiting>) {
+    /// Stores a batch and answers its callers.
+    async fn write(&self, batch: Vec<Waiting>) {
         let began = Instant::now();
-        let stored = self.store(&together).await;
-        let patience = self.patience();
-        let is_of_few = (2..patience.few).contains(&together.len());
-        let until = is_of_few.then(|| Instant::now() + began.elapsed().min(patience.gather_max));
+        let stored = self.store(&batch).await;
+        let batching = self.batching();
+        let is_small = (2..batching.small_batch).contains(&batch.len());
+        let until = is_small.then(|| Instant::now() + began.elapsed().min(batching.gather_max));
         *self.gathers_until.lock().unwrap_or_else(PoisonError::into_inner) = until;
         match stored {
-            Ok(became) => {
-                for (one, became) in together.into_iter().zip(became) {
+            Ok(outcomes) => {
+                for (caller, outcome) in batch.into_iter().zip(outcomes) {
                     // A caller that has left retries with the same key.
-                    drop(one.answer.send(Ok(became)));
+                    drop(caller.answer.send(Ok(outcome)));
                 }
             }
-            Err(error) if together.len() > 1 && !error.is_outage() => {
-                let alone = async |one: Waiting| {
-                    if !one.answer.is_closed() {
-                        let became = self.store(std::slice::from_ref(&one)).await;
-                        drop(one.answer.send(became.and_then(only)));
+            Err(error) if batch.len() > 1 && !error.is_outage() => {
+                let alone = async |caller: Waiting| {
+                    if !caller.answer.is_closed() {
+                        let outcome = self.store(std::slice::from_ref(&caller)).await;
+                        drop(caller.answer.send(outcome.and_then(only)));
                     }
                 };
-                // One may wait for a lock; the others need not wait for it.
-                stream::iter(together).for_each_concurrent(ALONE_AT_ONCE, alone).await;
+                // One submission may wait for a lock; the others need not wait for it.
+                stream::iter(batch).for_each_concurrent(ALONE_AT_ONCE, alone).await;
             }
             Err(error) => {
-                for one in together {
-                    drop(one.answer.send(Err(error.clone())));
+                for caller in batch {
+                    drop(caller.answer.send(Err(error.clone())));
                 }
             }
         }
     }
 
-    async fn store(&self, together: &[Waiting]) -> StoreResult<Vec<Submitted>> {
-        let items: Vec<(&str, &NewSubmission)> = together.iter().map(|one| (&*one.tenant, &*one.item)).collect();
+    async fn store(&self, batch: &[Waiting]) -> StoreResult<Vec<Submitted>> {
+        let items: Vec<(&str, &NewSubmission)> = batch.iter().map(|caller| (&*caller.tenant, &*caller.item)).collect();
         submit_all(&self.pool, &items).await
     }
 }
 
-fn only(became: Vec<Submitted>) -> StoreResult<Submitted> {
-    became.into_iter().next().ok_or_else(|| StoreError::Unavailable("no answer for a submission".to_owned()))
+fn only(outcomes: Vec<Submitted>) -> StoreResult<Submitted> {
+    outcomes.into_iter().next().ok_or_else(|| StoreError::Unavailable("no answer for a submission".to_owned()))
 }

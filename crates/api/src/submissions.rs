@@ -32,20 +32,21 @@ use super::{Api, reads};
 /// The answer to a submission that is committed, now or by an earlier request with the same key and content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct AcceptedSubmission {
-    /// Its id; ids sort by time.
+    /// The submission's id; ids sort by time.
     #[schema(value_type = uuid::Uuid)]
     pub id: SubmissionId,
-    /// Its current generation: 1 unless it was rejudged.
+    /// The submission's current generation: 1 unless it was rejudged.
     #[schema(value_type = i32)]
     pub generation: Generation,
-    /// Its current state: `pending` if it is new.
+    /// The submission's current state: `pending` if it is new.
     #[schema(value_type = String, example = "pending")]
     pub state: OrUnknown<State>,
     /// The URL of the submission.
     pub status_url: String,
-    /// Decided once for the key. It is `live` unless the tenant has a cutover rule or the request asks for a shadow.
+    /// The mode is decided once for each key. It is `live` unless the tenant has a cutover rule or the request asks for
+    /// a shadow.
     pub mode: Mode,
-    /// Why its request cannot work as it is meant. Left out if there is no such reason.
+    /// Flaws that keep the request from working as intended. Left out if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
 }
@@ -73,7 +74,7 @@ pub struct BatchItemAnswer {
     /// With 202: the submission.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub submission: Option<AcceptedSubmission>,
-    /// With 202: is it the answer of an earlier request?
+    /// With 202: whether an earlier request created the submission.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replayed: Option<bool>,
     /// With 409 and 422: what is wrong.
@@ -94,20 +95,28 @@ enum Outcome {
 #[utoipa::path(
     post, path = "/v1/submissions", tag = "submissions", security(("bearer" = [])),
     params(
-        ("Idempotency-Key" = String, Header, description = "1 to 255 visible ASCII characters; the same key with the same body is the same submission"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+        ("Idempotency-Key" = String, Header,
+            description = "1 to 255 visible ASCII characters; the same key with the same body is the same submission"),
+        ("tenant" = Option<String>, Query,
+            description = "Another tenant; only for the environment's administrator token"),
     ),
     request_body(content = AnySubmissionBody),
     responses(
-        (status = 202, description = "Committed, now or by an earlier request with this key", body = AcceptedSubmission, headers(
+        (status = 202, description = "Committed, now or by an earlier request with this key",
+            body = AcceptedSubmission, headers(
             ("Location" = String, description = "The URL of the new resource"),
             ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
         )),
-        (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 403, description = "The role may not submit", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "The key belongs to another body, or was cancelled", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 503, description = "PostgreSQL does not answer; send it again", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 401, description = "No valid token",
+            body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 403, description = "The role may not submit",
+            body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 409, description = "The key belongs to another body, or was cancelled",
+            body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The body is invalid; all problems are listed",
+            body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 503, description = "PostgreSQL does not answer; send it again",
+            body = ProblemDetails, content_type = "application/problem+json"),
         WithBody,
     )
 )]
@@ -121,7 +130,7 @@ pub async fn submit(api: web::Data<Api>, request: HttpRequest, body: web::Payloa
         Some(Outcome::Committed { submission, is_replay }) => Ok(accepted(&submission, is_replay)),
         Some(Outcome::KeyTaken(owner)) => Err(ApiError::KeyTaken(owner)),
         Some(Outcome::KeyCancelled) => Err(ApiError::KeyCancelled),
-        Some(Outcome::Invalid(problems)) => Err(ApiError::Invalid(problems)),
+        Some(Outcome::Invalid(fields)) => Err(ApiError::Invalid(fields)),
         None => Err(ApiError::Internal),
     }
 }
@@ -129,14 +138,21 @@ pub async fn submit(api: web::Data<Api>, request: HttpRequest, body: web::Payloa
 /// Creates up to 500 submissions. Each item gets its own answer; an invalid one does not affect the others.
 #[utoipa::path(
     post, path = "/v1/submissions:batch", tag = "submissions", security(("bearer" = [])),
-    params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
+    params(
+        ("tenant" = Option<String>, Query,
+            description = "Another tenant; only for the environment's administrator token"),
+    ),
     request_body(content = AnyBatchBody),
     responses(
         (status = 200, description = "One answer per item, in order", body = BatchAnswer),
-        (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 403, description = "The role may not submit", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "The batch as a whole is invalid", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 503, description = "PostgreSQL does not answer; send it again", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 401, description = "No valid token",
+            body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 403, description = "The role may not submit",
+            body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "The batch as a whole is invalid",
+            body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 503, description = "PostgreSQL does not answer; send it again",
+            body = ProblemDetails, content_type = "application/problem+json"),
         WithBody,
     )
 )]
@@ -190,7 +206,7 @@ fn item_answer(outcome: Outcome) -> BatchItemAnswer {
         }
         Outcome::KeyTaken(owner) => ApiError::KeyTaken(owner),
         Outcome::KeyCancelled => ApiError::KeyCancelled,
-        Outcome::Invalid(problems) => ApiError::Invalid(problems),
+        Outcome::Invalid(fields) => ApiError::Invalid(fields),
     };
     let problem = Some(error.problem_details());
     BatchItemAnswer { status: error.status().as_u16(), submission: None, replayed: None, problem }
@@ -198,8 +214,8 @@ fn item_answer(outcome: Outcome) -> BatchItemAnswer {
 
 /// Stores the valid items and returns the outcome of each, in order.
 ///
-/// Of several items with one key only the first goes to the store; the others are compared with it. `path_of` gives the JSON
-/// path of an item.
+/// Of several items with one key only the first goes to the store; the others are compared with it. `path_of` gives the
+/// JSON path of an item.
 async fn store(
     api: &Api,
     tenant: &str,
@@ -212,19 +228,20 @@ async fn store(
     for new in checked.iter_mut().flatten().filter(|new| StoredRequest::version_of(&new.request).is_some()) {
         new.warnings.extend(api.language_names().await?.warning(&new.request));
     }
-    let mut place_of_key: HashMap<String, usize> = HashMap::new();
+    let mut index_of_key: HashMap<String, usize> = HashMap::new();
     let mut distinct: Vec<Arc<NewSubmission>> = Vec::new();
     let mut planned: Vec<Result<Planned, Vec<InvalidField>>> = Vec::with_capacity(checked.len());
     for item in checked {
-        planned.push(item.map(|new| match place_of_key.get(&new.idempotency_key) {
-            Some(&place) => {
-                Planned { place, is_first: false, has_same_body: distinct[place].content_hash == new.content_hash }
+        planned.push(item.map(|new| match index_of_key.get(&new.idempotency_key) {
+            Some(&index) if distinct[index].content_hash == new.content_hash => {
+                Planned { index, key_use: KeyUse::RepeatedWithSameBody }
             }
+            Some(&index) => Planned { index, key_use: KeyUse::RepeatedWithOtherBody },
             None => {
-                let place = distinct.len();
-                place_of_key.insert(new.idempotency_key.clone(), place);
+                let index = distinct.len();
+                index_of_key.insert(new.idempotency_key.clone(), index);
                 distinct.push(Arc::new(new));
-                Planned { place, is_first: true, has_same_body: true }
+                Planned { index, key_use: KeyUse::First }
             }
         }));
     }
@@ -232,14 +249,14 @@ async fn store(
         return Ok(planned.into_iter().filter_map(Result::err).map(Outcome::Invalid).collect());
     }
     KillPoint::Checked.pass();
-    let became = commit(api, tenant, &distinct).await?;
+    let submitted = commit(api, tenant, &distinct).await?;
     KillPoint::Submitted.pass();
-    if became.iter().any(|one| matches!(one, Submitted::New | Submitted::Shadow(_))) {
+    if submitted.iter().any(|one| matches!(one, Submitted::New | Submitted::Shadow(_))) {
         (api.wake)();
     }
     let outcome = |(at, item): (usize, Result<Planned, Vec<InvalidField>>)| match item {
-        Err(problems) => Outcome::Invalid(problems),
-        Ok(plan) => outcome_of(&plan, &distinct[plan.place], &became[plan.place], || path_of(at)),
+        Err(fields) => Outcome::Invalid(fields),
+        Ok(plan) => outcome_of(&plan, &distinct[plan.index], &submitted[plan.index], || path_of(at)),
     };
     with_current_states(api, planned.into_iter().enumerate().map(outcome).collect()).await
 }
@@ -255,8 +272,9 @@ async fn with_current_states(api: &Api, mut outcomes: Vec<Outcome>) -> Result<Ve
         let ids: Vec<_> = replayed.iter().map(|submission| submission.id.0).collect();
         let states = api.store(states(&api.pool, &ids)).await?;
         for submission in replayed {
-            if let Some(current) = states.get(&submission.id.0) {
-                (submission.generation, submission.state) = current.clone();
+            if let Some((generation, state)) = states.get(&submission.id.0) {
+                submission.generation = *generation;
+                submission.state = state.clone();
             }
         }
     }
@@ -272,15 +290,23 @@ async fn commit(api: &Api, tenant: &str, items: &[Arc<NewSubmission>]) -> Result
     api.store(submit_all(api.pool.reserved(), &items)).await
 }
 
-/// How an item relates to what goes to the store.
+/// How a valid item of the request relates to the submissions that go to the store.
 struct Planned {
-    place: usize,
-    is_first: bool,
-    has_same_body: bool,
+    /// The index of the stored submission that has the item's key.
+    index: usize,
+    key_use: KeyUse,
 }
 
-fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted, path: impl Fn() -> String) -> Outcome {
-    let owner = match became {
+/// Whether an earlier item of the same request has an item's idempotency key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum KeyUse {
+    First,
+    RepeatedWithSameBody,
+    RepeatedWithOtherBody,
+}
+
+fn outcome_of(plan: &Planned, stored: &NewSubmission, submitted: &Submitted, path: impl Fn() -> String) -> Outcome {
+    let owner = match submitted {
         Submitted::New => stored.id,
         Submitted::Known(owner) | Submitted::Shadow(owner) | Submitted::KeyTaken(owner) => *owner,
         Submitted::KeyCancelled => return Outcome::KeyCancelled,
@@ -294,12 +320,12 @@ fn outcome_of(plan: &Planned, stored: &NewSubmission, became: &Submitted, path: 
             return Outcome::Invalid(vec![short_form::too_large(&path(), *room, *bytes)]);
         }
     };
-    if !plan.has_same_body || matches!(became, Submitted::KeyTaken(_)) {
+    if plan.key_use == KeyUse::RepeatedWithOtherBody || matches!(submitted, Submitted::KeyTaken(_)) {
         return Outcome::KeyTaken(owner);
     }
-    let mode = if matches!(became, Submitted::Shadow(_)) { Mode::Shadow } else { Mode::Live };
+    let mode = if matches!(submitted, Submitted::Shadow(_)) { Mode::Shadow } else { Mode::Live };
     Outcome::Committed {
         submission: AcceptedSubmission::of(owner, mode, stored.warnings.clone()),
-        is_replay: !plan.is_first || owner != stored.id,
+        is_replay: plan.key_use != KeyUse::First || owner != stored.id,
     }
 }

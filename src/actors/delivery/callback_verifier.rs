@@ -1,9 +1,10 @@
-//! CallbackVerifier: stores an authentic callback before it is answered. The endpoint has already checked the tag, and
-//! ResultApplier decides the effect on the submission.
+//! CallbackVerifier: stores an authentic callback before it is answered. The endpoint has already checked the URL's
+//! signature, and ResultApplier decides the effect on the submission.
 //!
-//! Boundary: untrusted → verified; stored before the 2xx.
-//! Takes: `VerifyCallback`, which requires a valid tag.
-//! Leaves: a finish applied by ResultApplier, or buffered in the `results` stream if PostgreSQL is unavailable; then the answer.
+//! Boundary: the answer to a callback; the judge gets a 2xx only for a finish that is stored.
+//! Takes: `VerifyCallback`, which requires a valid signature.
+//! Leaves: a finish applied by ResultApplier, or buffered in the `results` stream if PostgreSQL is unavailable; then
+//! the answer.
 //! If it dies here: the judge gets no 2xx and retries within 70 seconds.
 //! Poison: an authentic but unreadable body is recorded as a system error of its attempt, and answered 2xx.
 
@@ -40,16 +41,16 @@ const APPLY_LIMIT: Duration = Duration::from_secs(1);
 const BUFFER_LIMIT: Duration = Duration::from_millis(700);
 /// Extra time per MiB of body; otherwise a large result might never be stored while the stores are slow. For 10 MiB,
 /// three of the judge's ten seconds remain for the transfer.
-const APPLY_MORE: Duration = Duration::from_millis(300);
-const BUFFER_MORE: Duration = Duration::from_millis(200);
+const APPLY_TIME_PER_MIB: Duration = Duration::from_millis(300);
+const BUFFER_TIME_PER_MIB: Duration = Duration::from_millis(200);
 /// The interval between writes of progress. It is short because the next job is sent only after a start is recorded.
 const GATHER: Duration = Duration::from_millis(5);
-/// The dispatcher hears of arrivals at most this often, however many callbacks there are.
+/// Callbacks are reported to the dispatcher at most this often, however many callbacks there are.
 const ARRIVALS_EVERY: Duration = Duration::from_millis(20);
 /// Maximum number of attempts with unwritten progress. Further updates are dropped; they are only hints.
 const PROGRESS_MAX: usize = 20_000;
 
-/// Its supervision policy.
+/// The actor's supervision policy.
 pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
     policy.passes.idle = Duration::from_secs(5);
@@ -62,11 +63,11 @@ pub fn answer_limit(bytes: usize) -> Duration {
 }
 
 fn apply_limit(bytes: usize) -> Duration {
-    APPLY_LIMIT + APPLY_MORE.mul_f64(mebibytes(bytes))
+    APPLY_LIMIT + APPLY_TIME_PER_MIB.mul_f64(mebibytes(bytes))
 }
 
 fn buffer_limit(bytes: usize) -> Duration {
-    BUFFER_LIMIT + BUFFER_MORE.mul_f64(mebibytes(bytes))
+    BUFFER_LIMIT + BUFFER_TIME_PER_MIB.mul_f64(mebibytes(bytes))
 }
 
 /// The actor.
@@ -81,8 +82,8 @@ struct VerifierState {
     applier: Addr<ResultApplier>,
     /// The newest progress of each attempt that is not recorded yet.
     progress: RefCell<HashMap<JudgeId, attempts::AttemptProgress>>,
-    /// When the dispatcher last heard of an arrival, and whether that was an update.
-    last_told: Cell<Option<(Instant, bool)>>,
+    /// The time and kind of the last callback that was reported to the dispatcher.
+    last_reported: Cell<Option<(Instant, CallbackKind)>>,
 }
 
 impl CallbackVerifier {
@@ -97,7 +98,7 @@ impl Actor for CallbackVerifier {
 
     fn started(&mut self, ctx: &mut Self::Context) {
         let shared = Rc::clone(&self.shared);
-        PassLoop::spawn(&self.handle, ctx, async move || shared.flush().await);
+        PassLoop::spawn(&self.handle, ctx, async move || shared.write_progress().await);
     }
 }
 
@@ -111,10 +112,11 @@ impl Handler<VerifyCallback> for CallbackVerifier {
     type Result = ResponseActFuture<Self, Result<Stored, NotStored>>;
 
     fn handle(&mut self, message: VerifyCallback, _: &mut Self::Context) -> Self::Result {
-        let (shared, handle) = (Rc::clone(&self.shared), self.handle.clone());
+        let shared = Rc::clone(&self.shared);
+        let handle = self.handle.clone();
         let work = async move {
             let VerifyCallback { callback, body, received_at } = message;
-            shared.tell_arrival(callback.kind() == CallbackKind::Update);
+            shared.report_arrival(callback.kind());
             match callback.kind() {
                 CallbackKind::Update => {
                     shared.note_progress(&callback, &body);
@@ -141,19 +143,23 @@ impl Handler<Wake> for CallbackVerifier {
 
 impl VerifierState {
     fn new(engine: Arc<Engine>, applier: Addr<ResultApplier>) -> Rc<VerifierState> {
-        Rc::new(VerifierState { engine, applier, progress: RefCell::default(), last_told: Cell::default() })
+        Rc::new(VerifierState { engine, applier, progress: RefCell::default(), last_reported: Cell::default() })
     }
 
-    /// Any authentic callback shows that the judge calls back, even one that cannot be stored.
-    fn tell_arrival(&self, is_update: bool) {
-        let covers = |(at, was_update): (Instant, bool)| at.elapsed() < ARRIVALS_EVERY && (was_update || !is_update);
-        if !self.last_told.get().is_some_and(covers) {
-            self.last_told.set(Some((Instant::now(), is_update)));
-            self.tell(News { has_update: is_update, ..News::default() });
+    /// Reports a callback to the dispatcher. Any authentic callback shows that the judge calls back, even one that
+    /// cannot be stored.
+    fn report_arrival(&self, kind: CallbackKind) {
+        // An update also shows that updates get through, so the report of a finish does not replace it.
+        let is_reported = self.last_reported.get().is_some_and(|(at, last_kind)| {
+            at.elapsed() < ARRIVALS_EVERY && (last_kind == CallbackKind::Update || kind == CallbackKind::Finish)
+        });
+        if !is_reported {
+            self.last_reported.set(Some((Instant::now(), kind)));
+            self.report(News { has_update: kind == CallbackKind::Update, ..News::default() });
         }
     }
 
-    fn tell(&self, news: News) {
+    fn report(&self, news: News) {
         self.engine.addresses.callback_news.tell(CallbackNews { news, ended: 0 });
     }
 
@@ -167,25 +173,25 @@ impl VerifierState {
             // PostgreSQL's text cannot hold U+0000, and one bad update must not fail the batch.
             state: state.as_str().replace('\0', "\u{fffd}"),
         };
-        let mut held = self.progress.borrow_mut();
-        if held.len() < PROGRESS_MAX || held.contains_key(&progress.judge_id) {
-            held.insert(progress.judge_id, progress);
+        let mut unwritten = self.progress.borrow_mut();
+        if unwritten.len() < PROGRESS_MAX || unwritten.contains_key(&progress.judge_id) {
+            unwritten.insert(progress.judge_id, progress);
         }
     }
 
     /// One pass: stores progress, and tells the dispatcher which jobs have started.
-    async fn flush(&self) -> anyhow::Result<Progress> {
-        let held: Vec<attempts::AttemptProgress> = self.progress.borrow().values().cloned().collect();
-        if held.is_empty() {
+    async fn write_progress(&self) -> anyhow::Result<Progress> {
+        let unwritten: Vec<attempts::AttemptProgress> = self.progress.borrow().values().cloned().collect();
+        if unwritten.is_empty() {
             return Ok(Progress::Idle);
         }
-        let progressed = attempts::progress(&self.engine.pool, &held).await?;
+        let progressed = attempts::progress(&self.engine.pool, &unwritten).await?;
         if !progressed.starts.is_empty() {
-            self.tell(News { starts: progressed.starts, ..News::default() });
+            self.report(News { starts: progressed.starts, ..News::default() });
             self.engine.addresses.dispatcher.wake();
         }
         let mut waiting = self.progress.borrow_mut();
-        for stored in held.iter().filter(|progress| !progressed.locked.contains(&progress.judge_id)) {
+        for stored in unwritten.iter().filter(|progress| !progressed.locked.contains(&progress.judge_id)) {
             if waiting.get(&stored.judge_id) == Some(stored) {
                 waiting.remove(&stored.judge_id);
             }
@@ -222,7 +228,7 @@ impl VerifierState {
         self.buffer_finish(&buffered, &why).await
     }
 
-    /// The judge will not send this finish again, even if PostgreSQL loses it.
+    /// Keeps a note of a stored finish for LossDetector: the judge will not send it again, even if PostgreSQL loses it.
     fn remember(&self, callback: &AuthenticCallback, stored: Stored) {
         if stored != Stored::DeadLettered {
             self.engine.evidence.confirm(Confirmed {

@@ -1,10 +1,12 @@
-//! OutboxPoller: decides who may publish which rows until when. It talks to no controller and appends nothing.
+//! OutboxPoller: leases the outbox rows that are due, and hands them to StreamPublisher.
 //!
-//! Boundary: the claim; who may act, and until when.
+//! Boundary: the claim, which decides which replica may publish a row, and until when.
 //! Takes: due rows of `outbox_events`, in fair order, as many as the streams' windows have room for.
 //! Leaves: the rows leased (owner, fence, deadline) and a `PublishBatch` on its way.
 //! If it dies here: the leases run out and the rows are claimed again under a higher fence.
-//! Poison: none; a row is not looked into here.
+//! Poison: none; the poller does not read payloads.
+//!
+//! A lane's *window* is the number of entries that its stream may hold. Further rows wait in PostgreSQL.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -27,18 +29,21 @@ use crate::actors::{Backlog, DispatcherStatus, Engine, OutboxScanned, PublishBat
 
 /// The actor's name.
 pub const NAME: &str = "OutboxPoller";
-/// The longest wait between two polls. Rows that wake no poller, such as those of `enqueue()`, must leave within a second.
-const EVERY_IDLE: Duration = Duration::from_millis(700);
-/// A window holds at most this many entries for each job of the in-flight limit, because nothing can overtake in a stream.
+/// The longest wait between two polls. Rows that wake no poller, such as those of `enqueue()`, must leave within a
+/// second.
+const POLL_INTERVAL_MAX: Duration = Duration::from_millis(700);
+/// A window holds at most this many entries for each job of the in-flight limit, because nothing can overtake in a
+/// stream.
 const WINDOW_PER_JOB: usize = 4;
-/// The smallest share of the cap, so that a lane of little weight does not need a round trip per entry.
+/// The smallest window that a lane's weight can give it, so that a lane of little weight does not need a round trip per
+/// entry.
 const WINDOW_MIN: usize = 16;
 /// The longest pause that lets rows accumulate after a small batch.
 const GATHER_MAX: Duration = Duration::from_millis(50);
 /// The shortest pause when rows wait but none can be claimed.
-const BLOCKED_MIN: Duration = Duration::from_millis(10);
+const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(10);
 /// The pause after a batch of which nothing was published, for example because its stream is missing.
-const FRUITLESS: Duration = Duration::from_millis(250);
+const NOTHING_PUBLISHED_PAUSE: Duration = Duration::from_millis(250);
 /// The time limit for the publisher's answer.
 const PUBLISH_LIMIT: Duration = Duration::from_secs(8);
 
@@ -46,20 +51,29 @@ const PUBLISH_LIMIT: Duration = Duration::from_secs(8);
 pub struct OutboxPoller {
     engine: Arc<Engine>,
     publisher: Addr<StreamPublisher>,
-    /// A pass takes them out. If it is dropped or PostgreSQL fails, the next pass therefore scans from the start.
+    /// The first waiting rows of each destination. A pass takes them out of the cell, so after a failed or cancelled
+    /// pass the next one scans from the start.
     heads: Cell<Heads>,
     /// The dispatcher's limit on unstarted jobs.
     limit: Cell<usize>,
-    /// Which lane goes first when a batch is too small for all.
+    /// Counts the claims, to rotate the lane that goes first when a batch is too small for all.
     turn: Cell<usize>,
-    /// The last batch failed. Nothing is claimed until Redis takes a test write.
-    has_failed: Cell<bool>,
-    /// Rows wait, but none could be claimed. Every acknowledgement wakes the poller, and one pass is enough for many.
+    last_batch: Cell<LastBatch>,
+    /// The earliest start of the next pass, if rows wait but none could be claimed. Every acknowledgement wakes the
+    /// poller, and one pass is enough for many.
     not_before: Option<Instant>,
 }
 
+/// How the publishing of the last batch ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LastBatch {
+    Succeeded,
+    /// The poller claims nothing until Redis accepts a test write.
+    Failed,
+}
+
 impl Periodic for OutboxPoller {
-    const SCHEDULE: Schedule = Schedule::new(NAME, EVERY_IDLE).idle_up_to(EVERY_IDLE).essential();
+    const SCHEDULE: Schedule = Schedule::new(NAME, POLL_INTERVAL_MAX).idle_up_to(POLL_INTERVAL_MAX).essential();
 
     fn interval(config: &Config) -> Duration {
         config.pace.poll
@@ -72,7 +86,7 @@ impl Periodic for OutboxPoller {
         let began = Instant::now();
         let progress = self.publish_due().await?;
         // A pass is slow if thousands of rows are not due.
-        let pause = (3 * began.elapsed()).clamp(BLOCKED_MIN, EVERY_IDLE);
+        let pause = (3 * began.elapsed()).clamp(BLOCKED_PAUSE_MIN, POLL_INTERVAL_MAX);
         self.not_before = (progress == Progress::Done).then(|| Instant::now() + pause);
         Ok(progress)
     }
@@ -95,18 +109,27 @@ impl Receives<OutboxScanned> for OutboxPoller {
 impl OutboxPoller {
     /// An actor that publishes through `publisher`.
     pub fn new(engine: Arc<Engine>, publisher: Addr<StreamPublisher>) -> OutboxPoller {
-        let (heads, limit, turn, has_failed) = Default::default();
-        OutboxPoller { engine, publisher, heads, limit, turn, has_failed, not_before: None }
+        OutboxPoller {
+            engine,
+            publisher,
+            heads: Cell::default(),
+            limit: Cell::new(0),
+            turn: Cell::new(0),
+            last_batch: Cell::new(LastBatch::Succeeded),
+            not_before: None,
+        }
     }
 
     /// Claims a batch of events and as many intents as the windows have room for, and has them published.
     pub async fn publish_due(&self) -> anyhow::Result<Progress> {
-        let (engine, batch) = (&self.engine, self.engine.config.pace.batch);
-        if self.has_failed.get() {
+        let engine = &self.engine;
+        let batch = self.engine.config.pace.batch;
+        if self.last_batch.get() == LastBatch::Failed {
             engine.streams.takes_writes().await?;
-            self.has_failed.set(false);
+            self.last_batch.set(LastBatch::Succeeded);
         }
-        let (claimed_at, mut heads) = (Instant::now(), self.heads.take());
+        let claimed_at = Instant::now();
+        let mut heads = self.heads.take();
         heads.refresh(&engine.pool, batch).await?;
         engine.has_backlog.store(heads.has_backlog(), Ordering::Relaxed);
         engine.addresses.backlog.tell(Backlog(heads.has_backlog()));
@@ -122,7 +145,7 @@ impl OutboxPoller {
         self.heads.set(heads);
         let has_rows = !rows.is_empty();
         let progress = if has_rows && self.publish(rows, claimed_at).await? == 0 {
-            Progress::Little(FRUITLESS)
+            Progress::Little(NOTHING_PUBLISHED_PAUSE)
         } else if has_more {
             Progress::More
         } else if is_alone {
@@ -137,8 +160,8 @@ impl OutboxPoller {
         rooms.map(|_| progress)
     }
 
-    /// How many rows each lane with waiting rows may claim: the free part of its window. The backlog stays in PostgreSQL, where it can
-    /// be seen, ordered, paused and cancelled.
+    /// How many rows each lane with waiting rows may claim: the free part of its window. The backlog stays in
+    /// PostgreSQL, where it can be seen, ordered, paused and cancelled.
     async fn rooms(&self, heads: &Heads) -> anyhow::Result<Vec<(String, Claimant)>> {
         let waiting: Vec<&Head> = heads.lanes().filter(|lane| !lane.ids.is_empty()).collect();
         let destinations: Vec<String> = waiting.iter().map(|lane| lane.destination.clone()).collect();
@@ -156,12 +179,17 @@ impl OutboxPoller {
         Ok(destinations.into_iter().zip(waiting.into_iter().zip(lengths).map(room)).collect())
     }
 
-    /// Divides a batch among the lanes by weight. What a lane does not use, because its rows are not due, goes to the others.
+    /// Divides a batch among the lanes by weight. What a lane does not use, because its rows are not due, goes to the
+    /// others.
     async fn claim(&self, heads: &mut Heads, rooms: &[(String, Claimant)]) -> StoreResult<Vec<Leased>> {
-        let (engine, pace) = (&self.engine, &self.engine.config.pace);
+        let engine = &self.engine;
+        let pace = &self.engine.config.pace;
         let turn = self.turn.replace(self.turn.get().wrapping_add(1));
-        let (lanes, mut rooms): (Vec<&str>, Vec<Claimant>) = rooms.iter().map(|(lane, room)| (&**lane, *room)).unzip();
-        let (mut claimed, mut left, mut events) = (Vec::new(), pace.batch, Some((EVENTS, pace.batch)));
+        let lanes: Vec<&str> = rooms.iter().map(|(lane, _)| lane.as_str()).collect();
+        let mut rooms: Vec<Claimant> = rooms.iter().map(|(_, room)| *room).collect();
+        let mut claimed = Vec::new();
+        let mut left = pace.batch;
+        let mut events = Some((EVENTS, pace.batch));
         loop {
             let shares = share(left, &rooms, turn);
             let limits: Vec<_> = lanes.iter().copied().zip(shares.iter().copied()).chain(events.take()).collect();
@@ -188,11 +216,15 @@ impl OutboxPoller {
         }
     }
 
-    /// Returns how many rows have left the queue.
+    /// Hands the rows to StreamPublisher. Returns how many it has published or quarantined.
     async fn publish(&self, rows: Vec<Leased>, claimed_at: Instant) -> anyhow::Result<usize> {
         let batch = PublishBatch { rows, claimed_at, lease: self.engine.config.pace.lease };
         let report = self.publisher.send(batch).timeout(PUBLISH_LIMIT).await?;
-        self.has_failed.set(report.outage.is_some());
-        report.outage.map_or(Ok(report.published + report.quarantined), |why| Err(anyhow::anyhow!("publishing: {why}")))
+        if let Some(why) = report.outage {
+            self.last_batch.set(LastBatch::Failed);
+            anyhow::bail!("publishing: {why}");
+        }
+        self.last_batch.set(LastBatch::Succeeded);
+        Ok(report.published + report.quarantined)
     }
 }

@@ -1,11 +1,11 @@
 //! StreamPublisher: appends leased rows to Redis and marks them as published. OutboxPoller chooses the rows.
 //!
-//! Boundary: PostgreSQL → Redis; accepted there, not yet marked here.
+//! Boundary: PostgreSQL → Redis; Redis has the entry, but its row is not yet marked as published.
 //! Takes: a `PublishBatch` of leased rows.
 //! Leaves: stream entries, and `published_at` where the fence still matches.
 //! If it dies here: the rows are appended again after their lease; the deduplication key, or the attempt index, makes
 //! that harmless.
-//! Poison: quarantined with its reason; later events of the same submission wait, everything else continues.
+//! Poison: a row that can never be published is quarantined. Only the later events of its submission wait for it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,10 +25,10 @@ use crate::actors::{Engine, PublishBatch, PublishReport, policy};
 
 /// The actor's name.
 pub const NAME: &str = "StreamPublisher";
-/// A row whose stream was missing is due again after this: recovery takes about as long.
+/// The delay before a row that Redis refused is due again. Recreating a missing stream takes about as long.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 
-/// Its supervision policy.
+/// The actor's supervision policy.
 pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     policy(NAME, Escalation::EndProcess).checked()
 }
@@ -73,8 +73,14 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
         METRICS.outbox_errors_total.with_label_values(&["late"]).inc();
         return PublishReport { outage: Some("the lease was about to end".to_owned()), ..PublishReport::default() };
     }
-    let (poison, rows): (Vec<Leased>, Vec<Leased>) = batch.rows.into_iter().partition(|row| poison(row).is_some());
-    let mut unpublished: Vec<Unpublished> = poison.iter().map(|row| refused(row, poison_reason(row))).collect();
+    let mut rows = Vec::with_capacity(batch.rows.len());
+    let mut unpublished = Vec::new();
+    for row in batch.rows {
+        match unpublishable(&row.destination, &row.payload) {
+            Some(why) => unpublished.push(to_quarantine(&row, why)),
+            None => rows.push(row),
+        }
+    }
     let entries: Vec<EventOut> = rows.iter().map(entry).collect();
     KillPoint::Claimed.pass();
     let appended = match append(engine, &entries).await {
@@ -82,7 +88,7 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
         Err(error) => {
             METRICS.outbox_errors_total.with_label_values(&["unavailable"]).inc();
             // The outcome of the append is unknown. Keep the lease; the rows are published again when it expires.
-            return settle(engine, &[], &unpublished, batch.claimed_at, Some(error.to_string())).await;
+            return record_outcomes(engine, &[], &unpublished, batch.claimed_at, Some(error.to_string())).await;
         }
     };
     KillPoint::Appended.pass();
@@ -90,35 +96,39 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
         // An attempt can begin before its intent is marked.
         engine.addresses.dispatcher.wake();
     }
-    let (mut published, mut missing, mut outage) = (Vec::new(), false, None);
+    let mut published = Vec::new();
+    let mut is_stream_missing = false;
+    let mut outage = None;
     for (row, outcome) in rows.iter().zip(appended) {
         match outcome {
-            Appended::Now(stream_id) => published.push(done(row, stream_id)),
+            Appended::Now(stream_id) => published.push(count_published(row, stream_id)),
             Appended::Before(stream_id) => {
                 METRICS.outbox_dedup_hits_total.inc();
-                published.push(done(row, stream_id));
+                published.push(count_published(row, stream_id));
             }
             Appended::StreamMissing => {
-                missing = true;
-                unpublished.push(Unpublished { is_poison: false, ..refused(row, "its stream is missing".to_owned()) });
+                is_stream_missing = true;
+                unpublished.push(to_retry(row, "its stream is missing".to_owned()));
             }
             Appended::Refused(why) => {
                 METRICS.outbox_errors_total.with_label_values(&["refused"]).inc();
-                // These two concern one stream. All others concern the server: it is full, read-only, or without a disk.
+                // WRONGTYPE and ERR concern one stream. Other errors concern the server: it is full, read-only, or
+                // without a disk.
                 if !why.starts_with("WRONGTYPE") && !why.starts_with("ERR") {
                     outage.get_or_insert_with(|| format!("Redis takes no entries: {why}"));
                 }
-                unpublished.push(Unpublished { is_poison: false, ..refused(row, why) });
+                unpublished.push(to_retry(row, why));
             }
         }
     }
-    if missing {
+    if is_stream_missing {
         engine.addresses.reconciler.wake();
     }
-    settle(engine, &published, &unpublished, batch.claimed_at, outage).await
+    record_outcomes(engine, &published, &unpublished, batch.claimed_at, outage).await
 }
 
-/// An event that is sent again goes only to the current master. On a replaced one it would be lost and repeated again.
+/// Appends the entries. An event that is sent again goes only to the current master. On a replaced one it would be lost
+/// and repeated again.
 async fn append(engine: &Engine, entries: &[EventOut]) -> anyhow::Result<Vec<Appended>> {
     let has_repeats = entries.iter().any(|entry| entry.replay > 0);
     let history = if has_repeats { redis_history::current(&engine.pool).await? } else { None };
@@ -126,7 +136,7 @@ async fn append(engine: &Engine, entries: &[EventOut]) -> anyhow::Result<Vec<App
 }
 
 /// Records the outcomes. If that fails, the leases expire, and the rows are published again and deduplicated.
-async fn settle(
+async fn record_outcomes(
     engine: &Engine,
     published: &[Published],
     unpublished: &[Unpublished],
@@ -160,22 +170,17 @@ async fn settle(
     report
 }
 
-fn done(row: &Leased, stream_id: String) -> Published {
+fn count_published(row: &Leased, stream_id: String) -> Published {
     METRICS.outbox_published_total.with_label_values(&[destination_kind(&row.destination)]).inc();
     Published { event_id: row.event_id, fence: row.fence, stream_id }
 }
 
-fn refused(row: &Leased, error: String) -> Unpublished {
+fn to_retry(row: &Leased, error: String) -> Unpublished {
+    Unpublished { event_id: row.event_id, fence: row.fence, error, is_poison: false }
+}
+
+fn to_quarantine(row: &Leased, error: String) -> Unpublished {
     Unpublished { event_id: row.event_id, fence: row.fence, error, is_poison: true }
-}
-
-fn poison_reason(row: &Leased) -> String {
-    poison(row).unwrap_or_default()
-}
-
-/// Why a row can never be published, if that is so.
-fn poison(row: &Leased) -> Option<String> {
-    unpublishable(&row.destination, &row.payload)
 }
 
 fn entry(row: &Leased) -> EventOut {

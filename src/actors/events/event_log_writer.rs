@@ -19,15 +19,15 @@ use crate::actors::periodic::{Periodic, Schedule};
 
 /// The actor's name.
 pub const NAME: &str = "EventLogWriter";
-/// Events in one transaction.
+/// The most events in one transaction.
 const BATCH: i32 = 2_000;
 /// The pause after an append, during which wake-ups are ignored: a transaction costs as much as dozens of events.
 const GATHER: Duration = Duration::from_millis(100);
 /// The longest wait for events whose writer does not wake this actor.
 const IDLE_MAX: Duration = Duration::from_millis(1_400);
-/// Between two checks of the events that wait for a repair.
+/// The interval between two checks of the events that wait for a repair.
 const CHECK_HELD_EVERY: Duration = Duration::from_secs(2);
-/// Expired events in one deletion.
+/// The most expired events in one deletion.
 const SWEEP_BATCH: i64 = 5_000;
 
 /// The actor.
@@ -55,7 +55,7 @@ impl Periodic for EventLogWriter {
     }
 }
 
-/// One pass.
+/// Appends one batch of queued events. With `release_held`, it also checks the events that wait for a repair.
 pub async fn pass(engine: &Engine, release_held: bool) -> anyhow::Result<Progress> {
     let taken = event_log::append(&engine.pool, BATCH, release_held).await?;
     if taken > Some(0) {

@@ -2,6 +2,17 @@
 //!
 //! These are only decisions; the store executes them under the submission's row lock. Decisions that change nothing
 //! have names too, because they are counted for operators.
+//!
+//! A *finish* is the judge's callback with a result. A *generation* is one requested judging: the first has the number
+//! 1, and each rejudge adds one. An *attempt* is one POST to the judge within a generation.
+//!
+//! | state | entered by | left by |
+//! |---|---|---|
+//! | pending | submit, system error, failed POST, redrive, rejudge | new attempt, late verdict, cancel, park |
+//! | judging | new attempt | verdict, system error, refusal, cancel |
+//! | judged | verdict, cancel of a rejudge | rejudge |
+//! | parked | spent budget, refusal | late verdict, redrive, rejudge, cancel |
+//! | cancelled | cancel | rejudge |
 
 pub mod operator;
 
@@ -15,17 +26,16 @@ use super::{Generation, JudgeId, Verdict};
 named_enum! {
     /// The state of a submission, as stored in the database.
     pub enum State {
-        /// Its intent waits in the outbox or in a stream. In: submit, system error, a failed POST, redrive, rejudge. Out: an
-        /// attempt begins, a late verdict, cancel, park. A crash here loses nothing: the row is the intent.
+        /// The submission waits in the outbox or in a stream. A crash loses nothing, because the outbox row stays.
         Pending = "pending",
-        /// An attempt is, or may be, at the judge. In: the attempt row. Out: a verdict, a system error, a refusal, cancel. A
-        /// crash here is found through the stream entry (not yet acked) or the attempt's deadline.
+        /// An attempt is, or may be, at the judge. After a crash, the unacknowledged stream entry or the attempt's
+        /// deadline brings the submission back.
         Judging = "judging",
-        /// The current generation has its verdict. In: a usable finish, the cancel of a rejudge. Out: only a rejudge.
+        /// The current generation has its verdict.
         Judged = "judged",
-        /// The budget is spent or the row was refused; a dead letter says why. Out: a usable late verdict, redrive, rejudge, cancel.
+        /// The submission has used up its attempts, or was refused. A dead letter says why.
         Parked = "parked",
-        /// An operator or the judge cancelled it before it had any verdict. Out: only a rejudge.
+        /// An operator or the site cancelled the submission before it had any verdict.
         Cancelled = "cancelled",
     }
 }
@@ -46,9 +56,9 @@ named_enum! {
         Accepted = "accepted",
         /// The POST went out and its answer is unknown; the callback will tell.
         Ambiguous = "ambiguous",
-        /// Its verdict was applied.
+        /// The attempt's verdict was applied.
         Finished = "finished",
-        /// Over without a verdict of its own: refused, system error, superseded, lost.
+        /// The attempt ended without a verdict: it was refused, superseded or lost, or had a system error.
         Closed = "closed",
     }
 }
@@ -79,16 +89,16 @@ pub struct Standing {
 pub struct LiveAttempt {
     pub judge_id: JudgeId,
     pub state: AttemptState,
-    /// Did this very stream entry begin it?
+    /// Whether the stream entry that is being handled began this attempt.
     pub begun_by_this_entry: bool,
 }
 
 /// The retry budget of a generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
-    /// Attempts that ended in a system error or in silence.
+    /// The most attempts that may end in a system error or in silence.
     pub attempts_max: u32,
-    /// Attempts repeated because the process that sent them died.
+    /// The most attempts that are repeated because the process that sent them died.
     pub rescues_max: u32,
 }
 
@@ -99,7 +109,8 @@ pub enum Begin {
     Attempt,
     /// The process that wrote this attempt row died before it recorded the POST: close it and POST a new attempt.
     Rescue(JudgeId),
-    /// Like `Rescue`, but the rescue budget is used up. A submission that crashes its sender must not keep crashing replicas.
+    /// Like `Rescue`, but the rescue budget is used up. A submission that crashes its sender must not keep crashing
+    /// replicas.
     Park(JudgeId),
     /// Nothing to do: ack the entry.
     Ack(NoNeed),
@@ -114,9 +125,9 @@ pub enum NoNeed {
     Superseded,
     /// The submission is judged, parked or cancelled.
     Over,
-    /// An attempt is live; this entry is its own, already recorded, or a second copy.
+    /// An attempt is live. Either this entry began it and its POST is recorded, or this entry is a second copy.
     LiveElsewhere,
-    /// PostgreSQL does not know the entry's generation yet: it came back from a failover.
+    /// PostgreSQL does not know the entry's generation, because it lost that rejudge in a failover.
     Future,
 }
 
@@ -162,13 +173,13 @@ pub fn begin(standing: Option<&Standing>, live: Option<&LiveAttempt>, generation
 /// A finish callback, as the decision sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finish {
-    /// The generation its URL names.
+    /// The generation in the callback's URL.
     pub generation: Generation,
-    /// What its body says, given the number of cases that the request has.
+    /// The verdict or system error in the callback's body, given the number of cases that the request has.
     pub outcome: FinishOutcome,
     /// The attempt's state, if its row exists.
     pub attempt: Option<AttemptState>,
-    /// Is its body the same as the one that ended this attempt before?
+    /// Whether the body equals that of an earlier finish that ended this attempt.
     pub same_body_as_before: bool,
 }
 
@@ -181,13 +192,13 @@ pub enum Applied {
     Retry(String),
     /// The attempt failed on the judge's side and the budget is spent: an operator must act.
     Park(String),
-    /// The attempt failed, and the judge or its workers are at fault: another one follows, and this one does not count.
+    /// The attempt failed, and the judge is at fault: another attempt follows, and this one does not count.
     Held(String),
-    /// The same again: no effect.
+    /// The finish repeats an earlier one, and has no effect.
     Duplicate,
     /// A different result for a decided generation: stored and counted, without effect.
     Conflicting,
-    /// An older generation, or a cancelled submission: kept, no effect.
+    /// The finish is for an older generation or a cancelled submission. It is stored, and has no effect.
     Stale,
     /// A generation unknown to PostgreSQL: stored and alerted on. The next rejudge uses a higher number.
     Future,
@@ -209,7 +220,7 @@ impl Applied {
         }
     }
 
-    /// The same, but a system error is not the submission's fault.
+    /// Turns a system error into one that does not count against the submission's budget.
     pub fn uncounted(self) -> Applied {
         match self {
             Applied::Retry(reason) | Applied::Park(reason) => Applied::Held(reason),
@@ -217,13 +228,14 @@ impl Applied {
         }
     }
 
-    /// Does it change the submission?
+    /// Whether the finish changes the submission.
     pub const fn has_effect(&self) -> bool {
         matches!(self, Applied::Verdict(_) | Applied::Retry(_) | Applied::Park(_) | Applied::Held(_))
     }
 }
 
-/// Decides what a finish does: the first usable finish of the current generation counts, from whichever attempt it comes.
+/// Decides what a finish does: the first usable finish of the current generation counts, from whichever attempt it
+/// comes.
 pub fn finish(standing: Option<&Standing>, finish: &Finish, budget: Budget) -> Applied {
     let Some(standing) = standing else { return Applied::Unknown };
     if finish.generation > standing.last_generation {
@@ -237,8 +249,8 @@ pub fn finish(standing: Option<&Standing>, finish: &Finish, budget: Budget) -> A
     }
     match &finish.outcome {
         FinishOutcome::Verdict(verdict) => Applied::Verdict(*verdict),
-        // A system error ends its own attempt, and only while that one is live: a late or repeated one must not spend the
-        // budget of the attempt that followed.
+        // A system error ends its own attempt, and only while that one is live: a late or repeated one must not spend
+        // the budget of the attempt that followed.
         FinishOutcome::SystemError(_) if standing.state == State::Parked => repeated(finish),
         FinishOutcome::SystemError(_) if finish.attempt.is_some_and(|attempt| !attempt.is_live()) => repeated(finish),
         FinishOutcome::SystemError(reason) if standing.attempts_used >= budget.attempts_max => {
@@ -252,18 +264,18 @@ fn repeated(finish: &Finish) -> Applied {
     if finish.same_body_as_before { Applied::Duplicate } else { Applied::Conflicting }
 }
 
-/// How the counters move when a verdict replaces what they hold.
+/// The changes of the counters when a new verdict replaces the counted one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Deltas {
     /// 1 when this submission is counted for the first time.
     pub submits: i32,
-    /// Change of "is accepted".
+    /// The change in the number of accepted submissions.
     pub accepts: i32,
-    /// Change of "its program ran", which contests and courses count.
+    /// The change in the number of submissions whose program ran, which contests and courses count.
     pub eligible: i32,
 }
 
-/// The difference between what is counted and a new verdict.
+/// The difference between the counted verdict and a new one.
 pub fn deltas(counted: Option<Verdict>, new: Verdict) -> Deltas {
     let accepted = |verdict: Option<Verdict>| i32::from(verdict == Some(Verdict::Accepted));
     let eligible = |verdict: Option<Verdict>| i32::from(verdict.is_some_and(Verdict::is_eligible));

@@ -1,4 +1,4 @@
--- Stores verdicts and writes their events. The events of shadows are superseded at once.
+-- Stores verdicts and writes their events. The events of hidden submissions, such as shadows, are superseded at once.
 --
 -- $1: submission ids
 -- $2: generations

@@ -1,4 +1,8 @@
--- Submits a batch, and returns a row for each item, in order. $1 to $21 are arrays with one element for each submission.
+-- Submits a batch, and returns a row for each item, in order. The function writes each submission, its request
+-- and its outbox row; docs/schema/functions.sql has its text.
+--
+-- $1 to $21: arrays with one element for each submission
+
 select mode, is_new from accept_submissions(
     ids => $1, event_ids => $2, tenants => $3, keys => $4, body_hashes => $5, content_hashes => $6,
     external_ids => $7, user_ids => $8, problem_ids => $9, contest_ids => $10, course_ids => $11, lanes => $12,

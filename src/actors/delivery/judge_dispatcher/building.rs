@@ -19,7 +19,8 @@ const NEWER_PROBLEM: &str =
     "a newer version of judge-relay uploaded the problem; update all replicas, then redrive the submission";
 
 impl DispatcherState {
-    /// `stream` is the key of the lane's stream. The error says why the submission must be parked.
+    /// Builds the attempt's request. `stream` is the key of the lane's stream. The error says why the submission must
+    /// be parked.
     pub(super) async fn build_request(&self, attempt: &ToSend, stream: &str) -> Result<Request, String> {
         let build = |features: &Features| self.build_for(features, attempt, self.envelope(attempt, stream));
         let is_long_form = attempt.definition.is_none() && !attempt.submission.is_run();
@@ -79,7 +80,7 @@ impl DispatcherState {
         let capacity = self.capacity.borrow();
         let lane = capacity.lanes.iter().find(|lane| self.key_of(lane) == stream);
         let origin = Origin {
-            // A shadow or a run shares the cached downloads of its owner.
+            // A hidden submission, such as a shadow or a run, shares the cached downloads of its owner.
             tenant: attempt.tenant.trim_start_matches(&tenant_of_shadows("")).to_owned(),
             lane: lane.map(|lane| lane.name.clone()).unwrap_or_default(),
             weight: lane.map_or(1, |lane| lane.weight.unsigned_abs()),

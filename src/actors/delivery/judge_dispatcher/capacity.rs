@@ -1,4 +1,8 @@
-//! How many jobs the dispatcher may send: PostgreSQL's last count, adjusted for this process's later POSTs and callbacks.
+//! How many jobs the dispatcher may send: PostgreSQL's last count, adjusted for this process's later POSTs and
+//! callbacks.
+//!
+//! Two bounds apply. The *cap* is configured, and bounds all jobs at the judge. The *limit* adapts to the judge's
+//! speed, and bounds the jobs that have not started. The *model* is what all replicas know about the judge.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -23,7 +27,7 @@ use super::free_places::{FreePlaces, LanePlaces};
 const REFRESH: Duration = Duration::from_millis(250);
 /// The maximum age of a count. Only counting reveals the jobs that other replicas send and finish.
 const COUNT_AGE_MAX: Duration = Duration::from_secs(10);
-/// Further starts are dropped while PostgreSQL takes none of them. The next count includes them.
+/// The most job starts that are kept while PostgreSQL is unavailable. The next count includes the dropped ones.
 const STARTS_MAX: usize = 20_000;
 /// A lane stops once jobs that wait for their language take this part of the global cap, so that other lanes go on.
 const BLOCKED_PART: usize = 4;
@@ -43,24 +47,34 @@ pub(super) struct Capacity {
     taken: HashMap<String, Taken>,
     /// Attempts that ended here since that count.
     ended: i64,
-    /// Under the limit on unstarted jobs; none while only the cap applies.
+    /// The free places under the limit on unstarted jobs; none while only the cap applies.
     room: Option<Room>,
-    /// What waits in the judger; none unless it lists its jobs and chooses among lanes.
+    /// The jobs that wait in the judger; none unless it lists its jobs and chooses among lanes.
     waiting: Option<WaitingJobs>,
     /// The stream of each job that had not started at the count, or was sent since.
     streams: HashMap<Uuid, String>,
-    /// Jobs that were sent (true) or rejected since `room` was last brought up to date. They wait here, because a count that is under
-    /// way may or may not include them.
-    changes: Vec<(JudgeId, bool)>,
-    /// Jobs that started since then.
+    /// Jobs that were sent or rejected since `room` was last brought up to date. They wait here, because a count that
+    /// is under way may or may not include them.
+    changes: Vec<JobChange>,
+    /// Jobs that started since `room` was last brought up to date.
     starts: Vec<Start>,
     /// Callbacks that are not yet in the model; `None` if there were none.
     news: Option<News>,
-    /// From reading an entry to the judge's answer: the shortest since the model was written, and the one written then.
-    send_time: (Option<Duration>, Duration),
+    /// The shortest time from reading an entry to the judge's answer, since the model was last written.
+    shortest_send_time: Option<Duration>,
+    /// The send time that was last written to the model.
+    written_send_time: Duration,
 }
 
-/// Entries count from when they are read: the next pass may come before their attempts begin.
+/// What happened to a job of this replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum JobChange {
+    Sent(JudgeId),
+    Rejected(JudgeId),
+}
+
+/// The entries of one stream that this replica has read, without and with an attempt. They count from when they are
+/// read: the next pass may come before their attempts begin.
 #[derive(Clone, Copy, Debug, Default)]
 struct Taken {
     unbegun: i64,
@@ -68,34 +82,42 @@ struct Taken {
 }
 
 impl Capacity {
-    /// An entry of this stream was read.
+    /// Counts an entry that was read from this stream.
     pub(super) fn take(&mut self, stream: &str) {
         self.taken.entry(stream.to_owned()).or_default().unbegun += 1;
     }
 
-    /// The attempt of such an entry has begun, or none will.
+    /// Notes the attempt of an entry that was read, or that the entry gets none.
     pub(super) fn begun(&mut self, stream: &str, attempt: Option<JudgeId>) {
         if let Some(taken) = self.taken.get_mut(stream) {
             taken.unbegun -= 1;
             taken.begun += i64::from(attempt.is_some());
         }
         self.streams.extend(attempt.map(|judge_id| (judge_id.0, stream.to_owned())));
-        self.changes.extend(attempt.map(|judge_id| (judge_id, true)));
+        self.changes.extend(attempt.map(JobChange::Sent));
     }
 
-    /// A job reached the judge this long after its entry was read.
+    /// Notes that a job reached the judge this long after its entry was read.
     pub(super) fn accepted(&mut self, took: Duration) {
-        self.send_time.0 = Some(self.send_time.0.map_or(took, |shortest| shortest.min(took)));
+        self.shortest_send_time = Some(self.shortest_send_time.map_or(took, |shortest| shortest.min(took)));
     }
 
-    /// The judge did not take this job.
+    /// Returns the send time for the model, and starts a new measurement. Without a new one, the last time stays.
+    fn take_send_time(&mut self) -> Duration {
+        if let Some(shortest) = self.shortest_send_time.take() {
+            self.written_send_time = shortest;
+        }
+        self.written_send_time
+    }
+
+    /// Frees the place of a job that the judge did not take.
     pub(super) fn rejected(&mut self, judge_id: JudgeId) {
-        self.changes.push((judge_id, false));
+        self.changes.push(JobChange::Rejected(judge_id));
         self.ended += 1;
     }
 
-    /// Callbacks arrived, and ended this many attempts.
-    pub(super) fn hear(&mut self, news: News, ended: usize) {
+    /// Notes what callbacks have reported, and how many attempts they have ended.
+    pub(super) fn note_callbacks(&mut self, news: News, ended: usize) {
         self.ended += i64::try_from(ended).unwrap_or_default();
         if let Some(room) = &mut self.room {
             room.finished(ended);
@@ -109,7 +131,7 @@ impl Capacity {
         }
     }
 
-    /// `cap` is the global one.
+    /// The free places of one lane. `cap` is the global cap.
     fn places_of(&self, lane: &Lane, stream: &str, cap: usize) -> LanePlaces {
         let taken = self.taken.get(stream).copied().unwrap_or_default();
         let jobs = self.counted.get(&lane.name).copied().unwrap_or(0) + taken.unbegun + taken.begun;
@@ -154,7 +176,7 @@ impl DispatcherState {
         self.count(&model, limit, alive.len(), now).await?;
         self.faults.borrow_mut().follow(&model);
         self.capacity.borrow_mut().limit = limit;
-        self.tell_status();
+        self.report_status();
         let mut capacity = self.capacity.borrow_mut();
         if capacity.has_jobs() && !had_jobs {
             self.engine.addresses.reconciler.wake();
@@ -168,19 +190,20 @@ impl DispatcherState {
                 .set(capacity.counted.get(&lane.name).copied().unwrap_or(0));
         }
         let rest = if capacity.room.is_some() { REFRESH } else { 2 * REFRESH };
-        (capacity.lanes, capacity.replicas, capacity.refresh_at) = (lanes, alive.len(), Some(Instant::now() + rest));
+        capacity.lanes = lanes;
+        capacity.replicas = alive.len();
+        capacity.refresh_at = Some(Instant::now() + rest);
         Ok(())
     }
 
+    /// Writes the news of callbacks to the model, if there are any. Returns the model and PostgreSQL's time.
     async fn sync_model(&self) -> StoreResult<(Model, Time)> {
         let news = self.capacity.borrow_mut().news.take();
         let Some(mut news) = news else {
             return controller::read(&self.engine.pool).await;
         };
         news.running = self.capacity.borrow().room.as_ref().map_or(0, |room| room.running);
-        let (shortest, before) = self.capacity.borrow().send_time;
-        let send_time = shortest.unwrap_or(before);
-        self.capacity.borrow_mut().send_time = (None, send_time);
+        let send_time = self.capacity.borrow_mut().take_send_time();
         controller::change(&self.engine.pool, |model, now| {
             model.hear(&news, send_time, now);
             (model.clone(), now)
@@ -188,6 +211,7 @@ impl DispatcherState {
         .await
     }
 
+    /// Counts the jobs of all replicas in PostgreSQL, if a count is due.
     async fn count(&self, model: &Model, limit: usize, replicas: usize, now: Time) -> StoreResult<()> {
         let engine = &self.engine;
         if self.capacity.borrow().count_at.is_some_and(|at| Instant::now() < at) {
@@ -205,8 +229,9 @@ impl DispatcherState {
         let started_until = model.started_until.filter(|_| waiting.is_none());
         // The query's result includes all earlier changes. Changes during the query stay counted here.
         self.catch_up();
-        let (ended, taken, began) =
-            (self.capacity.borrow().ended, self.capacity.borrow().taken.clone(), Instant::now());
+        let ended = self.capacity.borrow().ended;
+        let taken = self.capacity.borrow().taken.clone();
+        let began = Instant::now();
         let jobs = in_flight::count(&engine.pool, is_limited, started_until).await?;
         let mut capacity = self.capacity.borrow_mut();
         capacity.ended -= ended;
@@ -219,7 +244,7 @@ impl DispatcherState {
         capacity.counted = jobs.lanes;
         capacity.waiting = waiting;
         let Capacity { streams, changes, .. } = &mut *capacity;
-        streams.retain(|judge_id, _| changes.contains(&(JudgeId(*judge_id), true)));
+        streams.retain(|judge_id, _| changes.contains(&JobChange::Sent(JudgeId(*judge_id))));
         let stream_of = |lane| engine.streams.key(&format!("judge:{lane}"));
         streams.extend(jobs.lane_of.into_iter().map(|(judge_id, lane)| (judge_id, stream_of(lane))));
         capacity.count_at = Some(Instant::now() + rest_after(began.elapsed()).min(COUNT_AGE_MAX));
@@ -229,13 +254,15 @@ impl DispatcherState {
     /// Applies this replica's POSTs and the observed starts to `room`.
     fn catch_up(&self) {
         let mut capacity = self.capacity.borrow_mut();
-        let (changes, starts) = (std::mem::take(&mut capacity.changes), std::mem::take(&mut capacity.starts));
+        let changes = std::mem::take(&mut capacity.changes);
+        let starts = std::mem::take(&mut capacity.starts);
         let Some(room) = &mut capacity.room else { return };
-        for (judge_id, is_sent) in changes {
-            if is_sent {
-                room.sent(judge_id.0);
-            } else {
-                room.release(judge_id.0);
+        for change in changes {
+            match change {
+                JobChange::Sent(judge_id) => room.sent(judge_id.0),
+                JobChange::Rejected(judge_id) => {
+                    room.release(judge_id.0);
+                }
             }
         }
         starts.iter().for_each(|start| room.started(start));

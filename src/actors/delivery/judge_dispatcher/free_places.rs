@@ -1,27 +1,27 @@
-//! The places that the dispatcher may fill in one pass.
+//! The places that the dispatcher may fill in one pass. A place is room for one more job at the judge.
 
 /// The free places of this replica.
 #[derive(Clone, Debug)]
 pub(super) struct FreePlaces {
-    /// All lanes together.
+    /// The places of all lanes together.
     pub(super) total: usize,
-    /// What the limit on unstarted jobs leaves.
+    /// The places that the limit on unstarted jobs leaves.
     pub(super) under_limit: usize,
-    /// The part of that which no lane's reserve keeps.
+    /// The part of `under_limit` that no lane's reserve keeps.
     pub(super) common_under_limit: usize,
-    /// What the global cap leaves, without the lanes' reserves.
+    /// The places that the global cap leaves, without the lanes' reserves.
     pub(super) common_under_cap: usize,
     pub(super) lanes: Vec<LanePlaces>,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LanePlaces {
-    /// What the lane's own cap leaves.
+    /// The places that the lane's own cap leaves.
     pub(super) under_cap: usize,
-    /// What its reserve keeps for it.
+    /// The places that the lane's reserve keeps for it.
     pub(super) kept: usize,
-    /// What it may send although other lanes fill the limit. A judger that chooses among lanes must have a waiting
-    /// job of each; with other judges this is 0.
+    /// The jobs that the lane may send although other lanes fill the limit. A judger that chooses among lanes must have
+    /// a waiting job of each; with other judges this is 0.
     pub(super) own_queue: usize,
 }
 
@@ -45,7 +45,7 @@ impl FreePlaces {
         }
     }
 
-    /// The lane's stream is empty.
+    /// Gives the lane no further place in this pass, because its stream is empty.
     pub(super) fn close(&mut self, lane: usize) {
         self.lanes[lane].under_cap = 0;
     }

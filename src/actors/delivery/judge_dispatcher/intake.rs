@@ -1,4 +1,6 @@
-//! How the dispatcher reads entries: lanes by weight, and only with permits, free slots and an available controller or a trial.
+//! How the dispatcher reads entries: from the lanes by weight, and only as many as it may send.
+//!
+//! While the judge has a fault, the dispatcher reads only an occasional single entry, as a *trial*.
 
 use std::sync::Arc;
 
@@ -11,8 +13,9 @@ use tokio::time::Instant;
 use super::free_places::FreePlaces;
 use super::{Batch, DispatcherState};
 
-/// The fewest free permits for which a batch is read while others are in flight. A small batch costs as much as a large one.
-const WORTHWHILE: usize = 8;
+/// The fewest free permits for which a batch is read while others are in flight. A small batch costs as much as a large
+/// one.
+const BATCH_MIN: usize = 8;
 /// The maximum batch size. Larger batches make the set-based statements little faster.
 const BATCH_MAX: usize = 64;
 
@@ -46,7 +49,7 @@ impl DispatcherState {
         let Ok(mut permits) = Arc::clone(&self.permits).try_acquire_many_owned(u32::try_from(requested)?) else {
             return Ok(None);
         };
-        let own = if self.reread.get() { self.read_own(&lanes, requested).await? } else { Vec::new() };
+        let own = if self.must_reread.get() { self.read_own(&lanes, requested).await? } else { Vec::new() };
         let entries =
             self.mark_in_flight(if own.is_empty() { self.read_by_weight(&lanes, places).await? } else { own });
         if entries.is_empty() {
@@ -64,7 +67,7 @@ impl DispatcherState {
         let busy = self.engine.config.controller.concurrency - self.permits.available_permits();
         let all = self.controller.concurrency();
         let free = all.saturating_sub(busy);
-        if free < WORTHWHILE.min(all) { 0 } else { free.min(BATCH_MAX) }
+        if free < BATCH_MIN.min(all) { 0 } else { free.min(BATCH_MAX) }
     }
 
     /// Reads new entries. A lane's unused share goes to the others, until every lane has been read.
@@ -73,21 +76,25 @@ impl DispatcherState {
         let mut entries = Vec::new();
         loop {
             // Plan on copies: only entries that were really read use up a turn and a slot.
-            let (mut turns, mut left, mut asked) = (self.turns.borrow().clone(), places.clone(), vec![0; lanes.len()]);
+            let mut turns = self.turns.borrow().clone();
+            let mut left = places.clone();
+            let mut requested = vec![0; lanes.len()];
             while let Some(lane) = turns.give(&weights, |lane| left.has_one_for(lane)) {
                 left.take(lane);
-                asked[lane] += 1;
+                requested[lane] += 1;
             }
-            if asked.iter().all(|count| *count == 0) {
+            if requested.iter().all(|count| *count == 0) {
                 return Ok(entries);
             }
-            let read = self.read_new(lanes, &asked).await?;
+            let read = self.read_new(lanes, &requested).await?;
             let count = |key: String| read.iter().filter(|entry| entry.key == key).count();
-            let mut got: Vec<usize> = lanes.iter().map(|lane| count(self.key_of(lane))).collect();
-            (0..lanes.len()).filter(|lane| got[*lane] < asked[*lane]).for_each(|lane| places.close(lane));
-            while let Some(lane) = self.turns.borrow_mut().give(&weights, |lane| got[lane] > 0) {
+            let mut received: Vec<usize> = lanes.iter().map(|lane| count(self.key_of(lane))).collect();
+            for lane in (0..lanes.len()).filter(|lane| received[*lane] < requested[*lane]) {
+                places.close(lane);
+            }
+            while let Some(lane) = self.turns.borrow_mut().give(&weights, |lane| received[lane] > 0) {
                 places.take(lane);
-                got[lane] -= 1;
+                received[lane] -= 1;
             }
             entries.extend(read);
         }
@@ -107,11 +114,12 @@ impl DispatcherState {
         let read = self.engine.streams.read_new(&self.engine.consumer(), &counts).await;
         if read.is_err() {
             // Entries whose reply was lost are now in the pending list.
-            self.reread.set(true);
+            self.must_reread.set(true);
         }
         Ok(read?)
     }
 
+    /// Reads entries that Redis delivered to this replica earlier, and that are neither acknowledged nor in flight.
     async fn read_own(&self, lanes: &[Lane], requested: usize) -> anyhow::Result<Vec<Entry>> {
         for lane in lanes {
             let mut after = "0".to_owned();
@@ -128,7 +136,7 @@ impl DispatcherState {
                 }
             }
         }
-        self.reread.set(false);
+        self.must_reread.set(false);
         Ok(Vec::new())
     }
 }

@@ -1,10 +1,15 @@
-//! JudgeDispatcher: POSTs each requested judging to the judge, once unless the outcome is unknown. It applies no verdict.
+//! JudgeDispatcher: POSTs each requested judging to the judge, once unless the outcome is unknown. It applies no
+//! verdict.
 //!
-//! Boundary: Redis → controller; the POST may have arrived.
+//! Boundary: Redis → the judge; after a crash it is unknown whether the POST arrived.
 //! Takes: entries of the lanes' streams, one permit each, and entries that the PelReaper took over.
 //! Leaves: the attempt row, the POST, its outcome on the row; then the entry is acked and deleted.
 //! If it dies here: the entry stays pending; its next reader closes an attempt that was being sent and sends a new one.
-//! Poison: a request that a healthy controller rejects is parked with the answer; an entry that cannot be read is a dead letter.
+//! Poison: a request that a healthy judge rejects is parked with the answer; an entry that cannot be read is a dead
+//! letter.
+//!
+//! `intake` reads entries, as many as `capacity` and `free_places` allow. `sending` takes each batch through its steps,
+//! with the requests of `building`. `notices` handles the messages of other actors.
 
 mod building;
 mod capacity;
@@ -37,11 +42,11 @@ use crate::actors::{Dispatch, Engine, Notice, Receives, Wake, policy};
 
 /// The actor's name.
 pub const NAME: &str = "JudgeDispatcher";
-/// The mailbox is emptied whenever the actor's thread runs. It takes two messages for each transaction of callbacks, a few
-/// hundred a second, so this covers a thread that stands still for seconds.
+/// The mailbox's capacity. The mailbox is emptied whenever the actor's thread runs. It takes two messages for each
+/// transaction of callbacks, a few hundred a second, so this covers a thread that stands still for seconds.
 const MAILBOX: usize = 4_096;
 
-/// Its supervision policy.
+/// The actor's supervision policy.
 pub fn supervised(poll: Duration) -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
     policy.passes.idle = poll;
@@ -68,15 +73,15 @@ pub struct DispatcherState {
     engine: Arc<Engine>,
     controller: Controller,
     rules: AttemptRules,
-    /// One for each POST that may be in progress.
+    /// One permit for each POST that may be in progress.
     permits: Arc<Semaphore>,
     database_clock: Cell<Option<DatabaseClock>>,
-    /// Entries in flight. Rereading the pending list must not handle them a second time.
+    /// The stream key and id of each entry in flight. Rereading the pending list must not handle them a second time.
     in_flight: RefCell<HashSet<(String, String)>>,
     /// Whether this consumer's pending list must be reread: at start, and whenever entries were left in it.
-    reread: Cell<bool>,
+    must_reread: Cell<bool>,
     /// How often entries were left in the pending list.
-    left: Cell<u64>,
+    times_left_pending: Cell<u64>,
     capacity: RefCell<Capacity>,
     faults: RefCell<Faults>,
     /// Which lane gets the next slot.
@@ -99,8 +104,8 @@ impl DispatcherState {
             rules,
             database_clock: Cell::new(None),
             in_flight: RefCell::new(HashSet::new()),
-            reread: Cell::new(true),
-            left: Cell::new(0),
+            must_reread: Cell::new(true),
+            times_left_pending: Cell::new(0),
             capacity: RefCell::default(),
             faults: RefCell::default(),
             turns: RefCell::default(),
@@ -118,7 +123,8 @@ impl DispatcherState {
 
     /// Marks entries as in flight, and drops those that already are.
     fn mark_in_flight(&self, entries: Vec<Entry>) -> Vec<Entry> {
-        let (mut in_flight, mut capacity) = (self.in_flight.borrow_mut(), self.capacity.borrow_mut());
+        let mut in_flight = self.in_flight.borrow_mut();
+        let mut capacity = self.capacity.borrow_mut();
         let fresh: Vec<Entry> =
             entries.into_iter().filter(|entry| in_flight.insert((entry.key.clone(), entry.id.clone()))).collect();
         for entry in &fresh {
@@ -146,7 +152,8 @@ impl Actor for JudgeDispatcher {
         ctx.set_mailbox_capacity(MAILBOX);
         // As many batches may wait as there are permits; the permits are what really bounds them.
         let (batches, waiting) = mpsc::channel(self.state.engine.config.controller.concurrency);
-        let (state, handle) = (Rc::clone(&self.state), self.handle.clone());
+        let state = Rc::clone(&self.state);
+        let handle = self.handle.clone();
         ctx.spawn(handle_batches(state, handle, waiting).into_actor(self));
         let state = Rc::clone(&self.state);
         let handle = self.handle.clone();
@@ -208,7 +215,8 @@ impl Handler<Dispatch> for JudgeDispatcher {
     type Result = ResponseActFuture<Self, ()>;
 
     fn handle(&mut self, Dispatch(entries): Dispatch, _: &mut Self::Context) -> Self::Result {
-        let (state, in_flight) = (Rc::clone(&self.state), self.handle.hold());
+        let state = Rc::clone(&self.state);
+        let in_flight = self.handle.hold();
         let work = async move {
             let _in_flight = in_flight;
             let count = u32::try_from(entries.len()).unwrap_or(1);

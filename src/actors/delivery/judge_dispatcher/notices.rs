@@ -1,4 +1,4 @@
-//! What the dispatcher hears from other actors about callbacks and the judge, and the status that it tells them.
+//! The dispatcher's messages: it receives news of callbacks and of the judge's faults, and reports its own status.
 
 use std::time::Duration;
 
@@ -9,15 +9,16 @@ use tokio::time::Instant;
 use super::DispatcherState;
 use crate::actors::{CallbackNews, ControllerFault, DispatcherStatus, Receives};
 
-/// The check request may be wrong about the judge. So a job is tried when none has failed for this long.
+/// The interval between trials. A trial sends one job in spite of a fault, because the check request may be wrong.
 const TRIAL_EVERY: Duration = Duration::from_secs(30);
 
 /// Why requests to the judge fail.
 #[derive(Debug, Default)]
 pub(super) struct Faults {
-    /// The last request of this replica. It may be the only one with a wrong key or a broken route.
+    /// The fault that this replica's last request met. This replica may be the only one with a wrong key or a broken
+    /// route.
     pub(super) own: Option<RequestFault>,
-    /// The shared model, as last read.
+    /// The fault in the model that all replicas share, as last read.
     pub(super) shared: Option<RequestFault>,
     /// [`Model::harmless_status`], as last read.
     pub(super) harmless_status: Option<u16>,
@@ -26,7 +27,7 @@ pub(super) struct Faults {
 }
 
 impl Faults {
-    /// Why no job is sent.
+    /// The fault that keeps the dispatcher from sending jobs, if any.
     pub(super) fn blocking(&self) -> Option<&RequestFault> {
         self.own.as_ref().or(self.shared.as_ref())
     }
@@ -37,16 +38,19 @@ impl Faults {
             && self.tried_at.is_none_or(|at| at.elapsed() >= TRIAL_EVERY)
     }
 
-    /// Takes over what all replicas know.
+    /// Copies the judge's fault from the shared model.
     pub(super) fn follow(&mut self, model: &Model) {
-        (self.shared, self.harmless_status) = (model.requests.fault.clone(), model.harmless_status);
+        self.shared = model.requests.fault.clone();
+        self.harmless_status = model.harmless_status;
     }
 }
 
 impl DispatcherState {
-    /// Sent at each change and each refresh, so that a recipient that missed it or restarted soon knows again.
-    pub(super) fn tell_status(&self) {
-        let (faults, capacity) = (self.faults.borrow(), self.capacity.borrow());
+    /// Reports the dispatcher's status to other actors. It is sent at each change and each refresh, so that a recipient
+    /// that missed it or restarted soon knows again.
+    pub(super) fn report_status(&self) {
+        let faults = self.faults.borrow();
+        let capacity = self.capacity.borrow();
         self.engine.addresses.dispatcher_status.tell(&DispatcherStatus {
             own_fault: faults.own.clone(),
             is_blocked: faults.blocking().is_some(),
@@ -58,7 +62,7 @@ impl DispatcherState {
 
 impl Receives<CallbackNews> for DispatcherState {
     fn receive(&self, CallbackNews { news, ended }: CallbackNews) {
-        self.capacity.borrow_mut().hear(news, ended);
+        self.capacity.borrow_mut().note_callbacks(news, ended);
     }
 }
 
@@ -68,6 +72,6 @@ impl Receives<ControllerFault> for DispatcherState {
             ControllerFault::Checked(fault) => self.faults.borrow_mut().own = fault,
             ControllerFault::Stored(fault) => self.faults.borrow_mut().shared = fault,
         }
-        self.tell_status();
+        self.report_status();
     }
 }

@@ -1,4 +1,5 @@
-//! How the dispatcher handles a batch: it writes attempts, POSTs concurrently, records the outcomes and acks the entries.
+//! How the dispatcher handles a batch: it writes attempts, POSTs concurrently, records the outcomes and acks the
+//! entries.
 
 use std::pin::pin;
 use std::sync::atomic::Ordering;
@@ -26,23 +27,59 @@ use super::{Batch, DispatcherState, NAME};
 use crate::actors::{Engine, PostTimedOut, isolation};
 
 /// The backoff while PostgreSQL is unavailable. The permits stay taken, so nothing new is read.
-const AGAIN: Backoff = Backoff { base: Duration::from_millis(100), max: Duration::from_secs(2) };
+const OUTAGE_BACKOFF: Backoff = Backoff { base: Duration::from_millis(100), max: Duration::from_secs(2) };
 /// The backoff step to wait before rereading entries whose attempts could not start. Each read counts as a delivery.
-const BEGIN_PAUSE: u32 = 4;
-/// Outcomes recorded by one statement.
+const REREAD_BACKOFF_STEP: u32 = 4;
+/// The most outcomes that one statement records.
 const RECORD_MAX: usize = 64;
 /// How long to wait for further outcomes before recording. They are not urgent: the jobs are already at the judge.
 const GATHER: Duration = Duration::from_millis(3);
 
+/// The entries of a batch after decoding. Broken entries are in neither list; they became dead letters.
+struct Decoded<'a> {
+    requests: Vec<(&'a Entry, JudgingRequest)>,
+    /// Entries that only a newer version of the service can read.
+    too_new: Vec<&'a Entry>,
+}
+
+/// Entries whose POST has ended, and their outcomes in the same order.
+struct Posted<'a> {
+    entries: Vec<&'a Entry>,
+    sent: Vec<Sent>,
+}
+
 impl DispatcherState {
     /// Handles a batch completely. Entries that fail for an external reason stay pending and are read again.
-    pub(super) async fn handle_batch(&self, batch: Batch) {
-        let (Batch { entries, permits }, read_at) = (batch, Instant::now());
-        let _under_way = BatchInFlight::begin(&self.engine);
-        let left_before = self.left.get();
+    pub(super) async fn handle_batch(&self, Batch { entries, permits }: Batch) {
+        let read_at = Instant::now();
+        let _in_flight = BatchInFlight::begin(&self.engine);
+        let left_before = self.times_left_pending.get();
+        let has_left_entries = || self.times_left_pending.get() != left_before;
+
+        let decoded = self.decode(&entries).await;
+        let begun = self.begin(&decoded.requests).await;
+        let is_to_be_retried = begun.iter().any(Option::is_none) && has_left_entries();
+        self.count_begun(&entries, &decoded.requests, &begun);
+        self.send_all(&decoded.requests, begun, read_at).await;
+
+        if is_to_be_retried {
+            tokio::time::sleep(OUTAGE_BACKOFF.ceiling(REREAD_BACKOFF_STEP)).await;
+        }
+        // Entries for a newer version stay marked as in flight. Otherwise rereading them would starve all other work.
+        for entry in entries.iter().filter(|entry| !decoded.too_new.contains(entry)) {
+            self.clear_in_flight(entry);
+        }
+        if has_left_entries() {
+            // A concurrent reread skipped these entries because they were in flight, so another one is needed.
+            self.must_reread.set(true);
+        }
+        drop(permits);
+    }
+
+    async fn decode<'a>(&self, entries: &'a [Entry]) -> Decoded<'a> {
         let mut requests = Vec::with_capacity(entries.len());
-        let mut left = Vec::new();
-        for entry in &entries {
+        let mut too_new = Vec::new();
+        for entry in entries {
             match JudgeRequested::read(entry) {
                 Ok(requested) => {
                     if let Some(clock) = self.database_clock.get() {
@@ -52,22 +89,27 @@ impl DispatcherState {
                 }
                 Err(Undecodable::Newer(version)) => {
                     log::warn!("entry {} has schema version {version}: left for a newer process", entry.id);
-                    left.push(entry);
+                    too_new.push(entry);
                 }
-                Err(Undecodable::Broken(why)) => {
-                    drop(self.write_dead_letter(entry, "undecodable_entry", why, None).await)
-                }
+                Err(Undecodable::Broken(why)) => self.write_dead_letter(entry, "undecodable_entry", why, None).await,
             }
         }
-        let begun = self.begin(&requests).await;
-        let is_to_be_retried = begun.iter().any(Option::is_none) && self.left.get() != left_before;
-        for entry in &entries {
-            let attempt = requests.iter().zip(&begun).find_map(|((asking, _), begun)| match begun {
-                Some(Begun::Send(to_send)) if std::ptr::eq(*asking, entry) => Some(to_send.judge_id),
+        Decoded { requests, too_new }
+    }
+
+    /// Updates the capacity: an entry with an attempt keeps its place, and any other entry frees it.
+    fn count_begun(&self, entries: &[Entry], requests: &[(&Entry, JudgingRequest)], begun: &[Option<Begun>]) {
+        for entry in entries {
+            let attempt = requests.iter().zip(begun).find_map(|((source, _), begun)| match begun {
+                Some(Begun::Send(to_send)) if std::ptr::eq(*source, entry) => Some(to_send.judge_id),
                 _ => None,
             });
             self.capacity.borrow_mut().begun(&entry.key, attempt);
         }
+    }
+
+    /// Acknowledges the entries that need no attempt, then sends the attempts concurrently and settles them.
+    async fn send_all(&self, requests: &[(&Entry, JudgingRequest)], begun: Vec<Option<Begun>>, read_at: Instant) {
         let mut sends = FuturesUnordered::new();
         let mut needless = Vec::new();
         for ((entry, request), begun) in requests.iter().zip(begun) {
@@ -89,42 +131,35 @@ impl DispatcherState {
             }
         }
         if sends.is_empty() && !needless.is_empty() {
-            // If this was a trial, it has shown nothing.
+            // A trial that sent no job shows nothing about the judge, so the next one need not wait.
             self.faults.borrow_mut().tried_at = None;
         }
         self.ack(&needless).await;
         while let Some(first) = sends.next().await {
-            let (posted, sent) = gathered(first, &mut sends).await;
-            let recorded = self.record(&sent).await;
-            KillPoint::Recorded.pass();
-            for rejected in sent.iter().filter(|sent| !sent.outcome.is_in_flight()) {
-                self.capacity.borrow_mut().rejected(rejected.judge_id);
-            }
-            let done: Vec<&Entry> =
-                posted.into_iter().zip(recorded).filter(|(_, is)| *is).map(|(entry, _)| entry).collect();
-            self.ack(&done).await;
+            self.settle(gathered(first, &mut sends).await).await;
         }
-        if is_to_be_retried {
-            tokio::time::sleep(AGAIN.ceiling(BEGIN_PAUSE)).await;
+    }
+
+    /// Records the outcomes of POSTs, then acknowledges the entries whose outcome is recorded.
+    async fn settle(&self, Posted { entries, sent }: Posted<'_>) {
+        let recorded = self.record(&sent).await;
+        KillPoint::Recorded.pass();
+        for rejected in sent.iter().filter(|sent| !sent.outcome.is_in_flight()) {
+            self.capacity.borrow_mut().rejected(rejected.judge_id);
         }
-        // Entries left for a newer version stay marked as in flight. Otherwise rereading them would starve all other work.
-        for entry in entries.iter().filter(|entry| !left.contains(entry)) {
-            self.clear_in_flight(entry);
-        }
-        if self.left.get() != left_before {
-            // A concurrent reread skipped these entries because they were in flight, so another one is needed.
-            self.reread.set(true);
-        }
-        drop(permits);
+        let settled: Vec<&Entry> =
+            entries.into_iter().zip(recorded).filter_map(|(entry, is_recorded)| is_recorded.then_some(entry)).collect();
+        self.ack(&settled).await;
     }
 
     /// Notes that entries stay pending and must be reread.
-    fn leaves(&self) {
-        self.left.set(self.left.get().wrapping_add(1));
-        self.reread.set(true);
+    fn note_left_pending(&self) {
+        self.times_left_pending.set(self.times_left_pending.get().wrapping_add(1));
+        self.must_reread.set(true);
     }
 
-    /// Starts the attempts of a batch. If the batch is refused, it retries one by one to isolate the bad entry.
+    /// Starts the attempts of a batch. If the batch is refused, it retries one by one to isolate the bad entry. The
+    /// result has `None` for an entry that stays pending or became a dead letter.
     async fn begin(&self, requests: &[(&Entry, JudgingRequest)]) -> Vec<Option<Begun>> {
         let batch: Vec<JudgingRequest> = requests.iter().map(|(_, request)| request.clone()).collect();
         if batch.is_empty() {
@@ -134,7 +169,7 @@ impl DispatcherState {
             Ok(begun) => return begun.into_iter().map(Some).collect(),
             Err(error) if error.is_outage() => {
                 log::warn!("{NAME}: {} entries stay pending: {error}", batch.len());
-                self.leaves();
+                self.note_left_pending();
                 return vec![None; batch.len()];
             }
             Err(error) => log::warn!("{NAME}: {} attempts are started one by one: {error}", batch.len()),
@@ -144,11 +179,12 @@ impl DispatcherState {
             all.push(match self.begin_caught(std::slice::from_ref(request)).await {
                 Ok(begun) => begun.into_iter().next(),
                 Err(StoreError::Refused(why)) => {
-                    self.write_dead_letter(entry, "attempt_refused", why, Some(request)).await
+                    self.write_dead_letter(entry, "attempt_refused", why, Some(request)).await;
+                    None
                 }
                 Err(error) => {
                     log::warn!("{NAME}: entry {} stays pending: {error}", entry.id);
-                    self.leaves();
+                    self.note_left_pending();
                     // Attempts that are committed must be sent before more time goes into waiting for locks.
                     if error.is_outage() || all.iter().any(Option::is_some) {
                         break;
@@ -165,7 +201,8 @@ impl DispatcherState {
         isolation::caught(attempts::begin(&self.engine.pool, requests, &self.rules)).await
     }
 
-    /// Sends one attempt, and the check request if the answer leaves open whose fault it is. A panic is an unknown outcome.
+    /// Sends one attempt. If the answer does not show whether the job or the judge is at fault, a check request
+    /// follows. A panic is an unknown outcome.
     async fn send<'a>(&self, entry: &'a Entry, to_send: ToSend, read_at: Instant) -> (&'a Entry, Sent) {
         let ToSend { judge_id, submission, generation, .. } = to_send;
         let ended = |outcome: SendOutcome, http_status, took| {
@@ -183,12 +220,13 @@ impl DispatcherState {
         let answer = catch_item(self.controller.send(&request)).await;
         let answer = answer.unwrap_or_else(|panic| Answer::Unknown { why: panic.to_string(), timed_out: false });
         KillPoint::Posted.pass();
-        let (took, http_status) = (started.elapsed(), answer.status());
+        let took = started.elapsed();
+        let http_status = answer.status();
         METRICS.dispatch_seconds.observe(took.as_secs_f64());
         if answer == Answer::Accepted {
             self.capacity.borrow_mut().accepted(read_at.elapsed());
             if let Some(fault) = known_fault.filter(|fault| fault.status.is_some()) {
-                self.overrule(&fault).await;
+                self.clear_fault(&fault).await;
             }
         } else if answer.timed_out() {
             self.engine.addresses.post_timed_out.tell(PostTimedOut);
@@ -204,8 +242,8 @@ impl DispatcherState {
         ended(answer.outcome(fault.as_ref().filter(|_| !awaits_status)), http_status, took)
     }
 
-    /// A job was accepted in spite of this fault, which ends it for all replicas.
-    async fn overrule(&self, fault: &RequestFault) {
+    /// Clears a fault of the judge for all replicas, because the judge has accepted a job in spite of it.
+    async fn clear_fault(&self, fault: &RequestFault) {
         let after = self.controller.check().await;
         let accepted = |model: &mut Model, now| {
             model.accepted(fault, after.as_ref(), now);
@@ -217,10 +255,11 @@ impl DispatcherState {
         }
         self.faults.borrow_mut().own = None;
         self.faults.borrow_mut().tried_at = None;
-        self.tell_status();
+        self.report_status();
     }
 
-    /// What is wrong with the judge, if anything. A new fault stops all replicas until a check or a trial passes.
+    /// Returns the judge's fault that explains the answer, if there is one. A new fault stops all replicas until a
+    /// check or a trial passes.
     async fn fault_behind(&self, answer: &Answer) -> Option<RequestFault> {
         let known = self.faults.borrow().own.clone();
         let fault = match answer.evident_fault().or(known) {
@@ -232,7 +271,7 @@ impl DispatcherState {
         }
         self.faults.borrow_mut().tried_at = Some(Instant::now());
         let is_new = self.faults.borrow_mut().own.replace(fault.clone()).is_none();
-        self.tell_status();
+        self.report_status();
         if is_new
             && let Err(error) =
                 controller::change(&self.engine.pool, |model, now| model.requests.begin(fault.clone(), now)).await
@@ -254,21 +293,19 @@ impl DispatcherState {
                 log::error!("{NAME}: the outcomes of {} POSTs cannot be recorded together: {why}", sent.len())
             }
         }
-        let alone = async |one| {
+        let alone = async |one: &Sent| {
             let written = self.record_together(std::slice::from_ref(one)).await;
-            written.map_or_else(|why| self.leave(one, &why), |()| true)
+            if let Err(why) = &written {
+                log::error!("{NAME}: the outcome of attempt {} cannot be recorded: {why}", one.judge_id);
+                self.note_left_pending();
+            }
+            written.is_ok()
         };
         // Two at a time, so that one locked row does not keep the others from being recorded.
         let numbered = sent.iter().enumerate().map(async |(index, one)| (index, alone(one).await));
         let mut recorded: Vec<_> = futures_util::stream::iter(numbered).buffer_unordered(2).collect().await;
         recorded.sort_unstable();
         recorded.into_iter().map(|(_, is_recorded)| is_recorded).collect()
-    }
-
-    fn leave(&self, sent: &Sent, why: &str) -> bool {
-        log::error!("{NAME}: the outcome of attempt {} cannot be recorded: {why}", sent.judge_id);
-        self.leaves();
-        false
     }
 
     /// Records outcomes, however long an outage lasts: a forgotten outcome means a second judging.
@@ -283,19 +320,20 @@ impl DispatcherState {
                 log::warn!("{NAME}: the outcomes of {} POSTs wait for PostgreSQL: {error}", sent.len());
             }
             failures += 1;
-            tokio::time::sleep(AGAIN.ceiling(failures)).await;
+            tokio::time::sleep(OUTAGE_BACKOFF.ceiling(failures)).await;
         }
         Ok(())
     }
 
-    /// Acks the settled entries. After a failure they stay pending, and the next reader finds that they need no attempt.
+    /// Acks the settled entries. After a failure they stay pending, and the next reader finds that they need no
+    /// attempt.
     async fn ack(&self, entries: &[&Entry]) {
         if entries.is_empty() {
             return;
         }
         if let Err(error) = self.engine.streams.ack_entries(entries.iter().copied()).await {
             log::warn!("{NAME}: {} settled entries stay pending: {error}", entries.len());
-            self.leaves();
+            self.note_left_pending();
         } else {
             self.engine.addresses.poller.wake();
         }
@@ -308,7 +346,7 @@ impl DispatcherState {
         cause_class: &'static str,
         why: String,
         request: Option<&JudgingRequest>,
-    ) -> Option<Begun> {
+    ) {
         log::error!("{NAME}: entry {} of {} is a dead letter: {why}", entry.id, entry.key);
         let dead_letter = DeadEntry {
             boundary: NAME,
@@ -322,18 +360,18 @@ impl DispatcherState {
         };
         match dead_letters::keep(&self.engine.pool, &dead_letter).await {
             Ok(()) => self.ack(&[entry]).await,
-            Err(_) => self.leaves(),
+            Err(_) => self.note_left_pending(),
         }
-        None
     }
 }
 
-/// This outcome and those that come right after it: they are recorded and acked together.
+/// Collects the first outcome and those that come right after it, so that they are recorded and acked together.
 async fn gathered<'a>(
     first: (&'a Entry, Sent),
     sends: &mut FuturesUnordered<impl Future<Output = (&'a Entry, Sent)>>,
-) -> (Vec<&'a Entry>, Vec<Sent>) {
-    let (mut posted, mut sent) = (vec![first.0], vec![first.1]);
+) -> Posted<'a> {
+    let mut entries = vec![first.0];
+    let mut sent = vec![first.1];
     let mut time_is_up = pin!(tokio::time::sleep(GATHER));
     while sent.len() < RECORD_MAX {
         let next = tokio::select! {
@@ -342,10 +380,10 @@ async fn gathered<'a>(
             () = &mut time_is_up => None,
         };
         let Some((entry, outcome)) = next else { break };
-        posted.push(entry);
+        entries.push(entry);
         sent.push(outcome);
     }
-    (posted, sent)
+    Posted { entries, sent }
 }
 
 /// Counts a batch as in flight until it is dropped, so that the drain can wait for it.

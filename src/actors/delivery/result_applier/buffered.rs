@@ -11,7 +11,34 @@ use judge_relay_supervision::{Progress, catch_item};
 use sha2::{Digest, Sha256};
 use tokio::time::Instant;
 
-use super::{ApplyQueue, NAME, START};
+use super::{ApplyQueue, NAME};
+
+/// Which entries of the stream the applier reads next.
+pub(super) enum NextRead {
+    /// Entries that Redis delivered to this replica before, and that are not acknowledged, after this id.
+    Pending { after: String },
+    /// Entries that no replica has read.
+    New,
+}
+
+impl NextRead {
+    pub(super) fn all_pending() -> NextRead {
+        NextRead::Pending { after: "0".to_owned() }
+    }
+}
+
+/// How one read of the stream ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Round {
+    /// Nothing of this read must be tried again. More entries may follow.
+    Applied,
+    /// Some finishes stay pending, and are tried again.
+    PartlyApplied,
+    /// The stream has no new entry.
+    Drained,
+    /// Redis did not return entries.
+    ReadFailed,
+}
 
 impl ApplyQueue {
     /// Applies finishes that were buffered in Redis.
@@ -19,59 +46,65 @@ impl ApplyQueue {
         let count = self.read_count.get();
         // Halve in advance, so that the next read is smaller after an error, timeout or panic.
         self.read_count.set((count / 2).max(1));
-        let (progress, went_well) = self.apply_next(count).await?;
-        if went_well {
+        let round = self.apply_next(count).await?;
+        if matches!(round, Round::Applied | Round::Drained) {
             self.read_count.set((count * 2).min(self.engine.config.pace.batch));
         }
-        Ok(progress)
+        match round {
+            Round::Applied | Round::PartlyApplied => Ok(Progress::More),
+            Round::Drained | Round::ReadFailed => {
+                self.buffer_polled_at.replace(Some(Instant::now()));
+                Ok(Progress::Idle)
+            }
+        }
     }
 
-    /// Applies up to `count` buffered finishes, and returns whether both stores succeeded.
-    async fn apply_next(&self, count: usize) -> anyhow::Result<(Progress, bool)> {
+    /// Reads and applies up to `count` buffered finishes.
+    async fn apply_next(&self, count: usize) -> anyhow::Result<Round> {
         // A count of one means that larger reads failed. Use the longer timeout, or this read could fail for ever too.
         let patient = (count == 1).then(|| self.engine.streams.patient());
         let streams = patient.as_ref().unwrap_or(&self.engine.streams);
         // Until this pass succeeds, assume that its entries remain in the pending list.
-        let after = self.reread_after.replace(Some(START.to_owned()));
-        let read = match &after {
-            Some(after) => streams.read_own(&self.engine.consumer(), "results", after, count).await,
-            None => streams.read_new(&self.engine.consumer(), &[("results".to_owned(), count)]).await,
+        let source = self.next_read.replace(NextRead::all_pending());
+        let read = match &source {
+            NextRead::Pending { after } => streams.read_own(&self.engine.consumer(), "results", after, count).await,
+            NextRead::New => streams.read_new(&self.engine.consumer(), &[("results".to_owned(), count)]).await,
         };
         let entries = match read {
             Ok(entries) => entries,
             // Directly applied callbacks do not need Redis, so its outage is not an error of this actor.
             Err(error) => {
-                *self.buffer_polled_at.borrow_mut() = Some(Instant::now());
                 if let StreamError::Missing(stream) = error {
                     log::debug!("{stream} is missing; the Reconciler creates it");
                 }
-                return Ok((Progress::Idle, false));
+                return Ok(Round::ReadFailed);
             }
         };
-        let left = self.apply_entries(&entries).await?;
-        if left == Left::Some {
-            self.left_over.set(true);
+        if entries.is_empty() && matches!(source, NextRead::New) {
+            let must_reread = self.has_unapplied.replace(false);
+            self.next_read.replace(if must_reread { NextRead::all_pending() } else { NextRead::New });
+            return Ok(Round::Drained);
         }
-        // Past what was read, not from the start: an entry that is left for a newer process must not hold up those behind it.
-        let last = entries.last().map(|entry| entry.id.clone());
-        *self.reread_after.borrow_mut() = after.as_ref().and(last);
-        if entries.is_empty() {
-            if after.is_some() {
-                return Ok((Progress::More, true));
-            }
-            *self.buffer_polled_at.borrow_mut() = Some(Instant::now());
-            *self.reread_after.borrow_mut() = self.left_over.replace(false).then(|| START.to_owned());
-            return Ok((Progress::Idle, true));
+        let round = self.apply_entries(&entries).await?;
+        if round == Round::PartlyApplied {
+            self.has_unapplied.set(true);
         }
-        Ok((Progress::More, left == Left::None))
+        self.next_read.replace(match (source, entries.last()) {
+            // The reread moves on, so that an entry that is left for a newer version does not hold up later ones.
+            (NextRead::Pending { .. }, Some(last)) => NextRead::Pending { after: last.id.clone() },
+            _ => NextRead::New,
+        });
+        Ok(round)
     }
 
-    /// Applies entries of the results stream and acks them; what cannot be read becomes a dead letter.
-    async fn apply_entries(&self, entries: &[Entry]) -> anyhow::Result<Left> {
+    /// Applies entries of the results stream and acks them; an unreadable entry becomes a dead letter.
+    async fn apply_entries(&self, entries: &[Entry]) -> anyhow::Result<Round> {
         if entries.is_empty() {
-            return Ok(Left::None);
+            return Ok(Round::Applied);
         }
-        let (mut finishes, mut readable, mut done) = (Vec::new(), Vec::new(), Vec::new());
+        let mut finishes = Vec::new();
+        let mut readable = Vec::new();
+        let mut done = Vec::new();
         let now_ms = self.engine.streams.now_ms().await?;
         for entry in entries {
             match BufferedFinish::read(entry) {
@@ -97,18 +130,11 @@ impl ApplyQueue {
         }
         let effects = if finishes.is_empty() { Vec::new() } else { self.apply(&finishes).await? };
         KillPoint::BufferedApplied.pass();
-        // Only what is committed is acked.
+        // An entry is acknowledged only after its effect is committed.
         done.extend(readable.iter().zip(&effects).filter(|(_, effect)| effect.is_some()).map(|(entry, _)| *entry));
         self.engine.streams.ack_entries(done.into_iter()).await?;
-        Ok(if effects.contains(&None) { Left::Some } else { Left::None })
+        Ok(if effects.contains(&None) { Round::PartlyApplied } else { Round::Applied })
     }
-}
-
-/// Are entries left that are to be tried again?
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Left {
-    None,
-    Some,
 }
 
 /// Parses a buffered finish. Its arrival time is when Redis appended it; `now_ms` is Redis's current time. A panic

@@ -1,35 +1,36 @@
 //! Group commit for finishes. A transaction costs PostgreSQL as much as ten more finishes in it.
 //!
-//! A sender waits for its answer before it sends again. Without a pause, the senders therefore split into two halves that take turns,
-//! and every transaction is half as large as it could be.
+//! A sender waits for its answer before it sends again. Without a pause, the senders therefore split into two halves
+//! that take turns, and every transaction is half as large as it could be.
 
 use std::time::Duration;
 
 use tokio::sync::Notify;
 
-/// Fewer senders never wait. A controller process sends one callback at a time, so a pause would slow it down.
+/// With fewer senders than this, the applier never pauses. A process of heng-controller sends one callback at a time,
+/// so a pause would slow it down.
 const SENDERS_MIN: usize = 8;
 /// The longest pause.
 const PAUSE_MAX: Duration = Duration::from_millis(20);
 
 /// A transaction that has ended.
 pub(super) struct Ended {
-    /// The senders that it answered.
+    /// The number of senders that the transaction answered.
     pub(super) senders: usize,
     pub(super) took: Duration,
 }
 
-/// Pauses until three quarters of all senders wait, or `enough` do, but no longer than the last transaction took. `came` is notified
-/// whenever `waiting` grows.
-pub(super) async fn gather(last: Ended, enough: usize, waiting: impl Fn() -> usize, came: &Notify) {
+/// Pauses until three quarters of all senders wait, or `enough` do, but no longer than the last transaction took.
+/// `queued` is notified whenever `waiting` grows.
+pub(super) async fn gather(last: Ended, enough: usize, waiting: impl Fn() -> usize, queued: &Notify) {
     let senders = last.senders + waiting();
     if senders < SENDERS_MIN {
         return;
     }
-    let wanted = enough.min(senders * 3 / 4);
+    let target = enough.min(senders * 3 / 4);
     let filled = async {
-        while waiting() < wanted {
-            came.notified().await;
+        while waiting() < target {
+            queued.notified().await;
         }
     };
     tokio::time::timeout(last.took.min(PAUSE_MAX), filled).await.unwrap_or_default();
@@ -45,18 +46,20 @@ mod tests {
 
     /// The pause in ms, while one more finish comes every millisecond until there are `most`.
     async fn pause(answered: usize, waiting: usize, most: usize, took_ms: u64) -> u128 {
-        let (waiting, came, began) = (Cell::new(waiting), Notify::new(), Instant::now());
+        let waiting = Cell::new(waiting);
+        let queued = Notify::new();
+        let began = Instant::now();
         let send = async {
             while waiting.get() < most {
                 sleep(Duration::from_millis(1)).await;
                 waiting.set(waiting.get() + 1);
-                came.notify_one();
+                queued.notify_one();
             }
             std::future::pending().await
         };
         let last = Ended { senders: answered, took: Duration::from_millis(took_ms) };
         tokio::select! {
-            () = gather(last, 100, || waiting.get(), &came) => began.elapsed().as_millis(),
+            () = gather(last, 100, || waiting.get(), &queued) => began.elapsed().as_millis(),
             () = send => unreachable!(),
         }
     }

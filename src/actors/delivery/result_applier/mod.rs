@@ -1,10 +1,11 @@
 //! ResultApplier: applies each verified finish exactly once. It parses no callback and answers none.
 //!
-//! Boundary: committed, not yet answered (2xx or XACK).
+//! Boundary: the verdict is committed, but the callback is not yet answered, or the buffered entry not acknowledged.
 //! Takes: `ApplyResults` of verified finishes, and finishes buffered in the `results` stream.
 //! Leaves: one transaction per batch: inbox row, verdict, counters, the outbox event; then the answer, or the ack.
 //! If it dies here: the finish is sent or delivered again, and the inbox and the submission's state make it harmless.
-//! Poison: a batch that fails is applied one by one; a finish that PostgreSQL refuses because of its data becomes a dead letter.
+//! Poison: a batch that fails is applied one by one; a finish that PostgreSQL refuses because of its data becomes a
+//! dead letter.
 
 mod buffered;
 mod gather;
@@ -26,6 +27,7 @@ use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, 
 use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 
+use self::buffered::NextRead;
 pub(in crate::actors) use self::buffered::from_stream;
 use self::gather::{Ended, gather};
 use crate::actors::{ApplyResults, Effect, Engine, NotApplied, policy};
@@ -33,18 +35,15 @@ use crate::actors::{ApplyResults, Effect, Engine, NotApplied, policy};
 /// The actor's name.
 pub const NAME: &str = "ResultApplier";
 /// The number of concurrent transactions.
-const AT_ONCE: usize = 2;
-/// A pass begins no transaction after this.
-const PASS: Duration = Duration::from_secs(1);
+const TRANSACTIONS_MAX: usize = 2;
+/// A pass that has run for this long begins no further transaction.
+const PASS_DURATION: Duration = Duration::from_secs(1);
 /// The polling interval of the results stream.
 const BUFFER_POLL: Duration = Duration::from_millis(500);
-/// Bodies in one transaction, bytes; a single one may be bigger.
+/// The most bytes of bodies in one transaction; a single body may be bigger.
 const BATCH_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// The cursor at the start of a pending list.
-const START: &str = "0";
-
-/// Its supervision policy.
+/// The actor's supervision policy.
 pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
     let mut policy = policy(NAME, Escalation::EndProcess);
     policy.passes.idle = BUFFER_POLL;
@@ -63,17 +62,23 @@ pub struct ResultApplier {
 
 type Answer = oneshot::Sender<Result<Vec<Effect>, NotApplied>>;
 
+/// The finishes of one `ApplyResults` message, and the channel on which its sender waits.
+struct Waiting {
+    finishes: Vec<Incoming>,
+    answer: Answer,
+}
+
 /// The finishes that wait for the next transaction. Their senders or the stream still hold a copy.
 pub struct ApplyQueue {
     engine: Arc<Engine>,
-    waiting: RefCell<VecDeque<(Vec<Incoming>, Answer)>>,
+    waiting: RefCell<VecDeque<Waiting>>,
     /// Notified when a finish is queued.
-    came: Notify,
+    queued: Notify,
     buffer_polled_at: RefCell<Option<Instant>>,
-    /// The cursor for rereading this consumer's pending list; `None`: the reread is complete.
-    reread_after: RefCell<Option<String>>,
-    /// Some entries were read but not applied, so the pending list must be reread after the new entries.
-    left_over: Cell<bool>,
+    next_read: RefCell<NextRead>,
+    /// Whether buffered entries were read but not applied. If so, the pending list must be reread after the new
+    /// entries.
+    has_unapplied: Cell<bool>,
     /// The number of entries per read. It halves after each failure, down to one: Redis cannot return 200 bodies of 10
     /// MiB in time, so that read would fail for ever.
     read_count: Cell<usize>,
@@ -86,17 +91,17 @@ impl ApplyQueue {
             read_count: Cell::new(engine.config.pace.batch),
             engine,
             waiting: RefCell::default(),
-            came: Notify::new(),
+            queued: Notify::new(),
             buffer_polled_at: RefCell::default(),
-            reread_after: RefCell::new(Some(START.to_owned())),
-            left_over: Cell::default(),
+            next_read: RefCell::new(NextRead::all_pending()),
+            has_unapplied: Cell::default(),
         }
     }
 
     /// One pass: applies the queued finishes, then polls the results stream. New finishes do not wait for Redis, which
     /// may hang for seconds.
     pub async fn pass(&self) -> anyhow::Result<Progress> {
-        self.apply_what_waits().await?;
+        self.apply_queued().await?;
         if !self.waiting.borrow().is_empty() {
             return Ok(Progress::More);
         }
@@ -104,61 +109,65 @@ impl ApplyQueue {
         if !is_due {
             return Ok(Progress::Idle);
         }
-        let has_looked = Notify::new();
-        let look = async {
+        let poll_ended = Notify::new();
+        let poll_buffer = async {
             let progress = self.apply_buffered().await;
-            has_looked.notify_one();
+            poll_ended.notify_one();
             progress
         };
         let serve = async {
             loop {
                 tokio::select! {
-                    () = has_looked.notified() => return anyhow::Ok(()),
-                    () = self.came.notified() => self.apply_what_waits().await?,
+                    () = poll_ended.notified() => return anyhow::Ok(()),
+                    () = self.queued.notified() => self.apply_queued().await?,
                 }
             }
         };
-        let (progress, served) = tokio::join!(look, serve);
+        let (progress, served) = tokio::join!(poll_buffer, serve);
         served.and(progress)
     }
 
     /// Applies queued finishes, including those that arrive meanwhile. A second transaction may run while one waits for
     /// the disk, but only for many finishes, because a small batch costs as much as a large one.
-    async fn apply_what_waits(&self) -> anyhow::Result<()> {
-        let until = Instant::now() + PASS;
+    async fn apply_queued(&self) -> anyhow::Result<()> {
+        let until = Instant::now() + PASS_DURATION;
         let mut running = FuturesUnordered::new();
         let mut failure = None;
-        let (many, waiting) = (self.engine.config.pace.batch / 2, || self.waiting.borrow().len());
+        let many = self.engine.config.pace.batch / 2;
+        let waiting = || self.waiting.borrow().len();
         loop {
             let is_worth_it = running.is_empty() || waiting() >= many;
-            if failure.is_none() && is_worth_it && running.len() < AT_ONCE && Instant::now() < until {
+            if failure.is_none() && is_worth_it && running.len() < TRANSACTIONS_MAX && Instant::now() < until {
                 let waiting = self.take();
                 if !waiting.is_empty() {
-                    running.push(self.apply_waiting(waiting));
+                    running.push(self.apply_and_answer(waiting));
                 }
             }
             tokio::select! {
                 ended = running.next() => match ended {
-                    Some(Ok(last)) if running.is_empty() => gather(last, many, waiting, &self.came).await,
+                    Some(Ok(last)) if running.is_empty() => gather(last, many, waiting, &self.queued).await,
                     Some(ended) => failure = failure.or(ended.err()),
                     None => return failure.map_or(Ok(()), Err),
                 },
-                () = self.came.notified() => {}
+                () = self.queued.notified() => {}
             }
         }
     }
 
-    fn take(&self) -> Vec<(Vec<Incoming>, Answer)> {
+    /// Takes the finishes of the next transaction out of the queue, oldest first.
+    fn take(&self) -> Vec<Waiting> {
         let mut queue = self.waiting.borrow_mut();
-        let (mut taken, mut count, mut bytes) = (Vec::new(), 0, 0);
-        while let Some((next, answer)) = queue.pop_front() {
-            if answer.is_closed() {
+        let mut taken = Vec::new();
+        let mut count = 0;
+        let mut bytes = 0;
+        while let Some(next) = queue.pop_front() {
+            if next.answer.is_closed() {
                 // The caller has timed out: the finish was buffered in Redis, or the judge retries.
                 continue;
             }
-            count += next.len();
-            bytes += next.iter().map(|incoming| incoming.body.len()).sum::<usize>();
-            taken.push((next, answer));
+            count += next.finishes.len();
+            bytes += next.finishes.iter().map(|incoming| incoming.body.len()).sum::<usize>();
+            taken.push(next);
             if count >= self.engine.config.pace.batch || bytes >= BATCH_BYTES_MAX {
                 break;
             }
@@ -166,14 +175,22 @@ impl ApplyQueue {
         taken
     }
 
-    async fn apply_waiting(&self, waiting: Vec<(Vec<Incoming>, Answer)>) -> anyhow::Result<Ended> {
-        let (began, senders) = (Instant::now(), waiting.len());
-        let (batches, mut answers): (Vec<Vec<Incoming>>, Vec<Answer>) = waiting.into_iter().unzip();
-        let sizes: Vec<usize> = batches.iter().map(Vec::len).collect();
-        let all: Vec<Incoming> = batches.into_iter().flatten().collect();
+    /// Applies one batch, and answers each sender with the effects of its own finishes.
+    async fn apply_and_answer(&self, waiting: Vec<Waiting>) -> anyhow::Result<Ended> {
+        let began = Instant::now();
+        let senders = waiting.len();
+        let mut all = Vec::new();
+        let mut sizes = Vec::with_capacity(senders);
+        let mut answers = Vec::with_capacity(senders);
+        for Waiting { finishes, answer } in waiting {
+            sizes.push(finishes.len());
+            all.extend(finishes);
+            answers.push(answer);
+        }
         let applied = tokio::select! {
             applied = self.apply(&all) => applied,
-            // All callers have timed out, so every finish will arrive again. Applying it now would only cause a duplicate.
+            // All callers have timed out, so every finish will arrive again. Applying it now would only cause a
+            // duplicate.
             _ = join_all(answers.iter_mut().map(Answer::closed)) => anyhow::bail!("all callers timed out"),
         };
         match applied {
@@ -182,12 +199,9 @@ impl ApplyQueue {
                 let mut effects = effects.into_iter();
                 for (size, answer) in sizes.into_iter().zip(answers) {
                     let own: Option<Vec<Effect>> = effects.by_ref().take(size).collect();
+                    let own = own.ok_or_else(|| NotApplied("this finish failed while others succeeded".to_owned()));
                     // A caller that has timed out gets no answer; the effect is committed anyway.
-                    drop(
-                        answer.send(
-                            own.ok_or_else(|| NotApplied("this finish failed while others succeeded".to_owned())),
-                        ),
-                    );
+                    drop(answer.send(own));
                 }
                 Ok(Ended { senders, took: began.elapsed() })
             }
@@ -229,15 +243,15 @@ impl Handler<ApplyResults> for ResultApplier {
 
     fn handle(&mut self, ApplyResults { incoming, limit }: ApplyResults, _: &mut Self::Context) -> Self::Result {
         let (answer, answered) = oneshot::channel();
-        self.queue.waiting.borrow_mut().push_back((incoming, answer));
-        self.queue.came.notify_one();
+        self.queue.waiting.borrow_mut().push_back(Waiting { finishes: incoming, answer });
+        self.queue.queued.notify_one();
         self.handle.wake();
         // Callbacks are accepted until the end of the drain. The loop has stopped by then, so each message runs its own
         // transaction.
         let alone = self.handle.draining().then(|| Rc::clone(&self.queue));
         let answered = async move {
             if let Some(queue) = alone
-                && let Err(error) = queue.apply_what_waits().await
+                && let Err(error) = queue.apply_queued().await
             {
                 log::debug!("{NAME}: while draining: {error}");
             }

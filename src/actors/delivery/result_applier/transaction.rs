@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use judge_relay_base::jitter;
 use judge_relay_base::telemetry::METRICS;
-use judge_relay_protocol::controller::limit::News;
+use judge_relay_protocol::controller::limit::{News, Start};
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::dead_letters::DeadEntry;
 use judge_relay_store::results::{self, Incoming, ResultRules, Via};
@@ -15,7 +15,8 @@ use tokio::time::Instant;
 use super::{ApplyQueue, Effect, NAME};
 use crate::actors::{CallbackNews, isolation};
 
-/// A transaction that takes longer is waiting for a lock. The limit applies to the batch, and then to each finish alone.
+/// A transaction that takes longer is waiting for a lock. The limit applies to the batch, and then to each finish
+/// alone.
 const TRANSACTION_LIMIT: Duration = Duration::from_secs(5);
 /// The limit grows by a second per MiB, up to this maximum, which fits into a pass.
 const TRANSACTION_LIMIT_MAX: Duration = Duration::from_secs(15);
@@ -26,7 +27,8 @@ impl ApplyQueue {
         ResultRules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max }
     }
 
-    /// Applies finishes together, or one by one if that fails. `None`: this finish must be tried again. Errors: an outage.
+    /// Applies finishes together, or one by one if that fails. The result has `None` for a finish that must be tried
+    /// again. An error means that PostgreSQL is unavailable.
     pub async fn apply(&self, incoming: &[Incoming]) -> StoreResult<Vec<Option<Effect>>> {
         if incoming.len() > 1 {
             match self.transaction(incoming).await {
@@ -35,8 +37,8 @@ impl ApplyQueue {
             }
         }
         let mut all = Vec::with_capacity(incoming.len());
-        for one in incoming {
-            all.push(self.apply_alone(one).await?);
+        for finish in incoming {
+            all.push(self.apply_alone(finish).await?);
         }
         Ok(all)
     }
@@ -60,22 +62,18 @@ impl ApplyQueue {
         }
     }
 
+    /// Applies the finishes in one transaction, then wakes the actors that have work because of it.
     async fn transaction(&self, incoming: &[Incoming]) -> StoreResult<Vec<Effect>> {
-        let (pool, started, rules) = (&self.engine.pool, Instant::now(), self.rules());
+        let pool = &self.engine.pool;
+        let started = Instant::now();
+        let rules = self.rules();
         let work = results::apply(pool, incoming, &rules, jitter::fraction());
         let done = isolation::limited(pool, transaction_limit(incoming), work).await?;
         METRICS.apply_seconds.observe(started.elapsed().as_secs_f64());
         let ended = self.count(incoming, &done.applied);
-        let unannounced: HashSet<_> = done.starts.iter().map(|start| start.judge_id).collect();
-        let is_bare = |(one, applied): (&Incoming, &Applied)| {
-            u32::from(
-                matches!(applied, Applied::Verdict(_))
-                    && one.via == Via::Callback
-                    && unannounced.contains(&one.judge_id.0),
-            )
-        };
-        let bare_verdicts = incoming.iter().zip(&done.applied).map(is_bare).sum();
-        let (addresses, has_starts) = (&self.engine.addresses, !done.starts.is_empty());
+        let bare_verdicts = count_bare_verdicts(incoming, &done.applied, &done.starts);
+        let addresses = &self.engine.addresses;
+        let has_starts = !done.starts.is_empty();
         let news = News { bare_verdicts, starts: done.starts, ..News::default() };
         addresses.callback_news.tell(CallbackNews { news, ended });
         if has_starts || ended > 0 {
@@ -86,27 +84,28 @@ impl ApplyQueue {
             addresses.poller.wake();
         }
         // A run logs no event that would end the wait for it.
-        if incoming.iter().any(|one| one.submission.is_run()) {
+        if incoming.iter().any(|finish| finish.submission.is_run()) {
             self.engine.logged.notify_one();
         }
         METRICS.results_not_kept_total.inc_by(done.not_kept as u64);
-        for (one, applied) in incoming.iter().zip(&done.applied) {
+        for (finish, applied) in incoming.iter().zip(&done.applied) {
             if *applied == Applied::Unknown {
-                self.engine.evidence.note_unknown(one.submission, "callback");
+                self.engine.evidence.note_unknown(finish.submission, "callback");
             }
         }
         Ok(done.applied.into_iter().map(Effect::Applied).collect())
     }
 
-    /// Counts what was done, and returns how many attempts it has ended.
+    /// Counts the effects in the metrics, and returns how many attempts they have ended.
     fn count(&self, incoming: &[Incoming], applied: &[Applied]) -> usize {
         let ended = applied.iter().filter(|applied| applied.has_effect()).count();
-        for (finish, one) in incoming.iter().zip(applied) {
-            METRICS.results_total.with_label_values(&[one.disposition()]).inc();
-            if matches!(one, Applied::Future | Applied::Unknown) && !finish.submission.is_run() {
+        for (finish, effect) in incoming.iter().zip(applied) {
+            METRICS.results_total.with_label_values(&[effect.disposition()]).inc();
+            if matches!(effect, Applied::Future | Applied::Unknown) && !finish.submission.is_run() {
                 log::error!(
-                    "a result for a judging that PostgreSQL does not know was stored as `{}`; see `judge-relay data-loss list`",
-                    one.disposition()
+                    "a result for a judging that PostgreSQL does not know was stored as `{}`; \
+                     see `judge-relay data-loss list`",
+                    effect.disposition()
                 );
             }
         }
@@ -130,7 +129,21 @@ impl ApplyQueue {
     }
 }
 
+/// Counts the verdicts whose job sent no update before its finish. They suggest that updates do not get through.
+/// `starts` lists the jobs whose start became known only through their finish.
+fn count_bare_verdicts(incoming: &[Incoming], applied: &[Applied], starts: &[Start]) -> u32 {
+    let unannounced: HashSet<_> = starts.iter().map(|start| start.judge_id).collect();
+    let mut count = 0;
+    for (finish, applied) in incoming.iter().zip(applied) {
+        let is_direct_verdict = matches!(applied, Applied::Verdict(_)) && finish.via == Via::Callback;
+        if is_direct_verdict && unannounced.contains(&finish.judge_id.0) {
+            count += 1;
+        }
+    }
+    count
+}
+
 fn transaction_limit(incoming: &[Incoming]) -> Duration {
-    let mebibytes = incoming.iter().map(|one| one.body.len()).sum::<usize>() >> 20;
+    let mebibytes = incoming.iter().map(|finish| finish.body.len()).sum::<usize>() >> 20;
     (TRANSACTION_LIMIT + Duration::from_secs(mebibytes as u64)).min(TRANSACTION_LIMIT_MAX)
 }
