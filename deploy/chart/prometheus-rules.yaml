@@ -395,7 +395,7 @@ groups:
         annotations:
           summary: Results came for submissions or generations that PostgreSQL does not know
           action: >-
-            PostgreSQL has probably failed over and lost its last seconds. The results are kept in the table "results". Let the judge submit again what it
+            PostgreSQL has probably failed over and lost its last seconds. The results are kept in the table "results". Let your site submit again what it
             misses, with the same keys; rejudge what has a "future" result.
 
       - alert: JudgeRelayResultsSpilled

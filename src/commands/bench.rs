@@ -16,13 +16,13 @@ const LOG: &str = "error";
 
 /// The end of `--help`: the baseline of each part.
 pub(super) const HELP: &str = "\
-PostgreSQL and Redis must be installed. Each part starts its own stores, fake controller and replicas.
-The fake controller takes 32 callbacks at once and judges in no time: end to end is the speed of this service, not of a judge.
+PostgreSQL and Redis must be installed. Each part starts its own stores, fake judge and replicas.
+The fake judge takes 32 callbacks at once and judges in no time: end to end is the speed of this service, not of a judge.
 
 Each figure has a baseline (`floor` in the output): the same work done in the simplest fast way, in alternating rounds:
   relay         claim, append and mark 200 events at a time in one loop
   dispatch      an HTTP client that signs and posts, without any store
-  callbacks     the same effects by plain SQL, 100 rows a statement, 4 connections, beside 400 callbacks at a time; at a real controller's
+  callbacks     the same effects by plain SQL, 100 rows a statement, 4 connections, beside 400 callbacks at a time; at heng-controller's
                 pace one row a statement
   apply         the same effects by plain SQL, 200 rows a statement, 1 connection
   submit        an HTTP server that inserts a row a request and checks nothing; batches: 100 rows a statement, 4 connections
@@ -31,7 +31,7 @@ Each figure has a baseline (`floor` in the output): the same work done in the si
   import        inserts into a copy of the table submissions with its indexes, 1,000 rows a statement; one round
   end-to-end    the SQL of a submission's life alone, 100 rows a statement, 4 connections
   idle-latency  the same SQL, a row a statement
-  judger        the same sandbox called directly; this part runs real programs, without the fake controller
+  judger        the same sandbox called directly; this part runs real programs, without the fake judge
   backlog       the service's own statements in empty tables
   bloat         the same load for as long without the transaction
 `idle`, `memory` and `desk` (dashboard latency) have no baseline.
@@ -75,7 +75,7 @@ pub(super) struct Arguments {
     /// backlog: rows of finished submissions, seven per submission.
     #[arg(long, value_name = "ROWS", default_value_t = 10_000_000, value_parser = clap::value_parser!(u32).range(0..=1_000_000_000))]
     finished: u32,
-    /// memory: jobs at the controller.
+    /// memory: jobs at the judge.
     #[arg(long, value_name = "JOBS", default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     in_flight: u32,
     /// bloat: how long the transaction is held open.

@@ -19,7 +19,7 @@ pub(super) struct FakeControllerOptions {
     /// The address to listen on; port 0 picks a free port.
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:8081")]
     listen: SocketAddr,
-    /// The path prefix of every route, like the one that a proxy adds to the real controller.
+    /// The path prefix of every route, like the one that a proxy adds to heng-controller.
     #[arg(long, value_name = "PATH", default_value = "/c/v1")]
     prefix: String,
     /// Scales retry delays and judging times: 1 is real time (failed callbacks are retried after 40 to 70 s), 0.01 is

@@ -74,7 +74,7 @@ struct Conditions {
     contest_id: Option<String>,
     /// In this course.
     course_id: Option<String>,
-    /// With this id of the judge's own. Repeat the parameter, up to 100 times, to match any of several.
+    /// With this id of the site's own. Repeat the parameter, up to 100 times, to match any of several.
     #[param(schema_with = one_or_many_ids)]
     external_id: Option<String>,
     /// In this lane.

@@ -34,7 +34,7 @@ pub fn document() -> serde_json::Value {
     modifiers(&Bearer),
     tags(
         (name = "submissions", description = "Creating and reading submissions"),
-        (name = "cutover", description = "Moving a judge from another pipeline"),
+        (name = "cutover", description = "Moving a site from another pipeline"),
         (name = "events", description = "Events for the site's back end"),
         (name = "operators", description = "Operator actions; each is recorded in the audit log"),
         (name = "tokens", description = "Bearer tokens and their roles"),

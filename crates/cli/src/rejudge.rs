@@ -166,7 +166,8 @@ struct BatchArguments {
     /// Maximum number of the batch's rejudges in progress at once.
     #[arg(long, default_value_t = OPEN_DEFAULT, value_parser = clap::value_parser!(i32).range(1..=i64::from(OPEN_MAX)))]
     open_max: i32,
-    /// Rejudge without changing the current verdicts. `diff` then shows what would change; finish with `apply` or `cancel`.
+    /// Make a comparison: rejudge without changing the current verdicts.
+    /// `diff` then shows what would change; finish with `apply` or `cancel`.
     #[arg(long)]
     shadow: bool,
     /// With --shadow: judge each submission N times, to find unstable verdicts. The last run's verdict is applied.

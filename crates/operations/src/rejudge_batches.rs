@@ -46,7 +46,8 @@ command! {
         /// Maximum number of the batch's rejudges in progress at once; default 1000.
         #[schema(minimum = 1, maximum = 100_000)]
         pub open_max: Option<i32>,
-        /// Rejudge without changing the current verdicts. Review the differences, then apply or cancel the batch.
+        /// Make a comparison: rejudge without changing the current verdicts. Review the differences, then apply or
+        /// cancel the batch.
         pub shadow: Option<bool>,
         /// With `shadow`: judge each submission this many times, to find unstable verdicts; default 1. The last run's verdict is applied.
         #[schema(minimum = 1, maximum = 20)]

@@ -103,7 +103,7 @@ fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
         browser.press("[data-facet='change=loses_accepted']").await;
         until_rows(dashboard, "1 2").await;
         browser.press("a.new-verdict").await;
-        browser.until_it_says("This is a shadow.").await;
+        browser.until_it_says("This is a hidden submission").await;
         browser.until("document.querySelector('#source pre') && !document.querySelector('main form.act')").await;
 
         dashboard.go("rejudges").await;

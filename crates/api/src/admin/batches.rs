@@ -31,11 +31,11 @@ use crate::query::Query;
 pub struct BatchAnswer {
     /// Its id.
     pub id: Uuid,
-    /// running, paused, cancelled or done. A comparison can also be compared (all items are rejudged; apply or cancel
+    /// running, paused, cancelled or done. A comparison can also be `compared` (all items are rejudged; apply or cancel
     /// it) or applying.
     #[schema(value_type = String, example = "running")]
     pub state: OrUnknown<BatchState>,
-    /// Whether the current verdicts stay unchanged until the batch is applied.
+    /// Whether the batch is a comparison: the current verdicts stay unchanged until it is applied.
     pub shadow: bool,
     /// How often each submission is judged.
     pub repeat: i32,

@@ -30,7 +30,7 @@ labels! {
     NeedsSharedControls "These controls affect all tenants, so your token needs a right for them. An administrator gives it with the option `--shared-controls` of `judge-relay tokens set`." "这些操作会影响所有租户，令牌需要单独授权。管理员可用 `judge-relay tokens set` 的 `--shared-controls` 选项授权。"
     Expires "Expires" "过期时间"
     Expired "Expired" "已过期"
-    TokenIsAClients "This token is for the judge's back end. Use one of the role viewer, operator or admin." "这个令牌供评测后端使用。请使用只读用户、操作员或管理员角色的令牌。"
+    TokenIsAClients "This token is for your site's back end. Use one of the role viewer, operator or admin." "这个令牌供网站后端使用。请使用只读用户、操作员或管理员角色的令牌。"
     TokenCannotBeChecked "The token cannot be checked: PostgreSQL does not answer. Try again in a moment." "无法验证令牌：PostgreSQL 没有响应。请稍后再试。"
     StoreIsAway "Nothing can be shown until it does. Submissions that were received are safe; results of the judge are kept until then. Check PostgreSQL and the network." "在它恢复之前无法显示任何内容。已接收的提交是安全的，评测结果会一直保留。请检查 PostgreSQL 及其网络连接。"
     TryAgain "Try again" "重试"

@@ -23,5 +23,5 @@ labels! {
     CutoverNew "Here" "本系统"
     CutoverMilliseconds "{} ms" "{} 毫秒"
     CutoverNoDifferences "No differences." "没有差异。"
-    IsShadow "This is a shadow. It is judged for comparison, and its verdict does not count." "这是影子提交，仅用于对比，其结果不计入统计。"
+    IsShadow "This is a hidden submission of a cutover, a comparison or a verification. Its verdict does not count." "这是用于迁移、比较或题目验证的隐藏提交，其结果不计入统计。"
 }

@@ -1,4 +1,4 @@
-//! Benchmarks the service with private stores and a fake controller, against baselines from the same run. The output
+//! Benchmarks the service with private stores and a fake judge, against baselines from the same run. The output
 //! calls a baseline `floor`.
 //!
 //! Only ratios to the baselines are comparable across machines. The tables are verified afterwards, and a bench that
@@ -54,9 +54,9 @@ const CONTROLLER_CALLBACKS_PER_SECOND: f64 = 425.0;
 pub enum BenchPart {
     /// How fast committed events leave PostgreSQL for their stream.
     Relay,
-    /// How fast stream entries become jobs at the controller.
+    /// How fast stream entries become jobs at the judge.
     Dispatch,
-    /// How fast callbacks are answered, and how soon at a real controller's pace.
+    /// How fast callbacks are answered, and how soon at heng-controller's pace.
     Callbacks,
     /// How fast results take effect, without HTTP.
     Apply,
@@ -76,7 +76,7 @@ pub enum BenchPart {
     IdleLatency,
     /// The cost of an idle replica.
     Idle,
-    /// Memory of a replica with many jobs at the controller.
+    /// Memory of a replica with many jobs at the judge.
     Memory,
     /// How fast claims and effects are in full tables.
     Backlog,
@@ -107,7 +107,7 @@ pub struct BenchSettings {
     pub submissions: usize,
     /// Submissions one after another.
     pub single: usize,
-    /// Callbacks at a real controller's pace.
+    /// Callbacks at heng-controller's pace.
     pub paced: usize,
     /// Rounds, each with its baseline; their median counts.
     pub rounds: usize,
@@ -117,7 +117,7 @@ pub struct BenchSettings {
     pub pending: usize,
     /// Rows of finished submissions in the full tables.
     pub finished: usize,
-    /// Jobs at the controller whose memory is measured.
+    /// Jobs at the judge whose memory is measured.
     pub in_flight: usize,
     /// Rows of the imported file.
     pub imported: usize,

@@ -79,7 +79,7 @@ fn section(page: &mut String, drill: &DrillReport) {
     let (class, word) = outcome(drill.ok);
     write!(
         page,
-        "<details id=\"{0}\"{1}>\n<summary><h2>{0}</h2> {2}</summary>\n<p>{3}.</p>\n<p class=\"{class}\">{word}</p>\n\
+        "<details id=\"{0}\"{1}>\n<summary><h2>{0}</h2> {2}</summary>\n<p>{3}</p>\n<p class=\"{class}\">{word}</p>\n\
          <p>Seed {4}, {5} replicas, {6} submissions, {7} judged, {8} parked.</p>\n",
         drill.drill,
         if drill.ok { "" } else { " open" },

@@ -89,7 +89,7 @@ impl SystemStatus {
     pub fn with_judger(&self, status: JudgerStatus, at: Time, now: Time) -> SystemStatus {
         let mut starts = self.starts.clone();
         starts.hear(&status.start_id, Duration::from_millis(status.uptime_ms), now);
-        // While several workers answer, one that is empty says nothing about the jobs of the others.
+        // While several judgers answer, one that is empty says nothing about the jobs of the others.
         let is_empty = [status.queued, status.running, status.undelivered] == [0; 3] && !starts.are_concurrent(now);
         let lists_jobs = status.features.has(Feature::Jobs) && !starts.are_concurrent(now);
         let judger = |sandbox: &SandboxStatus| Judger {

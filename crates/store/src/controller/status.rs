@@ -55,7 +55,7 @@ pub struct ControllerStatus {
     pub updates_missing: bool,
     /// Jobs that were sent and have not started.
     pub unstarted: usize,
-    /// The connected workers. Null without a current status, like the next two fields; heng-controller gives it only to
+    /// The judger's sandboxes, or heng-controller's workers. Null without a current status, like the next two fields; heng-controller gives it only to
     /// the observer key.
     pub judgers: Option<Vec<Judger>>,
     /// Callers see it as a problem of the status.

@@ -46,7 +46,7 @@ pub struct WebhookDelivery {
     pub event_id: Uuid,
     /// The event's type.
     pub event_type: String,
-    /// `submission`, or a type of the judge's own.
+    /// `submission`, or a type of the site's own.
     pub aggregate_type: String,
     /// The id of the submission or other aggregate.
     pub aggregate_id: String,

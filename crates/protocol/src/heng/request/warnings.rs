@@ -1,4 +1,4 @@
-//! What the judge accepts in a request, but a judger cannot judge or would judge otherwise than its author meant.
+//! What heng-controller accepts in a request, but a worker cannot judge or would judge otherwise than its author meant.
 //!
 //! Such a request is still stored: refusing it would lose the submission, and a rejudge with a patch can mend it.
 
