@@ -207,12 +207,15 @@ pub const VARIABLES: &[Variable] = &[
         "Redis: redis://host:6379/0, rediss:// for verified TLS; with Sentinels redis+sentinel://host:26379,host:26379/name/0",
     ),
     required("HENG_BASE_URL", "the judger or heng-controller, with its prefix: http://controller.judge.svc:8080/c/v1"),
-    required("HENG_AK", "access key at the judge, role user"),
+    required(
+        "HENG_AK",
+        "access key at the judge: the judger's own HENG_AK, or a key of heng-controller with the role user",
+    ),
     required("HENG_SK", "secret key of that access key"),
     required("BASE_URL", "this service as the judge reaches it; its host needs a dot or an IP address"),
     required(
         "JUDGE_RELAY_CALLBACK_KEYS",
-        "id:secret,id:secret of the callback tags; the first signs, all verify; secrets of 32 bytes or more",
+        "keys for callback URLs, as id:secret,id:secret; the first signs, all verify; secrets of 32 bytes or more",
     ),
     optional("PGPASSWORD", "", "password for PostgreSQL, unless DATABASE_URL has one"),
     optional(
@@ -239,7 +242,11 @@ pub const VARIABLES: &[Variable] = &[
         "",
         "the judge's own prefix, such as /c/v1, if a proxy rewrites the path of HENG_BASE_URL",
     ),
-    optional("JUDGE_RELAY_ADMIN_TOKEN", "", "first administrator's bearer token, 32 characters or more; or new,old"),
+    optional(
+        "JUDGE_RELAY_ADMIN_TOKEN",
+        "",
+        "the environment's administrator token, 32 characters or more; during a rotation two, as new,old",
+    ),
     optional("JUDGE_RELAY_ADMIN_TENANT", "default", "the tenant of that token"),
     optional(
         "JUDGE_RELAY_SECURE_COOKIES",
@@ -282,20 +289,28 @@ pub const VARIABLES: &[Variable] = &[
     optional("JUDGE_RELAY_HTTP_WORKERS", "2", "threads of the HTTP server"),
     optional("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}", "prefix of every Redis key"),
     optional("JUDGE_RELAY_MIGRATE", "true", "apply pending migrations at start"),
-    optional("JUDGE_RELAY_BATCH", "200", "rows per claim, script call and transaction (1..500)"),
-    optional("JUDGE_RELAY_LEASE_MS", "10000", "how long a claim on outbox rows lasts"),
-    optional("JUDGE_RELAY_DEDUP_TTL_MS", "600000", "how long a stream entry's deduplication key lives"),
+    optional("JUDGE_RELAY_BATCH", "200", "most outbox rows or results that are handled together (1..500)"),
+    optional(
+        "JUDGE_RELAY_LEASE_MS",
+        "10000",
+        "how long a replica may take to publish outbox rows before another one takes them",
+    ),
+    optional(
+        "JUDGE_RELAY_DEDUP_TTL_MS",
+        "600000",
+        "how long Redis remembers a published row, so that a repeat adds no second entry",
+    ),
     optional("JUDGE_RELAY_POLL_MS", "200", "interval between polls of the outbox; grows to 700 ms while it is empty"),
     optional("JUDGE_RELAY_IN_FLIGHT_CAP", "512", "most jobs at the judge, started or not, all replicas together"),
     optional(
         "JUDGE_RELAY_RESERVE_MIN",
         "1",
-        "smallest limit on unstarted jobs; raise it if other clients use the judge too",
+        "the limit on jobs that wait at the judge never falls below this; raise it if the judge has other clients",
     ),
     optional(
         "JUDGE_RELAY_LOST_AFTER_MS",
         "80000",
-        "a job without a callback is lost this long after a later job started; at most JUDGE_RELAY_DEADLINE_FLOOR_MS counts",
+        "a job without a callback is lost this long after a later job started; capped at JUDGE_RELAY_DEADLINE_FLOOR_MS",
     ),
     optional(
         "JUDGE_RELAY_CONTROLLER_TIMEOUT_MS",
@@ -312,14 +327,14 @@ pub const VARIABLES: &[Variable] = &[
     optional(
         "JUDGE_RELAY_DELIVERIES_MAX",
         "10",
-        "consecutive takeovers of an entry from dead replicas before its submission is parked",
+        "a submission is parked after it was taken over from dead replicas this many times in a row",
     ),
     optional("JUDGE_RELAY_RETRY_BASE_MS", "2000", "longest wait before the first retry"),
     optional("JUDGE_RELAY_RETRY_MAX_MS", "300000", "longest wait before any retry or probe"),
     optional(
         "JUDGE_RELAY_STREAK_MAX",
         "3",
-        "workers are blamed only for system errors of at least this many submissions",
+        "submissions that must have system errors before these count as the workers' fault and cost no attempt",
     ),
     optional("JUDGE_RELAY_DEADLINE_FACTOR", "3", "judging may take the sum of the CPU limits times this"),
     optional("JUDGE_RELAY_DEADLINE_QUEUE_MS", "600000", "allowance for the judge's own queue"),
@@ -402,7 +417,7 @@ pub const VARIABLES: &[Variable] = &[
     optional(
         "JUDGE_RELAY_HANG_AFTER_MS",
         "60000",
-        "an actor that makes no progress for this long is restarted; one pass may take a third of it",
+        "an actor that makes no progress for this long is restarted; one round of its work may take a third of it",
     ),
     optional(
         "JUDGE_RELAY_DRILLS",
