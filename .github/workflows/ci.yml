@@ -16,14 +16,12 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    # A fresh Debian, on which scripts/test installs what it needs. Privileged, because the judger's tests run bubblewrap.
+    # A fresh Debian, on which scripts/test installs what it needs. The container refuses user namespaces.
     container:
       image: debian:bookworm
-      options: --privileged --init --shm-size 5g
+      options: --init --shm-size 5g
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
-      # The runner's Ubuntu forbids user namespaces to programs without an AppArmor profile, also in a container.
-      - run: echo 0 > /proc/sys/kernel/apparmor_restrict_unprivileged_userns
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
@@ -31,12 +29,26 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: scripts/test
 
-  image:
+  compose:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: docker build --tag judge-relay --build-arg REVISION="$GITHUB_SHA" --build-arg SOURCE="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
-      - run: docker run --rm judge-relay --version
+      - name: Generate the secrets
+        run: |
+          for name in POSTGRES_PASSWORD HENG_SK CALLBACK_KEY JUDGER_SANDBOX_TOKEN JUDGE_RELAY_ADMIN_TOKEN; do
+            echo "$name=$(openssl rand -hex 32)"
+          done >.env
+      - name: Build both images
+        run: docker compose build --build-arg REVISION="$GITHUB_SHA" --build-arg SOURCE="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+      - run: docker compose up --wait --wait-timeout 300
+      - name: Judge a program in each language
+        run: RELAY=http://127.0.0.1:8080 TOKEN=$(sed -n 's/^JUDGE_RELAY_ADMIN_TOKEN=//p' .env) scripts/check-languages
+      - name: Check that no log shows a secret
+        run: |
+          docker compose logs >compose.log
+          if cut -d = -f 2 .env | grep --quiet --fixed-strings --file - compose.log; then exit 1; fi
+      - if: failure()
+        run: docker compose ps --all && docker compose logs --tail 200
