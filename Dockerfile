@@ -1,6 +1,12 @@
 # The image of the service, the judger and the commands: the binary, its licences, testlib.h and the system's certificate authorities.
 # It runs with a read-only root file system. Only /tmp must be writable, for uploads and for the judger, and the optional archive.
 
+# testlib 0.9.45 (MIT), for checkers that come without their own copy.
+# To use a testlib.h of your own in place of this download, build with --build-context testlib=FOLDER.
+FROM scratch AS testlib
+ADD --checksum=sha256:bb323e3c89285214966076e0d23d5a295c5f6126da7ff198c1276ddb95ecb1a0 \
+    https://raw.githubusercontent.com/MikeMirzayanov/testlib/1e4e8a24c79c6bad3becbdb5a332ffc352b7d5dd/testlib.h /
+
 FROM rust:1.95-slim-bookworm AS build
 WORKDIR /build
 # For scripts/licences.
@@ -18,19 +24,15 @@ RUN cargo build --profile dist --locked --no-default-features
 COPY scripts/licences scripts/
 RUN cargo fetch --locked && scripts/licences notices > THIRD-PARTY-NOTICES
 
-# testlib 0.9.45 (MIT), for checkers that come without their own copy.
-ADD --checksum=sha256:bb323e3c89285214966076e0d23d5a295c5f6126da7ff198c1276ddb95ecb1a0 --chmod=644 \
-    https://raw.githubusercontent.com/MikeMirzayanov/testlib/1e4e8a24c79c6bad3becbdb5a332ffc352b7d5dd/testlib.h ./
-
 FROM debian:bookworm-slim
-# For verified TLS towards PostgreSQL, Redis and the controller.
+# For verified TLS towards PostgreSQL, Redis and the judge.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends ca-certificates \
     && rm -rf /var/lib/apt/lists/*
 COPY --from=build /build/target/dist/judge-relay /usr/local/bin/judge-relay
 COPY LICENSE-APACHE LICENSE-MIT /usr/share/doc/judge-relay/
 COPY --from=build /build/THIRD-PARTY-NOTICES /usr/share/doc/judge-relay/
-COPY --from=build /build/testlib.h /usr/local/include/testlib.h
+COPY --from=testlib --chmod=644 /testlib.h /usr/local/include/testlib.h
 ENV JUDGER_TESTLIB=/usr/local/include/testlib.h
 
 # Docker gives a fresh volume the owner of the folder that it covers.
