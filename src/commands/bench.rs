@@ -31,7 +31,8 @@ Each figure has a baseline (`floor` in the output): the same work done in the si
   import        inserts into a copy of the table submissions with its indexes, 1,000 rows a statement; one round
   end-to-end    the SQL of a submission's life alone, 100 rows a statement, 4 connections
   idle-latency  the same SQL, a row a statement
-  judger        the same sandbox called directly; this part runs real programs, without the fake judge
+  judger        cases/s and a run: the same sandbox called directly; the time to a verdict: the program compiled and run
+                without a sandbox, one case after the other. This part runs real programs in the judger.
   backlog       the service's own statements in empty tables
   bloat         the same load for as long without the transaction
 `idle`, `memory` and `desk` (dashboard latency) have no baseline.

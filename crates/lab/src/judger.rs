@@ -62,6 +62,11 @@ impl PrivateJudger {
         Ok(PrivateJudger { process, address, log, _directory: directory })
     }
 
+    /// `None` while it is dead.
+    pub fn process_id(&self) -> Option<u32> {
+        self.process.process_id()
+    }
+
     /// The value for `HENG_BASE_URL`.
     pub fn base_url(&self) -> String {
         format!("http://{}/c/v1", self.address)

@@ -1,9 +1,9 @@
 //! Cases per second of real programs, and the time of one run: through the service and `judge-relay judger`, and in the
-//! same sandbox called directly.
+//! same sandbox called directly. The [`workloads`] add the time to a verdict.
 
 use std::time::{Duration, Instant};
 
-use anyhow::ensure;
+use anyhow::{Context, ensure};
 use clap::Parser;
 use judge_relay_judger::{Options, judge_directly};
 use serde_json::json;
@@ -13,7 +13,7 @@ use super::installation::{Installation, Plan};
 use super::load::{Clients, Job};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds};
-use super::{BenchSettings, ProgressSink, TENANT, median};
+use super::{BenchSettings, ProgressSink, TENANT, median, processor_time, workloads};
 use crate::judger::PrivateJudger;
 use crate::programs::{ONE_LINE, TRIVIAL};
 use crate::sql::{baseline, totals};
@@ -27,8 +27,10 @@ const RUNS_MAX: usize = 51;
 
 /// Both sides compile the program once for each submission, and use as many slots as this machine has cores.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let (count, slots) = (options.programs, std::thread::available_parallelism()?.to_string());
-    let languages = [TRIVIAL.language, ONE_LINE.language].join(",");
+    let count = options.programs;
+    let slots = std::thread::available_parallelism()?.to_string();
+    let languages = [TRIVIAL.language, ONE_LINE.language].into_iter().chain(workloads::languages());
+    let languages = languages.collect::<Vec<_>>().join(",");
     let arguments = ["--sandbox", &options.sandbox, "--slots", &slots, "--only-languages", &languages];
     let direct = Options::try_parse_from([&["judger"], &arguments[..]].concat())?;
     let mut judger = PrivateJudger::start(std::env::current_exe()?, &arguments, None)?;
@@ -50,16 +52,28 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
     };
     let directly = async |_| Ok(Effort::of(judge_directly(&direct, &request, count).await?.as_secs_f64()));
     let part = ("judger", "real programs, cases", count * CASES);
+    let judger_id = judger.process_id().context("the judger has ended")?;
+    let used_before_ms = processor_time::of_process(judger_id)?;
     let rounds = Rounds::run(part, options, progress, through_service, directly).await?;
+    let used_ms = processor_time::of_process(judger_id)? - used_before_ms;
 
     let totals = totals::read(&here.pool).await?;
-    let (found, wanted) = ([totals.verdicts.get("accepted").copied(), Some(totals.attempts)], count * options.rounds);
+    let found = [totals.verdicts.get("accepted").copied(), Some(totals.attempts)];
+    let wanted = count * options.rounds;
     ensure!(found == [i64::try_from(wanted).ok(); 2], "{found:?} accepted submissions and attempts, not {wanted}");
     let sandbox = if options.sandbox == "local" { "the local sandbox" } else { "go-judge" };
     let note = format!("{count} submissions in C with {CASES} cases each, {slots} slots of {sandbox}");
-    let mut figures = vec![rounds.speed().note(note).scale(count)];
+    let mut figures = vec![rounds.speed().note(note).scale(count), capacity(wanted * CASES, used_ms)];
     figures.extend(time_of_run(&clients, &direct, count.min(RUNS_MAX)).await?);
+    figures.extend(workloads::measure(&here, &clients, options, progress).await?);
     Ok(figures)
+}
+
+/// One thread of the judger drives all sandboxes, so the judger is at its limit when it uses a whole core.
+fn capacity(cases: usize, processor_ms: f64) -> Figure {
+    let per_second = cases as f64 * 1e3 / processor_ms.max(1.0);
+    Figure::alone("judger/fed_per_second", "  cases/s that one judger can feed", per_second)
+        .note("from the judger's own processor time for each case, without the sandbox and the programs")
 }
 
 /// Runs and direct calls take turns, so that other load on the machine affects both.

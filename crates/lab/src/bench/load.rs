@@ -15,6 +15,7 @@ use crate::variables::ADMIN_TOKEN;
 /// The size of a typical source, in bytes.
 const SOURCE_BYTES: usize = 1_500;
 const CASES: usize = 2;
+const VERDICT_LIMIT: Duration = Duration::from_secs(300);
 /// The time limit of a request, which may be a long poll.
 const TIMEOUT: Duration = Duration::from_secs(60);
 const READY_TIMEOUT: Duration = Duration::from_secs(5);
@@ -85,6 +86,21 @@ impl Clients {
         let answer = self.call(Request::post(&url).raw_body(body), 200).await?;
         let accepted = String::from_utf8_lossy(&answer.body).matches(r#""status":202"#).count();
         ensure!(accepted == wanted, "{accepted} of {wanted} items were accepted: {answer}");
+        Ok(())
+    }
+
+    /// Submits a program and waits for its verdict. Errors: that is not `accepted`.
+    pub(super) async fn judge(&self, body: &Value) -> anyhow::Result<()> {
+        let url = self.api.url(0, "/v1/submissions");
+        let key = uuid::Uuid::new_v4().to_string();
+        let mut answer = self.call(Request::post(&url).idempotency_key(&key).raw_body(body.to_string()), 202).await?;
+        let long_poll = format!("{url}/{}?wait=25", answer.json()["id"].as_str().unwrap_or_default());
+        let began = Instant::now();
+        while matches!(answer.json()["state"].as_str(), Some("pending" | "judging")) && began.elapsed() < VERDICT_LIMIT
+        {
+            answer = self.call(Request::get(&long_poll), 200).await?;
+        }
+        ensure!(answer.json()["verdict"] == "accepted", "a correct program was not accepted: {answer}");
         Ok(())
     }
 

@@ -32,6 +32,7 @@ mod rounds;
 mod submit;
 mod targets;
 mod waits;
+mod workloads;
 
 use clap::ValueEnum;
 pub use curve::{Axis, Curve, Point};

@@ -1,0 +1,110 @@
+//! The time from submitting a program to its verdict on an idle installation, for typical problems.
+
+mod bare;
+mod catalogue;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::ensure;
+use bare::Bare;
+use catalogue::{Check, WORKLOADS, Workload};
+use serde_json::json;
+
+use super::installation::Installation;
+use super::load::Clients;
+use super::report::Figure;
+use super::rounds::timed;
+use super::{BenchSettings, ProgressSink};
+
+const JURY_SOURCE: &str = "jury.c";
+
+/// The languages of the workloads that this machine can run.
+pub(super) fn languages() -> impl Iterator<Item = &'static str> {
+    let all = WORKLOADS.iter().map(|workload| &workload.language);
+    all.filter(|language| bare::is_installed(language)).map(|language| language.name)
+}
+
+pub(super) async fn measure(
+    here: &Installation,
+    clients: &Clients,
+    options: &BenchSettings,
+    progress: ProgressSink<'_>,
+) -> anyhow::Result<Vec<Figure>> {
+    let mut figures = Vec::new();
+    for workload in WORKLOADS {
+        if bare::is_installed(&workload.language) {
+            progress(workload.title);
+            figures.push(measure_one(here, clients, options, workload).await?);
+        } else {
+            progress(&format!("{}: left out, because {} is not installed", workload.title, workload.language.name));
+        }
+    }
+    Ok(figures)
+}
+
+async fn measure_one(
+    here: &Installation,
+    clients: &Clients,
+    options: &BenchSettings,
+    workload: &Workload,
+) -> anyhow::Result<Figure> {
+    // A small --count shortens the workloads by the same share.
+    let cases = (workload.cases * options.programs).div_ceil(BenchSettings::default().programs);
+    let problem = tempfile::tempdir()?;
+    let inputs = write_cases(workload, cases, problem.path())?;
+    upload(here, workload, problem.path())?;
+    let bare = Bare::new(workload)?;
+    let submission = json!({
+        "problem_id": workload.id,
+        "user_id": "bench",
+        "language": workload.language.name,
+        "source": workload.source,
+    });
+
+    let first = timed(clients.judge(&submission)).await?;
+    let mut judged_ms = Vec::new();
+    let mut bare_ms = Vec::new();
+    for _ in 0..options.rounds {
+        bare_ms.push(timed(async { bare.judge(&inputs) }).await? * 1e3);
+        judged_ms.push(timed(clients.judge(&submission)).await? * 1e3);
+    }
+    let id = format!("judger/{}_ms", workload.id);
+    let mut note = format!("the first submission, which fills the caches, took {first:.1} s");
+    if cases < workload.cases {
+        note.push_str(&format!("; only {cases} of the cases"));
+    }
+    Ok(Figure::in_rounds(&id, &format!("{}, ms", workload.title), judged_ms, bare_ms).note(note))
+}
+
+/// Returns the paths of the inputs.
+fn write_cases(workload: &Workload, cases: usize, folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let mut inputs = Vec::new();
+    for index in 0..cases {
+        let case = (workload.case)(index);
+        let input = folder.join(format!("{}.in", index + 1));
+        fs::write(&input, case.input)?;
+        fs::write(input.with_extension("out"), case.answer)?;
+        inputs.push(input);
+    }
+    Ok(inputs)
+}
+
+fn upload(here: &Installation, workload: &Workload, folder: &Path) -> anyhow::Result<()> {
+    let mut upload = Command::new(std::env::current_exe()?);
+    upload.env_clear().env("DATABASE_URL", here.postgres.url()).env("TMPDIR", std::env::temp_dir());
+    upload.args(["problems", "upload", workload.id]).arg(folder).args(["--time-limit-ms", "10000"]);
+    let jury = match workload.check {
+        Check::Comparison => None,
+        Check::Checker(source) => Some(("--checker", source)),
+        Check::Interactor(source) => Some(("--interactor", source)),
+    };
+    if let Some((option, source)) = jury {
+        fs::write(folder.join(JURY_SOURCE), source)?;
+        upload.args([option, JURY_SOURCE]);
+    }
+    let output = upload.output()?;
+    ensure!(output.status.success(), "the upload has failed: {}", String::from_utf8_lossy(&output.stderr));
+    Ok(())
+}
