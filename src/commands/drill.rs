@@ -31,7 +31,7 @@ pub(super) struct RunOptions {
     /// Names of drills; `drill list` shows them.
     #[arg(required_unless_present = "all", conflicts_with = "all", value_parser = named)]
     names: Vec<&'static Drill>,
-    /// Run every drill. None starts if software for one of them is missing.
+    /// Run every drill. What they need is checked before the first one starts.
     #[arg(long)]
     all: bool,
     /// Random seed. The same seed injects the same faults in the same order.

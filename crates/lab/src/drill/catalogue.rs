@@ -76,8 +76,11 @@ impl Drill {
         }
     }
 
-    /// What this build lacks for it, and how to get it.
+    /// Why `--all` leaves this drill out, and how to change that.
     pub fn lacks(&self) -> Option<&'static str> {
+        if matches!(self.kind, Kind::OwnEvents) && super::own_events::order_service::PYTHON.is_none() {
+            return Some("it needs Python with psycopg 3 and redis: apt-get install python3-psycopg python3-redis");
+        }
         (self.dies_at_points && !KillPoint::ARE_BUILT).then_some(
             "this program was built without kill points; build it with: cargo build --release --features \
                  kill-points",

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use anyhow::ensure;
 
 use super::catalogue::{Drill, Kind};
-use super::own_events::order_service;
 use super::webhooks;
 use crate::stores::{postgres_directory, program_in_path};
 
@@ -32,10 +31,6 @@ impl Drill {
             Kind::Webhooks => {
                 missing.extend(missing_program("mariadbd", "mariadb-server-core"));
                 missing.extend(webhooks::python().err().map(|error| error.to_string()));
-            }
-            Kind::OwnEvents if order_service::PYTHON.is_none() => {
-                let fix = "apt-get install python3-psycopg python3-redis";
-                missing.push(format!("the drill own-events needs Python with psycopg 3 and redis: {fix}"));
             }
             Kind::RealPrograms => {
                 missing.extend(missing_program("gcc", "gcc"));
