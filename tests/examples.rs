@@ -1,24 +1,35 @@
-//! Runs the manual's examples against the demo. docs/testing.md explains the marks that a page may use.
+//! Runs the manual's examples against the demo or `up`. docs/testing.md explains the marks that a page may use.
 #![allow(clippy::panic, clippy::expect_used, clippy::unwrap_used, reason = "all of it is tests")]
 
 #[path = "tidy/pages.rs"]
 mod pages;
 
 use std::io::{BufRead, BufReader};
+use std::os::unix::process::CommandExt;
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::{LazyLock, mpsc};
 use std::time::Duration;
 use std::{fs, thread};
 
+use judge_relay_lab::ports::free_port;
 use pages::{pages, quoted};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use serde_json::Value;
 
 /// Only ends a test that has failed, such as an example that polls for something that never happens.
-const LIMIT: Duration = Duration::from_secs(120);
+const LIMIT: Duration = Duration::from_secs(240);
 
 /// The pages whose examples need real judging. The others choose verdicts and delays with comments, as the fake controller reads them.
 const REALLY_JUDGED: [&str; 6] =
     ["README.md", "docs/explanations.md", "docs/runs.md", "docs/languages.md", "docs/problems.md", "docs/request.md"];
+
+/// The pages that start `judge-relay up` themselves, and so need no demo.
+const TUTORIAL: &str = "docs/tutorial.md";
+const ONE_MACHINE: &str = "docs/one-machine.md";
+
+/// Stops the last command that [`in_another_terminal`] has started.
+const CTRL_C: &str = r#"if [ -n "${RUNNING-}" ]; then kill "$RUNNING"; wait "$RUNNING"; fi"#;
 
 /// Makes every failure end the shell: by default, these clients exit with 0 after an error from the server.
 const STRICT: &str = r#"
@@ -34,10 +45,39 @@ struct Example {
     line: usize,
     script: String,
     is_run: bool,
+    /// The JSON that the page shows as its output.
+    shown: Option<Value>,
+}
+
+/// A block marked `keeps running` replaces the previous one of its kind. The page continues when it is ready.
+fn in_another_terminal(script: &str, line: usize) -> String {
+    let wait = format!(r#"until grep -q 'until Ctrl-C' ~/{line}.out; do kill -0 "$RUNNING"; sleep 0.1; done"#);
+    format!("{CTRL_C}\n(\n{}\n) &\nRUNNING=$!\n{wait}", script.replacen("judge-relay up", "exec judge-relay up", 1))
+}
+
+/// The fields and types of a value, and its verdicts and scores. Ids and times differ from run to run.
+fn shape(value: &Value) -> Value {
+    let field = |(name, value): (&String, &Value)| {
+        (
+            name.clone(),
+            if name == "verdict" || name == "score" {
+                value.to_string().trim_end_matches(".0").into()
+            } else {
+                shape(value)
+            },
+        )
+    };
+    match value {
+        Value::Object(fields) => Value::Object(fields.iter().map(field).collect()),
+        Value::Array(items) => items.iter().map(shape).collect(),
+        Value::String(_) => "string".into(),
+        Value::Number(_) => "number".into(),
+        Value::Bool(_) | Value::Null => value.clone(),
+    }
 }
 
 fn examples(page: &str) -> Vec<Example> {
-    let mut found = Vec::new();
+    let mut found: Vec<Example> = Vec::new();
     let mut lines = (1..).zip(page.lines());
     let mut previous = "";
     while let Some((line, text)) = lines.next() {
@@ -45,6 +85,11 @@ fn examples(page: &str) -> Vec<Example> {
         let Some(language) = text.trim().strip_prefix("```") else { continue };
         let code: Vec<&str> = lines.by_ref().map(|(_, text)| text).take_while(|text| text.trim() != "```").collect();
         let script = match language {
+            "sh" if above == "<!-- keeps running -->" => in_another_terminal(&code.join("\n"), line),
+            "json" if above == "<!-- printed above -->" => {
+                found.last_mut().unwrap().shown = Some(serde_json::from_str(&code.join("\n")).unwrap());
+                continue;
+            }
             "sh" => code.join("\n"),
             "sql" => format!("psql \"$DATABASE_URL\" <<'SQL'\n{}\nSQL", code.join("\n")),
             "text" | "json" => continue,
@@ -52,7 +97,7 @@ fn examples(page: &str) -> Vec<Example> {
         };
         let reason = above.strip_prefix("<!-- not run:").and_then(|rest| rest.strip_suffix("-->"));
         assert!(reason.is_none_or(|reason| !reason.trim().is_empty()), "line {line}: no reason is given: {code:?}");
-        found.push(Example { line, script, is_run: reason.is_none() });
+        found.push(Example { line, script, is_run: reason.is_none(), shown: None });
     }
     found
 }
@@ -65,22 +110,31 @@ fn run(page: &str, exports: &str) -> Result<usize, String> {
     std::os::unix::fs::symlink(concat!(env!("CARGO_MANIFEST_DIR"), "/docs"), directory.path().join("docs")).unwrap();
     let mut all = format!("{STRICT}{exports}");
     for Example { line, script, .. } in &examples {
-        all.push_str(&format!("exec >{line}.out 2>&1\n{script}\ntouch {line}.done\n"));
+        all.push_str(&format!("exec >~/{line}.out 2>&1\n{script}\ntouch ~/{line}.done\n"));
     }
+    all.push_str(CTRL_C);
     // Without the caller's environment, no example can reach a server other than the demo's.
-    let status = Command::new("timeout")
+    let mut shell = Command::new("timeout")
         .args([&LIMIT.as_secs().to_string(), "bash", "-c", &all])
         .env_clear()
         .env("PATH", std::env::var_os("PATH").unwrap())
         .env("HOME", directory.path())
         .current_dir(&directory)
         .stdin(Stdio::null())
-        .status()
+        .process_group(0)
+        .spawn()
         .unwrap();
-    for Example { line, script, .. } in &examples {
+    let status = shell.wait().unwrap();
+    // A failed page may have left commands in the background.
+    kill_process_group(Pid::from_child(&shell), Signal::KILL).ok();
+    for Example { line, script, shown, .. } in &examples {
         let output = fs::read_to_string(directory.path().join(format!("{line}.out"))).unwrap_or_default();
         if !directory.path().join(format!("{line}.done")).exists() {
             return Err(format!("{line}: failed with {status}\n{script}\n--- output:\n{output}"));
+        }
+        if shown.as_ref().is_some_and(|shown| shape(shown) != shape(&serde_json::from_str(&output).unwrap_or_default()))
+        {
+            return Err(format!("{line}: printed other JSON than the page shows\n--- output:\n{output}"));
         }
         let mut promised = script.lines().filter_map(|text| Some(text.split_once("# prints: ")?.1));
         if let Some(missing) = promised.find(|text| !output.contains(text)) {
@@ -131,6 +185,9 @@ impl Drop for Demo {
 fn run_pages(demo: &Demo, are_really_judged: bool) -> usize {
     let (mut count, mut problems) = (0, Vec::new());
     for (path, page) in pages().into_iter().filter(|(path, _)| REALLY_JUDGED.contains(&&**path) == are_really_judged) {
+        if [TUTORIAL, ONE_MACHINE].contains(&&*path) {
+            continue;
+        }
         match run(&page, &demo.exports) {
             Ok(ran) => count += ran,
             Err(problem) => problems.push(format!("{path}:{problem}")),
@@ -138,6 +195,29 @@ fn run_pages(demo: &Demo, are_really_judged: bool) -> usize {
     }
     assert!(problems.is_empty(), "\n{}", problems.join("\n\n"));
     count
+}
+
+/// Runs a page as a new user would, but on free ports, with one language, and on any kernel.
+fn run_without_demo(path: &str) {
+    let (_, page) = pages().into_iter().find(|(name, _)| name == path).unwrap();
+    let exports = format!(
+        "export PATH='{}':$PATH PORT={} JUDGE_RELAY_LISTEN=127.0.0.1:{}\n\
+         export TMPDIR=~ JUDGER_ONLY_LANGUAGES=python JUDGER_ISOLATION=bubblewrap,landlock,none\n",
+        Path::new(env!("CARGO_BIN_EXE_judge-relay")).parent().unwrap().display(),
+        free_port().unwrap(),
+        free_port().unwrap(),
+    );
+    assert!(run(&page, &exports).unwrap_or_else(|problem| panic!("{path}:{problem}")) > 5);
+}
+
+#[test]
+fn the_tutorial_works() {
+    run_without_demo(TUTORIAL);
+}
+
+#[test]
+fn a_backup_of_up_is_restored() {
+    run_without_demo(ONE_MACHINE);
 }
 
 #[test]

@@ -7,10 +7,9 @@ use clap::Args;
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{asked_to_stop, err, out};
-use judge_relay_lab::variables::ADMIN_TOKEN;
+use judge_relay_lab::stack::{PrivateStack, Storage, Variables, export_path};
 use serde::Serialize;
 
-use crate::demo::stack::Stack;
 use crate::demo::{self, DemoSettings, real_programs};
 
 /// The conventional exit code after Ctrl-C.
@@ -19,7 +18,7 @@ const INTERRUPTED: u8 = 130;
 /// The options of the demo.
 #[derive(Args)]
 pub(super) struct DemoOptions {
-    /// Compile and run real programs: `local` in bubblewrap, or in the go-judge at this URL. Without it, judging is imitated.
+    /// Compile and run real programs: `local` in a sandbox on this machine, or in the go-judge at this URL. Without it, judging is imitated.
     #[arg(long, value_name = "local|URL", value_parser = sandbox, conflicts_with_all = ["count", "concurrency", "seed", "hopeless"])]
     judge: Option<String>,
     /// How many submissions.
@@ -44,81 +43,85 @@ pub(super) struct DemoOptions {
 
 /// The end of `--help`.
 pub(super) const HELP: &str = "\
-Starts a private PostgreSQL and Redis, a fake heng-controller and the service. Submits over HTTP, waits for the verdicts, and \
-checks that verdicts, events, counters and jobs add up. All data is deleted at the end.
+Starts a private PostgreSQL and Redis, a fake judge and the service. Submits over HTTP, waits for the verdicts, and \
+checks that verdicts, events, counters and jobs add up. All data is deleted at the end; `judge-relay up` keeps it.
 
-The fake controller injects faults during this run: lost answers, early, duplicate and conflicting callbacks, system errors \
+The fake judge injects faults during this run: lost answers, early, duplicate and conflicting callbacks, system errors \
 and rate limiting. With --serve the faults stop after the run.
 
-The fake controller runs no program. A comment in the source chooses the verdict, for example \
+The fake judge runs no program. A comment in the source chooses the verdict, for example \
 `// verdict: wrong_answer, case 2, slow 3s`. Without one the verdict is random.
 
-With --judge, `judge-relay judger` takes the fake controller's place. The demo submits a real program for each verdict and \
+With --judge, `judge-relay judger` takes the fake judge's place. The demo submits a real program for each verdict and \
 checks what it gets. The judger reads its JUDGER_… variables, such as JUDGER_SANDBOX_TOKEN and JUDGER_TESTLIB, and may download \
-from loopback. The local sandbox is not meant for hostile programs.
+from loopback. The local sandbox is not meant for hostile programs. Where neither bubblewrap nor Landlock works, \
+programs run with resource limits only, and the demo says so. It listens only on loopback, with a random token.
 
 PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server. `--judge local` also needs \
-bubblewrap, gcc, g++ and python3.
+gcc, g++ and python3.
 
 Exit codes: 0 every count and verdict agrees, 1 one does not (a sentence says which), 130 Ctrl-C.";
 
 /// Runs the demo.
 pub(super) fn demo(arguments: &DemoOptions) -> ExitCode {
     logging::start("error");
-    let system = actix::System::new();
-    if let Some(sandbox) = &arguments.judge {
-        return system.block_on(session(real_programs::start(sandbox), arguments.serve, async |stack| {
-            let report = real_programs::run(stack.base_url()).await?;
-            let code = show(&report, &report.table(), report.ok, arguments.json);
-            Ok((code, "Programs are really compiled and run.".to_owned()))
-        }));
+    let ended = match &arguments.judge {
+        Some(sandbox) => with_judger(sandbox, arguments),
+        None => with_fake_controller(arguments),
+    };
+    ended.unwrap_or_else(|error| fail(&format!("{error:#}")))
+}
+
+fn with_judger(sandbox: &str, arguments: &DemoOptions) -> anyhow::Result<ExitCode> {
+    let (variables, warning) = real_programs::prepare(sandbox)?;
+    if let Some(warning) = warning {
+        err!("{warning}\nThe demo listens only on loopback, and its token and passwords are random.\n");
     }
+    actix::System::new().block_on(session(variables, arguments.serve, async |stack| {
+        let report = real_programs::run(stack).await?;
+        let code = show(&report, &report.table(), report.ok, arguments.json);
+        Ok((code, "Programs are really compiled and run.".to_owned()))
+    }))
+}
+
+fn with_fake_controller(arguments: &DemoOptions) -> anyhow::Result<ExitCode> {
     let options = DemoSettings {
         count: arguments.count as usize,
         concurrency: arguments.concurrency as usize,
         seed: arguments.seed,
         hopeless: arguments.hopeless,
     };
-    system.block_on(session(demo::start(&options), arguments.serve, async |stack| {
-        let report = demo::run(stack, &options).await?;
+    let (controller, variables) = demo::start_controller(options.seed)?;
+    actix::System::new().block_on(session(variables, arguments.serve, async |stack| {
+        let report = demo::run(stack, &controller, &options).await?;
         let code = show(&report, &report.table(), report.ok, arguments.json);
-        demo::stop_faults(stack);
-        Ok((code, format!("Records of the fake controller: http://{}/_fake/ledger", stack.controller.address())))
+        demo::stop_faults(&controller);
+        Ok((code, format!("Records of the fake judge: http://{}/_fake/ledger", controller.address())))
     }))
 }
 
 /// From the start to the end of a stack. `run` returns the exit code, and a line about the controller for the invitation.
-async fn session<Controller>(
-    start: impl Future<Output = anyhow::Result<Stack<Controller>>>,
+async fn session(
+    variables: Variables,
     serves: bool,
-    run: impl AsyncFnOnce(&Stack<Controller>) -> anyhow::Result<(ExitCode, String)>,
-) -> ExitCode {
+    run: impl AsyncFnOnce(&PrivateStack) -> anyhow::Result<(ExitCode, String)>,
+) -> anyhow::Result<ExitCode> {
     let mut interrupted = pin!(asked_to_stop());
-    let stack = tokio::select! {
+    let start = tokio::task::spawn_blocking(|| PrivateStack::start(&Storage::Temporary, variables));
+    let mut stack = tokio::select! {
         // A start-up in progress cannot be cancelled, but the servers exit with this process.
         () = &mut interrupted => std::process::exit(i32::from(INTERRUPTED)),
-        started = start => match started {
-            Ok(stack) => stack,
-            Err(error) => return fail(&format!("{error:#}")),
-        },
+        started = start => started??,
     };
-    let outcome = tokio::select! {
-        () = &mut interrupted => None,
-        outcome = run(&stack) => Some(outcome),
+    let (code, controller) = tokio::select! {
+        () = &mut interrupted => return Ok(ExitCode::from(INTERRUPTED)),
+        outcome = run(&stack) => outcome?,
     };
-    let code = match outcome {
-        None => ExitCode::from(INTERRUPTED),
-        Some(Err(error)) => fail(&format!("{error:#}")),
-        Some(Ok((code, controller))) => {
-            if serves {
-                invite(&stack, &controller);
-                interrupted.await;
-            }
-            code
-        }
-    };
-    demo::abandon(stack);
-    code
+    if serves {
+        invite(&stack, &controller);
+        stack.supervise(interrupted).await;
+    }
+    Ok(code)
 }
 
 fn show(report: &impl Serialize, table: &str, ok: bool, as_json: bool) -> ExitCode {
@@ -130,28 +133,27 @@ fn show(report: &impl Serialize, table: &str, ok: bool, as_json: bool) -> ExitCo
     if ok { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-fn sandbox(text: &str) -> Result<String, &'static str> {
+pub(super) fn sandbox(text: &str) -> Result<String, &'static str> {
     let is_valid = text == "local" || text.starts_with("http://");
     is_valid.then(|| text.to_owned()).ok_or("give `local`, or the URL of a go-judge, such as http://127.0.0.1:5050")
 }
 
 /// On standard error, so that `--json` stays JSON.
-fn invite<Controller>(stack: &Stack<Controller>, controller: &str) {
+fn invite(stack: &PrivateStack, controller: &str) {
     let base = stack.base_url();
     // redis-cli would send the empty user name of `redis://:password@`, which Redis rejects.
-    let redis = stack.redis.url().replacen("://:", "://default:", 1);
+    let redis = stack.redis_url().replacen("://:", "://default:", 1);
     err!(
         "\nPaste this into another terminal to run the manual's examples:\n\
          \nexport RELAY={base}\
-         \nexport TOKEN={ADMIN_TOKEN}\
+         \nexport TOKEN={}\
          \nexport DATABASE_URL={}\
          \nexport REDIS_URL={redis}",
-        stack.postgres.url(),
+        stack.token(),
+        stack.database_url(),
     );
-    if let Ok(program) = std::env::current_exe()
-        && let Some(directory) = program.parent()
-    {
-        err!("export PATH='{}':\"$PATH\"", directory.to_string_lossy().replace('\'', r"'\''"));
+    if let Some(line) = export_path() {
+        err!("{line}");
     }
     err!(
         "\nDashboard: {base}/dashboard/ (sign in with the value of TOKEN)\

@@ -9,19 +9,22 @@ mod demo;
 mod drill;
 mod fake_controller;
 mod health;
+mod help;
 mod installation_drill;
 mod judger;
 mod serve;
+#[cfg(feature = "lab")]
+mod up;
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use judge_relay_cli::output::{self, fail, print};
 
-/// Delivers the submissions of an online judge to its own judger or to heng-controller, and applies each verdict exactly once.
+/// Judges the submissions of a contest or course site, and applies each verdict exactly once.
 #[derive(Parser)]
-#[command(name = "judge-relay", version, about)]
-#[cfg_attr(feature = "lab", command(after_help = "Try it without any configuration: judge-relay demo"))]
+#[command(name = "judge-relay", version)]
+#[cfg_attr(feature = "lab", command(after_help = help::FIRST_STEPS))]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -29,15 +32,19 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
+    /// Run a lasting installation on this machine: PostgreSQL, Redis, the service and the judger.
+    #[cfg(feature = "lab")]
+    #[command(after_help = up::HELP)]
+    Up(up::UpOptions),
     /// Run the service. Configured by environment variables only; see `serve --help` for all of them.
     #[command(after_long_help = serve::variables_help())]
     Serve,
-    /// Test the configuration of `serve` without serving: variables, both stores, rights, the controller and its keys.
+    /// Test the configuration of `serve` without serving: variables, both stores, rights, the judge and its keys.
     #[command(after_help = check::HELP)]
     Check(check::CheckOptions),
     /// Exit with 0 if the service on this machine is ready, else with 1. For a container's health check.
     Health(health::HealthOptions),
-    /// Judge real programs in go-judge or a local sandbox, in place of heng-controller.
+    /// Judge real programs in go-judge or a local sandbox.
     #[command(after_long_help = judge_relay_judger::HELP)]
     Judger(Box<judge_relay_judger::Options>),
     #[command(flatten)]
@@ -50,7 +57,7 @@ enum Command {
         /// The shell.
         shell: clap_complete::Shell,
     },
-    /// Run a local demo. Needs no configuration.
+    /// Run a demo that keeps no data. With --judge local it judges real programs.
     #[cfg(feature = "lab")]
     #[command(after_long_help = demo::HELP)]
     Demo(demo::DemoOptions),
@@ -61,7 +68,7 @@ enum Command {
     /// Run a fake heng-controller that simulates judging, for testing.
     #[command(after_long_help = fake_controller::HELP)]
     FakeController(fake_controller::FakeControllerOptions),
-    /// Benchmark this version against baselines, with private stores and a fake controller.
+    /// Benchmark this version against baselines, with private stores and a fake judge.
     #[cfg(feature = "lab")]
     #[command(after_long_help = bench::HELP)]
     Bench(bench::Arguments),
@@ -79,12 +86,19 @@ enum Drill {
 
 /// Every command with its options; the manual is checked against it.
 pub fn definition() -> clap::Command {
-    Cli::command()
+    help::grouped(Cli::command())
 }
 
 /// Runs the command that the command line names.
 pub fn run() -> ExitCode {
-    let code = match Cli::parse().command {
+    #[cfg(feature = "lab")]
+    if let Err(error) = up::apply_data_variable() {
+        return fail(&format!("{error:#}"));
+    }
+    let cli = Cli::from_arg_matches(&definition().get_matches()).unwrap_or_else(|error| error.exit());
+    let code = match cli.command {
+        #[cfg(feature = "lab")]
+        Command::Up(options) => up::up(options),
         Command::Serve => serve::serve(),
         Command::Check(options) => check::check(&options),
         Command::Health(options) => health::health(&options),

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use futures_util::StreamExt;
-use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_lab::workload::{Expected, Planned, Repeat};
 use judge_relay_operations::api_client::{Answer, ApiClient, Outcome, Request, Retry};
 use serde_json::{Value, json};
@@ -56,8 +55,8 @@ enum Unit<'a> {
 
 impl Client {
     /// A client of the service at this address. Must be made inside an actix system.
-    pub fn new(base: String) -> Client {
-        Client { api: ApiClient::local(vec![base], ADMIN_TOKEN, None, ANSWER_LIMIT), answers: RefCell::default() }
+    pub fn new(base: String, token: &str) -> Client {
+        Client { api: ApiClient::local(vec![base], token, None, ANSWER_LIMIT), answers: RefCell::default() }
     }
 
     /// Submits everything, with this many requests in progress at once. Errors: an answer that a valid submission must not get.

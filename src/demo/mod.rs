@@ -7,17 +7,16 @@ mod client;
 mod progress;
 pub mod real_programs;
 mod report;
-pub mod stack;
 
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use judge_relay_fake_controller::{
-    Config as FakeConfig, DuplicateAfter, DuplicateFinish, JournalDetail, LoseAnswer, OddBody, StatusAnswer, Switches,
-    Timing, When,
+    Config as FakeConfig, DuplicateAfter, DuplicateFinish, FakeController, FakeThread, JournalDetail, LoseAnswer,
+    OddBody, StatusAnswer, Switches, Timing, When,
 };
 use judge_relay_lab::sql::totals::{self, RunProgress};
-use judge_relay_lab::stores::{Listen, StoreOptions};
+use judge_relay_lab::stack::{PrivateStack, Variables};
 use judge_relay_lab::workload;
 use judge_relay_protocol::outgoing;
 use judge_relay_store::pool::PoolOptions;
@@ -28,7 +27,6 @@ pub use report::{Check, DemoReport, Wanted};
 use self::client::{Answers, Client};
 use self::progress::Display;
 use self::report::Observed;
-use crate::demo::stack::{Stack, StackOptions};
 
 /// Without any change for this long, the demo gives up.
 const STANDSTILL: Duration = Duration::from_secs(60);
@@ -53,39 +51,45 @@ pub struct DemoSettings {
     pub hopeless: bool,
 }
 
-/// Starts everything; takes a few seconds. Errors: PostgreSQL or Redis is not installed, or something does not start.
-pub async fn start(options: &DemoSettings) -> anyhow::Result<Stack> {
+/// What both demos set.
+fn common_variables() -> Variables {
+    let mut variables = Variables::from_process().only(|name| ["RUST_LOG", "JUDGE_RELAY_LOG_FORMAT"].contains(&name));
+    variables.set_default("RUST_LOG", "error");
     // The waits of a production system would make a demo of minutes.
-    let mut variables = vec![("JUDGE_RELAY_RETRY_BASE_MS", "200"), ("JUDGE_RELAY_RETRY_MAX_MS", "1000")];
-    variables.extend([
-        ("HENG_OBSERVER_AK", FakeConfig::OBSERVER_ACCESS_KEY),
-        ("HENG_OBSERVER_SK", FakeConfig::OBSERVER_SECRET_KEY),
-    ]);
-    // The injected system errors hit several problems, and would be reported as a broken judger. Hopeless submissions would not be parked.
-    variables.push(("JUDGE_RELAY_STREAK_MAX", "1000"));
-    variables.push(("JUDGE_RELAY_WEBHOOK_ALLOW", "loopback"));
-    let options = StackOptions {
-        // Over TCP, because redis-cli takes no URL of a Unix socket.
-        stores: StoreOptions::durable().listen(Listen::Loopback),
-        controller: controller(options.seed),
-        variables: variables.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
-    };
-    tokio::task::spawn_blocking(move || Stack::start(options)).await?
+    variables.set("JUDGE_RELAY_RETRY_BASE_MS", "200");
+    variables.set("JUDGE_RELAY_RETRY_MAX_MS", "1000");
+    variables.set("JUDGE_RELAY_WEBHOOK_ALLOW", "loopback");
+    variables
+}
+
+/// Starts the fake controller. Returns it with the variables of a stack that uses it.
+pub fn start_controller(seed: u64) -> anyhow::Result<(FakeThread, Variables)> {
+    let controller = FakeController::spawn_thread(controller(seed)).context("the fake controller cannot start")?;
+    let mut variables = common_variables();
+    variables.set("HENG_BASE_URL", controller.base_url());
+    variables.set("HENG_AK", FakeConfig::ACCESS_KEY);
+    variables.set("HENG_SK", FakeConfig::SECRET_KEY);
+    variables.set("HENG_OBSERVER_AK", FakeConfig::OBSERVER_ACCESS_KEY);
+    variables.set("HENG_OBSERVER_SK", FakeConfig::OBSERVER_SECRET_KEY);
+    // The injected system errors hit several problems, and would be reported as a broken judger. Hopeless submissions
+    // would not be parked.
+    variables.set("JUDGE_RELAY_STREAK_MAX", "1000");
+    Ok((controller, variables))
 }
 
 /// Submits everything, waits until all is settled, and compares every count. Errors: the service or a store does not answer.
-pub async fn run(stack: &Stack, options: &DemoSettings) -> anyhow::Result<DemoReport> {
+pub async fn run(stack: &PrivateStack, controller: &FakeThread, options: &DemoSettings) -> anyhow::Result<DemoReport> {
     let plan = workload::plan(options.count, options.seed, options.hopeless);
-    let observer = Observer::new(stack)?;
+    let observer = Observer::new(stack, controller)?;
     let mut display = Display::new(options.count);
     display.say(&format!("submitting {} to {}", options.count, stack.base_url()));
-    let client = Client::new(stack.base_url());
+    let client = Client::new(stack.base_url(), stack.token());
     // In two parts, because a finish that differs from one that reported the judge's own failure is a first verdict, not a second.
     let (first, second) = plan.split_at(workload::with_judge_failures(options.count));
     observer.until(&mut display, Box::pin(client.submit(first, options.concurrency))).await?;
     let mut gave_up = observer.until_settled(&mut display, first.len()).await?;
     if gave_up.is_none() {
-        stack.controller.set(change_trouble);
+        controller.set(change_trouble);
         observer.until(&mut display, Box::pin(client.submit(second, options.concurrency))).await?;
         gave_up = observer.until_settled(&mut display, options.count).await?;
     }
@@ -93,20 +97,9 @@ pub async fn run(stack: &Stack, options: &DemoSettings) -> anyhow::Result<DemoRe
     Ok(DemoReport::of(observer.observe(options.count, client.answers(), gave_up).await?))
 }
 
-/// Ends everything at once, without a drain: nobody will read these stores again.
-pub fn abandon<Controller>(stack: Stack<Controller>) {
-    // The service would complain about its stores until the process ends, which is a moment later.
-    log::set_max_level(log::LevelFilter::Off);
-    let Stack { service, controller, redis, postgres } = stack;
-    std::mem::forget(service);
-    drop(controller);
-    drop(redis);
-    drop(postgres);
-}
-
 /// Stops injecting faults, so that a user's own submission gets the verdict that its source asks for, without delay.
-pub fn stop_faults(stack: &Stack) {
-    stack.controller.set(|switches| *switches = without_faults());
+pub fn stop_faults(controller: &FakeThread) {
+    controller.set(|switches| *switches = without_faults());
 }
 
 fn without_faults() -> Switches {
@@ -139,13 +132,13 @@ fn change_trouble(switches: &mut Switches) {
 
 /// Looks at the stores and the controller from outside the service.
 struct Observer<'a> {
-    stack: &'a Stack,
+    controller: &'a FakeThread,
     pool: Pool,
     streams: Streams,
 }
 
 impl<'a> Observer<'a> {
-    fn new(stack: &'a Stack) -> anyhow::Result<Observer<'a>> {
+    fn new(stack: &PrivateStack, controller: &'a FakeThread) -> anyhow::Result<Observer<'a>> {
         let pool = PoolOptions {
             application_name: "judge-relay demo",
             size: 2,
@@ -159,9 +152,9 @@ impl<'a> Observer<'a> {
             response_limit: Duration::from_secs(30),
         };
         Ok(Observer {
-            stack,
-            pool: Pool::new(&stack.postgres.url(), &pool)?,
-            streams: Streams::new(&stack.redis.url(), &streams)?,
+            controller,
+            pool: Pool::new(stack.database_url(), &pool)?,
+            streams: Streams::new(stack.redis_url(), &streams)?,
         })
     }
 
@@ -187,16 +180,13 @@ impl<'a> Observer<'a> {
             let progress = totals::progress(&self.pool).await?;
             display.show(&progress);
             let is_settled = progress.submitted == count && progress.judged + progress.parked == count;
-            if is_settled
-                && progress.unpublished == 0
-                && self.stack.controller.with_journal(|journal| journal.is_quiet())
-            {
+            if is_settled && progress.unpublished == 0 && self.controller.with_journal(|journal| journal.is_quiet()) {
                 return Ok(None);
             }
             if progress != before {
                 (before, moved_at) = (progress, Instant::now());
             } else if moved_at.elapsed() > STANDSTILL {
-                let pending = self.stack.controller.with_journal(|journal| journal.pending);
+                let pending = self.controller.with_journal(|journal| journal.pending);
                 return Ok(Some(format!(
                     "nothing moved for {STANDSTILL:?}; {before:?}, at the controller {pending:?}"
                 )));
@@ -217,7 +207,7 @@ impl<'a> Observer<'a> {
             standings: totals::standings(&self.pool).await?,
             events_in_stream: self.streams.depth(outgoing::EVENTS).await?.length,
             work_in_streams,
-            journal: self.stack.controller.journal(),
+            journal: self.controller.journal(),
             gave_up,
         })
     }

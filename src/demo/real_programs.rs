@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{anyhow, bail, ensure};
 use judge_relay_base::table::table;
-use judge_relay_lab::judger::PrivateJudger;
+use judge_relay_judger::Isolation;
 use judge_relay_lab::programs::{FURTHER, Program, QUICK};
-use judge_relay_lab::stores::{Listen, StoreOptions};
+use judge_relay_lab::stack::{PrivateStack, Variables, local_sandbox};
 use judge_relay_protocol::judger_status::SandboxStatus;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -14,7 +14,6 @@ use uuid::Uuid;
 
 use super::client::Client;
 use super::progress::Display;
-use super::stack::Stack;
 use super::{LOOK_EVERY, STANDSTILL};
 
 const ALTERNATIVES: &str = "Alternatives: --judge URL uses a go-judge (docs/judges.md). Without --judge the demo needs no sandbox, \
@@ -45,38 +44,25 @@ pub struct Judged {
     memory_bytes: u64,
 }
 
-/// Starts everything. `sandbox` is `local` or the URL of a go-judge. Errors name what cannot run, and why.
-pub async fn start(sandbox: &str) -> anyhow::Result<Stack<PrivateJudger>> {
-    if sandbox == "local" {
-        judge_relay_judger::check_local_sandbox(judge_relay_judger::Isolation::ANY)
-            .map_err(|why| anyhow!("{why}\n{ALTERNATIVES}"))?;
-    }
-    let options = ["--sandbox", sandbox];
-    let mut judger = PrivateJudger::start_with(std::env::current_exe()?, &options, judger_variables(), None)?;
-    judger.until_listening().await?;
-    let (url, stores) = (judger.base_url(), StoreOptions::durable().listen(Listen::Loopback));
-    // A broken checker is parked after seconds, not after ten minutes.
-    let variables = [
-        ("JUDGE_RELAY_RETRY_BASE_MS", "200"),
-        ("JUDGE_RELAY_RETRY_MAX_MS", "1000"),
-        ("JUDGE_RELAY_WEBHOOK_ALLOW", "loopback"),
-    ];
-    let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
-    tokio::task::spawn_blocking(move || Stack::around(judger, &url, &stores, variables)).await?
-}
-
-/// The `JUDGER_` variables of this process, after the demo's default.
-fn judger_variables() -> Vec<(String, String)> {
-    let mut variables = vec![("JUDGER_DOWNLOAD_ALLOW".to_owned(), "loopback".to_owned())];
-    let all = std::env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
-    variables.extend(all.filter(|(name, _)| name.starts_with("JUDGER_")));
+/// The variables of a stack with a judger, and the warning about its sandbox, which is `local` or the URL of a go-judge.
+pub fn prepare(sandbox: &str) -> anyhow::Result<(Variables, Option<String>)> {
+    let mut variables = super::common_variables();
+    // The demo may run programs without isolation, so it stays on loopback.
     variables
+        .add_defaults(Variables::from_process().only(|name| name.starts_with("JUDGER_") && name != "JUDGER_LISTEN"));
+    variables.set_default("JUDGER_DOWNLOAD_ALLOW", "loopback");
+    variables.set("JUDGER_SANDBOX", sandbox);
+    let warning =
+        local_sandbox::choose(&mut variables, Isolation::ANY).map_err(|why| anyhow!("{why}\n{ALTERNATIVES}"))?;
+    Ok((variables, warning))
 }
 
 /// Submits the programs and waits for their verdicts. Errors: no sandbox works, or the service does not answer.
-pub async fn run(base_url: String) -> anyhow::Result<ProgramsReport> {
+pub async fn run(stack: &PrivateStack) -> anyhow::Result<ProgramsReport> {
     let programs: Vec<&Program> = QUICK.iter().chain(&FURTHER).collect();
-    let (client, display) = (Client::new(base_url.clone()), Display::new(programs.len()));
+    let base_url = stack.base_url();
+    let client = Client::new(base_url.clone(), stack.token());
+    let display = Display::new(programs.len());
     display.say("testing the compilers");
     until_sandbox_works(&client, &programs).await?;
     display.say(&format!("submitting {} programs to {base_url}", programs.len()));

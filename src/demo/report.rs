@@ -220,7 +220,7 @@ fn outside_checks(observed: &Observed) -> Vec<Check> {
         check("entries left in work streams", number(observed.work_in_streams), Wanted::Exactly(0)),
         check("attempts still live", totals.live_attempts, Wanted::Exactly(0)),
         check(
-            "jobs that the controller created",
+            "jobs that the fake judge created",
             number(counters.created),
             Wanted::Exactly(totals.attempts_at_controller),
         ),
@@ -282,10 +282,10 @@ fn faults(report: &DemoReport) -> Vec<Line> {
             "attempts, of them ending in a system error",
             format!("{}, {}", report.tables.attempts, report.tables.system_errors),
         ),
-        line("controller: POSTs, of them turned away (429)", format!("{}, {refused}", counters.created + refused)),
-        line("controller: jobs whose answer it lost", report.controller.answers_lost.to_string()),
+        line("fake judge: POSTs, of them turned away (429)", format!("{}, {refused}", counters.created + refused)),
+        line("fake judge: jobs whose answer it lost", report.controller.answers_lost.to_string()),
         line(
-            "controller: callbacks, of them failed",
+            "fake judge: callbacks, of them failed",
             format!("{}, {}", counters.updates_tried + counters.finishes_tried, counters.callbacks_failed),
         ),
         line("finishes that came again, the same", report.tables.duplicates.to_string()),

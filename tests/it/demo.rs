@@ -35,7 +35,7 @@ pub fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
     }
 }
 
-/// A demo in the middle of its work, with its two servers; both end with a failed test.
+/// A demo in the middle of its work, with its servers; all end with a failed test.
 struct Running {
     demo: Child,
     servers: Vec<u32>,
@@ -51,7 +51,7 @@ impl Running {
         // What it still says must not fill the pipe.
         thread::spawn(move || lines.for_each(drop));
         let servers: Vec<u32> = children_of(demo.id());
-        assert_eq!(servers.len(), 2, "one PostgreSQL and one Redis");
+        assert_eq!(servers.len(), 3, "PostgreSQL, Redis and the service");
         assert!(servers.iter().all(|server| runs(*server)));
         Running { demo, servers }
     }
@@ -102,6 +102,14 @@ fn with_a_judge_a_real_program_gets_each_verdict() {
 }
 
 #[test]
+fn without_isolation_the_demo_says_so() {
+    let output = demo(&["--judge", "local"]).env("JUDGER_ISOLATION", "none").output().unwrap();
+    let log = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{output:?}");
+    assert!(log.contains("resource limits only") && log.contains("http://127.0.0.1:"), "{log}");
+}
+
+#[test]
 fn a_judge_that_cannot_be_used_is_named_with_the_cause() {
     let failure = |command: &mut Command| {
         let output = command.output().unwrap();
@@ -125,7 +133,7 @@ fn a_killed_demo_leaves_no_server_running() {
     let mut running = Running::start();
     running.demo.kill().unwrap();
     running.demo.wait().unwrap();
-    eventually("both servers end", || !running.servers.iter().any(|server| runs(*server)));
+    eventually("the servers end", || !running.servers.iter().any(|server| runs(*server)));
 }
 
 #[test]

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use judge_relay::demo::stack::{Stack, StackOptions};
 use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_lab::stores::StoreOptions;
 use redis::aio::MultiplexedConnection;
@@ -10,6 +9,7 @@ use tokio_postgres::Client;
 
 use crate::harness::database::{connect, rows};
 use crate::harness::seed::request_text;
+use crate::harness::stack::{Stack, StackOptions};
 
 /// Heartbeats during which queries are counted; a busy machine slows both alike. They span the longest idle wait.
 const BEATS: u64 = 24;

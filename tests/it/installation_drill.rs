@@ -3,7 +3,6 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
-use judge_relay::demo::stack::ServiceThread;
 use judge_relay_lab::ports::free_port;
 use judge_relay_supervision::FailureKind;
 use rustix::process::{Pid, Signal, kill_process};
@@ -11,6 +10,7 @@ use serde_json::{Value, json};
 
 use crate::faults::service::Service;
 use crate::harness::database::{connect, rows, until};
+use crate::harness::stack::ServiceThread;
 
 const LIVE_TOKENS: &str = "select count(*) from api_tokens where revoked_at is null";
 

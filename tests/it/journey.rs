@@ -2,13 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use judge_relay::demo::stack::{Stack, StackOptions};
 use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_lab::stores::StoreOptions;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
 use crate::harness::database::{connect, rows};
+use crate::harness::stack::{Stack, StackOptions};
 
 pub(crate) fn request(source: &str) -> Value {
     let limit = json!({ "memory": 134217728, "cpuTime": 1000, "output": 67108864 });

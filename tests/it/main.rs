@@ -61,5 +61,6 @@ mod system_errors;
 mod tabular;
 mod terminal;
 mod typed_jobs;
+mod up;
 mod upgrade;
 mod webhooks;

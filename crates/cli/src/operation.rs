@@ -127,6 +127,7 @@ impl Operation {
     ) -> ExitCode {
         if self.database_url.is_empty() {
             err!("judge-relay: set DATABASE_URL or pass --database-url postgres://user:password@host/database");
+            err!("For an installation of `judge-relay up --data DIR`, set JUDGE_RELAY_DATA=DIR instead.");
             return ExitCode::from(2);
         }
         logging::start("error");

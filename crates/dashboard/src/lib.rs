@@ -35,6 +35,7 @@ pub use self::panels::Panels;
 /// Mounts the pages, their assets, and the API for their buttons. They need the data of `judge_relay_api::configure`.
 pub fn configure(config: &mut web::ServiceConfig, panels: web::Data<Panels>) {
     config.app_data(panels);
+    config.service(web::resource("/").route(web::get().to(to_the_dashboard)).route(web::head().to(to_the_dashboard)));
     // Mounted separately, because only assets may be cached.
     config.service(web::resource("/dashboard/assets/{name}").route(web::get().to(assets::asset)));
     config.service(pages_and_actions());
@@ -62,6 +63,11 @@ fn pages_and_actions() -> Scope<
         .wrap(from_fn(session::as_bearer))
         .wrap(from_fn(layout::guarded))
         .wrap(from_fn(routes::add_common_headers))
+}
+
+/// Not permanent, because a browser would remember that for whatever uses the port later.
+async fn to_the_dashboard() -> HttpResponse {
+    HttpResponse::Found().insert_header((LOCATION, "dashboard/")).finish()
 }
 
 /// Relative links need the slash.

@@ -53,6 +53,9 @@ impl PrivateJudger {
         .map(|(name, value)| (name.to_owned(), value.to_owned()));
         // Of two variables with one name, the later wins.
         variables.insert(0, ("JUDGER_WORK_DIR".to_owned(), directory.path().to_string_lossy().into_owned()));
+        if let Ok(isolation) = std::env::var("JUDGER_ISOLATION") {
+            variables.insert(0, ("JUDGER_ISOLATION".to_owned(), isolation));
+        }
         variables.extend(own);
         let (spawner, log) = (SpawningThread::start("judger")?, logs.unwrap_or(directory.path()).join("judger.log"));
         let (name, arguments) = ("the judger".to_owned(), [&["judger"], options].concat());

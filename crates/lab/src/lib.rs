@@ -1,4 +1,4 @@
-//! Drills and benchmarks, and what they share with the demo and the tests: private stores, proxies and replicas as child
+//! Drills and benchmarks, and what they share with `up`, the demo and the tests: private stores, proxies and replicas as child
 //! processes. The service uses nothing from here, and the image leaves it out.
 
 pub mod bench;
@@ -9,6 +9,7 @@ pub mod programs;
 mod replica;
 mod spawning;
 pub mod sql;
+pub mod stack;
 pub mod stores;
 pub mod tcp_proxy;
 pub mod variables;

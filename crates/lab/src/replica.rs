@@ -1,6 +1,6 @@
 //! Starts, kills, stops and restarts one process of this program: a replica of the service, a judger or a sandbox.
 
-use std::fs::{File, OpenOptions};
+use std::fs::OpenOptions;
 use std::io;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::PathBuf;
@@ -29,7 +29,8 @@ pub(crate) struct Replica {
     arguments: Vec<String>,
     variables: Vec<(String, String)>,
     spawner: Arc<SpawningThread>,
-    log: PathBuf,
+    /// None: this process's standard error.
+    log: Option<PathBuf>,
     child: Option<Child>,
     started_at: SystemTime,
 }
@@ -52,8 +53,9 @@ impl Replica {
         arguments: &[&str],
         variables: Vec<(String, String)>,
         spawner: Arc<SpawningThread>,
-        log: PathBuf,
+        log: impl Into<Option<PathBuf>>,
     ) -> Replica {
+        let log = log.into();
         let arguments = arguments.iter().map(|argument| (*argument).to_owned()).collect();
         Replica { name, program, arguments, variables, spawner, log, child: None, started_at: SystemTime::now() }
     }
@@ -90,7 +92,7 @@ impl Replica {
         let program = self.program.clone().map_or_else(std::env::current_exe, Ok);
         let program = program.context("this program's own path is unknown")?;
         let mut command = ends_with_owner(&program)?;
-        command.args(&self.arguments).envs(self.variables.iter().cloned()).env("RUST_LOG", LOG);
+        command.args(&self.arguments).env("RUST_LOG", LOG).envs(self.variables.iter().cloned());
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(self.log()?);
         // Ctrl-C in the owner's terminal is the owner's to handle.
         command.process_group(0);
@@ -170,9 +172,10 @@ impl Replica {
         }
     }
 
-    fn log(&self) -> anyhow::Result<File> {
-        let log = OpenOptions::new().create(true).append(true).open(&self.log);
-        log.with_context(|| format!("{} cannot be written", self.log.display()))
+    fn log(&self) -> anyhow::Result<Stdio> {
+        let Some(path) = &self.log else { return Ok(Stdio::inherit()) };
+        let log = OpenOptions::new().create(true).append(true).open(path);
+        log.map(Stdio::from).with_context(|| format!("{} cannot be written", path.display()))
     }
 }
 

@@ -21,7 +21,6 @@ mod why_wrong;
 
 use std::path::{Path, PathBuf};
 
-use judge_relay::demo::stack::{Stack, StackOptions};
 use judge_relay_fake_controller::{Config as FakeConfig, StatusAnswer, When};
 use judge_relay_lab::stores::StoreOptions;
 use judge_relay_lab::variables::ADMIN_TOKEN;
@@ -30,6 +29,7 @@ use serde_json::{Value, json};
 use self::driver::Browser;
 use crate::harness::database::connect;
 use crate::harness::seed::request_text;
+use crate::harness::stack::{Stack, StackOptions};
 use crate::journey::{read_until, submit};
 
 const ACCEPTED: &str = "int main(){} // verdict: accepted";

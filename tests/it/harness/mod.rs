@@ -13,6 +13,7 @@ pub mod seed;
 pub mod settled;
 pub mod site;
 pub mod socket;
+pub mod stack;
 pub mod stores;
 pub mod sweep;
 

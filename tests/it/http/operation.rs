@@ -80,9 +80,15 @@ async fn the_document_is_whole() {
 }
 
 #[actix::test]
+async fn the_root_leads_to_the_dashboard() {
+    let answer = Scene::without_postgresql().await.get("/", "").await;
+    assert_eq!((answer.status, answer.header("location")), (302, Some("dashboard/")));
+}
+
+#[actix::test]
 async fn what_nobody_serves_is_answered_in_the_form_of_every_error() {
     let scene = Scene::set().await;
-    for path in ["/", "/v1", "/v1/submission", "/v1/submissions/", "/v1/submissions:other", "/heng/other"] {
+    for path in ["/v1", "/v1/submission", "/v1/submissions/", "/v1/submissions:other", "/heng/other"] {
         scene.get(path, CLIENT).await.problem(404);
     }
     let answer = scene.send("DELETE", "/v1/submissions", CLIENT, &[], "").await;

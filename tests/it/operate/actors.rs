@@ -1,6 +1,5 @@
 //! Actors: the status that each process reports, and the operator commands that it executes.
 
-use judge_relay::demo::stack::{ServiceThread, Stack, StackOptions};
 use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::StoreOptions;
@@ -13,6 +12,7 @@ use crate::faults::service::Service;
 use crate::harness::command::run_on;
 use crate::harness::database::{connect, pool, rows, until};
 use crate::harness::engine::PATIENCE;
+use crate::harness::stack::{ServiceThread, Stack, StackOptions};
 
 const ACTORS: &str = "/v1/admin/actors";
 

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use judge_relay::actors::Engine;
-use judge_relay::demo::stack::{ServiceThread, Stack, StackOptions};
 use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::StoreOptions;
@@ -20,6 +19,7 @@ use crate::harness::database::{TestDatabase, connect, rows, until};
 use crate::harness::engine::{PATIENCE, with_source};
 use crate::harness::process::{config, engine};
 use crate::harness::seed::TENANT;
+use crate::harness::stack::{ServiceThread, Stack, StackOptions};
 
 async fn submit(engine: &Engine, lane: &str) {
     let item = NewSubmission { lane: lane.to_owned(), ..with_source("// verdict: ac") };

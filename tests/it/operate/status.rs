@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use judge_relay::demo::stack::{Stack, StackOptions};
 use judge_relay_fake_controller::{Config as FakeConfig, StatusAnswer, When};
 use judge_relay_lab::stores::StoreOptions;
 use judge_relay_lab::variables::variables_for;
@@ -17,6 +16,7 @@ use crate::harness::database::TestDatabase;
 use crate::harness::engine::{PATIENCE, with_source};
 use crate::harness::process::{config, engine};
 use crate::harness::seed::{TENANT, new_submission};
+use crate::harness::stack::{Stack, StackOptions};
 
 fn first_problem(status: &Value) -> &str {
     status["problems"][0]["text"].as_str().unwrap_or("none")

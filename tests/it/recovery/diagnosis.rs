@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use judge_relay::demo::stack::ServiceThread;
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use judge_relay_lab::variables::variables_for;
@@ -14,6 +13,7 @@ use serde_json::{Value, json};
 use super::{command, replica, until_contains};
 use crate::faults::service::Service;
 use crate::harness::database::{connect, pool, rows, until};
+use crate::harness::stack::ServiceThread;
 use crate::http::token_row;
 
 /// A service with servers of its own, and a role that is no superuser.

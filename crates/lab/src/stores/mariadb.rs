@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use super::programs::{private_command, program_in_path};
 use super::server::Server;
-use super::{Listen, PrivateStoreError};
+use super::{PrivateStoreError, StoreOptions};
 
 const SOCKET: &str = "mariadb.sock";
 
@@ -16,7 +16,7 @@ impl PrivateMariaDb {
     /// Starts it, and returns when it accepts connections.
     pub fn start() -> Result<Self, PrivateStoreError> {
         let program = program_in_path("mariadbd", "mariadb-server-core")?;
-        let mut server = Server::prepare("mariadbd", Listen::UnixSocket)?;
+        let mut server = Server::prepare("mariadbd", &StoreOptions::disposable())?;
         let (data, socket) = (server.directory.make_directory("data")?, server.directory.path().join(SOCKET));
         let command = |server: &Server| {
             let mut command = private_command(&program, server.account, "KILL")?;

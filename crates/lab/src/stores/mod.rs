@@ -1,5 +1,5 @@
-//! A private PostgreSQL and a private Redis, started from this machine's installed programs for one owner and gone with it.
-//! Not an installer, and not a place for data that matters: the directory is removed when the handle is dropped.
+//! A private PostgreSQL and a private Redis, started from this machine's installed programs for one owner.
+//! Their data is removed when the handle is dropped, unless the options are [`StoreOptions::lasting`].
 //!
 //! Three things keep a server from outliving its owner: dropping the handle stops it; when the owner is killed, the
 //! kernel signals it (`setpriv --pdeathsig`); and the directory that a killed owner left is removed by the next start.
@@ -8,6 +8,7 @@ mod address;
 mod directory;
 mod mariadb;
 mod postgres;
+mod postgres_data;
 mod programs;
 mod redis;
 mod server;
@@ -40,10 +41,12 @@ pub(crate) fn ends_with_owner(program: &Path) -> Result<Command, PrivateStoreErr
 pub fn installed_versions() -> Result<[String; 2], PrivateStoreError> {
     let programs =
         [programs::postgres_directory()?.join("postgres"), programs::program_in_path("redis-server", "redis-server")?];
-    Ok(programs.map(|program| {
-        let said = Command::new(program).arg("--version").output().map(|output| output.stdout).unwrap_or_default();
-        version_in(&String::from_utf8_lossy(&said))
-    }))
+    Ok(programs.map(|program| version_of(&program)))
+}
+
+fn version_of(program: &Path) -> String {
+    let output = Command::new(program).arg("--version").output().map(|output| output.stdout).unwrap_or_default();
+    version_in(&String::from_utf8_lossy(&output))
 }
 
 /// The first number with a dot in it.
@@ -67,18 +70,25 @@ pub struct StoreOptions {
     listen: Listen,
     durable: bool,
     settings: Vec<(String, String)>,
+    /// Where the data stays. None: in a temporary directory.
+    lasting: Option<PathBuf>,
 }
 
 impl StoreOptions {
     /// Nothing is flushed to disk: fast, and all of it may be lost when the *machine* fails. A private Redis that is
     /// killed starts again empty; a private PostgreSQL that is killed keeps its commits, as the kernel still has them.
     pub fn disposable() -> Self {
-        Self { listen: Listen::UnixSocket, durable: false, settings: Vec::new() }
+        Self { listen: Listen::UnixSocket, durable: false, settings: Vec::new(), lasting: None }
     }
 
     /// As in production: PostgreSQL flushes every commit, Redis appends to its file and flushes it every second.
     pub fn durable() -> Self {
         Self { durable: true, ..Self::disposable() }
+    }
+
+    /// Durable, in a directory that stays for the next start. The server logs to this process's standard error.
+    pub fn lasting(directory: PathBuf) -> Self {
+        Self { lasting: Some(directory), ..Self::durable() }
     }
 
     /// The same options, listening there.
@@ -117,6 +127,25 @@ pub enum PrivateStoreError {
         /// The operating system's error.
         source: io::Error,
     },
+    /// No installed PostgreSQL can read the data.
+    #[error(
+        "{} belongs to PostgreSQL {needed}, but the installed version is {installed}. Nothing was changed.\n\
+         To continue, install PostgreSQL {needed} beside it (on Debian: apt-get install postgresql-{needed}), or put \
+         its programs on the PATH.\n\
+         To move to version {installed} afterwards (docs/one-machine.md has the commands):\n  \
+         1. Start this folder with --stores-only, and back it up with pg_dumpall.\n  \
+         2. Copy its settings.env into a new folder, and start that with --stores-only.\n  \
+         3. Restore the backup there, and start the new folder as usual.",
+        path.display()
+    )]
+    OtherVersion {
+        /// The data directory.
+        path: PathBuf,
+        /// The major version that wrote it.
+        needed: String,
+        /// The major version that a new directory would get.
+        installed: String,
+    },
     /// The system allows no socket with so long a path.
     #[error("the socket path {} has more than {max} bytes; set TMPDIR to a shorter directory", path.display())]
     SocketPathTooLong {
@@ -136,23 +165,23 @@ pub enum PrivateStoreError {
         source: io::Error,
     },
     /// The program ended instead of serving.
-    #[error("{program} ended ({status}) instead of serving; the end of its log:\n{log_tail}")]
+    #[error("{program} ended ({status}) instead of serving; {log_tail}")]
     Ended {
         /// The program concerned.
         program: &'static str,
         /// How it ended.
         status: ExitStatus,
-        /// The end of its log.
+        /// The end of its log, or where that is.
         log_tail: String,
     },
     /// The program runs, but does not answer.
-    #[error("{program} did not answer within {} s; the end of its log:\n{log_tail}", limit.as_secs())]
+    #[error("{program} did not answer within {} s; {log_tail}", limit.as_secs())]
     NotReady {
         /// The program concerned.
         program: &'static str,
         /// How long it was waited for.
         limit: Duration,
-        /// The end of its log.
+        /// The end of its log, or where that is.
         log_tail: String,
     },
 }

@@ -1,5 +1,5 @@
 //! A private PostgreSQL server.
-//! Not a cluster that Debian's tools see: a data directory of its own, made with `initdb` at every start.
+//! Not a cluster that Debian's tools see: a data directory of its own, made with `initdb` at the first start.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -9,9 +9,10 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use rustix::process::Signal;
 
 use super::address::Address;
+use super::directory::or_missing;
 use super::programs::{postgres_directory, private_command};
 use super::server::Server;
-use super::{PrivateStoreError, StoreOptions};
+use super::{PrivateStoreError, StoreOptions, postgres_data};
 
 /// A server with this file in its data directory starts as a standby.
 const STANDBY_SIGNAL: &str = "data/standby.signal";
@@ -21,12 +22,12 @@ const SOCKET_PORT: u16 = 5432;
 const SOCKET_PATH_MAX: usize = 107;
 /// Fast shutdown: clients are disconnected, transactions rolled back, data written.
 const STOP: Signal = Signal::INT;
-/// Immediate shutdown for a dead owner and for a drop: nobody will read the data again, so none are written, but the
-/// workers end and what is shared with the kernel is given back.
+/// Immediate shutdown for a dead owner and for a drop: the workers end and give back what is shared with the kernel.
+/// A later start recovers the commits from the write-ahead log.
 const ABANDON: Signal = Signal::QUIT;
 const OWNER_DIED: &str = "QUIT";
 
-/// A running PostgreSQL server, stopped and removed on drop. Its superuser is `postgres`.
+/// A running PostgreSQL server, stopped on drop. Its superuser is `postgres`.
 ///
 /// Starting, stopping and dropping block the thread, for about a second at the start; they may be called anywhere, an
 /// asynchronous runtime included, as the server's life does not depend on the calling thread.
@@ -38,20 +39,25 @@ pub struct PrivatePostgres {
 }
 
 impl PrivatePostgres {
-    /// Makes an empty server and returns when it accepts connections.
+    /// Starts a server, empty unless it has lasting data, and returns when it accepts connections.
     ///
     /// # Errors
     ///
     /// PostgreSQL is not installed, or the system refuses a directory, a process or a socket.
     pub fn start(options: &StoreOptions) -> Result<Self, PrivateStoreError> {
-        let programs = postgres_directory()?;
-        let server = Server::prepare("postgres", options.listen)?;
+        let programs = match &options.lasting {
+            Some(directory) => postgres_data::programs_for(&directory.join("data"))?,
+            None => postgres_directory()?,
+        };
+        let server = Server::prepare("postgres", options)?;
         check_socket_path(server.directory.path())?;
-        let data = server.directory.make_directory("data")?;
+        let data = server.directory.path().join("data");
         let mut store = Self { server, programs, data, options: options.clone() };
-        store.initialise()?;
+        if !store.data.exists() {
+            store.initialise()?;
+        }
         let (programs, data, options) = (&store.programs, &store.data, &store.options);
-        store.server.launch_first(|server| command(server, programs, data, options), |_, id| is_ready(data, id))?;
+        store.server.launch_first(|server| command(server, programs, options), |_, id| is_ready(data, id))?;
         Ok(store)
     }
 
@@ -72,7 +78,7 @@ impl PrivatePostgres {
         };
         server.run_to_end(backup)?;
         server.directory.write(STANDBY_SIGNAL, "")?;
-        server.launch_first(|server| command(server, &programs, &data, &options), |_, id| is_ready(&data, id))?;
+        server.launch_first(|server| command(server, &programs, &options), |_, id| is_ready(&data, id))?;
         let standby = Self { server, programs, data, options };
         standby.follow(Some(self))?;
         Ok(standby)
@@ -96,7 +102,9 @@ impl PrivatePostgres {
         match &self.server.address {
             Address::UnixSocket { directory } => {
                 let host = directory.to_string_lossy();
-                format!("postgres://postgres@{}:{SOCKET_PORT}/postgres", utf8_percent_encode(&host, NON_ALPHANUMERIC))
+                let port = self.options.settings.iter().rfind(|(name, _)| name == "port");
+                let port = port.map_or(SOCKET_PORT.to_string(), |(_, port)| port.clone());
+                format!("postgres://postgres@{}:{port}/postgres", utf8_percent_encode(&host, NON_ALPHANUMERIC))
             }
             Address::Loopback { port, password } => format!("postgres://postgres:{password}@127.0.0.1:{port}/postgres"),
         }
@@ -110,6 +118,11 @@ impl PrivatePostgres {
     /// The server's process id, while it runs.
     pub fn process_id(&self) -> Option<u32> {
         self.server.id()
+    }
+
+    /// Whether the server was started and has not ended.
+    pub fn runs(&mut self) -> bool {
+        self.server.runs()
     }
 
     /// Disconnects the clients and shuts the server down gracefully. Data and address stay, for [`Self::start_again`].
@@ -142,7 +155,7 @@ impl PrivatePostgres {
     /// As [`Self::start`], or another program has taken the port meanwhile.
     pub fn start_again(&mut self) -> Result<(), PrivateStoreError> {
         let (programs, data, options) = (&self.programs, &self.data, &self.options);
-        self.server.launch(|server| command(server, programs, data, options), |_, id| is_ready(data, id))
+        self.server.launch(|server| command(server, programs, options), |_, id| is_ready(data, id))
     }
 
     /// Changes settings of the running server, as `alter system` and a reload do; these alone are changed then, and none by an empty list.
@@ -157,14 +170,26 @@ impl PrivatePostgres {
         self.server.signal(Signal::HUP)
     }
 
+    /// The data directory gets its name only when it is complete, so a start that is killed here can be repeated.
     fn initialise(&self) -> Result<(), PrivateStoreError> {
+        const UNFINISHED: &str = "data.new";
+        let directory = &self.server.directory;
+        let unfinished = directory.path().join(UNFINISHED);
+        if unfinished.exists() {
+            let _lock = directory.lock_when_unused()?;
+            or_missing(fs::remove_dir_all(&unfinished)).map_err(|source| directory.error(source))?;
+        }
+        directory.make_directory(UNFINISHED)?;
         let mut initdb = private_command(&self.programs.join("initdb"), self.server.account, "KILL")?;
-        initdb.args(["--username=postgres", "--encoding=UTF8", "--locale=C.UTF-8", "--no-sync", "--no-instructions"]);
-        initdb.arg("--pgdata").arg(&self.data).arg("--auth-local=trust");
+        initdb.args(["--username=postgres", "--encoding=UTF8", "--locale=C.UTF-8", "--no-instructions"]);
+        if !directory.is_lasting() {
+            initdb.arg("--no-sync");
+        }
+        initdb.arg("--pgdata").arg(directory.path_for_server().join(UNFINISHED)).arg("--auth-local=trust");
         match &self.server.address {
-            // Nobody else gets to the socket, and nothing listens elsewhere.
+            // Nobody else gets to the socket. If a setting opens a port, the superuser has no password for it.
             Address::UnixSocket { .. } => {
-                initdb.arg("--auth-host=reject");
+                initdb.arg("--auth-host=scram-sha-256");
             }
             // In clear text: it does not leave the machine, and a hash would cost each new connection milliseconds.
             Address::Loopback { password, .. } => {
@@ -172,7 +197,14 @@ impl PrivatePostgres {
                 initdb.arg("--auth-host=password").arg("--pwfile").arg(file);
             }
         }
-        self.server.run_to_end(initdb)
+        self.server.run_to_end(initdb)?;
+        fs::rename(&unfinished, &self.data).map_err(|source| directory.error(source))?;
+        if directory.is_lasting() {
+            fs::File::open(directory.path())
+                .and_then(|opened| opened.sync_all())
+                .map_err(|source| directory.error(source))?;
+        }
+        Ok(())
     }
 }
 
@@ -198,19 +230,18 @@ fn check_socket_path(directory: &Path) -> Result<(), PrivateStoreError> {
     Ok(())
 }
 
-fn command(
-    server: &Server,
-    programs: &Path,
-    data: &Path,
-    options: &StoreOptions,
-) -> Result<Command, PrivateStoreError> {
+fn command(server: &Server, programs: &Path, options: &StoreOptions) -> Result<Command, PrivateStoreError> {
+    if server.directory.is_lasting() {
+        postgres_data::remove_stale_locks(&server.directory)?;
+    }
+    let directory = server.directory.path_for_server();
     let mut postgres = private_command(&programs.join("postgres"), server.account, OWNER_DIED)?;
-    postgres.arg("-D").arg(data);
+    postgres.arg("-D").arg(directory.join("data"));
     let mut set = |name: &str, value: &str| {
         postgres.arg("-c").arg(format!("{name}={value}"));
     };
     match &server.address {
-        Address::UnixSocket { directory } => {
+        Address::UnixSocket { .. } => {
             set("listen_addresses", "");
             set("unix_socket_directories", &directory.to_string_lossy());
             set("port", &SOCKET_PORT.to_string());

@@ -43,14 +43,16 @@ impl Account {
 
 /// The directory that holds both `initdb` and `postgres`: in PATH, else Debian's newest.
 pub(crate) fn postgres_directory() -> Result<PathBuf, PrivateStoreError> {
-    path_directories()
-        .chain(debian_postgres())
-        .find(|directory| has_all(directory, &["initdb", "postgres"]))
-        .ok_or_else(|| PrivateStoreError::NotInstalled {
-            program: "a PostgreSQL server (initdb, postgres)",
-            package: "postgresql",
-            searched: format!("PATH and {POSTGRES_VERSIONS}/*/bin"),
-        })
+    postgres_directories().next().ok_or_else(|| PrivateStoreError::NotInstalled {
+        program: "a PostgreSQL server (initdb, postgres)",
+        package: "postgresql",
+        searched: format!("PATH and {POSTGRES_VERSIONS}/*/bin"),
+    })
+}
+
+/// The directories of all installed versions, in that order.
+pub(super) fn postgres_directories() -> impl Iterator<Item = PathBuf> {
+    path_directories().chain(debian_postgres()).filter(|directory| has_all(directory, &["initdb", "postgres"]))
 }
 
 /// The path of a program that PATH must have.

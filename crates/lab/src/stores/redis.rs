@@ -6,9 +6,11 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 use std::{fmt, fs, io, thread};
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use rustix::process::Signal;
 
 use super::address::{Address, SocketAddress, ask};
+use super::directory::or_missing;
 use super::programs::{private_command, program_in_path};
 use super::server::Server;
 use super::{PrivateStoreError, StoreOptions};
@@ -16,6 +18,10 @@ use super::{PrivateStoreError, StoreOptions};
 const SOCKET: &str = "redis.sock";
 /// Where Redis keeps what is appended.
 const APPEND_ONLY: &str = "appendonlydir";
+/// Where those files are moved if Redis cannot start with them.
+const SET_ASIDE: &str = "appendonlydir.damaged";
+/// What a URL escapes in the socket's path.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
 /// Where Redis puts a snapshot; we take none.
 const SNAPSHOT: &str = "dump.rdb";
 /// A snapshot of a private store takes a moment.
@@ -28,7 +34,7 @@ const STOP: Signal = Signal::TERM;
 /// SIGTERM waits for a running script; the data of a dead owner need no flush.
 const OWNER_DIED: &str = "KILL";
 
-/// A running Redis server, stopped and removed on drop.
+/// A running Redis server, stopped on drop.
 ///
 /// Starting, stopping and dropping block the thread for some milliseconds; they may be called anywhere, an asynchronous
 /// runtime included, as the server's life does not depend on the calling thread.
@@ -39,17 +45,18 @@ pub struct PrivateRedis {
 }
 
 impl PrivateRedis {
-    /// Makes an empty server and returns when it answers.
+    /// Starts a server, empty unless it has lasting data, and returns when it answers.
     ///
     /// # Errors
     ///
     /// Redis is not installed, or the system refuses a directory, a process or a socket.
     pub fn start(options: &StoreOptions) -> Result<Self, PrivateStoreError> {
         let program = program_in_path("redis-server", "redis-server")?;
-        let server = Server::prepare("redis-server", options.listen)?;
+        let server = Server::prepare("redis-server", options)?;
         let mut store = Self { server, program, options: options.clone() };
         let (program, options) = (&store.program, &store.options);
-        store.server.launch_first(|server| command(server, program, options), is_ready)?;
+        let launched = store.server.launch_first(|server| command(server, program, options), is_ready);
+        launched.or_else(|error| store.start_empty_after(error))?;
         Ok(store)
     }
 
@@ -88,7 +95,9 @@ impl PrivateRedis {
     /// The address of database 0, in the form that redis-rs takes. With [`Listen::Loopback`](super::Listen::Loopback) it contains the password.
     pub fn url(&self) -> String {
         match &self.server.address {
-            Address::UnixSocket { directory } => format!("redis+unix://{}", directory.join(SOCKET).display()),
+            Address::UnixSocket { directory } => {
+                format!("redis+unix://{}", utf8_percent_encode(&directory.join(SOCKET).to_string_lossy(), ESCAPED))
+            }
             Address::Loopback { port, password } => format!("redis://:{password}@127.0.0.1:{port}/0"),
         }
     }
@@ -133,7 +142,32 @@ impl PrivateRedis {
     /// As [`Self::start`], or another program has taken the port meanwhile.
     pub fn start_again(&mut self) -> Result<(), PrivateStoreError> {
         let (program, options) = (&self.program, &self.options);
-        self.server.launch(|server| command(server, program, options), is_ready)
+        let launched = self.server.launch(|server| command(server, program, options), is_ready);
+        launched.or_else(|error| self.start_empty_after(error))
+    }
+
+    /// Redis exits if a power cut has torn its file. It may start empty then: the service refills it from PostgreSQL.
+    fn start_empty_after(&mut self, error: PrivateStoreError) -> Result<(), PrivateStoreError> {
+        let files = self.directory().join(APPEND_ONLY);
+        let has_exited = matches!(&error, PrivateStoreError::Ended { status, .. } if status.code().is_some());
+        if !(has_exited && self.server.directory.is_lasting() && files.exists()) {
+            return Err(error);
+        }
+        let aside = self.directory().join(SET_ASIDE);
+        or_missing(fs::remove_dir_all(&aside))
+            .and_then(|()| fs::rename(&files, &aside))
+            .map_err(|source| self.server.directory.error(source))?;
+        log::warn!(
+            "Redis cannot start with its files, so it starts empty; PostgreSQL has every submission and verdict. \
+             You may delete {}",
+            aside.display()
+        );
+        self.server.launch(|server| command(server, &self.program, &self.options), is_ready)
+    }
+
+    /// Whether the server was started and has not ended.
+    pub fn runs(&mut self) -> bool {
+        self.server.runs()
     }
 
     /// Removes everything that a server which does not run has kept on its disk: it starts again empty.
@@ -142,10 +176,7 @@ impl PrivateRedis {
     ///
     /// A file cannot be removed.
     pub fn forget(&self) -> io::Result<()> {
-        match fs::remove_dir_all(self.directory().join(APPEND_ONLY)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            _ => Ok(()),
-        }
+        or_missing(fs::remove_dir_all(self.directory().join(APPEND_ONLY)))
     }
 
     /// Lets snapshots fail, as on a full disk: the server answers, and refuses writes with MISCONF until [`Self::find_disk`].
@@ -196,9 +227,9 @@ impl fmt::Debug for PrivateRedis {
 
 /// The settings go through a file: the password must not appear in the machine's list of processes.
 fn command(server: &Server, program: &Path, options: &StoreOptions) -> Result<Command, PrivateStoreError> {
-    let file = server.directory.write("redis.conf", &settings(server, options))?;
+    server.directory.write("redis.conf", &settings(server, options))?;
     let mut redis = private_command(program, server.account, OWNER_DIED)?;
-    redis.arg(file);
+    redis.arg(server.directory.path_for_server().join("redis.conf"));
     if options.settings.iter().any(|(name, _)| name == "sentinel") {
         redis.arg("--sentinel");
     }
@@ -206,7 +237,7 @@ fn command(server: &Server, program: &Path, options: &StoreOptions) -> Result<Co
 }
 
 fn settings(server: &Server, options: &StoreOptions) -> String {
-    let directory = server.directory.path();
+    let directory = server.directory.path_for_server();
     let append = if options.durable { "yes" } else { "no" };
     let mut lines = vec![
         format!("dir \"{}\"", directory.display()),
@@ -217,7 +248,7 @@ fn settings(server: &Server, options: &StoreOptions) -> String {
         "maxmemory-policy noeviction".to_owned(),
     ];
     match &server.address {
-        Address::UnixSocket { directory } => {
+        Address::UnixSocket { .. } => {
             lines.push("port 0".to_owned());
             lines.push(format!("unixsocket \"{}\"", directory.join(SOCKET).display()));
         }

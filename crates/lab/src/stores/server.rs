@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use super::address::Address;
 use super::directory::StoreDirectory;
 use super::programs::Account;
-use super::{Listen, PrivateStoreError};
+use super::{Listen, PrivateStoreError, StoreOptions};
 use crate::spawning::SpawningThread;
 
 /// How long a server may take until it answers. Crash recovery on a loaded machine takes seconds.
@@ -42,17 +42,21 @@ pub(super) struct Server {
 
 impl Server {
     /// Makes the directory and chooses the address. Nothing runs yet.
-    pub(super) fn prepare(program: &'static str, listen: Listen) -> Result<Self, PrivateStoreError> {
+    pub(super) fn prepare(program: &'static str, options: &StoreOptions) -> Result<Self, PrivateStoreError> {
         let account = Account::for_servers();
-        let directory = StoreDirectory::create(account)?;
-        let address = Address::choose(listen, directory.path()).map_err(process_error("choose a port for", program))?;
+        let directory = match &options.lasting {
+            Some(path) => StoreDirectory::lasting(path, account)?,
+            None => StoreDirectory::create(account)?,
+        };
+        let address =
+            Address::choose(options.listen, directory.path()).map_err(process_error("choose a port for", program))?;
         let spawner = SpawningThread::start("private store").map_err(process_error("start the thread of", program))?;
         Ok(Self { program, account, address, child: None, is_frozen: false, spawner, directory })
     }
 
     /// Prepares another server of the same program, with the same password.
     pub(super) fn prepare_peer(&self, listen: Listen) -> Result<Self, PrivateStoreError> {
-        let mut peer = Self::prepare(self.program, listen)?;
+        let mut peer = Self::prepare(self.program, &StoreOptions::disposable().listen(listen))?;
         if let (Address::Loopback { password, .. }, Address::Loopback { password: own, .. }) =
             (&mut peer.address, &self.address)
         {
@@ -83,10 +87,10 @@ impl Server {
         command: impl Fn(&Self) -> Result<Command, PrivateStoreError>,
         is_ready: impl Fn(&Self, u32) -> bool,
     ) -> Result<(), PrivateStoreError> {
-        if self.child.is_some() && self.ended()?.is_none() {
+        if self.runs() {
             return Ok(());
         }
-        let child = self.spawn(command(self)?)?;
+        let child = self.spawn(command(self)?, io::stderr().into())?;
         let id = child.id();
         self.child = Some(child);
         let deadline = Instant::now() + READY_LIMIT;
@@ -95,7 +99,8 @@ impl Server {
                 self.child = None;
                 return Err(PrivateStoreError::Ended { program: self.program, status, log_tail: self.log_tail() });
             }
-            if Instant::now() > deadline {
+            // The recovery of lasting data may take any time, and a kill would only make it begin again.
+            if Instant::now() > deadline && !self.directory.is_lasting() {
                 self.kill()?;
                 let (program, log_tail) = (self.program, self.log_tail());
                 return Err(PrivateStoreError::NotReady { program, limit: READY_LIMIT, log_tail });
@@ -107,7 +112,7 @@ impl Server {
 
     /// Runs a command that ends by itself, such as `initdb`.
     pub(super) fn run_to_end(&self, command: Command) -> Result<(), PrivateStoreError> {
-        let status = self.spawn(command)?.wait().map_err(process_error("wait for", self.program))?;
+        let status = self.spawn(command, Stdio::null())?.wait().map_err(process_error("wait for", self.program))?;
         if status.success() {
             return Ok(());
         }
@@ -117,6 +122,15 @@ impl Server {
     /// The process id while the server runs.
     pub(super) fn id(&self) -> Option<u32> {
         self.child.as_ref().map(Child::id)
+    }
+
+    /// Whether the server was started and has not ended.
+    pub(super) fn runs(&mut self) -> bool {
+        if matches!(self.ended(), Ok(Some(_))) {
+            // Its process id is free now, and must get no signal.
+            self.child = None;
+        }
+        self.child.is_some()
     }
 
     /// Sends a signal that does not end the server.
@@ -193,10 +207,17 @@ impl Server {
         child.try_wait().map_err(process_error("wait for", self.program))
     }
 
-    fn spawn(&self, mut command: Command) -> Result<Child, PrivateStoreError> {
-        let log = self.open_log().map_err(|source| PrivateStoreError::Directory { path: self.log_path(), source })?;
-        command.current_dir(self.directory.path()).stdin(Stdio::null());
-        command.stdout(log.0).stderr(log.1);
+    /// `lasting_output` takes the standard output of a lasting store, which has no log file.
+    fn spawn(&self, mut command: Command, lasting_output: Stdio) -> Result<Child, PrivateStoreError> {
+        if self.directory.is_lasting() {
+            self.directory.pass_to(&mut command)?;
+            command.current_dir("/").stdout(lasting_output);
+        } else {
+            let log =
+                self.open_log().map_err(|source| PrivateStoreError::Directory { path: self.log_path(), source })?;
+            command.current_dir(self.directory.path()).stdout(log.0).stderr(log.1);
+        }
+        command.stdin(Stdio::null());
         // A group of its own: Ctrl-C in the owner's terminal is the owner's to handle, and it stops the servers last.
         command.process_group(0);
         self.spawner.spawn(command).map_err(process_error("start", self.program))
@@ -212,16 +233,19 @@ impl Server {
     }
 
     fn log_tail(&self) -> String {
+        if self.directory.is_lasting() {
+            return "its messages are above".to_owned();
+        }
         let log = fs::read(self.log_path()).unwrap_or_default();
         let log = String::from_utf8_lossy(&log);
         let lines: Vec<&str> = log.lines().collect();
-        lines[lines.len().saturating_sub(LOG_TAIL_LINES)..].join("\n")
+        format!("the end of its log:\n{}", lines[lines.len().saturating_sub(LOG_TAIL_LINES)..].join("\n"))
     }
 }
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // The stores stop in their own way first; what is still alive here has no data that anyone will read.
+        // The stores stop in their own way first; what is still alive here recovers at its next start, if it has one.
         if let Err(error) = self.kill() {
             log::warn!("a private {} may still run: {error}", self.program);
         }
@@ -238,7 +262,7 @@ fn workers_of(id: u32) -> Vec<Pid> {
 }
 
 /// Whether a process that is not our child is alive. A zombie that its parent has not collected is not.
-fn is_running(process: Pid) -> bool {
+pub(super) fn is_running(process: Pid) -> bool {
     let status = fs::read_to_string(format!("/proc/{}/stat", process.as_raw_pid())).unwrap_or_default();
     // The state follows the program's name, which is in parentheses and may contain some itself.
     let state = status.rsplit_once(") ").and_then(|(_, rest)| rest.chars().next());

@@ -1,5 +1,4 @@
-//! A whole installation of its own: private stores, a controller and the service, for demos, benches and tests. Everything
-//! ends with it.
+//! Private stores, a fake controller and the service inside the test's process, so that a test can reach the actors.
 
 use std::net::SocketAddr;
 use std::sync::mpsc;
@@ -7,6 +6,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
+use judge_relay::app::App;
 use judge_relay_config::Config;
 use judge_relay_fake_controller::{Config as FakeConfig, FakeController, FakeThread};
 use judge_relay_lab::ports::free_port;
@@ -14,8 +14,6 @@ use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use judge_relay_lab::variables::variables_for;
 use judge_relay_supervision::Registry;
 use tokio::sync::oneshot;
-
-use crate::app::App;
 
 /// The service on a thread of its own, with a system of its own.
 pub struct ServiceThread {
@@ -92,11 +90,11 @@ pub struct StackOptions {
 }
 
 /// Everything together. The fields are dropped in this order: the service drains while its stores still live.
-pub struct Stack<Controller = FakeThread> {
+pub struct Stack {
     /// The service.
     pub service: ServiceThread,
     /// The controller.
-    pub controller: Controller,
+    pub controller: FakeThread,
     /// Redis.
     pub redis: PrivateRedis,
     /// PostgreSQL.
@@ -109,22 +107,11 @@ impl Stack {
         let controller =
             FakeController::spawn_thread(options.controller).context("the fake controller cannot start")?;
         let url = controller.base_url();
-        Stack::around(controller, &url, &options.stores, options.variables)
-    }
-}
-
-impl<Controller> Stack<Controller> {
-    /// Starts the stores and the service for a controller that runs at this URL.
-    pub(super) fn around(
-        controller: Controller,
-        url: &str,
-        stores: &StoreOptions,
-        mut variables: Vec<(String, String)>,
-    ) -> anyhow::Result<Self> {
-        let postgres = PrivatePostgres::start(stores)?;
-        let redis = PrivateRedis::start(stores)?;
+        let StackOptions { stores, mut variables, .. } = options;
+        let postgres = PrivatePostgres::start(&stores)?;
+        let redis = PrivateRedis::start(&stores)?;
         let port = free_port()?;
-        variables.extend(variables_for(&postgres.url(), &redis.url(), url, port));
+        variables.extend(variables_for(&postgres.url(), &redis.url(), &url, port));
         let service = ServiceThread::start(variables)?;
         let stack = Stack { service, controller, redis, postgres };
         stack.wait_until_ready()?;

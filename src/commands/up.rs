@@ -1,0 +1,151 @@
+//! `up`: options and output, and how the operator commands find it. The parts are in `judge_relay_lab::stack`.
+
+use std::env;
+use std::os::unix::process::CommandExt;
+use std::path::PathBuf;
+use std::pin::pin;
+use std::process::{Command, ExitCode};
+
+use anyhow::{Context, anyhow, ensure};
+use clap::{Args, Subcommand};
+use judge_relay_base::telemetry::logging;
+use judge_relay_cli::output::fail;
+use judge_relay_cli::{OperatorCommand, asked_to_stop, err};
+use judge_relay_judger::Isolation;
+use judge_relay_lab::stack::{DATA_VARIABLE, DataFolder, PrivateStack, Storage, Variables, local_sandbox};
+
+/// The end of `--help`.
+pub(super) const HELP: &str = "\
+Runs until Ctrl-C or SIGTERM, logs to standard error, and restarts a part that dies. PostgreSQL and Redis must be \
+installed, not running.
+
+The first start writes secrets and the address, usually 127.0.0.1:8080, into DIR/settings.env. The variables of `serve` \
+and `judger` apply, from the environment or else from that file: JUDGE_RELAY_LISTEN changes the address, and \
+DATABASE_URL, REDIS_URL or HENG_BASE_URL replaces a part with another server.
+
+The operator commands find it through JUDGE_RELAY_DATA=DIR. `source DIR/env.sh` sets that, RELAY and TOKEN.
+
+Exit codes: 0 after a signal, 1 it cannot start.";
+
+#[derive(Args)]
+pub(super) struct UpOptions {
+    /// The folder for all data and secrets. The first start makes it.
+    #[arg(long, env = DATA_VARIABLE, value_name = "DIR")]
+    data: PathBuf,
+    /// Where programs run: the URL of a go-judge, or `local`, which is not meant for hostile programs
+    /// [default: JUDGER_SANDBOX, or local].
+    #[arg(long, value_name = "local|URL", value_parser = super::demo::sandbox)]
+    judge: Option<String>,
+    /// Let PostgreSQL also listen on this port of 127.0.0.1, for roles that you create with a password.
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1024..))]
+    postgres_port: Option<u16>,
+    /// Start only PostgreSQL and Redis, to restore a backup.
+    #[arg(long)]
+    stores_only: bool,
+}
+
+/// Runs the installation until SIGTERM or SIGINT.
+pub(super) fn up(options: UpOptions) -> ExitCode {
+    logging::start(logging::SERVICE);
+    match actix::System::new().block_on(run(options)) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => fail(&format!("{error:#}")),
+    }
+}
+
+async fn run(options: UpOptions) -> anyhow::Result<()> {
+    let mut stop = pin!(asked_to_stop());
+    let (_folder, mut stack) = tokio::select! {
+        // A start in progress cannot be cancelled. Its parts end with this process, and the next start continues.
+        () = &mut stop => std::process::exit(0),
+        started = tokio::task::spawn_blocking(move || start(&options)) => started??,
+    };
+    stack.supervise(stop).await;
+    log::info!("stopping");
+    stack.stop()
+}
+
+fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
+    let folder = DataFolder::open(&options.data).with_context(|| format!("--data {}", options.data.display()))?;
+    let mut variables = variables(options, &folder)?;
+    let storage = Storage::Lasting { folder: folder.path().to_owned(), postgres_port: options.postgres_port };
+    if options.stores_only {
+        let stack = PrivateStack::start_stores(&storage, variables)?;
+        let source = folder.publish(&stack)?;
+        err!("\nOnly the stores are up, until Ctrl-C. In another terminal: {source}");
+        return Ok((folder, stack));
+    }
+    let warning = local_sandbox::choose(&mut variables, Isolation::DEFAULT)
+        .map_err(|why| anyhow!("{why}\nOr use a go-judge: --judge http://HOST:5050"))?;
+    let stack = PrivateStack::start(&storage, variables)?;
+    let source = folder.publish(&stack)?;
+    if let Some(warning) = warning {
+        err!("\n{warning}");
+    }
+    // This output may go to a journal, so it only says where the token is.
+    err!(
+        "\njudge-relay is up, until Ctrl-C.\
+         \n  In another terminal: {source}\
+         \n  Dashboard: {}/dashboard/ (sign in with what `echo $TOKEN` prints there)\n",
+        stack.base_url()
+    );
+    Ok((folder, stack))
+}
+
+/// A flag wins over the environment, and that over the folder's settings.
+fn variables(options: &UpOptions, folder: &DataFolder) -> anyhow::Result<Variables> {
+    let mut variables = Variables::from_process();
+    let settings = folder.settings(&variables)?;
+    variables.add_defaults(settings);
+    match &options.judge {
+        Some(sandbox) => variables.set("JUDGER_SANDBOX", sandbox),
+        None => variables.set_default("JUDGER_SANDBOX", "local"),
+    }
+    for (name, part) in [("DATABASE_URL", "PostgreSQL"), ("REDIS_URL", "Redis"), ("HENG_BASE_URL", "judger")] {
+        if variables.get(name).is_some() {
+            log::warn!("{name} is set, so `up` uses that server and starts no {part} of its own");
+        }
+    }
+    Ok(variables)
+}
+
+/// If `JUDGE_RELAY_DATA` applies to this command, executes the command again with that installation's variables, and
+/// does not return. A process cannot change its own environment without unsafe code.
+pub(super) fn apply_data_variable() -> anyhow::Result<()> {
+    let folder = PathBuf::from(env::var_os(DATA_VARIABLE).unwrap_or_default());
+    if folder.as_os_str().is_empty() || !works_on_an_installation() {
+        return Ok(());
+    }
+    let published = DataFolder::published(&folder).with_context(|| {
+        format!("{DATA_VARIABLE} must name a folder in which `judge-relay up` has started, and you must be its owner")
+    })?;
+    let mut variables = Variables::from_process();
+    for name in ["DATABASE_URL", "REDIS_URL"] {
+        ensure!(
+            variables.get(name).is_none() || variables.get(name) == published.get(name),
+            "{name} and {DATA_VARIABLE} name different installations; unset one of them"
+        );
+    }
+    if !DataFolder::is_in_use(&folder) {
+        err!(
+            "judge-relay: the installation is not running; start it with `judge-relay up --data {}`",
+            folder.display()
+        );
+    }
+    variables.add_defaults(published);
+    let mut again = Command::new(env::current_exe()?);
+    again.args(env::args_os().skip(1)).envs(variables.into_pairs()).env_remove(DATA_VARIABLE);
+    Err(again.exec()).context("this program cannot execute itself")
+}
+
+/// Decided before the command line is parsed, because parsing already needs the variables.
+fn works_on_an_installation() -> bool {
+    let arguments: Vec<_> = env::args_os().skip(1).collect();
+    let words: Vec<&str> = arguments.iter().map(|argument| argument.to_str().unwrap_or_default()).collect();
+    match words[..] {
+        _ if words.contains(&"--help") || words.contains(&"-h") => false,
+        ["check" | "health", ..] | ["drill", "installation", ..] => true,
+        [name, ..] => OperatorCommand::has_subcommand(name),
+        [] => false,
+    }
+}
