@@ -220,7 +220,7 @@ fn outside_checks(observed: &Observed) -> Vec<Check> {
         check("entries left in work streams", number(observed.work_in_streams), Wanted::Exactly(0)),
         check("attempts still live", totals.live_attempts, Wanted::Exactly(0)),
         check(
-            "jobs that the fake judge created",
+            "jobs that the controller created",
             number(counters.created),
             Wanted::Exactly(totals.attempts_at_controller),
         ),
