@@ -103,7 +103,7 @@ pub struct Doubts {
     pub allowance: Allowance,
     /// Whether the current step must have its sandbox to itself, because neighbours may have taken its memory or room.
     pub runs_alone: bool,
-    /// Whether the job borrows no more slots, because its own cases may have got in each other's way.
+    /// Whether its sandbox lends no slots for the rest of this job, because parallel cases may have made one fail.
     pub runs_one_by_one: bool,
 }
 

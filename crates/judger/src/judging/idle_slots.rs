@@ -12,6 +12,8 @@ struct Counts {
     idle: usize,
     /// Exceeds `idle` from the moment that a new job takes a slot until a borrower has woken up.
     borrowed: usize,
+    /// Nothing is lent while a [`Veto`] exists.
+    vetoes: usize,
 }
 
 impl IdleSlots {
@@ -22,6 +24,26 @@ impl IdleSlots {
 
     pub(super) fn empty_loan(&self) -> Loan<'_> {
         Loan { counts: &self.counts, changes: self.counts.subscribe(), slots: 0 }
+    }
+
+    pub(super) fn is_any_borrowed(&self) -> bool {
+        self.counts.borrow().borrowed > 0
+    }
+
+    pub(super) fn veto(&self) -> Veto<'_> {
+        self.counts.send_modify(|counts| counts.vetoes += 1);
+        Veto { counts: &self.counts }
+    }
+}
+
+/// Makes all jobs of the sandbox return their borrowed slots, until it is dropped.
+pub struct Veto<'a> {
+    counts: &'a watch::Sender<Counts>,
+}
+
+impl Drop for Veto<'_> {
+    fn drop(&mut self) {
+        self.counts.send_modify(|counts| counts.vetoes -= 1);
     }
 }
 
@@ -37,7 +59,8 @@ impl Loan<'_> {
     pub fn resize(&mut self, wanted: usize) -> usize {
         self.counts.send_if_modified(|counts| {
             let by_others = counts.borrowed - self.slots;
-            let granted = wanted.min(counts.idle.saturating_sub(by_others));
+            let available = if counts.vetoes > 0 { 0 } else { counts.idle.saturating_sub(by_others) };
+            let granted = wanted.min(available);
             counts.borrowed = by_others + granted;
             std::mem::replace(&mut self.slots, granted) != granted
         });

@@ -29,7 +29,7 @@ struct Window<'a> {
 /// Dropping this ends the case's processes.
 struct RunningCase<'a> {
     future: LocalBoxFuture<'a, Result<JudgedCase, Stop>>,
-    /// Whether another case of the same job has run at the same time.
+    /// Whether a case of any job has run in a borrowed slot of this sandbox at the same time.
     had_neighbour: bool,
 }
 
@@ -44,7 +44,9 @@ impl Judging<'_> {
         executables: &[Executable<'_>],
         archive: Option<&Archive>,
     ) -> Result<(), Stop> {
-        let mut loan = self.runner.idle_slots.empty_loan();
+        let idle_slots = &self.runner.idle_slots;
+        let mut loan = idle_slots.empty_loan();
+        let mut veto = None;
         let mut window = Window::default();
         loop {
             let Some(first) = self.progress.borrow_mut().next_case(&self.job.spec) else { return Ok(()) };
@@ -53,9 +55,16 @@ impl Judging<'_> {
                 self.count(first, ended, &mut window).await?;
                 continue;
             }
+            if self.progress.borrow().doubts.runs_one_by_one {
+                // Another job must not take the slots that this one leaves empty.
+                veto.get_or_insert_with(|| idle_slots.veto());
+            }
             let mut cases = self.cases_worth_running(first, &window);
             cases.truncate(1 + loan.resize(cases.len() - 1));
             window.run_only(&cases, |index| self.judge_case(index, executables, archive).boxed_local());
+            if veto.is_none() && idle_slots.is_any_borrowed() {
+                window.running.values_mut().for_each(|case| case.had_neighbour = true);
+            }
             tokio::select! {
                 () = window.until_one_ends() => {}
                 () = loan.changed() => {}
@@ -67,15 +76,13 @@ impl Judging<'_> {
     fn cases_worth_running(&self, first: usize, window: &Window<'_>) -> Vec<usize> {
         let progress = self.progress.borrow();
         let mut cases = vec![first];
-        if !progress.doubts.runs_one_by_one {
-            // A failure may make the cases after it needless.
-            let failure = window.first_failure().unwrap_or(usize::MAX);
-            let is_open = |index: &usize| {
-                window.running.contains_key(index) || (*index < failure && !window.ended.contains_key(index))
-            };
-            let ahead = (first + 1..self.job.spec.cases.len()).take(CASES_AHEAD_MAX);
-            cases.extend(ahead.filter(is_open).filter(|index| progress.needs_case(&self.job.spec, *index)));
-        }
+        // A failure may make the cases after it needless.
+        let failure = window.first_failure().unwrap_or(usize::MAX);
+        let is_open = |index: &usize| {
+            window.running.contains_key(index) || (*index < failure && !window.ended.contains_key(index))
+        };
+        let ahead = (first + 1..self.job.spec.cases.len()).take(CASES_AHEAD_MAX);
+        cases.extend(ahead.filter(is_open).filter(|index| progress.needs_case(&self.job.spec, *index)));
         cases
     }
 
@@ -108,7 +115,7 @@ impl<'a> Window<'a> {
         self.running.retain(|index, _| cases.contains(index));
         for &index in cases {
             let started = || RunningCase { future: start(index), had_neighbour: false };
-            self.running.entry(index).or_insert_with(started).had_neighbour |= cases.len() > 1;
+            self.running.entry(index).or_insert_with(started);
         }
     }
 

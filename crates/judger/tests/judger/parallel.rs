@@ -78,3 +78,17 @@ fn a_new_job_gets_the_borrowed_slot() {
     withdraw(&rig, newcomer);
     until_running([true, true, false]);
 }
+
+#[test]
+fn another_job_borrows_nothing_beside_a_repetition() {
+    let flags = ["--slots", "3", "--drain-ms", "0", "--download-allow", "loopback"];
+    let rig = Rig::new(Sandbox::Local, "python", &flags);
+    let sleep = "time.sleep(999)";
+    let by_url = json!({"remote": {"url": rig.web.file("/borrowing", sleep)}});
+    rig.submit(&with(stopping_at_failure(&[(sleep, ""); 2]), "/files/2.in", by_url));
+    until(|| rig.web.requests("/borrowing").pop());
+
+    assert_eq!(starts(&rig, [SPIN], "TimeLimitExceeded"), [2]);
+    // The case in the borrowed slot was ended, and now starts again.
+    until(|| (rig.web.requests("/borrowing").len() == 2).then_some(()));
+}

@@ -169,6 +169,10 @@ fn interactors(sandbox: Sandbox) {
     rig.expect(&game(python("input('700\\n'); 1 / 0")), "RuntimeError");
     // It reads on after the interactor has left.
     rig.expect_message(&game(with(python("while True: input('1\\n')"), CPU, 500)), "WrongAnswer", "not found");
+    // It asks all its questions before it reads an answer, which fills more than one pipe in each direction.
+    let echo = python("import os\nfor _ in range(50): os.write(1, os.read(0, 4096))\nos.write(2, b'ok')");
+    let asks_ahead = python("import os, sys\nfor _ in range(50): os.write(1, b'?' * 4096)\nsys.stdin.read()");
+    rig.expect(&with(game(asks_ahead), "/judge/interactor", echo), "Accepted");
     // Both wait, because it does not flush.
     rig.expect(&game(with(c(r#"puts("700"); getchar();"#), CPU, 200)), "TimeLimitExceeded");
 }

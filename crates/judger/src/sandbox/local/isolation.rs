@@ -1,6 +1,7 @@
 //! The ways in which the local sandbox can keep a program from the rest of the machine.
 
 use std::fmt;
+use std::path::Path;
 
 use clap::ValueEnum;
 
@@ -33,6 +34,11 @@ impl Isolation {
             }
         };
         gaps.push("A program can fill the disk, and for a moment take more memory or processes than it may.");
+        if !Path::new("/proc/thread-self/children").exists() {
+            gaps.push(
+                "A program's child processes can take any memory, because this kernel lacks CONFIG_PROC_CHILDREN.",
+            );
+        }
         gaps
     }
 }

@@ -10,7 +10,7 @@ use crate::sandbox::{Limits, TASKS_MAX};
 pub const WORKING_FOLDER: &str = "w";
 
 /// Starts the watcher in a process group of its own, so that Ctrl-C drains the judger instead of ending the programs.
-/// The child's error output is a pipe with the report, and SIGTERM ends it with all its processes.
+/// The child's error output is a pipe with the report.
 pub trait Launcher: Send + Sync {
     fn launch(&self, launch: Launch<'_>) -> io::Result<Child>;
 }

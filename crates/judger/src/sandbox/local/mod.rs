@@ -18,7 +18,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 pub use isolation::Isolation;
 use launch::{Launch, Launcher, WORKING_FOLDER};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 pub use setup::check_local_sandbox;
 use tempfile::TempDir;
 use tokio::io::AsyncReadExt;
@@ -51,15 +51,20 @@ pub struct LocalSandbox {
 struct Running {
     /// The watcher, or bubblewrap around it.
     process: Child,
+    isolation: Isolation,
     /// See [`Launch::folder`].
     folder: TempDir,
 }
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // The process may have been suspended, and the wait must not hang.
-        for signal in [Signal::TERM, Signal::CONT] {
-            kill_process(Pid::from_child(&self.process), signal).unwrap_or(());
+        let id = Pid::from_child(&self.process);
+        if self.isolation == Isolation::Bubblewrap {
+            // The whole group, because the child of a bubblewrap that is just starting would wait for it forever.
+            kill_process_group(id, Signal::KILL).unwrap_or(());
+        } else {
+            // The watcher must live to end its descendants. If it is suspended, the wait must not hang.
+            kill_process(id, Signal::TERM).and_then(|()| kill_process(id, Signal::CONT)).unwrap_or(());
         }
         drop(self.process.wait());
     }
@@ -158,7 +163,7 @@ impl LocalSandbox {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => SandboxError::WorkDiskFull,
             _ => SandboxError::Failed(format!("the sandbox cannot be started: {error}")),
         })?;
-        Ok(Running { process, folder })
+        Ok(Running { process, isolation: self.isolation, folder })
     }
 
     fn add_files(&self, command: &Command<'_>, launch: &mut Launch<'_>) -> io::Result<()> {

@@ -32,7 +32,7 @@ struct usage {
     number cpu_ms, memory, tasks;
 };
 
-enum { KEPT_BYTES = 128 << 10, PIPE_BYTES = 1 << 20 };
+enum { KEPT_BYTES = 128 << 10, PIPE_BYTES = 1 << 20, PEER_PIPE_BYTES = 256 << 10 };
 
 /* The command's error output. The first KEPT_BYTES go to the file at once, and the ring has the last of those that follow. */
 static struct {
@@ -53,6 +53,8 @@ static number read_errors(void) {
         number at = errors.bytes % KEPT_BYTES;
         ssize_t count = read(errors.pipe[0], errors.ring + at, KEPT_BYTES - at);
         if (count <= 0) break;
+        /* Only a pipe that is used grows, because all pipes of a user share one allowance. */
+        if (errors.bytes == 0) fcntl(errors.pipe[0], F_SETPIPE_SZ, PIPE_BYTES);
         if (errors.bytes < KEPT_BYTES) save_errors(at, at + count);
         errors.bytes += count;
     }
@@ -136,12 +138,18 @@ static int is_judger_gone(void) {
 /* Under Landlock, a further domain keeps the command from sending signals to the watcher. Before Linux 6.12 the first
  * call fails. The numbers are spelled out, because older headers lack them. */
 static void shield_watcher(void) {
-    enum { CREATE_RULESET = 444, RESTRICT_SELF = 446, SCOPE_SIGNAL = 2 };
+    enum { CREATE_RULESET = 444, ADD_RULE = 445, RESTRICT_SELF = 446, PATH_BENEATH = 1, REFER = 1 << 13, SCOPE_SIGNAL = 2 };
     struct {
         number files, network, scopes;
-    } handled = {0, 0, SCOPE_SIGNAL};
+    } handled = {REFER, 0, SCOPE_SIGNAL};
     long ruleset = syscall(CREATE_RULESET, &handled, sizeof handled, 0);
-    if (ruleset >= 0) syscall(RESTRICT_SELF, ruleset, 0);
+    if (ruleset < 0) return;
+    /* A domain forbids moving files between folders unless it has a rule for that. */
+    struct {
+        number allowed;
+        int folder;
+    } anywhere = {REFER, open("/", O_PATH | O_CLOEXEC)};
+    if (syscall(ADD_RULE, ruleset, PATH_BENEATH, &anywhere, 0) == 0) syscall(RESTRICT_SELF, ruleset, 0);
 }
 
 static int limit(int resource, number value) {
@@ -159,7 +167,7 @@ static int open_as(int descriptor, const char *path, int mode) {
 }
 
 /* Returns only if the command cannot be started. */
-static void start(char **command, number file_bytes, number stack_bytes) {
+static void start(char **command, number cpu_ms, number file_bytes, number stack_bytes) {
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
@@ -169,6 +177,8 @@ static void start(char **command, number file_bytes, number stack_bytes) {
     if (open_as(4, "../4", O_WRONLY) < 0) open_as(4, "../4", O_RDONLY);
     if (setsid() < 0 || prctl(PR_SET_PDEATHSIG, SIGKILL)) return;
     if (getppid() != 1) shield_watcher();
+    /* This limit only ends the command's children if the watcher itself is killed. */
+    limit(RLIMIT_CPU, cpu_ms / 1000 + 5);
     /* No limit on the address space: it would turn too much memory into a crash. */
     if (limit(RLIMIT_FSIZE, file_bytes) || limit(RLIMIT_STACK, stack_bytes) || limit(RLIMIT_CORE, 0)) return;
     /* A program that was just written is busy while another starting process has inherited its descriptor. */
@@ -190,7 +200,8 @@ int main(int count, char **arguments) {
     int failure[2], error = 0;
     if (pipe2(failure, O_CLOEXEC) || pipe2(errors.pipe, O_CLOEXEC)) return perror("pipe"), 2;
     fcntl(errors.pipe[0], F_SETFL, O_NONBLOCK);
-    fcntl(errors.pipe[0], F_SETPIPE_SZ, PIPE_BYTES);
+    /* A pipe to an interactive peer must hold as much as go-judge's two pipes and proxy. For a file, this fails. */
+    fcntl(1, F_SETPIPE_SZ, PEER_PIPE_BYTES);
     errors.file = open("../2", O_WRONLY | O_CLOEXEC);
     number began = now_ms();
     pid_t child = fork();
@@ -199,7 +210,7 @@ int main(int count, char **arguments) {
         int out = fcntl(failure[1], F_DUPFD_CLOEXEC, 10);
         close(failure[0]);
         close(failure[1]);
-        start(arguments + 7, atoll(arguments[4]), atoll(arguments[5]));
+        start(arguments + 7, cpu_ms, atoll(arguments[4]), atoll(arguments[5]));
         error = errno;
         _exit(write(out, &error, sizeof error) > 0 ? 127 : 126);
     }
