@@ -117,7 +117,7 @@ async fn the_command_line_lists_pauses_resumes_and_sets_lanes() {
     assert_eq!((&lanes[2]["weight"], &lanes[2]["in_flight_cap"]), (&json!(2), &json!(null)));
 
     let text = String::from_utf8(run(&database, &["lanes", "list"]).stdout).unwrap();
-    assert!(text.contains("default  4       none  0        1        0                  paused"), "{text}");
+    assert!(text.contains("default  4       none  0        1        0             paused"), "{text}");
     let (answer, code) = json_of(&database, &["lanes", "--json", "pause", "contest", "none"]);
     assert!(code == 1 && answer["refused"].as_str().unwrap().contains("contest, default, rejudge"), "{answer}");
     assert_eq!(database.row("select paused from lanes where name = 'contest'").await, "f", "all or none");

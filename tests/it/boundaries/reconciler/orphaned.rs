@@ -53,6 +53,16 @@ async fn last_heard_of(relay: &Relay, instance: Uuid, seconds: i32) {
     relay.database.execute(&sql).await;
 }
 
+/// A replica whose own heartbeats had a gap declares nobody dead, and a slow round of a test makes such a gap.
+async fn never_silent(relay: &Relay) {
+    let sql = format!(
+        "update instances set heartbeat_at = clock_timestamp(), started_at = clock_timestamp() - interval '1 minute'
+         where instance_id = '{}'",
+        relay.engine().instance
+    );
+    relay.database.execute(&sql).await;
+}
+
 #[test]
 fn what_a_dead_process_was_sending_is_sent_again_when_its_entry_is_gone() {
     on_relay(Options::default(), async |relay| {
@@ -153,10 +163,12 @@ fn a_pass_that_is_cut_anywhere_or_runs_twice_at_once_makes_it_due_once() {
             begun_by(relay, DEAD, id).await;
             last_heard_of(relay, DEAD, 10).await;
             delete_stream(relay, "judge:default").await;
+            never_silent(relay).await;
             let passes = async { tokio::join!(pass(relay.engine()), pass(relay.engine())) };
             let done = polled(passes, polls).await;
             // A pass skips what is locked, and a cut one keeps its locks until PostgreSQL has seen its connection close.
             relay.database.execute(&format!("select from submissions where id = '{}' for update", id.0)).await;
+            never_silent(relay).await;
             relay.reconcile().await;
             let intents = format!("{CAUSES} and aggregate_id = '{}' order by aggregate_sequence", id.0);
             assert_eq!(relay.database.rows(&intents).await, ["1 submit", "2 loss"], "{polls}");
