@@ -85,7 +85,7 @@ pub(super) struct Arguments {
     /// idle: how long the replica is watched.
     #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=3_600))]
     watched: u32,
-    /// judger: `local` for bubblewrap, or the URL of a go-judge.
+    /// judger: `local` for the local sandbox, or the URL of a go-judge.
     #[arg(long, value_name = "local|URL", default_value = "local")]
     judge: String,
     /// A quarter of the work of each round.
