@@ -3,8 +3,8 @@
 //!
 //! Boundary: the answer to a callback; the judge gets a 2xx only for a finish that is stored.
 //! Takes: `VerifyCallback`, which requires a valid signature.
-//! Leaves: a finish applied by ResultApplier, or buffered in the `results` stream if PostgreSQL is unavailable; then
-//! the answer.
+//! Leaves: a finish that ResultApplier has applied. If that fails or takes too long, the finish is buffered in the
+//! `results` stream. The answer follows either.
 //! If it dies here: the judge gets no 2xx and retries within 70 seconds.
 //! Poison: an authentic but unreadable body is recorded as a system error of its attempt, and answered 2xx.
 
@@ -149,7 +149,8 @@ impl VerifierState {
     /// Reports a callback to the dispatcher. Any authentic callback shows that the judge calls back, even one that
     /// cannot be stored.
     fn report_arrival(&self, kind: CallbackKind) {
-        // An update also shows that updates get through, so the report of a finish does not replace it.
+        // A recent report makes this one needless, except for an update after a finish. Only an update shows the
+        // dispatcher that updates get through.
         let is_reported = self.last_reported.get().is_some_and(|(at, last_kind)| {
             at.elapsed() < ARRIVALS_EVERY && (last_kind == CallbackKind::Update || kind == CallbackKind::Finish)
         });

@@ -32,8 +32,8 @@ pub const NAME: &str = "OutboxPoller";
 /// The longest wait between two polls. Rows that wake no poller, such as those of `enqueue()`, must leave within a
 /// second.
 const POLL_INTERVAL_MAX: Duration = Duration::from_millis(700);
-/// A window holds at most this many entries for each job of the in-flight limit, because nothing can overtake in a
-/// stream.
+/// A window holds at most this many entries for each job of the in-flight limit. It is small because the order of a
+/// stream is fixed: a new user's submission cannot overtake the entries in it.
 const WINDOW_PER_JOB: usize = 4;
 /// The smallest window that a lane's weight can give it, so that a lane of little weight does not need a round trip per
 /// entry.
@@ -85,7 +85,7 @@ impl Periodic for OutboxPoller {
         }
         let began = Instant::now();
         let progress = self.publish_due().await?;
-        // A pass is slow if thousands of rows are not due.
+        // A pass is slow if thousands of rows are not due. The pause grows with it, to limit the load on PostgreSQL.
         let pause = (3 * began.elapsed()).clamp(BLOCKED_PAUSE_MIN, POLL_INTERVAL_MAX);
         self.not_before = (progress == Progress::Done).then(|| Instant::now() + pause);
         Ok(progress)
@@ -197,7 +197,8 @@ impl OutboxPoller {
                 return Ok(claimed);
             }
             let rows = match heads.claim(&engine.pool, engine.instance, pace.lease, &limits).await {
-                // Rows that are leased already must not wait for the end of their lease.
+                // Earlier rounds of this loop have leased rows. An error would leave them unpublished until their
+                // leases expire.
                 Err(error) if !claimed.is_empty() => {
                     log::warn!("{NAME}: {error}; the rows that were claimed before are published");
                     return Ok(claimed);

@@ -3,8 +3,8 @@
 //! Boundary: PostgreSQL → Redis; Redis has the entry, but its row is not yet marked as published.
 //! Takes: a `PublishBatch` of leased rows.
 //! Leaves: stream entries, and `published_at` where the fence still matches.
-//! If it dies here: the rows are appended again after their lease; the deduplication key, or the attempt index, makes
-//! that harmless.
+//! If it dies here: the leases expire, and the rows are appended again. The deduplication key suppresses the copies. If
+//! the key is lost, the unique index of live attempts still prevents a second attempt.
 //! Poison: a row that can never be published is quarantined. Only the later events of its submission wait for it.
 
 use std::sync::Arc;
@@ -93,7 +93,7 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
     };
     KillPoint::Appended.pass();
     if rows.iter().any(|row| row.destination != outgoing::EVENTS) {
-        // An attempt can begin before its intent is marked.
+        // The dispatcher need not wait until the rows are marked as published.
         engine.addresses.dispatcher.wake();
     }
     let mut published = Vec::new();
@@ -127,8 +127,8 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
     record_outcomes(engine, &published, &unpublished, batch.claimed_at, outage).await
 }
 
-/// Appends the entries. An event that is sent again goes only to the current master. On a replaced one it would be lost
-/// and repeated again.
+/// Appends the entries. A batch with a repeated event goes only to the current Redis master. A former master would lose
+/// the event, and the service would have to repeat it once more.
 async fn append(engine: &Engine, entries: &[EventOut]) -> anyhow::Result<Vec<Appended>> {
     let has_repeats = entries.iter().any(|entry| entry.replay > 0);
     let history = if has_repeats { redis_history::current(&engine.pool).await? } else { None };

@@ -66,7 +66,8 @@ pub async fn pass(engine: &Engine, release_held: bool) -> anyhow::Result<Progres
     Ok(match taken {
         Some(0) => Progress::Idle,
         Some(taken) if taken >= BATCH.into() => Progress::More,
-        // Another writer's snapshot may be older than the event that woke this one.
+        // `None` means that another replica is appending. That replica may not see the newest event, so this actor
+        // tries again soon.
         Some(_) | None => Progress::Little(GATHER),
     })
 }

@@ -1,11 +1,12 @@
-//! PelReaper: finds stream entries whose reader died before it acked them, and hands them to the actor that handles them.
+//! PelReaper: takes over the stream entries whose reader died, and hands them to JudgeDispatcher or ResultApplier.
 //!
-//! Boundary: the consumer died before XACK.
-//! Takes: pending entries of dead or deleted consumers at once, of live ones after they have idled longer than any
-//! handling takes.
-//! Leaves: the entry handled by the JudgeDispatcher or the ResultApplier, each alone, or a dead letter and a parked submission.
-//! If it dies here: the entry is pending under its name, and the next pass of any reaper finds it.
-//! Poison: an entry whose readers keep dying parks its submission, or is acked if obsolete. A readable finish is never given up.
+//! Boundary: a replica has read an entry, and died before it acknowledged it. Redis calls such a reader a *consumer*.
+//! Takes: the pending entries of dead or deleted consumers. It takes an entry from a live consumer only if that
+//! consumer has held it for longer than any handling takes.
+//! Leaves: each entry handed over in a message of its own, or a dead letter and a parked submission.
+//! If it dies here: the entry is still pending, and the next pass of any replica finds it.
+//! Poison: an entry whose readers keep dying parks its submission. If the submission no longer needs the entry, it is
+//! only acknowledged. A readable finish is never given up.
 
 use std::cell::Cell;
 use std::collections::HashSet;
@@ -32,13 +33,14 @@ use crate::actors::{ApplyResults, Dispatch, DispatcherStatus, Engine, Receives};
 pub const NAME: &str = "PelReaper";
 /// The interval between scans of the pending lists.
 const EVERY: Duration = Duration::from_secs(2);
-/// The same while nothing is pending. A replica counts as dead only after a longer time, so this delays no takeover.
+/// The interval between scans while nothing is pending. It is shorter than the time after which a replica counts as
+/// dead, so it delays no takeover.
 const EVERY_IDLE: Duration = Duration::from_secs(5);
 /// The number of pending entries read per call.
 const PAGE: usize = 100;
-/// Entries without a consumer that one pass takes from a stream.
+/// The most entries without a consumer that one pass takes from a stream.
 const ORPHANS_MAX: usize = 500;
-/// Entries of one stream that are handled at once: a slow one holds up a fraction of the others.
+/// How many entries of one stream are handled at once, so that a slow entry does not hold up all others.
 const AT_ONCE: usize = 8;
 /// A pass starts no more entries after this time; the next pass handles the rest.
 const BEGIN_WITHIN: Duration = Duration::from_secs(8);
@@ -58,7 +60,7 @@ pub struct PelReaper {
     applier: Addr<ResultApplier>,
     consumer_idle: Duration,
     reaped_at: Option<Instant>,
-    /// The dispatcher sends no job.
+    /// Whether the dispatcher has stopped sending jobs, because the judge takes no requests.
     is_blocked: Cell<bool>,
 }
 
@@ -103,7 +105,7 @@ impl Receives<DispatcherStatus> for PelReaper {
 }
 
 impl PelReaper {
-    /// An actor that hands entries over to the two that handle them.
+    /// An actor that hands intents to `dispatcher`, and buffered finishes to `applier`.
     pub fn new(engine: Arc<Engine>, dispatcher: Addr<JudgeDispatcher>, applier: Addr<ResultApplier>) -> PelReaper {
         PelReaper {
             engine,
@@ -115,7 +117,7 @@ impl PelReaper {
         }
     }
 
-    /// The same, but an empty consumer is deleted when it has idled for this long.
+    /// Sets how long a consumer without entries may be idle before the reaper deletes it.
     pub fn deleting_consumers_after(self, consumer_idle: Duration) -> PelReaper {
         PelReaper { consumer_idle, ..self }
     }
@@ -123,15 +125,16 @@ impl PelReaper {
     /// Scans all work streams concurrently. A failing stream does not stop the others; the first error is returned.
     pub async fn reap_all(&self) -> anyhow::Result<Progress> {
         let until = Instant::now() + BEGIN_WITHIN;
-        // Without PostgreSQL nothing that is taken over could be handled: the entries stay where they are, uncounted.
+        // No entry can be handled without PostgreSQL. An error here ends the pass before it counts any takeover.
         let live = instances::alive(&self.engine.pool).await?;
         let lanes = lanes::list(&self.engine.pool).await?;
-        // Checked after reading the live replicas, so that it also sees an outage that ended just before that query.
+        // After an outage of PostgreSQL, all heartbeats look old. This check follows the query for live replicas, so
+        // that it also sees an outage that ended just before that query.
         if !instances::may_declare_others_dead(&self.engine.pool, self.engine.instance).await? {
             return Ok(Progress::Done);
         }
         let mut destinations = vec![RESULTS.to_owned()];
-        // The same for a controller that takes no requests, and for lanes that are paused.
+        // The reaper skips a lane whose jobs cannot be sent: the judge takes no requests, or the lane is paused.
         if !self.is_blocked.get() {
             destinations.extend(lanes.iter().filter(|lane| !lane.paused).map(|lane| format!("judge:{}", lane.name)));
         }
@@ -146,7 +149,7 @@ impl PelReaper {
         Ok(if have_pending.contains(&true) { Progress::Done } else { Progress::Idle })
     }
 
-    /// Scans a whole pending list; a failing entry does not block later ones. False: the list is empty.
+    /// Scans a whole pending list, and returns whether it found any entry. A failing entry does not block later ones.
     async fn reap(&self, scan: &Scan<'_>) -> anyhow::Result<bool> {
         let handling_max = self.engine.config.controller.timeout * 2 + MARGIN;
         let orphans = self.engine.streams.adopt_orphans(scan.destination, ORPHANS_MAX).await?;
@@ -168,7 +171,7 @@ impl PelReaper {
         failure.map_or(Ok(after != "-"), Err)
     }
 
-    /// Handles one abandoned entry, within its limit.
+    /// Handles one abandoned entry within `HANDLE_LIMIT`.
     async fn handle(&self, scan: &Scan<'_>, pending: &PendingEntry) -> anyhow::Result<()> {
         if Instant::now() >= scan.until {
             return Ok(());
@@ -182,12 +185,13 @@ impl PelReaper {
     async fn inspect_and_take(&self, destination: &str, pending: &PendingEntry) -> anyhow::Result<()> {
         let streams = &self.engine.streams;
         let Some(entry) = streams.look(destination, &pending.id).await? else {
-            // Its body is gone: only the pending list remembers it.
+            // The entry was deleted from the stream. Only its id is left in the pending list.
             return Ok(streams.ack(&streams.key(destination), std::slice::from_ref(&pending.id)).await?);
         };
         if destination == RESULTS {
             return match BufferedFinish::read(&entry) {
-                // This is the only copy. However many readers died, it is applied, or dead-lettered if PostgreSQL refuses it.
+                // The entry is the only copy of the finish, so it is applied however many readers have died. It becomes
+                // a dead letter only if PostgreSQL refuses it.
                 Ok(finish) => self.send_to_applier(pending, finish).await,
                 Err(Undecodable::Newer(_)) => Ok(()),
                 Err(Undecodable::Broken(why)) => self.write_dead_letter(&entry, "undecodable_entry", why, None).await,
@@ -200,7 +204,7 @@ impl PelReaper {
         }
     }
 
-    /// `None`: another replica claimed it first.
+    /// Claims the entry for this replica. Returns `None` if another replica claimed it first.
     async fn take_over(&self, destination: &str, pending: &PendingEntry) -> anyhow::Result<Option<Entry>> {
         let taken = self.engine.streams.take_over(destination, pending, &self.engine.consumer()).await?;
         let outcome = if taken.is_some() { "taken_over" } else { "lost" };
@@ -214,7 +218,7 @@ impl PelReaper {
         let incoming = crate::actors::delivery::result_applier::from_stream(finish, &entry, now_ms).await;
         let apply = ApplyResults { incoming: vec![incoming], limit: HANDLE_LIMIT };
         self.applier.send(apply).await??;
-        // Only what is committed is acked.
+        // The finish is committed now, so its entry can be acknowledged.
         self.engine.streams.ack_entries(std::iter::once(&entry)).await?;
         Ok(self.engine.streams.survived(RESULTS, &entry.id).await?)
     }
@@ -230,15 +234,16 @@ impl PelReaper {
         if deaths >= self.engine.config.pace.deliveries_max {
             return self.judge(entry, requested, deaths).await;
         }
-        // Check again: a pause must take effect sooner than a pass ends.
+        // An operator may have paused the lane since this pass began.
         if lanes::is_paused(&self.engine.pool, destination).await? {
             return Ok(());
         }
         let Some(entry) = self.take_over(destination, pending).await? else { return Ok(()) };
         match self.dispatcher.send(Dispatch(vec![entry])).timeout(HANDLE_LIMIT / 2).await {
-            // The reader survived, whatever the outcome. An outage, however long, is not the entry's fault.
+            // The entry did not crash the dispatcher, so its count of takeovers is reset, even if sending failed.
+            // Otherwise a long outage would park the submission.
             Ok(()) => Ok(self.engine.streams.survived(destination, &pending.id).await?),
-            // The controller is slow. The dispatcher still handles the entry, which is pending under this process.
+            // The judge is slow. The dispatcher still handles the entry, which is pending under this replica.
             Err(MailboxError::Timeout) => Ok(()),
             Err(closed) => Err(closed.into()),
         }
@@ -256,7 +261,7 @@ impl PelReaper {
         self.write_dead_letter(&entry, "delivery_budget_spent", why, Some(requested)).await
     }
 
-    /// Dead letter and parking in one transaction, then the ack.
+    /// Writes a dead letter and parks the submission, if it is known, in one transaction. Then acknowledges the entry.
     async fn write_dead_letter(
         &self,
         entry: &Entry,

@@ -96,7 +96,7 @@ pub struct LiveAttempt {
 /// The retry budget of a generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
-    /// The most attempts that may end in a system error or in silence.
+    /// The most attempts that may end in a system error, or without a result from the judge.
     pub attempts_max: u32,
     /// The most attempts that are repeated because the process that sent them died.
     pub rescues_max: u32,
@@ -161,7 +161,8 @@ pub fn begin(standing: Option<&Standing>, live: Option<&LiveAttempt>, generation
     }
     match live {
         None => Begin::Attempt,
-        // The holder of the other entry acknowledges or repeats it. This entry would only cause a second judging.
+        // Another entry began the live attempt, or its POST is already recorded. A new attempt would only cause a
+        // second judging.
         Some(live) if !live.begun_by_this_entry || live.state != AttemptState::Sending => {
             Begin::Ack(NoNeed::LiveElsewhere)
         }

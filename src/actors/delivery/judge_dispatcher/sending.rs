@@ -131,7 +131,8 @@ impl DispatcherState {
             }
         }
         if sends.is_empty() && !needless.is_empty() {
-            // A trial that sent no job shows nothing about the judge, so the next one need not wait.
+            // A trial sends one job in spite of a fault of the judge. This batch sent none, so the next trial need not
+            // wait.
             self.faults.borrow_mut().tried_at = None;
         }
         self.ack(&needless).await;
@@ -236,7 +237,8 @@ impl DispatcherState {
             let why = "the judge was replaced by one with other features".to_owned();
             return ended(SendOutcome::Unavailable(why), http_status, took);
         }
-        // The job itself may have ended the judger. Its attempt stays live until the next status shows that.
+        // The job itself may have crashed the judger. Its attempt stays live until the judger's next status shows
+        // whether it has restarted.
         let awaits_status =
             matches!(answer, Answer::Unknown { .. }) && features.is_some_and(|all| all.has(Feature::Jobs));
         ended(answer.outcome(fault.as_ref().filter(|_| !awaits_status)), http_status, took)
@@ -308,8 +310,9 @@ impl DispatcherState {
         recorded.into_iter().map(|(_, is_recorded)| is_recorded).collect()
     }
 
-    /// Records outcomes, however long an outage lasts: a forgotten outcome means a second judging.
-    /// Errors: the data is refused, or there are several outcomes and one of them may be the cause.
+    /// Records outcomes, and retries however long an outage lasts, because a lost outcome causes a second judging.
+    /// Returns an error if PostgreSQL refuses the data. With several outcomes, it returns any error but an outage, so
+    /// that the caller can record them one by one.
     async fn record_together(&self, sent: &[Sent]) -> Result<(), String> {
         let mut failures = 0;
         while let Err(error) = attempts::record(&self.engine.pool, sent, &self.rules, jitter::fraction()).await {

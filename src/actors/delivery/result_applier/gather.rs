@@ -1,4 +1,4 @@
-//! Group commit for finishes. A transaction costs PostgreSQL as much as ten more finishes in it.
+//! Group commit for finishes. The fixed cost of a transaction equals the cost of applying ten finishes.
 //!
 //! A sender waits for its answer before it sends again. Without a pause, the senders therefore split into two halves
 //! that take turns, and every transaction is half as large as it could be.
@@ -20,8 +20,8 @@ pub(super) struct Ended {
     pub(super) took: Duration,
 }
 
-/// Pauses until three quarters of all senders wait, or `enough` do, but no longer than the last transaction took.
-/// `queued` is notified whenever `waiting` grows.
+/// Pauses until three quarters of all senders are waiting, or until `enough` senders are. The pause is no longer than
+/// the last transaction took. The caller must notify `queued` whenever `waiting` grows.
 pub(super) async fn gather(last: Ended, enough: usize, waiting: impl Fn() -> usize, queued: &Notify) {
     let senders = last.senders + waiting();
     if senders < SENDERS_MIN {

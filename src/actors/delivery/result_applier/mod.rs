@@ -246,8 +246,8 @@ impl Handler<ApplyResults> for ResultApplier {
         self.queue.waiting.borrow_mut().push_back(Waiting { finishes: incoming, answer });
         self.queue.queued.notify_one();
         self.handle.wake();
-        // Callbacks are accepted until the end of the drain. The loop has stopped by then, so each message runs its own
-        // transaction.
+        // A replica that shuts down still accepts callbacks. The loop of passes has stopped by then, so each message
+        // runs its own transaction.
         let alone = self.handle.draining().then(|| Rc::clone(&self.queue));
         let answered = async move {
             if let Some(queue) = alone
@@ -258,8 +258,8 @@ impl Handler<ApplyResults> for ResultApplier {
             answered.await
         };
         let work = async move {
-            // Times out together with the sender, which buffers the finish or receives it again. So nothing piles up
-            // during an outage.
+            // This wait ends when the sender's does, so no finishes pile up during an outage. The sender then buffers
+            // the finish, or receives it again.
             match tokio::time::timeout(limit, answered).await {
                 Ok(answer) => {
                     answer.unwrap_or_else(|_| Err(NotApplied("ResultApplier restarted while applying it".to_owned())))

@@ -83,7 +83,8 @@ impl ApplyQueue {
             addresses.event_log.wake();
             addresses.poller.wake();
         }
-        // A run logs no event that would end the wait for it.
+        // HTTP requests that wait for a result are woken when an event is logged. A run has no event in the log, so the
+        // applier wakes them itself.
         if incoming.iter().any(|finish| finish.submission.is_run()) {
             self.engine.logged.notify_one();
         }
