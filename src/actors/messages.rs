@@ -79,16 +79,16 @@ impl Stored {
     }
 }
 
-/// Neither PostgreSQL nor Redis has stored the callback, so the controller has to retry.
+/// Neither PostgreSQL nor Redis has stored the callback, so the judge has to retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NotStored;
 
-/// Verified finishes to apply; the answer comes after their transaction has committed.
+/// A verified finish to apply; the answer comes after its transaction has committed.
 #[derive(Message)]
-#[rtype(result = "Result<Vec<Effect>, NotApplied>")]
-pub struct ApplyResults {
-    /// The finishes.
-    pub incoming: Vec<Incoming>,
+#[rtype(result = "Result<Effect, NotApplied>")]
+pub struct ApplyResult {
+    /// The finish.
+    pub incoming: Incoming,
     /// The sender's timeout.
     pub limit: Duration,
 }

@@ -31,7 +31,7 @@ use sha2::{Digest, Sha256};
 use tokio::time::Instant;
 
 use crate::actors::delivery::result_applier::ResultApplier;
-use crate::actors::{ApplyResults, CallbackNews, Effect, Engine, NotStored, Stored, VerifyCallback, Wake, policy};
+use crate::actors::{ApplyResult, CallbackNews, Effect, Engine, NotStored, Stored, VerifyCallback, Wake, policy};
 
 /// The actor's name.
 pub const NAME: &str = "CallbackVerifier";
@@ -217,10 +217,10 @@ impl VerifierState {
             body: incoming.body.clone(),
         };
         let limit = apply_limit(buffered.body.len());
-        let apply = ApplyResults { incoming: vec![incoming], limit };
+        let apply = ApplyResult { incoming, limit };
         KillPoint::Verified.pass();
         let why = match self.applier.send(apply).timeout(limit).await {
-            Ok(Ok(effects)) if effects.contains(&Effect::DeadLettered) => return Ok(Stored::DeadLettered),
+            Ok(Ok(Effect::DeadLettered)) => return Ok(Stored::DeadLettered),
             Ok(Ok(_)) => return Ok(Stored::Applied),
             Ok(Err(not_applied)) => not_applied.to_string(),
             // The applier timed out or restarted. The finish may have been applied; the inbox deduplicates it.

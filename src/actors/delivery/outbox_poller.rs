@@ -144,7 +144,8 @@ impl OutboxPoller {
         let is_alone = rows.len() == 1 && heads.len() == 1;
         self.heads.set(heads);
         let has_rows = !rows.is_empty();
-        let progress = if has_rows && self.publish(rows, claimed_at).await? == 0 {
+        let published = if has_rows { self.publish(rows, claimed_at).await? } else { 0 };
+        let progress = if has_rows && published == 0 {
             Progress::Little(NOTHING_PUBLISHED_PAUSE)
         } else if has_more {
             Progress::More

@@ -27,7 +27,7 @@ use tokio::time::Instant;
 use crate::actors::delivery::judge_dispatcher::JudgeDispatcher;
 use crate::actors::delivery::result_applier::ResultApplier;
 use crate::actors::periodic::{Periodic, Schedule};
-use crate::actors::{ApplyResults, Dispatch, DispatcherStatus, Engine, Receives};
+use crate::actors::{ApplyResult, Dispatch, DispatcherStatus, Engine, Receives};
 
 /// The actor's name.
 pub const NAME: &str = "PelReaper";
@@ -157,10 +157,12 @@ impl PelReaper {
             log::warn!("{NAME}: {orphans} entries of {} had no consumer and are taken over", scan.destination);
         }
         let mut after = "-".to_owned();
+        let mut has_pending = false;
         let mut failure = None;
         while Instant::now() < scan.until {
             let page = self.engine.streams.pending(scan.destination, &after, PAGE).await?;
             let Some(last) = page.last() else { break };
+            has_pending = true;
             after.clone_from(&last.id);
             let abandoned = page.iter().filter(|pending| is_abandoned(pending, scan.alive, handling_max));
             let mut handled = iter(abandoned.map(|pending| self.handle(scan, pending))).buffer_unordered(AT_ONCE);
@@ -168,7 +170,7 @@ impl PelReaper {
                 failure = handled.err().or(failure);
             }
         }
-        failure.map_or(Ok(after != "-"), Err)
+        failure.map_or(Ok(has_pending), Err)
     }
 
     /// Handles one abandoned entry within `HANDLE_LIMIT`.
@@ -216,7 +218,7 @@ impl PelReaper {
         let Some(entry) = self.take_over(RESULTS, pending).await? else { return Ok(()) };
         let now_ms = self.engine.streams.now_ms().await?;
         let incoming = crate::actors::delivery::result_applier::from_stream(finish, &entry, now_ms).await;
-        let apply = ApplyResults { incoming: vec![incoming], limit: HANDLE_LIMIT };
+        let apply = ApplyResult { incoming, limit: HANDLE_LIMIT };
         self.applier.send(apply).await??;
         // The finish is committed now, so its entry can be acknowledged.
         self.engine.streams.ack_entries(std::iter::once(&entry)).await?;
@@ -232,7 +234,7 @@ impl PelReaper {
     ) -> anyhow::Result<()> {
         let deaths = self.engine.streams.takeovers(destination, &pending.id).await?;
         if deaths >= self.engine.config.pace.deliveries_max {
-            return self.judge(entry, requested, deaths).await;
+            return self.give_up(entry, requested, deaths).await;
         }
         // An operator may have paused the lane since this pass began.
         if lanes::is_paused(&self.engine.pool, destination).await? {
@@ -250,7 +252,7 @@ impl PelReaper {
     }
 
     /// Handles an entry that seems to have crashed all its readers, without claiming it.
-    async fn judge(&self, entry: Entry, requested: JudgeRequested, deaths: usize) -> anyhow::Result<()> {
+    async fn give_up(&self, entry: Entry, requested: JudgeRequested, deaths: usize) -> anyhow::Result<()> {
         let is_needed =
             attempts::is_needed(&self.engine.pool, requested.submission, requested.generation, &entry.id).await?;
         if !is_needed {

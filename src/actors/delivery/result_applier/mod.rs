@@ -1,7 +1,7 @@
 //! ResultApplier: applies each verified finish exactly once. It parses no callback and answers none.
 //!
 //! Boundary: the verdict is committed, but the callback is not yet answered, or the buffered entry not acknowledged.
-//! Takes: `ApplyResults` of verified finishes, and finishes buffered in the `results` stream.
+//! Takes: `ApplyResult` for each verified finish, and finishes buffered in the `results` stream.
 //! Leaves: one transaction per batch: inbox row, verdict, counters, the outbox event; then the answer, or the ack.
 //! If it dies here: the finish is sent or delivered again, and the inbox and the submission's state make it harmless.
 //! Poison: a batch that fails is applied one by one; a finish that PostgreSQL refuses because of its data becomes a
@@ -30,7 +30,7 @@ use tokio::time::Instant;
 use self::buffered::NextRead;
 pub(in crate::actors) use self::buffered::from_stream;
 use self::gather::{Ended, gather};
-use crate::actors::{ApplyResults, Effect, Engine, NotApplied, policy};
+use crate::actors::{ApplyResult, Effect, Engine, NotApplied, policy};
 
 /// The actor's name.
 pub const NAME: &str = "ResultApplier";
@@ -60,11 +60,11 @@ pub struct ResultApplier {
     queue: Rc<ApplyQueue>,
 }
 
-type Answer = oneshot::Sender<Result<Vec<Effect>, NotApplied>>;
+type Answer = oneshot::Sender<Result<Effect, NotApplied>>;
 
-/// The finishes of one `ApplyResults` message, and the channel on which its sender waits.
+/// The finish of one `ApplyResult` message, and the channel on which its sender waits.
 struct Waiting {
-    finishes: Vec<Incoming>,
+    finish: Incoming,
     answer: Answer,
 }
 
@@ -158,37 +158,33 @@ impl ApplyQueue {
     fn take(&self) -> Vec<Waiting> {
         let mut queue = self.waiting.borrow_mut();
         let mut taken = Vec::new();
-        let mut count = 0;
         let mut bytes = 0;
         while let Some(next) = queue.pop_front() {
             if next.answer.is_closed() {
                 // The caller has timed out: the finish was buffered in Redis, or the judge retries.
                 continue;
             }
-            count += next.finishes.len();
-            bytes += next.finishes.iter().map(|incoming| incoming.body.len()).sum::<usize>();
+            bytes += next.finish.body.len();
             taken.push(next);
-            if count >= self.engine.config.pace.batch || bytes >= BATCH_BYTES_MAX {
+            if taken.len() >= self.engine.config.pace.batch || bytes >= BATCH_BYTES_MAX {
                 break;
             }
         }
         taken
     }
 
-    /// Applies one batch, and answers each sender with the effects of its own finishes.
+    /// Applies one batch, and answers each sender with the effect of its own finish.
     async fn apply_and_answer(&self, waiting: Vec<Waiting>) -> anyhow::Result<Ended> {
         let began = Instant::now();
         let senders = waiting.len();
-        let mut all = Vec::new();
-        let mut sizes = Vec::with_capacity(senders);
+        let mut finishes = Vec::with_capacity(senders);
         let mut answers = Vec::with_capacity(senders);
-        for Waiting { finishes, answer } in waiting {
-            sizes.push(finishes.len());
-            all.extend(finishes);
+        for Waiting { finish, answer } in waiting {
+            finishes.push(finish);
             answers.push(answer);
         }
         let applied = tokio::select! {
-            applied = self.apply(&all) => applied,
+            applied = self.apply(&finishes) => applied,
             // All callers have timed out, so every finish will arrive again. Applying it now would only cause a
             // duplicate.
             _ = join_all(answers.iter_mut().map(Answer::closed)) => anyhow::bail!("all callers timed out"),
@@ -196,12 +192,11 @@ impl ApplyQueue {
         match applied {
             Ok(effects) => {
                 KillPoint::Applied.pass();
-                let mut effects = effects.into_iter();
-                for (size, answer) in sizes.into_iter().zip(answers) {
-                    let own: Option<Vec<Effect>> = effects.by_ref().take(size).collect();
-                    let own = own.ok_or_else(|| NotApplied("this finish failed while others succeeded".to_owned()));
+                for (effect, answer) in effects.into_iter().zip(answers) {
+                    let result =
+                        effect.ok_or_else(|| NotApplied("this finish failed while others succeeded".to_owned()));
                     // A caller that has timed out gets no answer; the effect is committed anyway.
-                    drop(answer.send(own));
+                    drop(answer.send(result));
                 }
                 Ok(Ended { senders, took: began.elapsed() })
             }
@@ -238,12 +233,12 @@ impl Supervised for ResultApplier {
     }
 }
 
-impl Handler<ApplyResults> for ResultApplier {
-    type Result = ResponseActFuture<Self, Result<Vec<Effect>, NotApplied>>;
+impl Handler<ApplyResult> for ResultApplier {
+    type Result = ResponseActFuture<Self, Result<Effect, NotApplied>>;
 
-    fn handle(&mut self, ApplyResults { incoming, limit }: ApplyResults, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, ApplyResult { incoming, limit }: ApplyResult, _: &mut Self::Context) -> Self::Result {
         let (answer, answered) = oneshot::channel();
-        self.queue.waiting.borrow_mut().push_back(Waiting { finishes: incoming, answer });
+        self.queue.waiting.borrow_mut().push_back(Waiting { finish: incoming, answer });
         self.queue.queued.notify_one();
         self.handle.wake();
         // A replica that shuts down still accepts callbacks. The loop of passes has stopped by then, so each message
