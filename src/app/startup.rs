@@ -170,8 +170,11 @@ async fn migrated(engine: &Engine, registry: &Registry) -> Result<ReadyConnectio
     }
     NotYet::because("the database is being migrated").hold(engine, registry);
     match migrations::apply(session).await.map_err(NotYet::from) {
-        Ok(applied) if applied.is_empty() => {}
-        Ok(applied) => log::info!("applied {} migrations: {}", applied.len(), applied.join(", ")),
+        Ok(applied) => {
+            if let Some(last) = applied.last() {
+                log::info!("applied {} migrations, up to {last}", applied.len());
+            }
+        }
         Err(failed) => {
             failed.hold(engine, registry);
             tokio::time::sleep(MIGRATE_AGAIN).await;

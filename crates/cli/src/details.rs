@@ -58,7 +58,7 @@ fn explanation(case: &ReportedCase, explanation: &Explanation) -> String {
     let mut head = vec![format!("case {name}: {}", case.verdict)];
     head.extend(explanation.exit_code.map(|code| format!("exit code {code}")));
     head.extend(explanation.signal.iter().map(|name| format!("signal {name}")));
-    head.extend((!explanation.public).then(|| "secret".to_owned()));
+    head.extend((!explanation.public).then(|| "hidden from contestants".to_owned()));
     let mut lines = vec![visible::line(&head.join(", "))];
     lines.extend(explanation.difference.iter().map(difference));
     lines.push(excerpt("input", "beginning", &explanation.input));

@@ -215,7 +215,7 @@ impl Story {
             ("submission", conditions::named(&summary.id.to_string(), external_id.as_deref())),
             ("of", format!("user {user}, problem {problem}{version}, lane {}", summary.lane)),
             ("state", format!("{}, generation {}, verdict {verdict}", summary.state, summary.generation)),
-            ("held by", place.holder.to_string()),
+            ("where", place.holder.to_string()),
             ("next", format!("{}{next_at}", place.next)),
         ];
         let warnings = self.warnings.iter().map(|warning| ("warning", format!("{} {}", warning.path, warning.message)));

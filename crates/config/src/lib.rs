@@ -212,7 +212,10 @@ pub const VARIABLES: &[Variable] = &[
         "access key at the judge: the judger's own HENG_AK, or a key of heng-controller with the role user",
     ),
     required("HENG_SK", "secret key of that access key"),
-    required("BASE_URL", "this service as the judge reaches it; its host needs a dot or an IP address"),
+    required(
+        "BASE_URL",
+        "the URL at which the judge reaches this service; its host is an IP address or a name with a dot",
+    ),
     required(
         "JUDGE_RELAY_CALLBACK_KEYS",
         "keys for callback URLs, as id:secret,id:secret; the first signs, all verify; secrets of 32 bytes or more",
@@ -315,7 +318,7 @@ pub const VARIABLES: &[Variable] = &[
     optional(
         "JUDGE_RELAY_CONTROLLER_TIMEOUT_MS",
         "5000",
-        "wait for the judge's answer to a POST; up to 12 s more while POSTs are slow",
+        "timeout for sending a job to the judge; it grows by up to 12 s while the judge answers slowly",
     ),
     optional(
         "JUDGE_RELAY_CONTROLLER_CONCURRENCY",
@@ -323,7 +326,11 @@ pub const VARIABLES: &[Variable] = &[
         "POSTs in flight at once per replica; fewer while they are slow",
     ),
     optional("JUDGE_RELAY_ATTEMPTS_MAX", "5", "failed attempts that count against a submission before it is parked"),
-    optional("JUDGE_RELAY_RESCUES_MAX", "5", "attempts repeated after a crash before the submission is parked"),
+    optional(
+        "JUDGE_RELAY_RESCUES_MAX",
+        "5",
+        "how often a job is sent again because a replica died while sending it; then the submission is parked",
+    ),
     optional(
         "JUDGE_RELAY_DELIVERIES_MAX",
         "10",
@@ -337,9 +344,13 @@ pub const VARIABLES: &[Variable] = &[
         "submissions that must have system errors before these count as the workers' fault and cost no attempt",
     ),
     optional("JUDGE_RELAY_DEADLINE_FACTOR", "3", "judging may take the sum of the CPU limits times this"),
-    optional("JUDGE_RELAY_DEADLINE_QUEUE_MS", "600000", "allowance for the judge's own queue"),
-    optional("JUDGE_RELAY_DEADLINE_FLOOR_MS", "120000", "no deadline is shorter"),
-    optional("JUDGE_RELAY_DEADLINE_CEILING_MS", "7200000", "no deadline is longer"),
+    optional(
+        "JUDGE_RELAY_DEADLINE_QUEUE_MS",
+        "600000",
+        "time added to a job's deadline for waiting in the judge's own queue",
+    ),
+    optional("JUDGE_RELAY_DEADLINE_FLOOR_MS", "120000", "shortest deadline of a job"),
+    optional("JUDGE_RELAY_DEADLINE_CEILING_MS", "7200000", "longest deadline of a job"),
     optional("JUDGE_RELAY_CALLBACK_CONCURRENCY", "512", "callbacks being read or applied at once"),
     optional("JUDGE_RELAY_CALLBACK_BYTES", "134217728", "bytes of callback bodies being held at once"),
     optional("JUDGE_RELAY_SPILL_MAX", "50000", "results that may be buffered in Redis while PostgreSQL is unavailable"),

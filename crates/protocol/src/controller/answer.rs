@@ -191,7 +191,7 @@ impl Answer {
         let response = match self {
             Answer::NotSent(why) | Answer::Unknown { why, .. } => return Some(unreachable(why)),
             Answer::Accepted => {
-                return Some(rejecting("201 for an empty request: HENG_BASE_URL does not lead to heng-controller"));
+                return Some(rejecting("201 for an empty request: HENG_BASE_URL does not lead to a judge"));
             }
             Answer::Rejected(response) if !response.invalid_fields().is_empty() => return None,
             Answer::Rejected(response) => response,
