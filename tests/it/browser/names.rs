@@ -11,8 +11,10 @@ fn parked_work_is_found_by_names_and_a_button_acts_on_its_row() {
     on_dashboard(async |dashboard| {
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
         let [first, second] = dashboard.refuse_two().await;
+        // Without SearchIndexer's lock, a step that is under way could write the old ids back into the index.
         let named = format!(
-            "update submissions set user_id = 'team-7', problem_id = 'b' where id = '{second}';
+            "select pg_advisory_xact_lock(1936023922, 'submission_changes'::regclass::integer);
+             update submissions set user_id = 'team-7', problem_id = 'b' where id = '{second}';
              update dead_letters set boundary = 'PelReaper' where submission_id = '{second}';
              delete from submission_search;
              insert into submission_changes (tenant, day, contest_id, state, verdict, delta, submission_ids)
