@@ -1,12 +1,13 @@
 //! ResultApplier: every finish takes effect once, despite bad neighbours and outages. Refused finishes are dead-lettered.
 
+use judge_relay::actors::{ApplyResult, Effect};
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use judge_relay_store::attempts::ToSend;
 use judge_relay_stream::BufferedFinish;
 use judge_relay_supervision::Progress;
 
 use crate::harness::database::connect;
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, on_relay_with_outages};
 use crate::harness::seed::{CASES, finish, finish_body};
 use crate::harness::sweep::{cut_points, polled};
 
@@ -126,7 +127,7 @@ fn a_finish_that_is_refused_is_one_dead_letter_however_it_comes_and_its_neighbou
         buffer_finish(relay, &bad, "Accepted").await;
         passes(relay).await;
         let again = relay.process.apply_queue.apply(&[finish(&bad, "Accepted")]).await.unwrap();
-        assert_eq!(again, [Some(judge_relay::actors::Effect::DeadLettered)]);
+        assert_eq!(again, [Some(Effect::DeadLettered)]);
         assert_eq!(relay.database.row(DEAD_LETTERS).await, "1");
         // Another body is another one.
         relay.process.apply_queue.apply(&[finish(&bad, "WrongAnswer")]).await.unwrap();
@@ -393,5 +394,22 @@ fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another
                 break;
             }
         }
+    });
+}
+
+#[test]
+fn each_sender_gets_its_own_answer() {
+    on_relay(Options::default(), async |relay| {
+        let good = at_controller(relay).await;
+        let bad = at_controller(relay).await;
+        raise(relay, "results", "23514", &format!("new.submission_id = '{}'", bad.submission.0)).await;
+        let send = |attempt: &ToSend| {
+            relay.process.applier.send(ApplyResult { incoming: finish(attempt, "Accepted"), limit: PATIENCE })
+        };
+        // The actor runs on this thread, so both messages are queued before it takes a batch.
+        let (bad_answer, good_answer) = tokio::join!(send(&bad), send(&good));
+        assert_eq!(bad_answer.unwrap(), Ok(Effect::DeadLettered));
+        assert!(matches!(good_answer.unwrap(), Ok(Effect::Applied(_))));
+        is(relay, good.submission, "judged 1 accepted").await;
     });
 }
