@@ -1,17 +1,13 @@
-//! The listening socket and the simulated process lifecycle: up, down, restart.
+//! The connections and the simulated process lifecycle: up, down, restart.
 
-use std::io;
-use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
-use tokio::time::Instant;
 
 use super::clock::seconds;
+use super::port::Port;
 use super::runs::{self, Run};
 use super::world::{Flush, Shared, World, report};
 use super::{callbacks, connection, judgers};
@@ -35,37 +31,16 @@ pub(super) enum Order {
     Restart(Restart, Option<oneshot::Sender<()>>),
 }
 
-/// The port, listened to or only held.
-enum Port {
-    Open(TcpListener),
-    /// Bound but not listening: connections are refused, and nobody else gets the port.
-    Held(TcpSocket),
-    Lost,
-}
-
-/// Owns the listener and its connections.
+/// Owns the port and its connections.
 pub(super) struct Acceptor {
     shared: Arc<Shared>,
-    address: SocketAddr,
     port: Port,
     connections: JoinSet<()>,
 }
 
-/// Binds and listens.
-pub(super) fn listen(address: SocketAddr) -> io::Result<TcpListener> {
-    bind(address)?.listen(1024)
-}
-
-fn bind(address: SocketAddr) -> io::Result<TcpSocket> {
-    let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    socket.set_reuseaddr(true)?;
-    socket.bind(address)?;
-    Ok(socket)
-}
-
 impl Acceptor {
-    pub(super) fn new(shared: Arc<Shared>, address: SocketAddr, listener: TcpListener) -> Self {
-        Self { shared, address, port: Port::Open(listener), connections: JoinSet::new() }
+    pub(super) fn new(shared: Arc<Shared>, port: Port) -> Self {
+        Self { shared, port, connections: JoinSet::new() }
     }
 
     /// Accepts connections and executes commands until it is dropped.
@@ -129,41 +104,15 @@ impl Acceptor {
 
     /// Refuses connections and drops those there are.
     async fn close(&mut self) {
-        // The listener has to go before the port can be bound again.
-        self.port = Port::Lost;
-        match bind(self.address) {
-            Ok(socket) => self.port = Port::Held(socket),
-            Err(error) => log::error!("the fake controller cannot hold its port {}: {error}", self.address),
+        if let Err(error) = self.port.close() {
+            log::error!("the fake controller cannot close its port {}: {error}", self.port.address());
         }
         self.connections.shutdown().await;
     }
 
     fn open(&mut self) {
-        let listening = match std::mem::replace(&mut self.port, Port::Lost) {
-            Port::Open(listener) => Ok(listener),
-            Port::Held(socket) => socket.listen(1024),
-            Port::Lost => listen(self.address),
-        };
-        match listening {
-            Ok(listener) => self.port = Port::Open(listener),
-            Err(error) => log::error!("the fake controller cannot open its port {}: {error}", self.address),
-        }
-    }
-}
-
-impl Port {
-    /// The next connection; never while the port is closed.
-    async fn accept(&self) -> TcpStream {
-        let Port::Open(listener) = self else { return std::future::pending().await };
-        loop {
-            match listener.accept().await {
-                Ok((stream, _)) => return stream,
-                Err(error) => {
-                    // Out of file descriptors, most likely: trying again at once would only burn the processor.
-                    log::warn!("the fake controller cannot accept: {error}");
-                    tokio::time::sleep_until(Instant::now() + Duration::from_millis(20)).await;
-                }
-            }
+        if let Err(error) = self.port.open() {
+            log::error!("the fake controller cannot open its port {}: {error}", self.port.address());
         }
     }
 }

@@ -12,9 +12,10 @@ use tokio::runtime::{Builder, Handle};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 
-use super::acceptor::{self, Acceptor, Order, Restart};
+use super::acceptor::{Acceptor, Order, Restart};
 use super::config::{Config, Key};
 use super::journal::Journal;
+use super::port::Port;
 use super::switches::Switches;
 use super::world::{Flush, Shared};
 use super::{callbacks, runs};
@@ -32,11 +33,11 @@ impl FakeController {
     /// There is no runtime, or the address cannot be listened to.
     pub fn start(config: Config) -> io::Result<Self> {
         let runtime = Handle::try_current().map_err(io::Error::other)?;
-        let listener = acceptor::listen(config.address)?;
-        let address = listener.local_addr()?;
+        let port = Port::listen(config.address)?;
+        let address = port.address();
         let (orders, received) = mpsc::unbounded_channel();
         let shared = Arc::new(Shared::new(config, runtime.clone(), orders));
-        let acceptor = Acceptor::new(shared.clone(), address, listener);
+        let acceptor = Acceptor::new(shared.clone(), port);
         let mut tasks = JoinSet::new();
         tasks.spawn_on(acceptor.keep(received), &runtime);
         Ok(Self { handle: FakeHandle { shared, address }, _acceptor: tasks })

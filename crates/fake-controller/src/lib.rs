@@ -23,6 +23,7 @@ mod journal;
 mod judge;
 mod judgers;
 mod nonces;
+mod port;
 mod runs;
 mod switches;
 mod target;

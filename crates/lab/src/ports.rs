@@ -1,9 +1,11 @@
 //! Ports for servers that restart on the same address.
 
 use std::io;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU16, Ordering};
+
+use tokio::net::TcpSocket;
 
 /// Below the ephemeral range, where an outgoing connection could take the port while our server is down.
 const PORTS: Range<u16> = 20_000..32_000;
@@ -25,24 +27,41 @@ pub fn free_port() -> io::Result<u16> {
             return Ok(port);
         }
     }
-    Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port())
+    Ok(probe(0)?.local_addr()?.port())
 }
 
 fn is_free(port: u16) -> bool {
-    TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok()
+    probe(port).is_ok()
+}
+
+/// Binds the port as a server would, but does not listen. A child process that another thread is starting has a copy of
+/// the socket until `exec`. If that copy listened, the real server could not bind.
+fn probe(port: u16) -> io::Result<TcpSocket> {
+    let socket = TcpSocket::new_v4()?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port)))?;
+    Ok(socket)
 }
 
 #[cfg(test)]
 mod tests {
+    use std::net::TcpListener;
+
     use super::*;
 
     #[test]
     fn a_port_is_given_once_and_not_while_somebody_listens_to_it() {
         let port = free_port().unwrap();
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).unwrap();
-        assert!(!is_free(port) && PORTS.contains(&port));
-        drop(listener);
         assert!(is_free(port));
+        let _listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).unwrap();
+        assert!(!is_free(port) && PORTS.contains(&port));
         assert_ne!(free_port().unwrap(), port);
+    }
+
+    #[test]
+    fn an_inherited_probe_blocks_no_server() {
+        let port = free_port().unwrap();
+        let _inherited = probe(port).unwrap();
+        assert!(TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok());
     }
 }

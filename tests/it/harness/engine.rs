@@ -228,7 +228,11 @@ impl Relay {
                 counter_keeper::sum(self.engine()).await.expect("PostgreSQL answers");
                 return;
             }
-            assert!(started.elapsed() < PATIENCE, "not settled: {violations:#?}, {errors:#?}");
+            assert!(
+                started.elapsed() < PATIENCE,
+                "not settled: {violations:#?}, {errors:#?}; the judge: {:?}",
+                status::read(&self.database.pool).await
+            );
             self.time_passes().await;
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
