@@ -164,6 +164,12 @@ fn is_abandoned(directory: &Path, account: Option<Account>) -> bool {
 mod tests {
     use super::*;
 
+    /// Leaves a lock file that nobody holds. Closing it would not release the lock while a child process that another
+    /// test is starting has a copy.
+    fn abandon(directory: &Path) {
+        lock_as_owner(directory).unwrap().unlock().unwrap();
+    }
+
     #[test]
     fn a_held_directory_survives_a_sweep_and_an_abandoned_one_does_not() {
         let parent = tempfile::tempdir().unwrap();
@@ -173,7 +179,7 @@ mod tests {
             fs::create_dir(directory).unwrap();
         }
         let _lock = lock_as_owner(&held).unwrap();
-        drop(lock_as_owner(&abandoned).unwrap());
+        abandon(&abandoned);
 
         sweep(parent.path(), None);
 
@@ -187,7 +193,7 @@ mod tests {
         let parent = tempfile::tempdir().unwrap();
         let foreign = parent.path().join(format!("{PREFIX}foreign"));
         fs::create_dir(&foreign).unwrap();
-        drop(lock_as_owner(&foreign).unwrap());
+        abandon(&foreign);
         let mine = rustix::process::geteuid().as_raw();
 
         sweep(parent.path(), Some(Account { user: mine.wrapping_add(1), group: 0 }));
