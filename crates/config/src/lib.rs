@@ -117,6 +117,10 @@ pub struct CallbackConfig {
     pub bytes_max: usize,
     /// Maximum number of finishes buffered in Redis while PostgreSQL is unavailable.
     pub buffered_max: usize,
+    /// A finish that is not applied within this time is buffered in Redis.
+    pub apply_limit: Duration,
+    /// The timeout for buffering a finish. After it, the judge has to retry.
+    pub buffer_limit: Duration,
 }
 
 /// How work is paced and limited.
@@ -543,7 +547,15 @@ fn read_callbacks(reader: &mut Reader<'_>) -> Option<CallbackConfig> {
     let bytes_max = reader.number("JUDGE_RELAY_CALLBACK_BYTES", 16 * 1024 * 1024, 4 * 1024 * 1024 * 1024);
     let buffered_max = reader.number("JUDGE_RELAY_SPILL_MAX", 1, 10_000_000);
     match keys? {
-        Ok(keys) => Some(CallbackConfig { base_url, keys, concurrency, bytes_max, buffered_max }),
+        Ok(keys) => Some(CallbackConfig {
+            base_url,
+            keys,
+            concurrency,
+            bytes_max,
+            buffered_max,
+            apply_limit: Duration::from_secs(1),
+            buffer_limit: Duration::from_millis(700),
+        }),
         Err(problems) => {
             for problem in problems {
                 reader.problem("JUDGE_RELAY_CALLBACK_KEYS", &problem);

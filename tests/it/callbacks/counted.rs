@@ -7,7 +7,7 @@ use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::CallbackKind;
 
 use super::{accepted, at_controller, post};
-use crate::harness::engine::{Options, Relay, on_relay_with_outages};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
 
 /// Set in the process that runs this test alone: counters are the whole process's.
 const ALONE: &str = "JUDGE_RELAY_TEST_ALONE";
@@ -33,8 +33,11 @@ async fn counts(url: &str, status: u16) -> Vec<(String, u64)> {
     counted().into_iter().filter_map(more).collect()
 }
 
-async fn every_outcome(relay: &mut Relay) {
-    let once = |outcome: &str| vec![(outcome.to_owned(), 1)];
+fn once(outcome: &str) -> Vec<(String, u64)> {
+    vec![(outcome.to_owned(), 1)]
+}
+
+async fn outcomes_with_both_stores(relay: &mut Relay) {
     let (id, finish) = at_controller(relay).await;
     let update = relay.callback_url(id, CallbackKind::Update).await;
     let (path, _) = finish.split_once('?').unwrap();
@@ -43,14 +46,18 @@ async fn every_outcome(relay: &mut Relay) {
     assert_eq!(counts(&update, 200).await, once("update noted"));
     assert_eq!(counts(&finish, 200).await, once("finish applied"));
     assert_eq!(counts(&finish, 200).await, once("finish applied"), "the same again");
-    let (_, buffered) = at_controller(relay).await;
-    let (_, lost) = at_controller(relay).await;
     let (refused, dead_lettered) = at_controller(relay).await;
     let check = "alter table results add constraint no check (submission_id <> ";
     relay.database.execute(&format!("{check}'{}')", refused.0)).await;
     assert_eq!(counts(&dead_lettered, 200).await, once("finish buried"));
     assert_eq!(counts(&dead_lettered, 200).await, once("finish buried"), "the same again");
-    // The outages come last: for a while after them, a callback may still meet a broken connection.
+    assert_eq!(relay.database.row("select count(*) from dead_letters").await, "1");
+    relay.run_until_settled().await;
+}
+
+async fn outcomes_during_outages(relay: &mut Relay) {
+    let (_, buffered) = at_controller(relay).await;
+    let (_, lost) = at_controller(relay).await;
     relay.postgresql.cut();
     assert_eq!(counts(&buffered, 200).await, once("finish spilled"));
     relay.redis.cut();
@@ -61,17 +68,18 @@ async fn every_outcome(relay: &mut Relay) {
     relay.postgresql.restore();
     relay.redis.restore();
     while post(&lost, accepted()).await.0 != 200 {}
-    let dispositions = METRICS.render();
-    assert!(dispositions.contains(r#"results_total{disposition="buried"} 2"#), "{dispositions}");
-    assert!(dispositions.contains(r#"results_total{disposition="unknown"} 0"#), "PostgreSQL has lost nothing");
-    assert_eq!(relay.database.row("select count(*) from dead_letters").await, "1");
+    assert_eq!(relay.database.row("select count(*) from dead_letters").await, "0");
     relay.run_until_settled().await;
 }
 
 #[test]
 fn every_callback_is_counted_once() {
     if std::env::var_os(ALONE).is_some() {
-        on_relay_with_outages(Options::default(), every_outcome);
+        on_relay(Options::default(), outcomes_with_both_stores);
+        on_relay_with_outages(Options::default(), outcomes_during_outages);
+        let dispositions = METRICS.render();
+        assert!(dispositions.contains(r#"results_total{disposition="buried"} 2"#), "{dispositions}");
+        assert!(dispositions.contains(r#"results_total{disposition="unknown"} 0"#), "PostgreSQL has lost nothing");
         return;
     }
     let alone = Command::new(std::env::current_exe().unwrap())

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use judge_relay_protocol::CallbackKind;
 
 use super::{accepted, at_controller, post};
-use crate::harness::engine::{Options, on_relay_with_outages};
+use crate::harness::engine::{Options, on_relay, on_relay_with_outages};
 
 #[test]
 fn while_the_submission_is_locked_nothing_is_answered_as_applied() {
@@ -53,7 +53,8 @@ fn with_postgresql_away_a_finish_waits_in_redis_and_is_applied_when_it_is_back()
 
 #[test]
 fn with_redis_silent_a_finish_is_applied_as_soon_as_it_comes() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    // Generous timeouts keep their proportions: a finish that waited for Redis would still miss its limit.
+    on_relay(Options::default(), async |relay| {
         let mut urls = Vec::new();
         for _ in 0..12 {
             urls.push(at_controller(relay).await.1);

@@ -102,7 +102,10 @@ impl Relay {
         // Most tests hold many jobs at the controller. Those of the limit set 1.
         variables.push(("JUDGE_RELAY_RESERVE_MIN".to_owned(), "512".to_owned()));
         variables.extend(options.variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
-        let config = Arc::new(config(&variables));
+        let mut config = config(&variables);
+        config.callbacks.apply_limit *= timeouts.factor();
+        config.callbacks.buffer_limit *= timeouts.factor();
+        let config = Arc::new(config);
         let engine = engine_with(&config, timeouts);
         for stream in STREAMS {
             engine.streams.create(stream).await.expect("Redis is there");

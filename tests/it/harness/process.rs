@@ -121,16 +121,23 @@ pub enum Timeouts {
     Generous,
 }
 
+impl Timeouts {
+    /// The number by which the timeouts of production are multiplied.
+    pub(super) fn factor(self) -> u32 {
+        match self {
+            Timeouts::AsInProduction => 1,
+            Timeouts::Generous => 20,
+        }
+    }
+}
+
 /// An engine of its own over the stores of this configuration, with the timeouts of production.
 pub fn engine(config: &Arc<Config>) -> Arc<Engine> {
     engine_with(config, Timeouts::AsInProduction)
 }
 
 pub(super) fn engine_with(config: &Arc<Config>, timeouts: Timeouts) -> Arc<Engine> {
-    let factor = match timeouts {
-        Timeouts::AsInProduction => 1,
-        Timeouts::Generous => 20,
-    };
+    let factor = timeouts.factor();
     let options = PoolOptions {
         application_name: "judge-relay engine",
         size: 8,
