@@ -49,7 +49,7 @@ pub(super) struct RunOptions {
     /// Run only this variant; `drill list` shows the drills that have variants.
     #[arg(long, value_name = "NAME", conflicts_with = "all")]
     variant: Option<String>,
-    /// For drills with variants on a debug build or a busy machine: longer jobs, shorter deadlines, looser limits on times, no baseline run.
+    /// For a debug build or a busy machine: report times, and fail only on lost, doubled, wrong or stuck work.
     #[arg(long)]
     short: bool,
     /// Print the result as JSON.

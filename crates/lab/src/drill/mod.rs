@@ -62,7 +62,7 @@ pub struct DrillSettings {
     pub seconds: Option<f64>,
     /// Only this variant of a drill that has variants.
     pub variant: Option<String>,
-    /// The short form of a drill that has variants: longer jobs, shorter deadlines and looser limits on times.
+    /// The short form: it has shorter deadlines for jobs, and reports its times without limiting them.
     pub is_short: bool,
     /// Where reports and logs are kept.
     pub directory: Option<PathBuf>,

@@ -36,6 +36,13 @@ pub(super) struct Course<'a> {
     pub(super) is_short: bool,
 }
 
+impl Course<'_> {
+    /// The limit for a figure that depends on the machine's speed. A short drill only reports such a figure.
+    pub(super) fn speed_limit(&self, limit: f64) -> f64 {
+        if self.is_short { f64::INFINITY } else { limit }
+    }
+}
+
 /// Runs a plan, preceded by a run without faults if the plan requests one.
 pub(super) async fn run(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let calm = match plan.compares {

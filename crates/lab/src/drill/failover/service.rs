@@ -187,7 +187,7 @@ impl<'a> Service<'a> {
             until("its verdict", async || oracle::ask(database_url, &sql).await.ok()?.pop()).await
         };
         try_join_all(self.direct.iter().map(judged)).await?;
-        let limit = if self.course.is_short { 60.0 } else { 10.0 };
+        let limit = self.course.speed_limit(10.0);
         self.at_most("promotion to the verdict of a new submission", began.elapsed().as_secs_f64(), limit, "s");
         Ok(())
     }

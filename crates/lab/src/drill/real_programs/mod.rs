@@ -42,8 +42,6 @@ const STAGES: usize = 4;
 const SHARE_MIN: usize = 20;
 /// Items of one request.
 const BATCH: usize = 100;
-/// With `--short`, which may share its machine, every time has this limit instead of its own.
-const SHORT_LIMIT_SECONDS: f64 = 60.0;
 const BOTH_SLOTS_BUSY: &str =
     "(select count(*) from judge_attempts where finished_at is null and progress_at is not null) >= 2";
 const ALL_ENDED: &str = "not exists (select from submissions where state in ('pending', 'judging'))";
@@ -251,7 +249,7 @@ impl Stages<'_> {
     /// Notes a time, and a violation if it is above its limit.
     fn within(&mut self, name: &str, seconds: f64, limit: f64) {
         self.figure(name, seconds, "s");
-        if seconds > if self.course.is_short { SHORT_LIMIT_SECONDS } else { limit } {
+        if seconds > self.course.speed_limit(limit) {
             self.report.violations.push(format!("{name}: {seconds:.1} s"));
         }
     }

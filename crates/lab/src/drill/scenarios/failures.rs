@@ -158,7 +158,7 @@ pub(super) async fn lost_jobs(env: &Environment<'_>, loss: Loss) -> anyhow::Resu
         env.fake.restore_keys();
     }
     let waited = seconds(committed, env.until_started(&id).await?);
-    env.at_most("time from commit to start of a new submission", waited, env.full_or_short(10.0, 30.0), "s");
+    env.at_most("time from commit to start of a new submission", waited, env.course.speed_limit(10.0), "s");
     env.settle(count + 1, 0).await
 }
 
