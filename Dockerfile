@@ -19,7 +19,7 @@ COPY migrations migrations
 COPY crates crates
 COPY src src
 # Without the demo, the benchmarks and the drills on private stores, which need servers that the image lacks.
-RUN cargo build --profile dist --locked --no-default-features
+RUN cargo build --profile dist --locked --no-default-features --package judge-relay
 
 COPY scripts/licences scripts/
 RUN cargo fetch --locked && scripts/licences notices > THIRD-PARTY-NOTICES

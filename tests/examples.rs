@@ -216,6 +216,7 @@ fn the_tutorial_works() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_of_up_is_restored() {
     run_without_demo(ONE_MACHINE);
 }

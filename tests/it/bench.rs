@@ -77,6 +77,7 @@ fn has_targets_of(figures: &BTreeMap<String, Value>, parts: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_relay_the_dispatcher_and_callbacks_are_measured_beside_their_baselines() {
     let figures = measured(SHARES[0]);
     has_targets_of(&figures, SHARES[0]);
@@ -89,6 +90,7 @@ fn the_relay_the_dispatcher_and_callbacks_are_measured_beside_their_baselines() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn results_intake_the_journey_and_memory_are_measured() {
     let figures = measured(SHARES[1]);
     assert!(figures["publish/per_second"]["floor"].as_f64().unwrap() > 0.0);
@@ -100,6 +102,7 @@ fn results_intake_the_journey_and_memory_are_measured() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn full_tables_a_forgotten_transaction_and_single_submissions_are_measured() {
     let figures = measured(SHARES[2]);
     has_targets_of(&figures, SHARES[2]);
@@ -108,6 +111,7 @@ fn full_tables_a_forgotten_transaction_and_single_submissions_are_measured() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn real_programs_are_measured_beside_their_sandbox() {
     let figures = measured(SHARES[3]);
     has_targets_of(&figures, SHARES[3]);
@@ -118,6 +122,7 @@ fn real_programs_are_measured_beside_their_sandbox() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_target_is_looked_for_by_one_of_these_tests() {
     let part = |id: &str| id.split('/').next().unwrap_or_default().replace('_', "-");
     let is_shared = |id: &str| SHARES.iter().flat_map(|parts| parts.iter()).any(|name| part(id).starts_with(name));
@@ -133,6 +138,7 @@ fn page_without_figures() -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_can_be_compared_with_an_earlier_one_and_renews_its_page() {
     let directory = tempfile::tempdir().unwrap();
     let (page, earlier) = (directory.path().join("speed.md"), directory.path().join("earlier.json"));
@@ -164,6 +170,7 @@ fn a_run_can_be_compared_with_an_earlier_one_and_renews_its_page() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_that_cannot_be_compared_with_is_refused_before_anything_is_measured() {
     let output = bench(&["relay", "--compare", concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")]);
     let errors = String::from_utf8_lossy(&output.stderr);

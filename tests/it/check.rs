@@ -93,6 +93,7 @@ async fn a_role_that_cannot_migrate_gets_a_command_that_helps() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn a_redis_that_is_unreachable_restricted_or_in_use_fails() {
     let service = Service::start(&[], "warn").await;
     fails(

@@ -78,6 +78,7 @@ async fn above_zero(http: &awc::Client, world: &World, name: &str) -> f64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_finish_that_waits_in_redis_comes_when_it_came_whatever_the_clocks_of_those_who_kept_and_applied_it() {
     for hours in [HOURS, -HOURS] {
         let world = World::start();

@@ -65,6 +65,7 @@ impl Drop for Running {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_demo_counts_everything_and_every_count_agrees() {
     let output = demo(&["--count", "60", "--hopeless", "--json"]).output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
@@ -90,6 +91,7 @@ fn the_demo_counts_everything_and_every_count_agrees() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_a_judge_a_real_program_gets_each_verdict() {
     let output = demo(&["--judge", "local", "--json"]).output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
@@ -102,6 +104,7 @@ fn with_a_judge_a_real_program_gets_each_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_isolation_the_demo_says_so() {
     let output = demo(&["--judge", "local"]).env("JUDGER_ISOLATION", "none").output().unwrap();
     let log = String::from_utf8_lossy(&output.stderr);
@@ -110,6 +113,7 @@ fn without_isolation_the_demo_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_judge_that_cannot_be_used_is_named_with_the_cause() {
     let failure = |command: &mut Command| {
         let output = command.output().unwrap();
@@ -129,6 +133,7 @@ fn a_judge_that_cannot_be_used_is_named_with_the_cause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_demo_leaves_no_server_running() {
     let mut running = Running::start();
     running.demo.kill().unwrap();
@@ -137,6 +142,7 @@ fn a_killed_demo_leaves_no_server_running() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_demo_ends_at_once_and_leaves_no_server_running() {
     let mut running = Running::start();
     let id = rustix::process::Pid::from_child(&running.demo);

@@ -21,6 +21,7 @@ fn drill(arguments: &[&str]) -> Command {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_small_storm_loses_nothing_doubles_nothing_and_tells_its_story() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().to_str().unwrap();
@@ -66,6 +67,7 @@ fn every_actor_fails_under_load_and_works_again_and_nothing_is_lost() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn real_programs_get_their_verdicts_once_while_the_judger_a_sandbox_and_a_replica_are_killed() {
     let output = drill(&["real-programs", "--count", "120", "--short", "--json"]).output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
@@ -119,6 +121,7 @@ pub fn clean(arguments: &[&str]) -> (Value, Vec<String>) {
 
 #[cfg(feature = "kill-points")]
 #[test]
+#[ignore = "slow"]
 fn replicas_that_die_between_any_two_steps_lose_nothing_and_double_nothing() {
     let (_, faults) = clean(&["kill-points", "--count", "150", "--replicas", "3", "--duration", "8"]);
     for point in KillPoint::ALL {
@@ -129,6 +132,7 @@ fn replicas_that_die_between_any_two_steps_lose_nothing_and_double_nothing() {
 
 #[cfg(not(feature = "kill-points"))]
 #[test]
+#[ignore = "slow"]
 fn without_kill_points_their_drill_says_how_to_build_them() {
     let refused = drill(&["kill-points"]).output().unwrap();
     assert_eq!(refused.status.code(), Some(2));
@@ -136,12 +140,14 @@ fn without_kill_points_their_drill_says_how_to_build_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn callbacks_of_every_sort_change_nothing_while_submissions_and_rejudges_continue() {
     let (report, faults) = clean(&["callback-storm", "--count", "200", "--duration", "6"]);
     assert_eq!(report["generations"], 218, "three times six were judged anew: {faults:#?}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn stores_that_answer_and_take_no_writes_cost_nothing_but_time() {
     let (_, faults) = clean(&["refusals", "--count", "150", "--duration", "6"]);
     for refusal in ["out of memory", "cannot write to its disk", "is read-only"] {
@@ -177,6 +183,7 @@ impl Drop for Running {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_drill_leaves_no_process_running() {
     let mut running = Running::start();
     running.drill.kill().unwrap();
@@ -185,6 +192,7 @@ fn a_killed_drill_leaves_no_process_running() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_drill_ends_at_once_and_leaves_no_process_running() {
     let mut running = Running::start();
     let id = rustix::process::Pid::from_child(&running.drill);

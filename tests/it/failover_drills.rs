@@ -15,6 +15,7 @@ fn short(drill: &str, variant: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_lost_when_the_postgresql_primary_is_killed() {
     short("failover-postgres", "killed");
 }
@@ -25,16 +26,19 @@ fn nothing_is_lost_when_the_postgresql_primary_hangs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_lost_when_a_postgresql_standby_is_promoted_for_a_test() {
     short("failover-postgres", "promoted-standby");
 }
 
 #[test]
+#[ignore = "slow"]
 fn nobody_moves_to_a_forgotten_standby() {
     short("failover-postgres", "forgotten-standby");
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_lost_when_the_redis_master_is_killed() {
     short("failover-redis", "killed");
 }

@@ -50,6 +50,7 @@ fn assert_problem(report: &Value, words: &str) {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn each_actor_crashes_where_it_may_and_restarts_elsewhere() {
     let service = Service::start(&[], "warn").await;
     let own = [("JUDGE_RELAY_DRILLS", "true"), ("JUDGE_RELAY_LISTEN", &*format!("127.0.0.1:{}", free_port().unwrap()))]

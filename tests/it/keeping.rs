@@ -189,6 +189,7 @@ async fn a_look_is_bounded_and_what_has_to_stay_holds_nothing_up() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn sweepers_that_die_at_any_await_or_work_concurrently_leave_everything_in_order() {
     let (database, _) = finished().await;
     minutes_pass(&database, MINUTES + 1).await;

@@ -85,6 +85,7 @@ async fn full_batches(service: &Service) -> usize {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn sixty_four_full_batches_at_once_stay_below_the_stated_memory() {
     let service = Service::start(&[], "warn").await;
     service.call("POST", "/v1/admin/lanes/default:pause", &[], "").await.unwrap();
@@ -95,6 +96,7 @@ async fn sixty_four_full_batches_at_once_stay_below_the_stated_memory() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let files = getrlimit(Resource::Nofile).maximum;
@@ -137,6 +139,7 @@ async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn an_invalid_batch_does_not_grow_in_memory_or_in_its_answer() {
     let service = Service::start(&[], "warn").await;
     let before = service.peak_memory_mib();

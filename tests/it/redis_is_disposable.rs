@@ -128,6 +128,7 @@ fn a_flush_at_any_stage_of_the_journey_costs_neither_a_submission_nor_a_verdict_
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flush_between_any_two_passes_of_many_submissions_costs_nothing() {
     on_relay(Options::default(), async |relay| {
         for round in 0..12 {

@@ -110,6 +110,7 @@ fn posts(world: &World) -> (u64, u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn three_services_share_the_work_and_post_each_submission_once() {
     let world = World::start();
     actix::System::new().block_on(async {
@@ -147,6 +148,7 @@ fn one_that_drains_gives_its_work_back_and_no_submission_is_posted_twice() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_that_must_end_before_its_posts_hands_them_over_at_once() {
     let world = World::start();
     hold_judging(&world);

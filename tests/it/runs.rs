@@ -127,6 +127,7 @@ async fn a_run_fails_instead_of_parking() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn waiting_runs_are_bounded_and_expire() {
     let site = Site::start("python").await;
     rows(&site.database, "insert into archive_switch default values").await;

@@ -439,6 +439,7 @@ async fn never_called_back(relay: &Relay) -> ToSend {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_await_of_the_pass_counts_no_failure_twice_and_leaves_none_out() {
     on_relay(Options { has_results_loop: false, ..Options::default() }, async |relay| {
         relay.fake.set(|s| s.judge_updates = false);

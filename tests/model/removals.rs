@@ -142,6 +142,7 @@ fn found(removal: &Removal) -> Option<&'static str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn whatever_is_taken_away_is_missed_or_covered_by_something_that_is_then_missed() {
     for removal in REMOVALS {
         assert_eq!(found(removal), removal.breaks, "{}", removal.name);

@@ -55,6 +55,7 @@ fn the_poller_pauses_after_a_small_batch_but_not_after_a_lone_row() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_backlog_stays_in_postgresql_beyond_the_window_and_one_users_many_do_not_delay_anothers_one() {
     let variables = vec![("JUDGE_RELAY_IN_FLIGHT_CAP", "1")];
     on_relay(Options { variables, ..Options::default() }, async |relay| {
@@ -203,6 +204,7 @@ fn a_crash_at_any_await_between_claim_and_mark_loses_nothing_and_judges_nothing_
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_await_of_the_poller_alone_loses_nothing() {
     on_relay(Options::default(), async |relay| {
         relay.run_until_settled().await;

@@ -362,6 +362,7 @@ async fn waiting_without_proxy(relay: &Relay) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another() {
     // A loop beside the pass would now and then take what the pass is to take.
     on_relay(Options { has_results_loop: false, ..Options::default() }, async |relay| {

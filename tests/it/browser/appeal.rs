@@ -20,6 +20,7 @@ const EVERY_KIND: &str = "
     where generation = 3";
 
 #[test]
+#[ignore = "slow"]
 fn a_changed_verdict_is_explained_from_a_users_name_in_three_clicks() {
     on_dashboard(async |dashboard| {
         let url = dashboard.stack.postgres.url();

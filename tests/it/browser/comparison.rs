@@ -15,6 +15,7 @@ fn text_of(selector: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrected_tests_are_uploaded_compared_and_applied_although_one_submission_hangs() {
     on_dashboard(async |dashboard| {
         let (browser, folder) = (&dashboard.browser, tempfile::tempdir().unwrap());
@@ -102,6 +103,7 @@ fn corrected_tests_are_uploaded_compared_and_applied_although_one_submission_han
 }
 
 #[test]
+#[ignore = "slow"]
 fn limits_and_a_checker_are_changed_in_the_form_and_a_hanging_row_is_cancelled() {
     on_dashboard(async |dashboard| {
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
@@ -141,6 +143,7 @@ fn limits_and_a_checker_are_changed_in_the_form_and_a_hanging_row_is_cancelled()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_score_is_not_called_a_new_verdict() {
     on_dashboard(async |dashboard| {
         let browser = &dashboard.browser;

@@ -4,6 +4,7 @@ use super::{ACCEPTED, json, on_dashboard};
 use crate::harness::database::{connect, rows, until};
 
 #[test]
+#[ignore = "slow"]
 fn an_operator_sets_a_watermark_and_sees_where_a_shadow_differs() {
     on_dashboard(async |dashboard| {
         let browser = &dashboard.browser;

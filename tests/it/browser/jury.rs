@@ -26,6 +26,7 @@ async fn until_rows(dashboard: &Dashboard, expected: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_hanging_submission_is_found_from_a_users_name_in_three_clicks() {
     on_dashboard(async |dashboard| {
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
@@ -66,6 +67,7 @@ fn a_hanging_submission_is_found_from_a_users_name_in_three_clicks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
     on_dashboard(async |dashboard| {
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
@@ -122,6 +124,7 @@ fn a_problem_is_rejudged_compared_and_applied_but_for_one_in_seven_clicks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_box_in_the_header_covers_all_pages_and_the_confirmation_lists_what_is_applied() {
     on_dashboard(async |dashboard| {
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);

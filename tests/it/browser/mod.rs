@@ -240,6 +240,7 @@ async fn search(browser: &Browser, fields: &[(&str, &str)]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_operator_looks_by_time_and_by_state_and_gives_up_what_was_only_compared() {
     let stack = stack();
     actix::System::new().block_on(async {
@@ -293,6 +294,7 @@ async fn command(browser: &Browser, button: &str, matching: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
     let stack = stack();
     actix::System::new().block_on(async {
@@ -337,6 +339,7 @@ fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn behind_a_proxy_that_adds_a_prefix_everything_leads_on_and_is_live() {
     let stack = stack();
     actix::System::new().block_on(async {

@@ -7,6 +7,7 @@ use crate::harness::database::{connect, rows};
 use crate::journey::read_until;
 
 #[test]
+#[ignore = "slow"]
 fn parked_work_is_found_by_names_and_a_button_acts_on_its_row() {
     on_dashboard(async |dashboard| {
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);

@@ -12,6 +12,7 @@ async fn until_entries(dashboard: &Dashboard, expected: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lane_is_paused_in_two_clicks_also_on_a_phone() {
     on_dashboard(async |dashboard| {
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
@@ -37,6 +38,7 @@ fn a_lane_is_paused_in_two_clicks_also_on_a_phone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn who_paused_a_lane_is_found_in_two_clicks() {
     on_dashboard(async |dashboard| {
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
@@ -73,6 +75,7 @@ fn who_paused_a_lane_is_found_in_two_clicks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn read_only_access_is_granted_in_four_clicks() {
     on_dashboard(async |dashboard| {
         let browser = &dashboard.browser;

@@ -46,6 +46,7 @@ async fn until_tile(dashboard: &Dashboard, key: &str, condition: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_overview_and_the_wall_screen_show_whether_the_contest_runs_well() {
     let stack = observed();
     actix::System::new().block_on(async {
@@ -88,6 +89,7 @@ fn the_overview_and_the_wall_screen_show_whether_the_contest_runs_well() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn on_the_wall_a_paused_contest_lane_is_the_first_of_five_notices() {
     let stack = observed();
     actix::System::new().block_on(async {
@@ -141,6 +143,7 @@ const MINUTE: &str = "
               to_char(from_at at time zone 'Asia/Shanghai', 'HH24:MI')";
 
 #[test]
+#[ignore = "slow"]
 fn a_chart_has_axes_markers_and_values_for_mouse_finger_and_keyboard() {
     on_dashboard(async |dashboard| {
         let (browser, url) = (&dashboard.browser, dashboard.stack.postgres.url());

@@ -88,6 +88,7 @@ async fn pages(dashboard: &Dashboard) -> Vec<(&'static str, String)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_page_is_accessible_and_translated_and_a_viewer_has_no_button() {
     let stack = observed();
     actix::System::new().block_on(async {

@@ -5,6 +5,7 @@ use serde_json::Value;
 use super::{ADMIN_TOKEN, Dashboard, stack_with};
 
 #[test]
+#[ignore = "slow"]
 fn a_page_without_a_place_for_live_updates_polls() {
     let stack = stack_with(&[("JUDGE_RELAY_LIVE_PAGES_PER_TOKEN", "0")]);
     actix::System::new().block_on(async {

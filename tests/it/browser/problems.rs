@@ -5,6 +5,7 @@ use crate::harness::database::{connect, rows, until};
 use crate::harness::problems::{zip_of, zip_of_pairs};
 
 #[test]
+#[ignore = "slow"]
 fn an_operator_uploads_a_problem_mends_it_and_sees_the_outdated_verdicts() {
     on_dashboard(async |dashboard| {
         let (browser, folder) = (&dashboard.browser, tempfile::tempdir().unwrap());

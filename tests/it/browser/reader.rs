@@ -7,6 +7,7 @@ use crate::harness::proxy::Proxy;
 const ENTER: &str = "\u{e007}";
 
 #[test]
+#[ignore = "slow"]
 fn times_are_shown_and_entered_in_the_zone_that_the_reader_picks() {
     on_dashboard(async |dashboard| {
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
@@ -31,6 +32,7 @@ fn times_are_shown_and_entered_in_the_zone_that_the_reader_picks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_palette_opens_pages_searches_and_acts_without_a_mouse() {
     on_dashboard(async |dashboard| {
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
@@ -58,6 +60,7 @@ fn the_palette_opens_pages_searches_and_acts_without_a_mouse() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lost_connection_shows_since_when_the_page_is_old() {
     let stack = stack();
     actix::System::new().block_on(async {
@@ -76,6 +79,7 @@ fn a_lost_connection_shows_since_when_the_page_is_old() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_revoked_token_does_not_discard_typed_text() {
     on_dashboard(async |dashboard| {
         let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);

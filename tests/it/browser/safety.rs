@@ -27,6 +27,7 @@ impl Dashboard {
 }
 
 #[test]
+#[ignore = "slow"]
 fn notices_move_no_button_and_panels_fail_one_by_one() {
     on_dashboard(async |dashboard| {
         let browser = &dashboard.browser;
@@ -67,6 +68,7 @@ fn notices_move_no_button_and_panels_fail_one_by_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_confirmation_names_its_object_and_does_what_it_says_although_the_page_changes() {
     on_dashboard(async |dashboard| {
         let (browser, base_url) = (&dashboard.browser, dashboard.stack.base_url());

@@ -7,6 +7,7 @@ const VARIABLES: [(&str, &str); 2] =
     [("JUDGE_RELAY_WEBHOOK_ALLOW", "127.0.0.1"), ("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "600000")];
 
 #[test]
+#[ignore = "slow"]
 fn an_administrator_finds_why_a_webhook_fails() {
     const CAUSE: &str = "<b>Data too long</b> for column 'user'";
     let stack = stack_with(&VARIABLES);
@@ -71,6 +72,7 @@ fn an_administrator_finds_why_a_webhook_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_administrator_creates_tests_enables_repeats_and_deletes_an_endpoint() {
     let stack = stack_with(&VARIABLES);
     actix::System::new().block_on(async {

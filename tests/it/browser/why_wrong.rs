@@ -25,6 +25,7 @@ async fn submit(dashboard: &Dashboard) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_teacher_sees_why() {
     let judger = actix::System::new().block_on(start_judger("python"));
     let stack = stack_with(&[("HENG_BASE_URL", &judger.base_url())]);

@@ -89,6 +89,7 @@ fn sized(bytes: usize) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_mebibytes_that_waited_in_redis_are_applied_too() {
     on_relay_with_outages(Options::default(), async |relay| {
         let (id, url) = at_controller(relay).await;

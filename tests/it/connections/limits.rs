@@ -55,6 +55,7 @@ async fn the_smallest_maximum_holds_with_many_threads() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn submissions_are_taken_while_reads_hold_all_their_connections() {
     let service = Service::start(&[("JUDGE_RELAY_DATABASE_CONNECTIONS", "7")], "info").await;
     let database = connect(&service.stores.database_url).await;

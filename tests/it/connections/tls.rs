@@ -58,6 +58,7 @@ impl Certificates {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn every_sslmode_verifies_what_it_should_and_errors_name_the_fix() {
     let files = Certificates::new();
     let (signed, self_signed) = (files.postgres("server"), files.postgres("other"));

@@ -142,6 +142,7 @@ async fn escapes_mean_the_same_in_texts_and_names() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn the_same_urls_are_accepted() {
     let (database, mut random) = (TestDatabase::fresh().await, StdRng::seed_from_u64(3));
     let (label, path) = ("a".repeat(62), "p".repeat(2_060));

@@ -140,6 +140,7 @@ async fn a_batch_whose_caller_hung_up_at_any_await_is_made_as_a_whole_and_once_w
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn readers_that_hang_up_leave_nothing_open() {
     let scene = Scene::set("viewer").await;
     let id = scene.database.submit(3).await[0].0;

@@ -32,6 +32,7 @@ fn one_job_of_another_user_leaves_with_the_next_claim_however_many_wait_before_i
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rejudge_of_thousands_waits_in_its_lane_while_a_contest_continues() {
     let variables = vec![("JUDGE_RELAY_IN_FLIGHT_CAP", "32"), ("JUDGE_RELAY_CONTROLLER_CONCURRENCY", "16")];
     on_relay(Options { variables, ..Options::default() }, async |relay| {

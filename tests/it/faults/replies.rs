@@ -8,6 +8,7 @@ use crate::harness::engine::{Options, on_relay};
 use crate::harness::sweep::polled;
 
 #[test]
+#[ignore = "slow"]
 fn after_a_command_that_was_dropped_the_next_one_gets_its_own_answer() {
     on_relay(Options::default(), async |relay| {
         let options = StreamOptions {

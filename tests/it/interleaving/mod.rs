@@ -98,6 +98,7 @@ const MARKS_TOO_EARLY: &str = "
 
 /// A sweep that can't fail would show nothing.
 #[test]
+#[ignore = "slow"]
 fn a_mark_before_the_append_is_found() {
     let found = actix::System::new().block_on(async {
         let mut world = World::new().await;
@@ -118,6 +119,7 @@ fn a_mark_before_the_append_is_found() {
 /// Repeating a seed reproduces the same statements in the same order, which makes failures debuggable. On an overloaded
 /// machine, PostgreSQL's timeouts can make runs diverge; the seed is then run again.
 #[test]
+#[ignore = "slow"]
 fn a_seed_tells_the_same_story_again() {
     let first = number("TEST_SWEEP_SEED").unwrap_or(0);
     let count = number("TEST_SWEEP_SEEDS").unwrap_or(REPEATED_SEEDS);

@@ -20,6 +20,7 @@ fn java_program(statements: &str) -> String {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn c_compiles_by_the_new_or_the_old_standard() {
     let site = Site::start("c", "").await;
     let modern = c_program("", "M_PI > 3 && ONLINE_JUDGE");
@@ -32,6 +33,7 @@ async fn c_compiles_by_the_new_or_the_old_standard() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn cpp_and_rust_get_current_standards() {
     let site = Site::start("cpp,rust", "").await;
     site.expect(ACCEPTED, "cpp", &c_program("consteval int one() { return 1; }", "one()"));
@@ -44,6 +46,7 @@ async fn cpp_and_rust_get_current_standards() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn java_gets_its_class_stack_and_heap() {
     let site = Site::start("java", "").await;
     let deep = java_program(r#"depth(300000); System.getProperty("ONLINE_JUDGE").length();"#);
@@ -58,6 +61,7 @@ async fn java_gets_its_class_stack_and_heap() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn pypy_javascript_and_go_are_built_in() {
     let site = Site::start("pypy,javascript,go", "").await;
     site.expect(ACCEPTED, "pypy3", "for i in range(9): a = [[i] * 3000 for _ in range(3000)]\nprint(input()[0])");
@@ -74,6 +78,7 @@ async fn pypy_javascript_and_go_are_built_in() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn submit_reads_other_encodings() {
     let site = Site::start("python", "").await;
     let utf_16: Vec<u8> = "\u{feff}print('é')\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();

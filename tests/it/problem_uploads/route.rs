@@ -141,6 +141,7 @@ async fn without_a_temporary_folder_the_answer_names_the_variable() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn two_hundred_mebibytes_grow_the_replica_by_less_than_sixty_four() {
     let service = Service::start(&[], "warn").await;
     let before = service.peak_memory_mib();

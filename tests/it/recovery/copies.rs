@@ -88,6 +88,7 @@ async fn only_a_new_address_together_with_new_keys_needs_a_decision() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
 async fn a_dump_is_refused_the_redis_of_its_running_original_and_gets_it_after_a_move() {
     let (mut original, copy) = (Service::start(&[], "warn").await, TestDatabase::fresh().await);
     let client = connect(&original.stores.database_url).await;

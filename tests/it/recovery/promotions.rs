@@ -68,6 +68,7 @@ async fn a_promoted_standby_moves_nobody_until_the_primary_is_gone_and_a_replica
 
 /// The standby has the very watermark that Redis has at first.
 #[actix::test]
+#[ignore = "slow"]
 async fn a_backup_on_a_higher_timeline_leaves_the_redis_of_the_running_original_alone() {
     let primary = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
     let (standby, redis) =

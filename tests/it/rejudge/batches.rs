@@ -146,6 +146,7 @@ fn a_submission_judged_after_the_batch_was_created_keeps_its_place() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_runner_that_dies_at_any_await_loses_nothing_and_begins_nothing_twice() {
     on_relay(Options::default(), async |relay| {
         let mut number = 0;

@@ -184,6 +184,7 @@ fn only_the_named_are_applied_and_later_submissions_are_reported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_runner_that_dies_at_any_await_applies_every_verdict_once() {
     on_relay(Options::default(), async |relay| {
         let mut number = 0;

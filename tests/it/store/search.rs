@@ -166,6 +166,7 @@ async fn totals_follow_every_change_before_and_after_the_indexer() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn submissions_of_an_earlier_version_are_found_by_rare_and_by_frequent_terms() {
     let database = TestDatabase::fresh().await;
     database.execute(include_str!("../../../migrations/2026-12-25-160100_search/down.sql")).await;

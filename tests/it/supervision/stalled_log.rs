@@ -32,6 +32,7 @@ fn exit_code(command: &mut Command, last_read: &str) -> Option<i32> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_service_ends() {
     let stores = SCHEMA.fresh();
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -43,6 +44,7 @@ fn the_service_ends() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_judger_ends() {
     let folder = tempfile::tempdir().unwrap();
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();

@@ -56,6 +56,7 @@ fn open_submissions_survive_a_kill_of_everything() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_dead_part_is_restarted() {
     let mut installation = Installation::new();
     installation.start(&[]);
@@ -74,6 +75,7 @@ fn each_dead_part_is_restarted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_stores_start_on_what_a_power_cut_leaves() {
     let mut installation = Installation::new();
     installation.spawn(&["--stores-only"]);

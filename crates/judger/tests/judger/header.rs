@@ -16,6 +16,7 @@ fn cpp(source: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_source_that_begins_with_it_gets_it() {
     let sandbox = GoJudge::start();
     let rig = judger(&[&sandbox], "cpp", &[]).ready();

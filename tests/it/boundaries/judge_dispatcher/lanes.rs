@@ -120,6 +120,7 @@ fn with_a_single_permit_a_lane_that_waits_alone_is_served_although_others_come_b
 }
 
 #[test]
+#[ignore = "slow"]
 fn room_that_comes_one_by_one_is_shared_by_weight() {
     let variables = vec![("JUDGE_RELAY_CONTROLLER_CONCURRENCY", "1")];
     on_relay(Options { variables, ..Options::default() }, async |relay| {

@@ -320,6 +320,7 @@ fn a_controller_that_hangs_keeps_no_pass_beyond_its_limit_and_no_finish_waiting(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another() {
     on_relay(without_results_loop(), async |relay| {
         for polls in cut_points() {

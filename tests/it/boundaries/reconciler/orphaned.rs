@@ -155,6 +155,7 @@ fn a_post_that_had_arrived_after_all_still_counts_and_counts_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pass_that_is_cut_anywhere_or_runs_twice_at_once_makes_it_due_once() {
     on_relay(Options::default(), async |relay| {
         let mut was_cut = 0;

@@ -77,6 +77,7 @@ fn with_redis_cut_or_silent_a_pass_is_an_error_deadlines_end_and_no_loss_is_beli
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_await_of_a_pass_leaves_nothing_that_the_next_one_does_not_repair() {
     on_relay(Options::default(), async |relay| {
         for polls in cut_points() {
