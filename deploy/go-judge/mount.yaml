@@ -22,4 +22,6 @@ mount:
   # An input and an answer (256 MiB each), an output and a checker (128 MiB each). Only existing files take memory.
   - { type: tmpfs, target: /w, data: "size=768m,nr_inodes=4k" }
   - { type: tmpfs, target: /tmp, data: "size=256m,nr_inodes=4k" }
+  # For the locks of Python's multiprocessing.
+  - { type: tmpfs, target: /dev/shm, data: "size=64m,nr_inodes=4k" }
 proc: true
