@@ -241,7 +241,7 @@ int main(int count, char **arguments) {
         if (usage.cpu_ms > cpu_ms) end = "cpu";
         else if (now_ms() - began > wall_ms) end = "wall";
         else if (usage.memory >= memory) end = "memory";
-        else if (usage.tasks > tasks) end = "signal", status = SIGKILL;
+        else if (usage.tasks > tasks) end = "signal", status = SIGABRT;
     }
     number took_ms = now_ms() - began;
     end_descendants(child);
