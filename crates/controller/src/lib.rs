@@ -132,6 +132,7 @@ impl Controller {
         }
         let query = form_urlencoded::Serializer::new(String::new())
             .append_pair("tenant", &origin.tenant)
+            .append_pair("user", &origin.user)
             .append_pair("lane", &origin.lane)
             .append_pair("weight", &origin.weight.to_string())
             .finish();

@@ -30,7 +30,7 @@ pub struct AdmittedProgram {
     pub arguments: Vec<String>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
     User,
     Checker,

@@ -2,8 +2,9 @@
 //!
 //! It stores nothing. After a restart it has a new start id, and the service sends its jobs again.
 //!
-//! A `job` arrives in `server`, directly or as a `heng_request`, and waits in `actors::job_scheduler`. `judging` runs it
-//! in a `sandbox` with its `test_data`, and `actors::callback_sender` delivers the result.
+//! A `job` arrives in `server`, directly or as a `heng_request`, and waits in `actors::job_scheduler` until `scheduling`
+//! gives it a slot. `judging` runs it in a `sandbox` with its `test_data`, and `actors::callback_sender` delivers the
+//! result.
 
 mod actors;
 mod app;
@@ -20,6 +21,7 @@ mod memory;
 mod metrics;
 mod options;
 mod sandbox;
+mod scheduling;
 mod server;
 mod settings;
 mod test_data;

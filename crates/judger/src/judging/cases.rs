@@ -4,7 +4,8 @@ use judge_relay_protocol::job::result::{CaseResult, ExceededLimit, Kind, RUN_EXC
 use judge_relay_protocol::problem::Convention;
 
 use super::compiler::Executable;
-use super::confirmation::{Allowance, Doubt};
+use super::confirmation::{ExtraTime, Symptom};
+use super::progress::CaseContext;
 use super::rulings::{self, JURY_ERROR_BYTES, MESSAGE_BYTES, Ruling};
 use super::{Runner, comparison, icpc};
 use crate::content::Content;
@@ -31,22 +32,21 @@ pub struct CaseRun<'a> {
     pub checker: Option<&'a Executable<'a>>,
     pub input: Content,
     pub answer: Option<Content>,
-    pub allowance: Allowance,
-    /// Whether the end of a long error output is worth a further run.
-    pub needs_error_end: bool,
+    pub extra_time: ExtraTime,
+    pub context: &'a CaseContext,
 }
 
 /// The result of one run of a case, before it is confirmed.
-pub struct Trial {
+pub struct CaseOutcome {
     /// Of the user's program.
     pub run: Outcome,
     /// The program's output, or the file that its interactor has written.
     pub output: Option<File>,
     pub ruling: Ruling,
-    pub doubt: Option<Doubt>,
+    pub symptom: Option<Symptom>,
 }
 
-impl Trial {
+impl CaseOutcome {
     pub fn result(&self) -> CaseResult {
         let limit = match self.ruling.kind {
             Kind::TimeLimitExceeded if self.run.end == End::WallLimit => Some(ExceededLimit::WallTime),
@@ -68,7 +68,7 @@ impl Trial {
 }
 
 impl CaseRun<'_> {
-    pub async fn run(&self) -> Result<Trial, SandboxError> {
+    pub async fn run(&self) -> Result<CaseOutcome, SandboxError> {
         let input = self.runner.upload(&self.input).await?;
         if let Some(interactor) = self.interactor {
             return self.run_dialogue(interactor, &input).await;
@@ -76,11 +76,11 @@ impl CaseRun<'_> {
         let [mut run] = self.runner.run([self.user_command(&input)]).await?;
         let output = run.kept_file.take().or(run.output.take());
         let output = output.ok_or_else(|| SandboxError::Failed("the answer lacks the output".to_owned()))?;
-        if run.error_output.lacks_end && run.end.is_crash() && self.needs_error_end {
+        if run.error_output.lacks_end && run.end.is_crash() && self.context.is_explained(Kind::RuntimeError) {
             run.error_output.text = self.error_end(&input).await?;
         }
         match rulings::of_user(self.user.program, &run) {
-            Some(ruling) => Ok(Trial { doubt: Doubt::of_end(&run), run, output: Some(output), ruling }),
+            Some(ruling) => Ok(CaseOutcome { symptom: Symptom::of_end(&run), run, output: Some(output), ruling }),
             None => self.judge_output(run, &input, output).await,
         }
     }
@@ -88,7 +88,8 @@ impl CaseRun<'_> {
     /// With named files, the program may still use its standard input and output instead.
     fn user_command<'a>(&'a self, input: &'a File) -> Command<'a> {
         let named = &self.job.spec.named_files;
-        let mut command = self.user.command(vec![Read(input), Output, ErrorOutput(ERROR_OUTPUT_BYTES)], self.allowance);
+        let mut command =
+            self.user.command(vec![Read(input), Output, ErrorOutput(ERROR_OUTPUT_BYTES)], self.extra_time);
         command.files.extend(named.input.as_deref().map(|name| (name, input)));
         // C++'s `fstream` opens its input for writing too.
         Command { may_change_files: named.input.is_some(), kept_file: named.output.as_deref(), ..command }
@@ -102,20 +103,20 @@ impl CaseRun<'_> {
     }
 
     /// Judges the output of a program that has ended well.
-    pub async fn judge_output(&self, run: Outcome, input: &File, output: File) -> Result<Trial, SandboxError> {
-        let (ruling, doubt) = match (&self.answer, self.checker) {
+    pub async fn judge_output(&self, run: Outcome, input: &File, output: File) -> Result<CaseOutcome, SandboxError> {
+        let (ruling, symptom) = match (&self.answer, self.checker) {
             (None, _) => {
                 // Nothing is rejected here, but a person reads the output.
                 let size = self.runner.sandbox.get(&output, 0).await?.size;
-                (Ruling::new(Kind::Accepted, ""), Doubt::of_size(size).map(|_| Doubt::Toolchain))
+                (Ruling::new(Kind::Accepted, ""), Symptom::of_size(size).map(|_| Symptom::Error))
             }
             (Some(answer), None) => self.compare(&output, answer).await?,
             (Some(answer), Some(checker)) => self.check(checker, input, &output, answer).await?,
         };
-        Ok(Trial { run, output: Some(output), ruling, doubt })
+        Ok(CaseOutcome { run, output: Some(output), ruling, symptom })
     }
 
-    async fn compare(&self, output: &File, answer: &Content) -> Result<(Ruling, Option<Doubt>), SandboxError> {
+    async fn compare(&self, output: &File, answer: &Content) -> Result<(Ruling, Option<Symptom>), SandboxError> {
         let mut received = self.runner.sandbox.get(output, SMALL_OUTPUT_BYTES).await?;
         let size = received.size;
         let reservation = memory::reserve(size + answer.size).await;
@@ -133,8 +134,8 @@ impl CaseRun<'_> {
             comparison::compare(icpc, &received.bytes, &expected)
         };
         let ruling = tokio::task::spawn_blocking(compare).await.map_err(std::io::Error::from)?;
-        let doubt = Doubt::of_size(size).filter(|_| ruling.kind != Kind::Accepted);
-        Ok((ruling, doubt))
+        let symptom = Symptom::of_size(size).filter(|_| ruling.kind != Kind::Accepted);
+        Ok((ruling, symptom))
     }
 
     async fn check(
@@ -143,14 +144,14 @@ impl CaseRun<'_> {
         input: &File,
         output: &File,
         answer: &Content,
-    ) -> Result<(Ruling, Option<Doubt>), SandboxError> {
+    ) -> Result<(Ruling, Option<Symptom>), SandboxError> {
         let answer = self.runner.upload(answer).await?;
         let command = if checker.program.convention == Convention::Icpc {
-            icpc::command(checker, [Read(output), Discard], input, &answer, self.allowance)
+            icpc::command(checker, [Read(output), Discard], input, &answer, self.extra_time)
         } else {
             let descriptors =
                 vec![Read(output), Message(MESSAGE_BYTES), Message(JURY_ERROR_BYTES), Read(input), Read(&answer)];
-            let mut command = checker.command(descriptors, self.allowance);
+            let mut command = checker.command(descriptors, self.extra_time);
             command.files.extend([(INPUT, input), (OUTPUT, output), (ANSWER, &*answer)]);
             command.arguments.extend([INPUT, OUTPUT, ANSWER].map(str::to_owned));
             command
@@ -161,6 +162,6 @@ impl CaseRun<'_> {
             return Ok((ruling, None));
         }
         let size = self.runner.sandbox.get(output, 0).await?.size;
-        Ok((ruling, Doubt::stronger(rulings::doubt_of_jury(checker.program, &outcome), Doubt::of_size(size))))
+        Ok((ruling, Symptom::stronger(rulings::symptom_of_jury(checker.program, &outcome), Symptom::of_size(size))))
     }
 }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use judge_relay_protocol::job;
 use judge_relay_protocol::job::result::CompilerResult;
 
-use super::confirmation::{Allowance, Doubt};
+use super::confirmation::{ExtraTime, Symptom};
 use super::{Runner, cut};
 use crate::content::Content;
 use crate::job::{AdmittedProgram, Role};
@@ -23,7 +23,7 @@ pub struct Compilation {
     pub result: Result<Rc<Compiled>, End>,
     /// `None` for a language without a compiler.
     pub report: Option<CompilerResult>,
-    pub doubt: Option<Doubt>,
+    pub symptom: Option<Symptom>,
 }
 
 pub struct Compiled {
@@ -43,10 +43,10 @@ impl<'p> Executable<'p> {
         Executable { program, compiled }
     }
 
-    pub fn command<'a>(&'a self, descriptors: Vec<Descriptor<'a>>, allowance: Allowance) -> Command<'a> {
+    pub fn command<'a>(&'a self, descriptors: Vec<Descriptor<'a>>, extra_time: ExtraTime) -> Command<'a> {
         let recipe = &self.compiled.recipe;
         let name = if recipe.compile.is_empty() { &recipe.source } else { PROGRAM };
-        let limits = allowance.widen(self.program.spec.limits.into());
+        let limits = extra_time.widen(self.program.spec.limits.into());
         let limits = Limits { memory: limits.memory + recipe.extra_memory, stack: recipe.stack_bytes, ..limits };
         Command {
             environment: &recipe.environment,
@@ -74,17 +74,17 @@ impl Runner {
         &self,
         program: &AdmittedProgram,
         source: &Content,
-        allowance: Allowance,
+        extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
         if program.role == Role::User {
-            return self.try_recipes(program, source, allowance).await;
+            return self.try_recipes(program, source, extra_time).await;
         }
         let spec = &program.spec;
         let key =
             format!("{:?}", (&source.hash, &spec.language, &spec.options, spec.defaults, spec.limits.memory_bytes));
         let renew = async |cached: Option<Compilation>| match cached.filter(|cached| cached.result.is_ok()) {
             Some(compilation) => Ok((compilation, 0)),
-            None => Ok((self.try_recipes(program, source, allowance).await?, 0)),
+            None => Ok((self.try_recipes(program, source, extra_time).await?, 0)),
         };
         self.programs.get(&key, renew).await
     }
@@ -94,25 +94,25 @@ impl Runner {
         &self,
         program: &AdmittedProgram,
         source: &Content,
-        allowance: Allowance,
+        extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
-        let may_be_fault = |compilation: &Compilation| compilation.doubt.is_some_and(Doubt::may_pass);
+        let may_be_fault = |compilation: &Compilation| compilation.symptom.is_some_and(Symptom::is_transient);
         let recipe = recipe_for(program, source).await?;
         // Only a success with the header counts, so the header can neither cause a compile error nor change its message.
         if program.role == Role::User
             && let Some(header) = self.header_for(&recipe).await
         {
-            match self.compile_once(program, &recipe, source, Some(&header), allowance).await {
+            match self.compile_once(program, &recipe, source, Some(&header), extra_time).await {
                 Ok(Compilation { result: Err(_), .. }) | Err(SandboxError::TooLarge(_)) => {}
                 other => return other,
             }
         }
-        let first = self.compile_once(program, &recipe, source, None, allowance).await?;
+        let first = self.compile_once(program, &recipe, source, None, extra_time).await?;
         if first.result.is_ok() || may_be_fault(&first) {
             return Ok(first);
         }
         for fallback in std::iter::successors(recipe.fallback.as_deref(), |recipe| recipe.fallback.as_deref()) {
-            let next = self.compile_once(program, fallback, source, None, allowance).await?;
+            let next = self.compile_once(program, fallback, source, None, extra_time).await?;
             if next.result.is_ok() || may_be_fault(&next) {
                 return Ok(next);
             }
@@ -126,13 +126,13 @@ impl Runner {
         recipe: &Recipe,
         source: &Content,
         precompiled: Option<&File>,
-        allowance: Allowance,
+        extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
         let compiled = |file| Rc::new(Compiled { file, recipe: recipe.clone() });
         let changed_source = recipe.text.clone().map(Content::from);
         let source = self.sandbox.put(changed_source.as_ref().unwrap_or(source)).await?;
         if recipe.compile.is_empty() {
-            return Ok(Compilation { result: Ok(compiled(source)), report: None, doubt: None });
+            return Ok(Compilation { result: Ok(compiled(source)), report: None, symptom: None });
         }
         let testlib = match &recipe.testlib {
             Some(content) => Some(self.upload(content).await?),
@@ -141,7 +141,7 @@ impl Runner {
         let mut files = vec![(recipe.source.as_str(), &source)];
         files.extend(testlib.as_deref().map(|file| ("testlib.h", file)));
         let message = Descriptor::Message(MESSAGE_BYTES_MAX);
-        let limits = allowance.widen(program.spec.compiler_limits.into());
+        let limits = extra_time.widen(program.spec.compiler_limits.into());
         let mut command = Command {
             environment: &recipe.environment,
             files,
@@ -159,14 +159,14 @@ impl Runner {
         let message = outcome.messages.concat();
         let result =
             outcome.kept_file.take().filter(|_| outcome.end == End::Exited(0)).map(compiled).ok_or(outcome.end);
-        let doubt = match result {
+        let symptom = match result {
             Ok(_) => None,
             Err(End::Exited(_)) if KILLED_PASS.iter().any(|sign| message.contains(sign)) => {
-                Some(Doubt::Killed { memory: outcome.memory })
+                Some(Symptom::Killed { memory: outcome.memory })
             }
-            Err(_) => Doubt::of_end(&outcome).or(Some(Doubt::Toolchain)),
+            Err(_) => Symptom::of_end(&outcome).or(Some(Symptom::Error)),
         };
         let message = cut(&message, program.spec.message_bytes.min(MESSAGE_BYTES_MAX)).to_owned();
-        Ok(Compilation { result, report: Some(CompilerResult { time: outcome.milliseconds(), message }), doubt })
+        Ok(Compilation { result, report: Some(CompilerResult { time: outcome.milliseconds(), message }), symptom })
     }
 }

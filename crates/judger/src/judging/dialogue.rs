@@ -6,9 +6,9 @@ use judge_relay_protocol::job::Check;
 use judge_relay_protocol::job::result::Kind;
 use judge_relay_protocol::problem::Convention;
 
-use super::cases::{ANSWER, CaseRun, ERROR_OUTPUT_BYTES, INPUT, Trial};
+use super::cases::{ANSWER, CaseOutcome, CaseRun, ERROR_OUTPUT_BYTES, INPUT};
 use super::compiler::Executable;
-use super::confirmation::Doubt;
+use super::confirmation::Symptom;
 use super::icpc;
 use super::rulings::{self, JURY_ERROR_BYTES};
 use crate::sandbox::Descriptor::{ErrorOutput, Message, Peer, Read};
@@ -17,61 +17,84 @@ use crate::sandbox::{Command, End, File, Outcome, SandboxError};
 /// The file in which an interactor records the dialogue for the check that follows.
 const RECORD: &str = "judge-relay-record";
 /// Runs its arguments, and then keeps the pipes open until the other side ends.
-const STAY: &str = r#""$@"; cat >/dev/null; exit"#;
+const KEEP_OPEN: &str = r#""$@"; cat >/dev/null; exit"#;
 /// An interactor that only waits ends within this time after the user's program.
 const REACTION_TIME: Duration = Duration::from_millis(500);
+/// A program that crashes by itself does so within this time, plus twice the time of its first dialogue.
+const CRASH_TIME: Duration = Duration::from_millis(250);
 
 impl CaseRun<'_> {
-    pub async fn run_dialogue(&self, interactor: &Executable<'_>, input: &File) -> Result<Trial, SandboxError> {
+    pub async fn run_dialogue(&self, interactor: &Executable<'_>, input: &File) -> Result<CaseOutcome, SandboxError> {
         let answer = self.runner.upload(self.answer.as_ref().unwrap_or(&String::new().into())).await?;
         let command = || self.interactor_command(interactor, input, &answer);
-        let [mut run, mut jury] = self.talk(command()).await?;
-        let jury_doubt = rulings::doubt_of_jury(interactor.program, &jury);
+        let [mut run, mut jury] = self.talk(command(), Duration::MAX).await?;
+        let ruling = rulings::of_jury(interactor.program, &jury);
+        let jury_symptom = rulings::symptom_of_jury(interactor.program, &jury);
 
-        if let Some(ruling) = rulings::of_user(self.user.program, &run) {
+        if let Some(failure) = rulings::of_user(self.user.program, &run) {
             let is_icpc = interactor.program.convention == Convention::Icpc;
-            let mut does_jury_count = if is_icpc {
+            let has_jury_failed_first = if is_icpc {
                 icpc::has_ended_first(&jury)
             } else {
-                rulings::cannot_start(interactor.program, &jury) || was_stopped_first(&jury, &run)
+                rulings::cannot_start(interactor.program, &jury) || has_exceeded_limit(&jury, &run)
             };
-            // A program that reads on after the interactor has left may crash or spin at the end of its input. No sandbox
-            // tells who ended first, so the case is repeated with an input that never ends: such a program then waits.
-            if !is_icpc && !does_jury_count && may_have_read_on(&run, &jury) {
-                let [again, _] = self.talk(command().inside_script(STAY)).await?;
-                if again.end == End::WallLimit && (run.end.is_crash() || again.cpu < again.limits.cpu / 4) {
-                    does_jury_count = true;
-                    run = again;
-                }
+            if has_jury_failed_first {
+                // An interactor that loses its peer in the middle of its work may end in any way.
+                let has_lost_peer = jury.wall + REACTION_TIME > run.wall;
+                let symptom = waited_for_jury(&run, &jury).filter(|_| has_lost_peer).or(jury_symptom);
+                return Ok(CaseOutcome { run, output: None, ruling, symptom });
             }
-            if !does_jury_count {
-                let doubt = Doubt::stronger(doubt_of_user(&run, &jury), jury_doubt);
-                return Ok(Trial { run, output: None, ruling, doubt });
+            if !is_icpc && let Some(waited) = self.repeat_with_open_input(command(), &run, &jury, ruling.kind).await? {
+                run = waited;
+            } else {
+                let symptom = Symptom::stronger(waited_for_jury(&run, &jury).or(Symptom::of_end(&run)), jury_symptom);
+                return Ok(CaseOutcome { run, output: None, ruling: failure, symptom });
             }
         }
 
-        let ruling = rulings::of_jury(interactor.program, &jury);
         if ruling.kind != Kind::Accepted || matches!(self.job.spec.check, Check::None) {
-            let doubt = jury_doubt.filter(|_| ruling.kind != Kind::Accepted);
-            return Ok(Trial { run, output: None, ruling, doubt });
+            let symptom = jury_symptom.filter(|_| ruling.kind != Kind::Accepted);
+            return Ok(CaseOutcome { run, output: None, ruling, symptom });
         }
         let record = match jury.kept_file.take() {
             Some(record) => record,
             None => self.runner.sandbox.put(&String::new().into()).await?,
         };
-        let mut trial = self.judge_output(run, input, record).await?;
-        if trial.ruling.kind == Kind::Accepted && self.checker.is_none() {
-            trial.ruling = ruling;
+        let mut outcome = self.judge_output(run, input, record).await?;
+        if outcome.ruling.kind == Kind::Accepted && self.checker.is_none() {
+            outcome.ruling = ruling;
         }
-        Ok(trial)
+        Ok(outcome)
+    }
+
+    /// A program that reads on after the interactor has left may crash or spin at the end of its input. No sandbox tells
+    /// who ended first, so the case is repeated with an input that never ends. Returns that run if the program waits.
+    async fn repeat_with_open_input(
+        &self,
+        interactor: Command<'_>,
+        run: &Outcome,
+        jury: &Outcome,
+        jury_kind: Kind,
+    ) -> Result<Option<Outcome>, SandboxError> {
+        if !may_have_read_on(run, jury) {
+            return Ok(None);
+        }
+        // After an earlier rejection, this one can give neither points nor a new verdict, so a short wait will do.
+        let is_further_rejection = jury_kind != Kind::Accepted && self.context.has_occurred(jury_kind);
+        let dialogue_time = if run.end.is_crash() { run.wall } else { jury.wall };
+        let wall_max = if is_further_rejection { 2 * dialogue_time + CRASH_TIME } else { Duration::MAX };
+        let [again, _] = self.talk(interactor.inside_script(KEEP_OPEN), wall_max).await?;
+        let has_spun = again.cpu >= again.limits.cpu.min(again.wall) / 4;
+        let has_waited = again.end == End::WallLimit && (run.end.is_crash() || !has_spun);
+        Ok(has_waited.then_some(again))
     }
 
     fn interactor_command<'a>(&self, interactor: &'a Executable<'_>, input: &'a File, answer: &'a File) -> Command<'a> {
         if interactor.program.convention == Convention::Icpc {
-            return icpc::command(interactor, [Peer, Peer], input, answer, self.allowance);
+            return icpc::command(interactor, [Peer, Peer], input, answer, self.extra_time);
         }
         let descriptors = vec![Peer, Peer, Message(JURY_ERROR_BYTES), Read(input), Read(answer)];
-        let mut command = interactor.command(descriptors, self.allowance);
+        let mut command = interactor.command(descriptors, self.extra_time);
         command.kept_file = (!matches!(self.job.spec.check, Check::None)).then_some(RECORD);
         command.files.extend([(INPUT, input), (ANSWER, answer)]);
         command.arguments.extend([INPUT, command.kept_file.unwrap_or("/dev/null"), ANSWER].map(str::to_owned));
@@ -79,17 +102,25 @@ impl CaseRun<'_> {
     }
 
     /// Returns the outcomes of the user's program and of the interactor.
-    async fn talk(&self, mut interactor: Command<'_>) -> Result<[Outcome; 2], SandboxError> {
-        let user = self.user.command(vec![Peer, Peer, ErrorOutput(ERROR_OUTPUT_BYTES)], self.allowance);
+    async fn talk(&self, mut interactor: Command<'_>, wall_max: Duration) -> Result<[Outcome; 2], SandboxError> {
+        let mut user = self.user.command(vec![Peer, Peer, ErrorOutput(ERROR_OUTPUT_BYTES)], self.extra_time);
+        user.limits.wall = user.limits.wall.min(wall_max);
         // If both wait for each other, the user's time must end first.
         interactor.limits.wall += user.limits.wall;
         self.runner.run([user, interactor]).await
     }
 }
 
-/// Whether the sandbox or its host ended the interactor while the user's program still needed it.
-fn was_stopped_first(jury: &Outcome, run: &Outcome) -> bool {
-    (jury.end == End::CpuLimit || jury.end.is_kill()) && jury.wall <= run.wall + REACTION_TIME
+/// Whether a limit or the host ended the interactor. Many an interactor spins at the end of its input, so time that it
+/// used after the program had failed by itself does not excuse that failure.
+fn has_exceeded_limit(jury: &Outcome, run: &Outcome) -> bool {
+    let was_first = jury.wall <= run.wall + REACTION_TIME;
+    match jury.end {
+        End::MemoryLimit | End::OutputLimit => true,
+        End::WallLimit => was_first || run.end == End::WallLimit,
+        End::CpuLimit => was_first,
+        end => end.is_kill() && was_first,
+    }
 }
 
 fn may_have_read_on(run: &Outcome, jury: &Outcome) -> bool {
@@ -98,10 +129,7 @@ fn may_have_read_on(run: &Outcome, jury: &Outcome) -> bool {
 }
 
 /// The time that an interactor takes is not the program's. If the interactor was busy, the next run gets that time too.
-fn doubt_of_user(run: &Outcome, jury: &Outcome) -> Option<Doubt> {
+fn waited_for_jury(run: &Outcome, jury: &Outcome) -> Option<Symptom> {
     let was_jury_busy = jury.cpu > run.wall / 10 || jury.wall > run.wall + REACTION_TIME;
-    if run.end == End::WallLimit && was_jury_busy {
-        return Some(Doubt::WallLimit { interactor_time: jury.limits.cpu });
-    }
-    Doubt::of_end(run)
+    (run.end == End::WallLimit && was_jury_busy).then_some(Symptom::WallLimit { interactor_time: jury.limits.cpu })
 }

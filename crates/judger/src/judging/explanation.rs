@@ -3,7 +3,7 @@
 use judge_relay_protocol::job::Explain;
 use judge_relay_protocol::job::result::{EXCERPT_BYTES, Excerpt, Explanation, RUN_EXCERPT_BYTES};
 
-use super::cases::{CaseRun, Trial};
+use super::cases::{CaseOutcome, CaseRun};
 use super::cut;
 use crate::sandbox::{End, SandboxError};
 
@@ -14,24 +14,24 @@ const SIGNALS: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PI
                        TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
 
 impl CaseRun<'_> {
-    pub async fn explain(&self, index: usize, trial: &Trial) -> Result<Explanation, SandboxError> {
+    pub async fn explain(&self, index: usize, outcome: &CaseOutcome) -> Result<Explanation, SandboxError> {
         let output_bytes = if self.job.spec.explain == Explain::Every { RUN_EXCERPT_BYTES } else { EXCERPT_BYTES };
         let mut explanation = Explanation {
             case: index + 1,
             public: self.job.spec.cases[index].is_public,
             input: readable(&self.input.beginning(EXCERPT_BYTES + LOOKAHEAD)?, EXCERPT_BYTES),
-            error_output: end_of(&trial.run.error_output.text, output_bytes),
-            difference: trial.ruling.difference.clone(),
+            error_output: end_of(&outcome.run.error_output.text, output_bytes),
+            difference: outcome.ruling.difference.clone(),
             ..Explanation::default()
         };
         if let Some(answer) = &self.answer {
             explanation.expected = Some(readable(&answer.beginning(EXCERPT_BYTES + LOOKAHEAD)?, EXCERPT_BYTES));
         }
-        if let Some(output) = &trial.output {
+        if let Some(output) = &outcome.output {
             let beginning = self.runner.sandbox.get(output, (output_bytes + LOOKAHEAD) as u64).await?;
             explanation.output = Some(readable(&beginning.bytes, output_bytes));
         }
-        match trial.run.end {
+        match outcome.run.end {
             End::Exited(code) => explanation.exit_code = Some(code),
             End::Signalled(number) => explanation.signal = Some(signal_name(number)),
             _ => {}

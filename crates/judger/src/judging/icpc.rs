@@ -4,7 +4,7 @@ use judge_relay_protocol::job::result::Kind;
 
 use super::cases::{ANSWER, INPUT};
 use super::compiler::Executable;
-use super::confirmation::Allowance;
+use super::confirmation::ExtraTime;
 use super::cut;
 use super::rulings::{self, MESSAGE_BYTES, Ruling};
 use crate::sandbox::{Command, Descriptor, End, File, Outcome};
@@ -35,10 +35,10 @@ pub fn command<'a>(
     [from_user, to_user]: [Descriptor<'a>; 2],
     input: &'a File,
     answer: &'a File,
-    allowance: Allowance,
+    extra_time: ExtraTime,
 ) -> Command<'a> {
     let message = Descriptor::Message(MESSAGE_BYTES);
-    let mut command = validator.command(vec![from_user, to_user, message, message, message], allowance);
+    let mut command = validator.command(vec![from_user, to_user, message, message, message], extra_time);
     command.files.extend([(INPUT, input), (ANSWER, answer)]);
     command.arguments.extend([INPUT, ANSWER, FEEDBACK_FOLDER].map(str::to_owned));
     command.arguments.extend_from_slice(&validator.program.arguments);

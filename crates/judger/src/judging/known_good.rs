@@ -6,7 +6,7 @@ use judge_relay_protocol::job::{Defaults, File, Limits, Program};
 use judge_relay_protocol::problem::Convention;
 
 use super::compiler::Executable;
-use super::confirmation::Allowance;
+use super::confirmation::ExtraTime;
 use super::runner::ROOM_MIN;
 use super::{Runner, cut};
 use crate::job::{AdmittedProgram, Role};
@@ -68,9 +68,9 @@ impl Runner {
         let program = known_good(language)?;
         let source = language.test.clone().into();
         let compilation = if compiles_anew {
-            self.try_recipes(&program, &source, Allowance::default()).await?
+            self.try_recipes(&program, &source, ExtraTime::default()).await?
         } else {
-            self.compile(&program, &source, Allowance::default()).await?
+            self.compile(&program, &source, ExtraTime::default()).await?
         };
         let executable = match compilation.result {
             Ok(compiled) => Executable::new(&program, compiled),
@@ -80,7 +80,7 @@ impl Runner {
             }
         };
         let descriptors = vec![Empty, Message(MESSAGE_BYTES), Message(MESSAGE_BYTES)];
-        let [Outcome { end, messages, .. }] = self.run([executable.command(descriptors, Allowance::default())]).await?;
+        let [Outcome { end, messages, .. }] = self.run([executable.command(descriptors, ExtraTime::default())]).await?;
         let is_good = end == End::Exited(0) && messages.first().is_some_and(|output| output.trim() == "ok");
         let printed = messages.concat();
         Ok(if is_good { Ok(()) } else { Err(format!("the program must print ok, but {end} after {printed:?}")) })

@@ -1,7 +1,10 @@
-//! Judges a job in one sandbox: get the data, compile, and run the cases.
+//! Judges a job in steps: get the data, compile, and run the cases.
 //!
-//! All that a job has achieved is in its [`Progress`]. So the future of [`judge`] may be dropped at any time, and the
-//! job continues later, in any sandbox, with its first unfinished case.
+//! [`Judging`] knows which steps come next, and takes their outputs. It does no I/O, so a job can pause between any two
+//! steps, and continue in any sandbox.
+//!
+//! Several cases may run at once, but a result counts only when all earlier cases have theirs. So a job ends exactly as
+//! if its cases had run one by one, and a case that ran ahead in vain leaves no trace.
 
 mod cases;
 mod comparison;
@@ -11,197 +14,278 @@ mod dialogue;
 mod explanation;
 mod headers;
 mod icpc;
-mod idle_slots;
 mod known_good;
-mod parallel;
 mod progress;
 mod rulings;
 mod runner;
+mod step;
 
-use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use anyhow::{Context, anyhow};
-use cases::CaseRun;
-use compiler::{Compiled, Executable};
-use confirmation::{Doubt, Step};
-use judge_relay_protocol::job::result::{CaseResult, Explanation, Finish, Kind};
-pub use progress::{Progress, deciding_kind, system_error};
+use compiler::{Compilation, Compiled};
+use confirmation::{Conditions, Decision, ExtraTime, Run, decide};
+use judge_relay_protocol::job::result::{Finish, Kind};
+use progress::{CaseContext, Progress};
+pub use progress::{deciding_kind, system_error};
 pub use runner::Runner;
+use step::JudgedCase;
+pub use step::{Output, Step, StepError, Task};
 
-use crate::content::Content;
-use crate::job::{AdmittedJob, AdmittedProgram, Role};
-use crate::sandbox::SandboxError;
-use crate::test_data::{Archive, TestData, normalised};
+use crate::job::{AdmittedJob, Role};
+use crate::metrics::Counter;
+use crate::scheduling::{Neighbours, Preference};
+use crate::test_data::Archive;
 
-/// Why a job leaves its slot without a result.
-#[derive(Debug, thiserror::Error)]
-pub enum Stop {
-    /// The sandbox is at fault.
-    #[error(transparent)]
-    Sandbox(#[from] SandboxError),
-    /// The known good program of a language fails in this sandbox.
-    #[error("{language} has stopped working: {reason}")]
-    Language { language: String, reason: String },
-    /// A failure counts only if it happens again.
-    #[error("a run must be repeated")]
-    Repeat { prefers_other_sandbox: bool },
-    /// The job or its files are at fault.
-    #[error("{0:#}")]
-    Job(anyhow::Error),
+/// How far a job may run ahead of its first unfinished case.
+const CASES_AHEAD_MAX: usize = 32;
+/// A job ends as a system error once sandboxes have failed this often at one of its cases.
+const FAILURES_MAX: u32 = 3;
+
+pub struct Judging {
+    pub job: Rc<AdmittedJob>,
+    progress: Progress,
+    archive: Option<Rc<Archive>>,
+    /// By sandbox: the programs that are compiled there, in the order of [`AdmittedJob::programs`].
+    programs: BTreeMap<String, Vec<Rc<Compiled>>>,
+    /// The cases that have ended and do not count yet. An error is the job's fault.
+    ended: BTreeMap<usize, anyhow::Result<JudgedCase>>,
+    /// The runs that did not count.
+    repeated: Vec<Run>,
+    /// For the next steps.
+    conditions: Conditions,
+    /// Whether the job has timed out or lacked room, to which cases in borrowed slots may have contributed.
+    forbids_borrowing: bool,
+    /// Failures of sandboxes since the last case ended.
+    failures: u32,
+    shortage: Option<Shortage>,
 }
 
-impl From<anyhow::Error> for Stop {
-    /// An error of the judger's own disk is not the job's fault.
-    fn from(error: anyhow::Error) -> Stop {
-        match error.downcast_ref().and_then(SandboxError::of_work_folder) {
-            Some(error) => Stop::Sandbox(error),
-            None => Stop::Job(error),
+/// The sandbox that last had too little room or memory for a job.
+struct Shortage {
+    sandbox: String,
+    needs_emptying: bool,
+}
+
+impl Judging {
+    pub fn new(job: Rc<AdmittedJob>) -> Judging {
+        Judging {
+            job,
+            progress: Progress::default(),
+            archive: None,
+            programs: BTreeMap::new(),
+            ended: BTreeMap::new(),
+            repeated: Vec::new(),
+            conditions: Conditions::default(),
+            forbids_borrowing: false,
+            failures: 0,
+            shortage: None,
         }
     }
-}
 
-/// One stay of a job in a slot.
-pub struct Judging<'a> {
-    pub job: &'a AdmittedJob,
-    pub runner: &'a Runner,
-    pub data: &'a TestData,
-    pub progress: &'a RefCell<Progress>,
-}
-
-/// The result of one run of a case, in which no lasting fault of the sandbox had a part.
-struct JudgedCase {
-    result: CaseResult,
-    explanation: Option<Explanation>,
-    doubt: Option<Doubt>,
-}
-
-/// Awaits `compiled` before the cases. Lost files and full stores are repaired here, as far as that is possible.
-pub async fn judge(judging: Judging<'_>, compiled: impl AsyncFn()) -> Result<Finish, Stop> {
-    let Judging { runner, data, progress, .. } = judging;
-    loop {
-        let error = match judging.go_on(&compiled).await {
-            Err(Stop::Sandbox(error)) => error,
-            other => return other,
-        };
-        progress.borrow_mut().forget_programs();
-        if matches!(error, SandboxError::WorkFileGone | SandboxError::WorkDiskFull) {
-            data.forget_files();
-        }
-        let needs_room = match error {
-            SandboxError::Failed(_) | SandboxError::NotStarted(_) => return Err(error.into()),
-            SandboxError::TooLarge(_) => return Err(Stop::Job(error.into())),
-            SandboxError::FileGone | SandboxError::WorkFileGone => false,
-            SandboxError::NoRoom(_) | SandboxError::WorkDiskFull => true,
-        };
-        log::warn!("sandbox {}: {error}. The judger empties its cache and tries again", runner.name);
-        if needs_room {
-            runner.make_room().await?;
-        } else {
-            runner.forget_files();
-        }
-        if !progress.borrow_mut().may_try_again() {
-            return Err(Stop::Job(error.into()));
-        }
-        if needs_room {
-            progress.borrow_mut().doubts.runs_alone = true;
-            progress.borrow_mut().doubts.runs_one_by_one = true;
-            progress.borrow_mut().lacks_room_in = Some(runner.name.clone());
-            return Err(Stop::Repeat { prefers_other_sandbox: true });
-        }
+    pub fn cases_done(&self) -> usize {
+        self.progress.cases_done()
     }
-}
 
-impl Judging<'_> {
-    async fn go_on(&self, compiled: &impl AsyncFn()) -> Result<Finish, Stop> {
-        let Judging { job, runner, data, progress } = *self;
-        let archive = match &job.spec.data {
-            Some(file) => Some(data.archive(file, &job.reader).await.context("data")?),
-            None => None,
-        };
-        let mut executables = Vec::new();
-        for program in job.programs() {
-            match self.compile(program).await? {
-                Ok(compiled) => executables.push(Executable::new(program, compiled)),
-                Err(kind) => return Ok(progress.borrow().finish(&job.spec, kind, &runner.name)),
+    /// Of the sandboxes that have the job's languages, those that may run its next step.
+    pub fn choose_sandboxes<'a>(&self, mut able: Vec<&'a str>) -> Vec<(&'a str, Preference)> {
+        // The job empties the sandbox that had no room for it. Then it rather waits for another one than return there.
+        if let Some(Shortage { sandbox, needs_emptying }) = &self.shortage {
+            let is_wanted = |name: &&str| (name == sandbox) == *needs_emptying;
+            if able.iter().any(is_wanted) {
+                able.retain(is_wanted);
             }
         }
-        compiled().await;
-        self.judge_cases(&executables, archive.as_deref()).await?;
-        Ok(progress.borrow().finish(&job.spec, Kind::Unjudged, &runner.name))
+        let is_open = |run: &&Run| match run.step {
+            Step::Case(index) => index == self.cases_done(),
+            _ => true,
+        };
+        let avoided = self.repeated.last().filter(is_open).filter(|run| run.prefers_other_sandbox());
+        let preference = |name: &str| match avoided {
+            Some(run) if run.sandbox == name => Preference::Avoided,
+            _ if self.programs.contains_key(name) => Preference::HasProgram,
+            _ => Preference::Neutral,
+        };
+        able.into_iter().map(|name| (name, preference(name))).collect()
     }
 
-    /// The inner error is the kind of all cases of a job whose program does not compile.
-    async fn compile(&self, program: &AdmittedProgram) -> Result<Result<Rc<Compiled>, Kind>, Stop> {
-        let Judging { job, runner, data, progress } = *self;
-        if let Some(compiled) = progress.borrow().program(&runner.name, program.role) {
-            return Ok(Ok(compiled));
+    pub fn neighbours(&self) -> Neighbours {
+        match (self.conditions.is_alone, self.forbids_borrowing) {
+            (true, _) => Neighbours::None,
+            (false, true) => Neighbours::NoBorrowers,
+            (false, false) => Neighbours::Any,
         }
-        let source = data.file(&program.spec.source, &job.reader).await;
-        let source = source.with_context(|| format!("judge.{}.source", program.role.field()))?;
-        let allowance = progress.borrow().doubts.allowance;
-        let runs_alone = progress.borrow().doubts.runs_alone;
-        let _turn = runner.turn(runs_alone).await;
-        let compilation = runner.compile(program, &source, allowance).await?;
-        self.rule_out_lasting_fault(Step::Compile(program.role), compilation.doubt).await?;
-        self.confirm(Step::Compile(program.role), compilation.doubt).await?;
+    }
 
-        let mut progress = progress.borrow_mut();
-        progress.add_compilation(&runner.name, program.role, &compilation);
+    /// The first unfinished step in this sandbox.
+    pub fn next_step(&self, sandbox: &str) -> Step {
+        if self.shortage.as_ref().is_some_and(|shortage| shortage.needs_emptying && shortage.sandbox == sandbox) {
+            return Step::MakeRoom;
+        }
+        if self.job.spec.data.is_some() && self.archive.is_none() {
+            return Step::Download;
+        }
+        match self.job.programs().nth(self.programs.get(sandbox).map_or(0, Vec::len)) {
+            Some(program) => Step::Compile(program.role),
+            None => Step::Case(self.cases_done()),
+        }
+    }
+
+    /// The cases that may run beside the [next step](Self::next_step).
+    pub fn further_cases(&self, sandbox: &str, is_running: impl Fn(Step) -> bool) -> impl Iterator<Item = Step> {
+        // A case that ran ahead may be what made a sandbox fail.
+        let may_run_ahead = matches!(self.next_step(sandbox), Step::Case(_)) && self.failures == 0;
+        let ahead = (self.cases_done() + 1..self.job.spec.cases.len()).take(CASES_AHEAD_MAX);
+        // A failure may make the cases after it needless.
+        let failure =
+            self.ended.iter().find(|(_, ended)| !matches!(ended, Ok(case) if case.result.kind == Kind::Accepted));
+        let failure = failure.map_or(usize::MAX, |(index, _)| *index);
+        let is_open = move |index: &usize| {
+            is_running(Step::Case(*index)) || (*index < failure && !self.ended.contains_key(index))
+        };
+        let open = ahead.take_while(move |_| may_run_ahead).filter(is_open);
+        open.filter(|index| self.progress.needs_case(&self.job.spec, *index)).map(Step::Case)
+    }
+
+    pub fn task(&self, step: Step, runner: &Rc<Runner>) -> Task {
+        let context = match step {
+            Step::Case(index) => self.progress.context(&self.job.spec, index),
+            _ => CaseContext::default(),
+        };
+        Task {
+            step,
+            job: Rc::clone(&self.job),
+            runner: Rc::clone(runner),
+            conditions: self.conditions,
+            archive: self.archive.clone(),
+            programs: self.programs.get(&runner.name).cloned().unwrap_or_default(),
+            context,
+        }
+    }
+
+    /// Takes the output of a step, or an error that is the job's fault. Returns the finish if the job has ended.
+    pub fn record(&mut self, step: Step, sandbox: &str, output: anyhow::Result<Output>) -> Option<Finish> {
+        match output {
+            Ok(Output::RoomMade) => {
+                self.shortage = Some(Shortage { sandbox: sandbox.to_owned(), needs_emptying: false })
+            }
+            Ok(Output::Downloaded(archive)) => self.archive = Some(archive),
+            Ok(Output::Compiled { role, compilation, run }) => return self.record_compilation(role, compilation, run),
+            Ok(Output::Judged { index, case }) => {
+                self.ended.insert(index, Ok(*case));
+            }
+            Err(error) => {
+                let Step::Case(index) = step else { return Some(system_error(&self.job.spec, &format!("{error:#}"))) };
+                self.ended.insert(index, Err(error));
+            }
+        }
+        self.count_cases(sandbox)
+    }
+
+    /// Counts a failure of a sandbox, and says whether the job may go on.
+    pub fn may_try_again(&mut self) -> bool {
+        self.failures += 1;
+        self.failures < FAILURES_MAX
+    }
+
+    /// Notes that a sandbox had too little room or memory. The current case then runs alone.
+    pub fn note_shortage(&mut self, sandbox: &str) {
+        self.shortage = Some(Shortage { sandbox: sandbox.to_owned(), needs_emptying: true });
+        self.conditions.is_alone = true;
+        self.forbids_borrowing = true;
+    }
+
+    /// Releases the test data, and the programs in this sandbox. No step of the job may be running.
+    pub fn forget_files(&mut self, sandbox: &str) {
+        self.archive = None;
+        self.programs.remove(sandbox);
+    }
+
+    fn record_compilation(&mut self, role: Role, compilation: Compilation, run: Run) -> Option<Finish> {
+        if !self.confirm(&run) {
+            return None;
+        }
+        // In another sandbox, the program is compiled and confirmed anew.
+        self.repeated.retain(|earlier| earlier.step != run.step);
+        self.progress.add_compilation(role, &compilation);
+        let job = &self.job.spec;
+        let sandbox = &run.sandbox;
         match compilation.result {
-            Ok(compiled) => Ok(Ok(compiled)),
-            Err(_) if progress.cases_done() > 0 => Err(Stop::Job(anyhow!(
-                "a program that has compiled before does not compile in {}; give all sandboxes the same compilers",
-                runner.name
-            ))),
-            Err(end) if program.role == Role::User => Ok(Err(rulings::of_compiler(end))),
-            Err(_) => Ok(Err(Kind::SystemCompileError)),
+            Ok(compiled) => {
+                self.programs.entry(sandbox.clone()).or_default().push(compiled);
+                self.count_cases(sandbox)
+            }
+            Err(_) if self.cases_done() > 0 => {
+                let why = format!(
+                    "a program that has compiled before does not compile in {sandbox}; give all sandboxes the same \
+                     compilers"
+                );
+                Some(system_error(job, &why))
+            }
+            Err(end) if role == Role::User => Some(self.progress.finish(job, rulings::of_compiler(end), sandbox)),
+            Err(_) => Some(self.progress.finish(job, Kind::SystemCompileError, sandbox)),
         }
     }
 
-    /// Earlier cases may still run. Their results can make the doubt and the explanation needless, but never needed.
-    async fn judge_case(
-        &self,
-        index: usize,
-        executables: &[Executable<'_>],
-        archive: Option<&Archive>,
-    ) -> Result<JudgedCase, Stop> {
-        let Judging { job, runner, progress, .. } = *self;
-        let case = &job.spec.cases[index];
-        let input = self.file(&case.input, archive).await?;
-        let answer = match &case.answer {
-            Some(name) => Some(self.file(name, archive).await?),
-            None => None,
-        };
-        let with_role = |role| executables.iter().find(|executable| executable.program.role == role);
-        let run = CaseRun {
-            job,
-            runner,
-            user: &executables[0],
-            interactor: with_role(Role::Interactor),
-            checker: with_role(Role::Checker),
-            input,
-            answer,
-            allowance: progress.borrow().doubts.allowance,
-            needs_error_end: progress.borrow().is_explained(&job.spec, index, Kind::RuntimeError),
-        };
-        let runs_alone = progress.borrow().doubts.runs_alone;
-        let _turn = runner.turn(runs_alone).await;
-        let trial = run.run().await?;
-        let doubt = trial.doubt.filter(|_| progress.borrow().can_change_result(&job.spec, index, trial.ruling.kind));
-        self.rule_out_lasting_fault(Step::Case(index), doubt).await?;
-
-        let is_explained = progress.borrow().is_explained(&job.spec, index, trial.ruling.kind);
-        let explanation = if is_explained { Some(run.explain(index, &trial).await?) } else { None };
-        Ok(JudgedCase { result: trial.result(), explanation, doubt })
+    /// Adds the ended cases to the progress, up to the first one that is missing or must run again.
+    fn count_cases(&mut self, sandbox: &str) -> Option<Finish> {
+        let job = Rc::clone(&self.job);
+        while let Some(index) = self.progress.next_case(&job.spec) {
+            self.ended.retain(|ended, _| *ended >= index);
+            let mut case = match self.ended.remove(&index)? {
+                Ok(case) => case,
+                Err(error) => return Some(system_error(&job.spec, &format!("{error:#}"))),
+            };
+            // Cases that have counted since this one started can make its symptom and its explanation needless.
+            let context = self.progress.context(&job.spec, index);
+            case.run.symptom.take_if(|_| !context.can_change_result(case.result.kind));
+            case.explanation.take_if(|_| !context.is_explained(case.result.kind));
+            if !self.confirm(&case.run) {
+                return None;
+            }
+            self.progress.add_case(&job.spec, case.result, case.explanation);
+            self.failures = 0;
+            self.conditions.is_alone = false;
+            self.shortage.take_if(|shortage| shortage.needs_emptying);
+        }
+        // Even a job without cases compiles all its programs.
+        let is_compiled = matches!(self.next_step(sandbox), Step::Case(_));
+        is_compiled.then(|| self.progress.finish(&job.spec, Kind::Unjudged, sandbox))
     }
 
-    async fn file(&self, name: &str, archive: Option<&Archive>) -> anyhow::Result<Content> {
-        match self.job.spec.files.get(name) {
-            Some(file) => self.data.file(file, &self.job.reader).await.with_context(|| format!("dynamic file {name}")),
-            None => (archive.and_then(|archive| archive.get(&normalised(name)).cloned()))
-                .with_context(|| format!("a case names the file {name}, which is neither in data nor in dynamicFiles")),
+    /// Carries out the decision on a run, and returns whether the run counts.
+    fn confirm(&mut self, run: &Run) -> bool {
+        self.forbids_borrowing |= run.is_time_out || run.prefers_other_sandbox();
+        match decide(run, &self.repeated) {
+            Decision::Count => {}
+            // A step checks its sandbox itself. Without that evidence, it can only run again.
+            Decision::Check(_) => return false,
+            Decision::Repeat(conditions) => {
+                self.conditions = conditions;
+                self.repeated.push(run.clone());
+                return false;
+            }
         }
+        for earlier in self.repeated.iter().filter(|earlier| earlier.step == run.step) {
+            if run.confirms(earlier) {
+                // The program itself is at fault, so its further cases get no more time.
+                self.conditions.extra_time = ExtraTime::default();
+            } else {
+                report_unconfirmed(earlier);
+            }
+        }
+        true
+    }
+}
+
+fn report_unconfirmed(run: &Run) {
+    let Some(symptom) = run.symptom else { return };
+    let event = format!("a program {} in sandbox {}, but not when it ran again", symptom.description(), run.sandbox);
+    if run.blames_sandbox() {
+        Counter::UnconfirmedFailures.count(&run.sandbox);
+        log::warn!("{event}. Check the load, memory and disk of that host");
+    } else {
+        log::info!("{event}. Nothing shows a fault of the sandbox");
     }
 }
 

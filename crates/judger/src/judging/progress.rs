@@ -1,35 +1,49 @@
 //! What a job has achieved so far, which case comes next, and the finish that results from it.
 
-use std::rc::Rc;
-
 use judge_relay_protocol::job::result::{CaseResult, EXPLANATIONS_MAX, Explanation, Finish, Kind};
 use judge_relay_protocol::job::{Explain, Job};
 use judge_relay_protocol::problem::{Policy, scoring};
 
-use super::compiler::{Compilation, Compiled};
-use super::confirmation::Doubts;
+use super::compiler::Compilation;
 use super::cut;
 use super::rulings::is_judge_failure;
 use crate::job::Role;
 
 /// The messages of all cases together, so that a result stays far below the 10 MiB that the service takes.
 const MESSAGES_BYTES_MAX: usize = 1 << 20;
-/// A job ends as a system error once sandboxes have failed this often at one of its cases.
-const FAILURES_MAX: u32 = 3;
 
 #[derive(Default)]
 pub struct Progress {
     /// Has the cases that have ended or were skipped.
     finish: Finish,
-    /// Whether one of those cases is not accepted.
-    has_failure: bool,
-    /// The compiled programs, each with the name of the sandbox that has its file.
-    programs: Vec<(String, Role, Rc<Compiled>)>,
-    /// Failures of sandboxes since the last case ended.
-    failures: u32,
-    /// The sandbox that last had too little room or memory for this job.
-    pub lacks_room_in: Option<String>,
-    pub(super) doubts: Doubts,
+    /// The distinct kinds of those cases.
+    kinds: Vec<Kind>,
+}
+
+/// What the results so far mean for one case. Later results can make a confirmation or an explanation needless, but
+/// never needed.
+#[derive(Default)]
+pub struct CaseContext {
+    earlier_kinds: Vec<Kind>,
+    matters_for_score: bool,
+    explains_success: bool,
+    explains_failure: bool,
+}
+
+impl CaseContext {
+    pub fn has_occurred(&self, kind: Kind) -> bool {
+        self.earlier_kinds.contains(&kind)
+    }
+
+    /// Whether this kind for the case can change the score or the verdict, in any order of verdicts.
+    pub fn can_change_result(&self, kind: Kind) -> bool {
+        !self.has_occurred(kind) || self.matters_for_score
+    }
+
+    /// Whether the case gets an explanation if it has this kind.
+    pub fn is_explained(&self, kind: Kind) -> bool {
+        if kind == Kind::Accepted { self.explains_success } else { self.explains_failure }
+    }
 }
 
 impl Progress {
@@ -37,42 +51,20 @@ impl Progress {
         self.finish.result.cases.len()
     }
 
-    /// Counts a failure of a sandbox.
-    pub fn may_try_again(&mut self) -> bool {
-        self.failures += 1;
-        self.failures < FAILURES_MAX
-    }
-
-    pub fn has_programs_in(&self, sandbox: &str) -> bool {
-        self.program(sandbox, Role::User).is_some()
-    }
-
-    pub fn forget_programs(&mut self) {
-        self.programs.clear();
-    }
-
-    pub(super) fn program(&self, sandbox: &str, role: Role) -> Option<Rc<Compiled>> {
-        let found = self.programs.iter().find(|(place, its_role, _)| place == sandbox && *its_role == role);
-        found.map(|(_, _, compiled)| Rc::clone(compiled))
-    }
-
-    pub(super) fn add_compilation(&mut self, sandbox: &str, role: Role, compilation: &Compilation) {
+    pub(super) fn add_compilation(&mut self, role: Role, compilation: &Compilation) {
         if let Some(report) = &compilation.report {
             self.finish.result.extra.insert(role.field(), report.clone());
-        }
-        if let Ok(compiled) = &compilation.result {
-            self.programs.push((sandbox.to_owned(), role, Rc::clone(compiled)));
         }
     }
 
     pub(super) fn add_case(&mut self, job: &Job, case: CaseResult, explanation: Option<Explanation>) {
         let name = job.cases.get(self.cases_done()).map(|case| case.name.clone()).unwrap_or_default();
         let message = cut(&case.message, MESSAGES_BYTES_MAX / job.cases.len().max(1)).to_owned();
-        self.has_failure |= case.kind != Kind::Accepted;
+        if !self.kinds.contains(&case.kind) {
+            self.kinds.push(case.kind);
+        }
         self.finish.result.cases.push(CaseResult { name, message, ..case });
         self.finish.explanations.extend(explanation);
-        self.failures = 0;
-        self.doubts.runs_alone = false;
     }
 
     /// Skips the cases that the policy leaves out, and returns the index of the next one to run.
@@ -88,22 +80,22 @@ impl Progress {
 
     /// Whether the policy asks for a case, by the results so far.
     pub(super) fn needs_case(&self, job: &Job, case: usize) -> bool {
-        job.policy == Policy::All || !self.has_failure || self.matters_for_score(job, case)
+        job.policy == Policy::All || !self.has_failure() || self.matters_for_score(job, case)
     }
 
-    /// Whether this kind for a case can change the score or the verdict, in any order of verdicts.
-    pub(super) fn can_change_result(&self, job: &Job, case: usize, kind: Kind) -> bool {
-        self.finish.result.cases.iter().all(|earlier| earlier.kind != kind) || self.matters_for_score(job, case)
-    }
-
-    /// Whether a case gets an explanation if it has this kind.
-    pub(super) fn is_explained(&self, job: &Job, case: usize, kind: Kind) -> bool {
-        let is_requested = match job.explain {
+    pub(super) fn context(&self, job: &Job, case: usize) -> CaseContext {
+        let explain = if self.finish.explanations.len() < EXPLANATIONS_MAX { job.explain } else { Explain::Nothing };
+        let explains_failure = match explain {
             Explain::Nothing => false,
-            Explain::Failures => kind != Kind::Accepted && (!self.has_failure || job.cases[case].is_sample),
+            Explain::Failures => !self.has_failure() || job.cases[case].is_sample,
             Explain::Every => true,
         };
-        is_requested && self.finish.explanations.len() < EXPLANATIONS_MAX
+        CaseContext {
+            earlier_kinds: self.kinds.clone(),
+            matters_for_score: self.matters_for_score(job, case),
+            explains_success: explain == Explain::Every,
+            explains_failure,
+        }
     }
 
     /// The cases that have not run get the kind `rest`.
@@ -121,6 +113,10 @@ impl Progress {
         }
         result.sandbox = sandbox.to_owned();
         finish
+    }
+
+    fn has_failure(&self) -> bool {
+        self.kinds.iter().any(|kind| *kind != Kind::Accepted)
     }
 
     fn matters_for_score(&self, job: &Job, case: usize) -> bool {

@@ -4,7 +4,7 @@ use judge_relay_protocol::job::Defaults;
 use judge_relay_protocol::job::result::{Difference, Kind};
 use judge_relay_protocol::problem::Convention;
 
-use super::confirmation::Doubt;
+use super::confirmation::Symptom;
 use super::{cut, icpc};
 use crate::job::AdmittedProgram;
 use crate::sandbox::{End, Outcome};
@@ -97,13 +97,13 @@ pub fn cannot_start(program: &AdmittedProgram, outcome: &Outcome) -> bool {
 }
 
 /// How the installation could have made a checker or interactor reject, or fail.
-pub fn doubt_of_jury(program: &AdmittedProgram, outcome: &Outcome) -> Option<Doubt> {
+pub fn symptom_of_jury(program: &AdmittedProgram, outcome: &Outcome) -> Option<Symptom> {
     let is_silent = outcome.messages.iter().all(String::is_empty);
     match (program.convention, outcome.end) {
         // heng's convention accepts only with a message.
-        (Convention::Heng, End::Exited(OK)) if is_silent => Some(Doubt::CutOutput),
+        (Convention::Heng, End::Exited(OK)) if is_silent => Some(Symptom::CutOutput),
         (Convention::Icpc, icpc::ACCEPTED | icpc::REJECTED) => None,
-        _ => Doubt::of_end(outcome),
+        _ => Symptom::of_end(outcome),
     }
 }
 

@@ -4,19 +4,15 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::compiler::Compilation;
 use super::headers::Headers;
-use super::idle_slots::IdleSlots;
 use crate::cache::{Cache, ENTRY_BYTES_MIN};
 use crate::content::Content;
 use crate::sandbox::{Command, File, Outcome, Sandbox, SandboxError};
 
 /// Checkers, interactors and known good programs.
 const PROGRAMS_MAX: u64 = 40;
-/// More than a sandbox can have slots.
-const TURNS: u32 = 1 << 10;
 /// A store that cannot take this much is of no use for any job.
 pub(super) const ROOM_MIN: usize = 4 << 20;
 
@@ -26,8 +22,6 @@ pub struct Runner {
     uploads: Cache<Rc<File>>,
     pub(super) programs: Cache<Compilation>,
     pub(super) headers: Headers,
-    pub idle_slots: IdleSlots,
-    turns: Semaphore,
 }
 
 impl Runner {
@@ -38,8 +32,6 @@ impl Runner {
             uploads: Cache::new(cache_bytes),
             programs: Cache::new(PROGRAMS_MAX * ENTRY_BYTES_MIN),
             headers: Headers::default(),
-            idle_slots: IdleSlots::default(),
-            turns: Semaphore::new(TURNS as usize),
         }
     }
 
@@ -49,14 +41,8 @@ impl Runner {
         self.headers.clear();
     }
 
-    /// Every compilation and every case holds a turn. One that must run alone waits until no other does.
-    pub(super) async fn turn(&self, is_alone: bool) -> Option<SemaphorePermit<'_>> {
-        self.turns.acquire_many(if is_alone { TURNS } else { 1 }).await.ok()
-    }
-
-    /// Waits for the running cases, and deletes all cached files. If the store is full even then, no job is to blame.
+    /// Deletes all cached files, and fails if the store is still full. Nothing else may run in the sandbox.
     pub(super) async fn make_room(&self) -> Result<(), SandboxError> {
-        let _turn = self.turn(true).await;
         self.forget_files();
         self.headers.pause();
         self.sandbox.check().await?;

@@ -1,6 +1,6 @@
 //! The baseline of the benchmark: the sandbox alone, without service, queue or callbacks.
 
-use std::cell::RefCell;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -11,7 +11,7 @@ use judge_relay_protocol::job::{Callbacks, Origin};
 
 use crate::actors::sandbox_monitor::look_up;
 use crate::job::AdmittedJob;
-use crate::judging::{Judging, Runner, deciding_kind, judge};
+use crate::judging::{Judging, Runner, deciding_kind};
 use crate::settings::Settings;
 use crate::test_data::TestData;
 use crate::{Options, heng_request};
@@ -26,15 +26,20 @@ pub async fn judge_directly(options: &Options, request: &str, jobs: usize) -> an
     let mut job =
         heng_request::into_job(&serde_json::from_str(request)?, Origin::default()).map_err(anyhow::Error::msg)?;
     job.callbacks = Callbacks { update: UNUSED_URL.to_owned(), finish: UNUSED_URL.to_owned() };
-    let job = AdmittedJob::new(job, &settings.languages).map_err(anyhow::Error::msg)?;
+    let job = Rc::new(AdmittedJob::new(job, &settings.languages).map_err(anyhow::Error::msg)?);
     let mut sandboxes = look_up(settings.sources.first().context("--sandbox is missing")?).await;
     let (name, sandbox) = sandboxes.pop_first().context("--sandbox has no address")?;
-    let runner = Runner::new(name, sandbox, options.sandbox_cache_bytes);
+    let runner = Rc::new(Runner::new(name, sandbox, options.sandbox_cache_bytes));
     let data = TestData::new(&settings);
     let judge_one = async |_| {
-        let progress = RefCell::default();
-        let judging = Judging { job: &job, runner: &runner, data: &data, progress: &progress };
-        let kind = deciding_kind(&judge(judging, async || ()).await?);
+        let mut judging = Judging::new(Rc::clone(&job));
+        let kind = loop {
+            let step = judging.next_step(&runner.name);
+            let output = judging.task(step, &runner).run(&data).await?;
+            if let Some(finish) = judging.record(step, &runner.name, Ok(output)) {
+                break deciding_kind(&finish);
+            }
+        };
         ensure!(kind == Kind::Accepted, "a case is {kind:?}");
         Ok(())
     };

@@ -4,7 +4,7 @@ use judge_relay_judger::stand_in::Impairment;
 use judge_relay_protocol::judger_status::JobState;
 use serde_json::json;
 
-use crate::harness::{GoJudge, Rig, kinds_of, until, with};
+use crate::harness::{GoJudge, Rig, Sandbox, kinds_of, until, with};
 use crate::sandboxes::{judger, until_fault, until_working};
 use crate::scheduling::{state, withdraw};
 use crate::typed::{CPU, job, jury, obeying, three};
@@ -22,12 +22,14 @@ fn a_passing_fault_is_no_verdict() {
     assert!(
         rig.get("/metrics").body.contains(&format!("unconfirmed_failures_total{{sandbox=\"{}\"}} 0", sandbox.address))
     );
-    let faults = [Impairment::StallOnce, Impairment::KillOnce, Impairment::ColdCacheOnce, Impairment::CutOutputOnce];
-    for (number, fault) in (1..).zip(faults) {
+    // Only the kill is more than a program could do by chance. A stall counts if this host is slow, so it comes last.
+    for (fault, number) in [(Impairment::ColdCacheOnce, 0), (Impairment::CutOutputOnce, 0), (Impairment::KillOnce, 1)] {
         sandbox.server.impair(Some(fault));
         rig.expect(&three("print(3)"), "Accepted");
         assert_eq!(count(&rig, "unconfirmed_failures", &sandbox), number, "{fault:?}");
     }
+    sandbox.server.impair(Some(Impairment::StallOnce));
+    rig.expect(&three("print(3)"), "Accepted");
     sandbox.server.impair(Some(Impairment::CutOutputOnce));
     let checker = jury("testlib", "exit(int(input()) != 3)");
     rig.expect(&with(three("print(3)"), "/check", json!({"checker": checker})), "Accepted");
@@ -41,7 +43,7 @@ fn a_run_is_repeated_elsewhere() {
     sandboxes.sort_by_key(GoJudge::url);
     let rig = judger(&sandboxes.each_ref(), "python", &[]);
     until_working(&rig, 2);
-    sandboxes[0].server.impair(Some(Impairment::StallOnce));
+    sandboxes[0].server.impair(Some(Impairment::KillOnce));
     assert_eq!(rig.expect(&three("print(3)"), "Accepted")["sandbox"], sandboxes[1].address.to_string());
     assert_eq!(count(&rig, "unconfirmed_failures", &sandboxes[0]), 1);
 }
@@ -119,6 +121,7 @@ fn real_failures_count_at_a_bounded_cost() {
         ("print(4)", "WrongAnswer", 0),
         ("1 / 0", "RuntimeError", 1),
         ("os.kill(os.getpid(), 9)", "RuntimeError", 2),
+        ("sys.exit(137)", "RuntimeError", 3),
         ("", "WrongAnswer", 3),
     ] {
         let before = sandbox.server.runs_of("src.py");
@@ -130,4 +133,17 @@ fn real_failures_count_at_a_bounded_cost() {
     assert_eq!(count(&rig, "unconfirmed_failures", &sandbox) + count(&rig, "repeats", &sandbox), 0);
     let result = rig.expect(&with(three("while True: pass"), CPU, 200), "TimeLimitExceeded");
     assert_eq!(result["cases"][0]["limit"], "cpu_time");
+}
+
+#[test]
+fn a_file_that_cannot_be_executed() {
+    let languages = tempfile::NamedTempFile::new().unwrap();
+    // Like Go for a package that is not `main`, this compiler makes an object file of a source without `main`.
+    let compiler = "gcc {source} -o {program} || gcc -c {source} -o {program}";
+    std::fs::write(&languages, format!("c.compile = ['sh', '-c', '{compiler}']")).unwrap();
+    for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
+        let rig = Rig::new(sandbox, "c", &["--languages", languages.path().to_str().unwrap()]);
+        rig.expect(&job("c", "int solution;", &[("", ""); 2]), "RuntimeError RuntimeError");
+        assert_eq!(rig.status().sandboxes[0].fault, None);
+    }
 }

@@ -17,7 +17,10 @@ fn two_slots(sandbox: Sandbox, flags: &[&str]) -> Rig {
 
 /// Judges these cases with a short time limit, and returns how often each was started: every run downloads its input.
 fn starts<const N: usize>(rig: &Rig, codes: [&str; N], kinds: &str) -> [usize; N] {
-    let mut job = with(obeying(&[("", ""); N]), CPU, 500);
+    starts_in(rig, with(obeying(&[("", ""); N]), CPU, 500), codes, kinds)
+}
+
+fn starts_in<const N: usize>(rig: &Rig, mut job: Value, codes: [&str; N], kinds: &str) -> [usize; N] {
     for (index, code) in codes.iter().enumerate() {
         let url = rig.web.file(&format!("/case/{index}"), *code);
         job["files"][format!("{}.in", index + 1)] = json!({"remote": {"url": url}});
@@ -55,6 +58,14 @@ fn a_time_out_is_repeated_alone() {
 fn other_failures_get_no_second_chance() {
     let rig = two_slots(Sandbox::Local, &[]);
     assert_eq!(starts(&rig, ["print(4)", "1 / 0", "pass"], "WrongAnswer RuntimeError Accepted"), [1; 3]);
+}
+
+#[test]
+fn empty_outputs_get_two_second_chances() {
+    let rig = two_slots(Sandbox::Local, &[]);
+    let group = json!({"name": "all", "points": 100, "rule": "each", "cases": [0, 1, 2, 3], "requires": []});
+    let scored = with(obeying(&[("", "3"); 4]), "/groups", json!([group]));
+    assert_eq!(starts_in(&rig, scored, ["pass"; 4], &["WrongAnswer"; 4].join(" ")), [2, 2, 1, 1]);
 }
 
 #[test]

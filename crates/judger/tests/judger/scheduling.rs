@@ -1,4 +1,4 @@
-//! Progress, withdrawn jobs, and how lanes share the slots.
+//! Progress, withdrawn jobs, and jobs that yield their slot. The shares are tested on a virtual clock.
 
 use judge_relay_protocol::judger_status::JobState;
 use serde_json::{Value, json};
@@ -63,37 +63,41 @@ fn the_long_form_has_its_attempts_id() {
 }
 
 #[test]
-fn a_long_job_yields_to_a_heavier_lane() {
+fn a_long_job_yields_to_another_lane() {
     let rig = one_slot(Sandbox::Local);
     // Each run of a case asks for its input again.
-    let by_url = |path, text: &str| json!({"remote": {"url": rig.web.file(path, text)}});
-    let practice = with(with(endless(), "/files/1.in", by_url("/first", "")), "/files/2.in", by_url("/second", SLEEP));
-    let practice = rig.submit(&practice);
-    until(|| rig.web.requests("/second").pop());
-    let contest = rig.submit(&in_lane(endless(), "contest", 8));
-    until(|| (state(&rig, contest) == Some(JobState::Running)).then_some(()));
+    let by_url = json!({"remote": {"url": rig.web.file("/first", "")}});
+    let practice = rig.submit(&with(obeying(&[("time.sleep(0.5)", ""); 500]), "/files/1.in", by_url));
+    until(|| rig.web.requests("/first").pop());
+    let contest = rig.submit(&in_lane(with(three(SLEEP), CPU, 60_000), "contest", 8));
+    until(|| (rig.updates(contest).len() == 2).then_some(()));
 
-    // The waiting job keeps its deadline alive, and the contest keeps its slot beyond its own slice.
-    let before = reports(&rig, practice);
-    until(|| (reports(&rig, practice) > before && reports(&rig, contest) >= 2).then_some(()));
+    // The waiting job keeps its deadline alive.
+    let updates = || rig.web.requests(&format!("/job/{practice}/update"));
+    let before = updates().len();
+    until(|| (updates().len() > before + 1).then_some(()));
     assert_eq!(state(&rig, practice), Some(JobState::Yielded));
 
+    let cases_done = || updates().pop()?.json()["cases_done"].as_u64();
+    let paused_at = cases_done();
     withdraw(&rig, contest);
-    until(|| (rig.web.requests("/second").len() == 2).then_some(()));
+    until(|| (cases_done() > paused_at).then_some(()));
     assert_eq!(rig.web.requests("/first").len(), 1);
 }
 
 #[test]
-fn lanes_share_by_weight() {
+fn a_hanging_job_yields_to_another_user() {
     let rig = one_slot(Sandbox::Local);
-    let blocking = rig.submit(&in_lane(endless(), "first", 100));
-    for (lane, weight) in [("light", 1), ("heavy", 4)] {
-        let source = json!({"remote": {"url": rig.web.file(&format!("/order/{lane}"), "print(3)")}});
-        for _ in 0..5 {
-            rig.submit(&in_lane(with(three(""), "/program/source", source.clone()), lane, weight));
-        }
-    }
-    withdraw(&rig, blocking);
-    let order = until(|| Some(rig.web.requests("/order/")).filter(|order| order.len() >= 5));
-    assert_eq!(order[..5].iter().filter(|request| request.word() == "/order/heavy").count(), 4);
+    let hanging = rig.submit(&with(with(obeying(&[(SLEEP, ""); 500]), CPU, 200), "/origin/user", "bob"));
+    rig.expect(&with(three("print(3)"), "/origin/user", "ann"), "Accepted");
+    assert_eq!(state(&rig, hanging), Some(JobState::Running));
+}
+
+#[test]
+fn own_failures_empty_no_slot() {
+    let rig = Rig::new(Sandbox::Local, "python", &["--slots", "2", "--drain-ms", "0"]);
+    let neighbour = rig.submit(&with(three(SLEEP), CPU, 60_000));
+    rig.expect(&three("exit(137)"), "RuntimeError");
+    rig.expect(&three("table = b'x' * (100 << 20)"), "MemoryLimitExceeded");
+    assert_eq!(state(&rig, neighbour), Some(JobState::Running));
 }

@@ -64,3 +64,26 @@ fn an_interactors_time_is_its_own() {
     rig.expect(&dialogue, "Accepted");
     rig.expect(&with(dialogue, "/interactor/program/limits/cpu_ms", 200), "SystemTimeLimitExceed");
 }
+
+#[test]
+fn a_busy_interactor_may_lose_its_peer() {
+    let rig = Rig::new(Sandbox::Local, "python", &[]);
+    let slow = jury("icpc", "import time\ntime.sleep(2.5)\nprint(1, flush=True)\ninput()\nexit(42)");
+    rig.expect(&with(interactive(three("print(input())"), slow), CPU, 200), "Accepted");
+}
+
+#[test]
+fn an_interactors_memory_is_its_own() {
+    let rig = Rig::new(Sandbox::Local, "python", &[]);
+    let greedy = jury("testlib", "table = b'x' * (200 << 20)");
+    rig.expect(&interactive(three("input()"), greedy), "SystemMemoryLimitExceed");
+}
+
+/// With the wall limit of each case, this job would outlast the test.
+#[test]
+fn further_rejections_are_quick() {
+    let rig = Rig::new(Sandbox::Local, "python", &["--slots", "1"]);
+    let rejects = jury("testlib", "import sys\nprint(open(sys.argv[1]).read(), flush=True)\nexit(1)");
+    let reads_on = job("python", "exec(input())", &[("pass", ""), ("input()", ""), ("input()", "")]);
+    rig.expect(&with(interactive(reads_on, rejects), CPU, 60_000), "WrongAnswer WrongAnswer WrongAnswer");
+}

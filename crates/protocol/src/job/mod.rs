@@ -57,6 +57,8 @@ pub struct Job {
 pub struct Origin {
     /// Jobs share cached downloads only within one tenant. Empty if the sender has not named it.
     pub tenant: String,
+    /// Tells the users of a tenant apart, who take turns in a lane. A judger that does not know this field ignores it.
+    pub user: String,
     pub lane: String,
     /// The weight of the lane.
     pub weight: u32,

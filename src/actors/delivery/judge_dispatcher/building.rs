@@ -82,6 +82,7 @@ impl DispatcherState {
         let origin = Origin {
             // A hidden submission, such as a shadow or a run, shares the cached downloads of its owner.
             tenant: attempt.tenant.trim_start_matches(&tenant_of_shadows("")).to_owned(),
+            user: String::new(),
             lane: lane.map(|lane| lane.name.clone()).unwrap_or_default(),
             weight: lane.map_or(1, |lane| lane.weight.unsigned_abs()),
         };

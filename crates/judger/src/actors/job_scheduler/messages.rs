@@ -1,6 +1,5 @@
 //! The messages of JobScheduler, and what it does for each.
 
-use std::rc::Rc;
 use std::sync::Arc;
 
 use actix::fut::wrap_future;
@@ -9,8 +8,8 @@ use futures_util::future::join_all;
 use judge_relay_protocol::judger_status::JudgerStatus;
 use uuid::Uuid;
 
-use super::member::Member;
-use super::{Held, JobScheduler, UNRESOLVED};
+use super::sandbox_state::SandboxState;
+use super::{JobScheduler, OpenJob, UNRESOLVED};
 use crate::actors::sandbox_monitor::Sandboxes;
 use crate::job::AdmittedJob;
 use crate::judging::Runner;
@@ -43,15 +42,15 @@ impl Handler<Submit> for JobScheduler {
         if self.number_of(job.spec.id).is_some() || self.ended.contains(&job.spec.id) {
             return Ok(());
         }
-        if self.is_draining || self.queue.len() + self.running.len() + undelivered >= JOBS_MAX {
+        if self.is_draining || self.jobs.len() + undelivered >= JOBS_MAX {
             return Err(Refusal::NotNow);
         }
         if let Some(reason) = self.refusal(&job) {
             return Err(Refusal::Language(reason));
         }
         self.accepted += 1;
-        let lane = self.lanes.note(&job.spec.origin);
-        self.queue.insert(self.accepted, Rc::new(Held::new(job, lane, self.sender.clone())));
+        self.schedule.add(self.accepted, &job.spec.origin);
+        self.jobs.insert(self.accepted, OpenJob::new(job));
         self.dispatch(ctx);
         Ok(())
     }
@@ -67,9 +66,7 @@ impl Handler<Withdraw> for JobScheduler {
 
     fn handle(&mut self, Withdraw(id): Withdraw, ctx: &mut Context<Self>) {
         if let Some(number) = self.number_of(id) {
-            self.requeue(number);
-            self.queue.remove(&number);
-            self.remember_ended(id);
+            self.remove(number);
             self.dispatch(ctx);
         }
     }
@@ -88,16 +85,18 @@ impl Handler<Found> for JobScheduler {
     type Result = ();
 
     fn handle(&mut self, Found { sandboxes, unresolved }: Found, ctx: &mut Context<Self>) {
-        for name in self.members.keys().filter(|name| !sandboxes.contains_key(*name)).cloned().collect::<Vec<_>>() {
+        for name in self.sandboxes.keys().filter(|name| !sandboxes.contains_key(*name)).cloned().collect::<Vec<_>>() {
             log::info!("sandbox {name} is no longer among the addresses of its host");
-            self.members.remove(&name);
+            self.sandboxes.remove(&name);
             self.take_back(&name);
         }
         let cache_bytes = self.settings.options.sandbox_cache_bytes;
         for (name, sandbox) in sandboxes {
             // An alert sees no increase in a series that begins at 1.
             Counter::UnconfirmedFailures.add(&name, 0.0);
-            self.members.entry(name.clone()).or_insert_with(|| Member::new(Runner::new(name, sandbox, cache_bytes)));
+            self.sandboxes
+                .entry(name.clone())
+                .or_insert_with(|| SandboxState::new(Runner::new(name, sandbox, cache_bytes)));
         }
         for host in unresolved.iter().filter(|host| !self.unresolved.contains(host)) {
             log::warn!("sandbox {host}: {UNRESOLVED}");
@@ -120,13 +119,14 @@ impl Handler<Checked> for JobScheduler {
     type Result = Vec<Arc<Language>>;
 
     fn handle(&mut self, Checked { sandbox, fault }: Checked, ctx: &mut Context<Self>) -> Self::Result {
-        let Some(member) = self.members.get_mut(&sandbox) else { return Vec::new() };
+        let Some(state) = self.sandboxes.get_mut(&sandbox) else { return Vec::new() };
         let Some(fault) = fault else {
-            return self.settings.languages.all().iter().filter(|one| member.is_due(&one.name)).cloned().collect();
+            return self.settings.languages.all().iter().filter(|one| state.is_due(&one.name)).cloned().collect();
         };
-        member.fail(fault.to_string());
+        state.fail(fault.to_string());
         if matches!(fault, SandboxError::WorkDiskFull) {
             self.data.forget_files();
+            self.release_files(&sandbox);
         }
         self.take_back(&sandbox);
         self.dispatch(ctx);
@@ -150,9 +150,9 @@ impl Handler<Tested> for JobScheduler {
     type Result = ();
 
     fn handle(&mut self, Tested { sandbox, language, result, warnings }: Tested, ctx: &mut Context<Self>) {
-        if let Some(member) = self.members.get_mut(&sandbox) {
-            member.record(&language, result);
-            member.warnings = warnings;
+        if let Some(state) = self.sandboxes.get_mut(&sandbox) {
+            state.record(&language, result);
+            state.warnings = warnings;
         }
         self.finish_hopeless(ctx);
         self.dispatch(ctx);
@@ -195,17 +195,16 @@ impl Handler<Close> for JobScheduler {
 
     fn handle(&mut self, _: Close, _: &mut Context<Self>) -> Self::Result {
         self.is_draining = true;
-        let members = std::mem::take(&mut self.members);
-        members.keys().for_each(|name| self.take_back(name));
-        self.queue.clear();
+        let sandboxes = std::mem::take(&mut self.sandboxes);
+        self.jobs.clear();
         Box::pin(wrap_future(async move {
             // The ended jobs release their files when they are polled next.
             tokio::task::yield_now().await;
-            let close = async |member: &Member| {
-                member.runner.forget_files();
-                member.runner.sandbox.check().await
+            let close = async |state: &SandboxState| {
+                state.runner.forget_files();
+                state.runner.sandbox.check().await
             };
-            join_all(members.values().map(close)).await;
+            join_all(sandboxes.values().map(close)).await;
         }))
     }
 }

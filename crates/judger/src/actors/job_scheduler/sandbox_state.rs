@@ -16,8 +16,10 @@ use crate::languages::Language;
 const RETEST_AFTER: Duration = Duration::from_secs(60);
 /// The same for a language that has worked here, because submissions may wait for it.
 const RETEST_BROKEN_AFTER: Duration = Duration::from_secs(5);
+/// A sandbox counts as impaired for this long after it has lacked room or memory.
+const IMPAIRED_FOR: Duration = Duration::from_secs(60);
 
-pub struct Member {
+pub struct SandboxState {
     pub name: String,
     pub runner: Rc<Runner>,
     pub warnings: Vec<String>,
@@ -26,6 +28,7 @@ pub struct Member {
     tests: BTreeMap<String, SelfTest>,
     /// The languages that have ever passed their self-test here.
     have_worked: BTreeSet<String>,
+    last_shortage: Option<Instant>,
 }
 
 enum SelfTest {
@@ -33,15 +36,16 @@ enum SelfTest {
     Failed { reason: String, due: Instant },
 }
 
-impl Member {
-    pub fn new(runner: Runner) -> Member {
-        Member {
+impl SandboxState {
+    pub fn new(runner: Runner) -> SandboxState {
+        SandboxState {
             name: runner.name.clone(),
             runner: Rc::new(runner),
             warnings: Vec::new(),
             fault: Some("it has not been tested yet".to_owned()),
             tests: BTreeMap::new(),
             have_worked: BTreeSet::new(),
+            last_shortage: None,
         }
     }
 
@@ -85,6 +89,14 @@ impl Member {
         }
         let wait = if self.has_worked(language) { RETEST_BROKEN_AFTER } else { RETEST_AFTER };
         self.tests.insert(language.to_owned(), SelfTest::Failed { reason, due: Instant::now() + wait });
+    }
+
+    pub fn note_shortage(&mut self) {
+        self.last_shortage = Some(Instant::now());
+    }
+
+    pub fn is_impaired(&self) -> bool {
+        self.last_shortage.is_some_and(|at| at.elapsed() < IMPAIRED_FOR)
     }
 
     pub fn has_fault(&self) -> bool {

@@ -1,0 +1,65 @@
+//! What JobScheduler does when a sandbox or one of its languages fails.
+
+use judge_relay_protocol::job::result::Finish;
+
+use super::JobScheduler;
+use crate::judging::system_error;
+use crate::metrics::Counter;
+use crate::sandbox::SandboxError;
+use crate::scheduling::JobNumber;
+
+impl JobScheduler {
+    /// Repairs lost files and full stores; any other error takes the sandbox out of service. Returns the job's finish
+    /// if it has no try left.
+    pub(super) fn recover(&mut self, number: JobNumber, sandbox: &str, error: &SandboxError) -> Option<Finish> {
+        let state = self.sandboxes.get_mut(sandbox)?;
+        let open = self.jobs.get_mut(&number)?;
+        open.running.clear();
+        let may_try_again = open.judging.may_try_again();
+        let why = if matches!(error, SandboxError::Failed(_) | SandboxError::NotStarted(_)) {
+            state.fail(error.to_string());
+            Counter::Repeats.add(sandbox, may_try_again.into());
+            format!("a sandbox failed in each try; the last was {sandbox}: {error}")
+        } else {
+            log::warn!("sandbox {sandbox}: {error}. The judger empties its cache and tries again");
+            state.runner.forget_files();
+            error.to_string()
+        };
+        if matches!(error, SandboxError::NoRoom(_) | SandboxError::WorkDiskFull) {
+            state.note_shortage();
+            open.judging.note_shortage(sandbox);
+        }
+        if matches!(error, SandboxError::WorkFileGone | SandboxError::WorkDiskFull) {
+            self.data.forget_files();
+        }
+        let finish = (!may_try_again).then(|| system_error(&open.job().spec, &why));
+        self.release_files(sandbox);
+        finish
+    }
+
+    pub(super) fn fail_language(&mut self, number: JobNumber, sandbox: &str, language: &str, reason: String) {
+        let (Some(state), Some(open)) = (self.sandboxes.get_mut(sandbox), self.jobs.get_mut(&number)) else { return };
+        state.fail_language(language, reason, log::Level::Warn);
+        open.running.clear();
+        Counter::Repeats.count(sandbox);
+        // The broken toolchain may have made bad programs.
+        state.runner.forget_files();
+        self.release_files(sandbox);
+    }
+
+    /// Ends the steps in a sandbox. Their jobs keep the results of their finished cases.
+    pub(super) fn take_back(&mut self, sandbox: &str) {
+        for open in self.jobs.values_mut().filter(|open| open.is_in(sandbox)) {
+            Counter::Repeats.count(sandbox);
+            open.running.clear();
+            open.judging.forget_files(sandbox);
+        }
+    }
+
+    /// The files of the jobs that do not run may be gone, or be what fills the store.
+    pub(super) fn release_files(&mut self, sandbox: &str) {
+        for open in self.jobs.values_mut().filter(|open| open.running.is_empty()) {
+            open.judging.forget_files(sandbox);
+        }
+    }
+}

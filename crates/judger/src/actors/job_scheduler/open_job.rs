@@ -1,0 +1,98 @@
+//! A job that JobScheduler has accepted and not finished, with its running steps.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use futures_util::future::AbortHandle;
+use tokio::time::Instant;
+
+use super::updates::Updates;
+use crate::job::AdmittedJob;
+use crate::judging::{Judging, Step};
+use crate::metrics::Counter;
+use crate::scheduling::{Demand, Grant};
+
+pub struct OpenJob {
+    pub judging: Judging,
+    pub updates: Updates,
+    /// Where it has a slot.
+    pub sandbox: Option<String>,
+    /// When `sandbox` last changed.
+    moved_at: Instant,
+    pub running: BTreeMap<Step, RunningStep>,
+}
+
+/// Dropping this ends the step's processes, and its output never arrives.
+pub struct RunningStep {
+    pub future: AbortHandle,
+    /// Whether a case of any job has run in a borrowed slot of the sandbox at the same time.
+    pub had_borrower: bool,
+}
+
+impl Drop for RunningStep {
+    fn drop(&mut self) {
+        self.future.abort();
+    }
+}
+
+impl OpenJob {
+    pub fn new(job: AdmittedJob) -> OpenJob {
+        let job = Rc::new(job);
+        let updates = Updates::new(Rc::clone(&job));
+        OpenJob {
+            judging: Judging::new(job),
+            updates,
+            sandbox: None,
+            moved_at: Instant::now(),
+            running: BTreeMap::new(),
+        }
+    }
+
+    pub fn job(&self) -> &AdmittedJob {
+        &self.judging.job
+    }
+
+    pub fn is_in(&self, sandbox: &str) -> bool {
+        self.sandbox.as_deref() == Some(sandbox)
+    }
+
+    /// `able` are the sandboxes that have the job's languages.
+    pub fn demand<'a>(&self, able: Vec<&'a str>, borrowed_max: usize) -> Demand<'a> {
+        let mut demand = Demand {
+            sandboxes: self.judging.choose_sandboxes(able),
+            neighbours: self.judging.neighbours(),
+            is_preparing: true,
+            ..Demand::default()
+        };
+        if let Some(sandbox) = &self.sandbox {
+            let next = self.judging.next_step(sandbox);
+            demand.is_in_step = self.running.contains_key(&next);
+            demand.is_preparing = !matches!(next, Step::Case(_));
+            demand.further_cases = self.further_cases(sandbox).take(borrowed_max).count();
+        }
+        demand
+    }
+
+    /// Ends the steps for which the job has no slot any more, and returns those that must start.
+    pub fn follow(&mut self, grant: Option<Grant<'_>>) -> Vec<Step> {
+        let granted_sandbox = grant.map(|grant| grant.sandbox);
+        if self.sandbox.as_deref() != granted_sandbox {
+            if let Some(left) = &self.sandbox {
+                Counter::SlotSeconds.add(left, self.moved_at.elapsed().as_secs_f64());
+            }
+            self.moved_at = Instant::now();
+            self.running.clear();
+            self.sandbox = granted_sandbox.map(str::to_owned);
+        }
+        let Some(Grant { sandbox, slots }) = grant else { return Vec::new() };
+        let next = std::iter::once(self.judging.next_step(sandbox));
+        let mut steps: Vec<Step> = next.chain(self.further_cases(sandbox)).take(slots).collect();
+        self.running.retain(|step, _| steps.contains(step));
+        steps.retain(|step| !self.running.contains_key(step));
+        steps
+    }
+
+    fn further_cases(&self, sandbox: &str) -> impl Iterator<Item = Step> {
+        self.judging.further_cases(sandbox, |step| self.running.contains_key(&step))
+    }
+}

@@ -1,0 +1,238 @@
+//! Runs one step of a job in a sandbox. A step changes nothing in its job, so its future may be dropped at any time.
+
+use std::rc::Rc;
+
+use anyhow::{Context, anyhow};
+use judge_relay_protocol::job::result::{CaseResult, Explanation, Kind};
+
+use super::Runner;
+use super::cases::{CaseRun, ERROR_OUTPUT_BYTES};
+use super::compiler::{Compilation, Compiled, Executable};
+use super::confirmation::{Check, Conditions, Decision, Evidence, PassedCheck, Run, Symptom, decide};
+use super::progress::CaseContext;
+use crate::content::Content;
+use crate::job::{AdmittedJob, Role};
+use crate::metrics::Counter;
+use crate::sandbox::Descriptor::{Discard, Empty};
+use crate::sandbox::{End, SandboxError};
+use crate::test_data::{Archive, TestData, normalised};
+
+/// The room that a store must have left after a run. It exceeds the messages, which the sandbox has deleted by then.
+const ROOM_AFTER_RUN: usize = 3 * ERROR_OUTPUT_BYTES;
+/// The same after a compiler, which deletes a program that it could not write.
+const ROOM_AFTER_COMPILER: usize = 4 << 20;
+const NOT_EXECUTABLE: &str = "the compiler made a file that cannot be executed; the source must be a main program";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Step {
+    /// Empties the cache of a sandbox that had no room for the job.
+    MakeRoom,
+    Download,
+    Compile(Role),
+    Case(usize),
+}
+
+/// A step, with all that it needs to know of its job.
+pub struct Task {
+    pub(super) step: Step,
+    pub(super) job: Rc<AdmittedJob>,
+    pub(super) runner: Rc<Runner>,
+    pub(super) conditions: Conditions,
+    pub(super) archive: Option<Rc<Archive>>,
+    /// In the order of [`AdmittedJob::programs`].
+    pub(super) programs: Vec<Rc<Compiled>>,
+    pub(super) context: CaseContext,
+}
+
+/// What a step has produced. It may not count yet.
+pub enum Output {
+    RoomMade,
+    Downloaded(Rc<Archive>),
+    Compiled { role: Role, compilation: Compilation, run: Run },
+    Judged { index: usize, case: Box<JudgedCase> },
+}
+
+pub struct JudgedCase {
+    pub(super) result: CaseResult,
+    pub(super) explanation: Option<Explanation>,
+    pub(super) run: Run,
+    /// How the user's program ended, if it started.
+    end: Option<End>,
+}
+
+impl Output {
+    pub fn evidence_mut(&mut self) -> Option<&mut Evidence> {
+        match self {
+            Output::RoomMade | Output::Downloaded(_) => None,
+            Output::Compiled { run, .. } => Some(&mut run.evidence),
+            Output::Judged { case, .. } => Some(&mut case.run.evidence),
+        }
+    }
+
+    /// Whether the step has used up its time, or will need a whole sandbox.
+    pub fn is_slow(&self) -> bool {
+        let (end, run) = match self {
+            Output::RoomMade | Output::Downloaded(_) => return false,
+            Output::Compiled { compilation, run, .. } => (compilation.result.as_ref().err().copied(), run),
+            Output::Judged { case, .. } => (case.end, &case.run),
+        };
+        let was_killed = matches!(run.symptom, Some(Symptom::Killed { .. }));
+        run.is_time_out || was_killed || matches!(end, Some(End::CpuLimit | End::WallLimit))
+    }
+}
+
+/// Why a step has no output.
+#[derive(Debug, thiserror::Error)]
+pub enum StepError {
+    #[error(transparent)]
+    Sandbox(SandboxError),
+    /// The known good program of a language fails in this sandbox.
+    #[error("{language} has stopped working: {reason}")]
+    Language { language: String, reason: String },
+    /// The job or its files are at fault.
+    #[error("{0:#}")]
+    Job(anyhow::Error),
+}
+
+impl From<SandboxError> for StepError {
+    fn from(error: SandboxError) -> StepError {
+        match error {
+            SandboxError::TooLarge(_) => StepError::Job(error.into()),
+            error => StepError::Sandbox(error),
+        }
+    }
+}
+
+impl From<anyhow::Error> for StepError {
+    /// An error of the judger's own disk is not the job's fault.
+    fn from(error: anyhow::Error) -> StepError {
+        match error.downcast_ref().and_then(SandboxError::of_work_folder) {
+            Some(error) => StepError::Sandbox(error),
+            None => StepError::Job(error),
+        }
+    }
+}
+
+impl Task {
+    pub async fn run(self, data: &TestData) -> Result<Output, StepError> {
+        match self.step {
+            Step::MakeRoom => {
+                // If the store is full even now, no job is to blame.
+                self.runner.make_room().await.map_err(|error| SandboxError::Failed(error.to_string()))?;
+                Ok(Output::RoomMade)
+            }
+            Step::Download => {
+                let file = self.job.spec.data.as_ref().context("the job has no data")?;
+                Ok(Output::Downloaded(data.archive(file, &self.job.reader).await.context("data")?))
+            }
+            Step::Compile(role) => self.compile(role, data).await,
+            Step::Case(index) => Ok(Output::Judged { index, case: Box::new(self.judge_case(index, data).await?) }),
+        }
+    }
+
+    async fn compile(&self, role: Role, data: &TestData) -> Result<Output, StepError> {
+        let program = self.job.programs().find(|program| program.role == role).context("the job lacks a program")?;
+        let source = data.file(&program.spec.source, &self.job.reader).await;
+        let source = source.with_context(|| format!("judge.{}.source", role.field()))?;
+        let compilation = self.runner.compile(program, &source, self.conditions.extra_time).await?;
+        let run = self.with_evidence(compilation.symptom).await?;
+        Ok(Output::Compiled { role, compilation, run })
+    }
+
+    async fn judge_case(&self, index: usize, data: &TestData) -> Result<JudgedCase, StepError> {
+        let case = &self.job.spec.cases[index];
+        let input = self.file(&case.input, data).await?;
+        let answer = match &case.answer {
+            Some(name) => Some(self.file(name, data).await?),
+            None => None,
+        };
+        let compiled = self.job.programs().zip(self.programs.iter().cloned());
+        let executables: Vec<_> = compiled.map(|(program, compiled)| Executable::new(program, compiled)).collect();
+        let with_role = |role| executables.iter().find(|executable| executable.program.role == role);
+        let case_run = CaseRun {
+            job: &self.job,
+            runner: &self.runner,
+            user: &executables[0],
+            interactor: with_role(Role::Interactor),
+            checker: with_role(Role::Checker),
+            input,
+            answer,
+            extra_time: self.conditions.extra_time,
+            context: &self.context,
+        };
+        let outcome = match case_run.run().await {
+            Err(error) if is_not_executable(&error) => return self.judge_not_executable(case_run.user).await,
+            outcome => outcome?,
+        };
+        let kind = outcome.ruling.kind;
+        // The output still exists during the check, so a store that it has filled is still full.
+        let mut run = self.with_evidence(outcome.symptom.filter(|_| self.context.can_change_result(kind))).await?;
+        run.is_time_out = matches!(kind, Kind::TimeLimitExceeded | Kind::SystemTimeLimitExceed);
+        let explanation =
+            if self.context.is_explained(kind) { Some(case_run.explain(index, &outcome).await?) } else { None };
+        Ok(JudgedCase { result: outcome.result(), explanation, run, end: Some(outcome.run.end) })
+    }
+
+    /// The sandbox does not say which of the case's programs it could not execute, so the user's is started by itself.
+    async fn judge_not_executable(&self, user: &Executable<'_>) -> Result<JudgedCase, StepError> {
+        let kind = Kind::RuntimeError;
+        let run = self.with_evidence(self.context.can_change_result(kind).then_some(Symptom::Error)).await?;
+        match self.runner.run([user.command(vec![Empty, Discard, Discard], self.conditions.extra_time)]).await {
+            Err(error) if is_not_executable(&error) => {
+                let result = CaseResult { kind, message: NOT_EXECUTABLE.to_owned(), ..CaseResult::default() };
+                Ok(JudgedCase { result, explanation: None, run, end: None })
+            }
+            Err(error) => Err(error.into()),
+            Ok(_) => Err(StepError::Job(anyhow!("for the checker or interactor, {NOT_EXECUTABLE}"))),
+        }
+    }
+
+    async fn file(&self, name: &str, data: &TestData) -> anyhow::Result<Content> {
+        match self.job.spec.files.get(name) {
+            Some(file) => data.file(file, &self.job.reader).await.with_context(|| format!("dynamic file {name}")),
+            None => (self.archive.as_ref().and_then(|archive| archive.get(&normalised(name)).cloned()))
+                .with_context(|| format!("a case names the file {name}, which is neither in data nor in dynamicFiles")),
+        }
+    }
+
+    /// Describes the run that has just ended, after the check of the sandbox that its symptom calls for.
+    async fn with_evidence(&self, symptom: Option<Symptom>) -> Result<Run, StepError> {
+        let mut run = Run {
+            step: self.step,
+            sandbox: self.runner.name.clone(),
+            conditions: self.conditions,
+            symptom,
+            is_time_out: false,
+            evidence: Evidence::default(),
+        };
+        if let Decision::Check(check) = decide(&run, &[]) {
+            let checked = self.check_sandbox(check).await;
+            run.evidence.check = Some(checked.inspect_err(|_| Counter::UnconfirmedFailures.count(&run.sandbox))?);
+        }
+        Ok(run)
+    }
+
+    async fn check_sandbox(&self, check: Check) -> Result<PassedCheck, StepError> {
+        let is_compiler = matches!(self.step, Step::Compile(_));
+        self.runner.check_room(if is_compiler { ROOM_AFTER_COMPILER } else { ROOM_AFTER_RUN }).await?;
+        let mut passed = PassedCheck::default();
+        match check {
+            Check::Room => return Ok(passed),
+            Check::Languages => {}
+            Check::Speed => passed.slowdown = self.runner.measure_slowdown().await?,
+            Check::Memory(bytes) => self.runner.check_memory(bytes).await?,
+        }
+        for program in self.job.programs().filter(|program| !is_compiler || self.step == Step::Compile(program.role)) {
+            let language = &program.recipe.language;
+            if let Err(reason) = self.runner.run_known_good(language, is_compiler).await? {
+                return Err(StepError::Language { language: language.name.clone(), reason });
+            }
+        }
+        Ok(passed)
+    }
+}
+
+/// Only `ENOEXEC` is about the file's content. A host can cause all other errors of a start.
+fn is_not_executable(error: &SandboxError) -> bool {
+    matches!(error, SandboxError::NotStarted(reason) if reason.to_lowercase().contains("exec format error"))
+}

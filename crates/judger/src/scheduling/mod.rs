@@ -1,0 +1,295 @@
+//! Decides who gets a slot. It does no I/O and reads no clock, so a simulation can check it.
+//!
+//! A job is a series of steps, such as a compilation or a case. Between two steps it may lose its slot to another job;
+//! `order` says to which. Slots that no job needs are lent to the running jobs, for further cases.
+
+mod order;
+mod shares;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::time::Duration;
+
+use judge_relay_protocol::job::Origin;
+use order::{Candidate, Class, Order};
+use shares::Claim;
+
+/// An ordinary job keeps its slot for this long after its compilation, because it would have to compile again in
+/// another sandbox.
+const TIME_SLICE: Duration = Duration::from_secs(1);
+/// A job that got its slot out of turn can be interrupted for this long. The job whose turn it is may be on its way.
+const INTERRUPTIBLE_FOR: Duration = Duration::from_secs(1);
+/// A user stays slow for this long after the end of a slow job.
+const SLOW_FOR: Duration = Duration::from_secs(60);
+
+/// Jobs are numbered in the order of their arrival.
+pub type JobNumber = u64;
+/// The number of slots of each working sandbox, by its name.
+pub type Capacity<'a> = BTreeMap<&'a str, usize>;
+pub type Demands<'a> = BTreeMap<JobNumber, Demand<'a>>;
+
+/// What a job could do now.
+#[derive(Default)]
+pub struct Demand<'a> {
+    /// The sandboxes that can run its next step.
+    pub sandboxes: Vec<(&'a str, Preference)>,
+    /// Whether its first unfinished step is running.
+    pub is_in_step: bool,
+    /// Whether it must still download or compile.
+    pub is_preparing: bool,
+    /// How many further cases it could run in borrowed slots.
+    pub further_cases: usize,
+    pub neighbours: Neighbours,
+}
+
+/// The best comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Preference {
+    HasProgram,
+    Neutral,
+    /// The sandbox may have caused the failure that is being repeated.
+    Avoided,
+}
+
+/// What else may run in a job's sandbox.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Neighbours {
+    #[default]
+    Any,
+    /// Other jobs, but nothing in a borrowed slot.
+    NoBorrowers,
+    None,
+}
+
+/// A job may run this many steps in this sandbox. It must end any others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Grant<'a> {
+    pub sandbox: &'a str,
+    pub slots: usize,
+}
+
+/// A lane, a tenant and a user id. What a user's programs do in one lane, as in a rejudge, has no effect in another.
+type User = Rc<[String; 3]>;
+
+#[derive(Default)]
+pub struct Schedule {
+    jobs: BTreeMap<JobNumber, Job>,
+    order: Order,
+    /// Until when each user is slow.
+    slow_users: BTreeMap<User, Duration>,
+    /// The last [`Job::turn`] that was given out.
+    last_turn: u64,
+    /// The time of the last plan.
+    now: Duration,
+}
+
+struct Job {
+    lane: Rc<str>,
+    user: User,
+    /// Its place in the queue of jobs that have not begun.
+    turn: u64,
+    has_begun: bool,
+    /// Whether it makes its user slow.
+    is_slow: bool,
+    class: Class,
+    slot: Option<Slot>,
+}
+
+struct Slot {
+    sandbox: String,
+    neighbours: Neighbours,
+    /// Whether the job must run alone, and still waits for the steps of its neighbours to end.
+    awaits_neighbours: bool,
+    /// `None` while the job prepares.
+    slice_end: Option<Duration>,
+    interruptible_until: Duration,
+    borrowed: usize,
+}
+
+impl Schedule {
+    pub fn add(&mut self, number: JobNumber, origin: &Origin) {
+        self.last_turn += 1;
+        let job = Job {
+            lane: self.order.set_weight(&origin.lane, origin.weight),
+            user: Rc::new([origin.lane.clone(), origin.tenant.clone(), origin.user.clone()]),
+            turn: self.last_turn,
+            has_begun: false,
+            is_slow: false,
+            class: Class::Ordinary,
+            slot: None,
+        };
+        self.jobs.insert(number, job);
+    }
+
+    /// If the job has had its turn, its user's other jobs go to the end of the lane's queue.
+    pub fn remove(&mut self, number: JobNumber) {
+        let Some(ended) = self.jobs.remove(&number).filter(|job| job.has_begun) else { return };
+        for job in self.jobs.values_mut().filter(|job| job.user == ended.user) {
+            self.last_turn += 1;
+            job.turn = self.last_turn;
+        }
+    }
+
+    /// Notes that a job has timed out, or has needed a whole sandbox.
+    pub fn mark_slow(&mut self, number: JobNumber) {
+        if let Some(job) = self.jobs.get_mut(&number) {
+            job.is_slow = true;
+            self.slow_users.insert(Rc::clone(&job.user), self.now + SLOW_FOR);
+        }
+    }
+
+    /// What a job may run, by the last plan.
+    pub fn grant(&self, number: JobNumber) -> Option<Grant<'_>> {
+        let slot = self.jobs.get(&number)?.slot.as_ref()?;
+        let slots = if slot.awaits_neighbours { 0 } else { 1 + slot.borrowed };
+        Some(Grant { sandbox: &slot.sandbox, slots })
+    }
+
+    /// Distributes the slots anew; to be called after every change. A job without a demand gets none.
+    pub fn plan(&mut self, now: Duration, capacity: &Capacity<'_>, demands: &Demands<'_>) {
+        self.order.advance(now.saturating_sub(self.now), capacity.values().sum());
+        self.now = now;
+        self.classify();
+        self.release_slots(demands);
+        while let Some((number, sandbox)) = self.next_for(&self.free_slots(capacity), demands) {
+            self.give_slot(number, sandbox, demands);
+        }
+        self.interrupt_jobs_out_of_turn(demands);
+        for (sandbox, slots) in capacity {
+            self.use_idle_slots(sandbox, *slots, demands);
+        }
+        self.record_claims(capacity, demands);
+    }
+
+    fn classify(&mut self) {
+        for job in self.jobs.values().filter(|job| job.is_slow) {
+            self.slow_users.insert(Rc::clone(&job.user), self.now + SLOW_FOR);
+        }
+        self.slow_users.retain(|_, until| self.now < *until);
+        // Even a slow user's first job takes its first step in the ordinary way. Until then it counts towards the
+        // service's limit on unstarted jobs, and so would keep the jobs of others from getting here.
+        let begun = self.jobs.values().filter(|job| job.has_begun && self.slow_users.contains_key(&job.user));
+        let slow: BTreeSet<_> = begun.map(|job| Rc::clone(&job.user)).collect();
+        for job in self.jobs.values_mut() {
+            job.class = if slow.contains(&job.user) { Class::Slow } else { Class::Ordinary };
+        }
+    }
+
+    /// Frees the slots of the jobs that are between two steps and past their time slice. They compete for them again.
+    fn release_slots(&mut self, demands: &Demands<'_>) {
+        let reserved = self.slots().filter(|slot| slot.awaits_neighbours);
+        let reserved: BTreeSet<String> = reserved.map(|slot| slot.sandbox.clone()).collect();
+        for (number, job) in &mut self.jobs {
+            let (Some(slot), Some(demand)) = (&mut job.slot, demands.get(number)) else {
+                job.slot = None;
+                continue;
+            };
+            if !demand.is_preparing {
+                slot.slice_end.get_or_insert(self.now + TIME_SLICE);
+            }
+            let still_suits = slot.neighbours == demand.neighbours
+                && demand.sandboxes.iter().any(|(sandbox, _)| *sandbox == slot.sandbox);
+            let is_in_slice = job.class == Class::Ordinary
+                && slot.slice_end.is_none_or(|end| self.now < end)
+                && !reserved.contains(&slot.sandbox);
+            let keeps_slot = demand.is_in_step || (still_suits && (is_in_slice || slot.awaits_neighbours));
+            if !keeps_slot {
+                job.slot = None;
+            }
+        }
+    }
+
+    fn slots(&self) -> impl Iterator<Item = &Slot> {
+        self.jobs.values().filter_map(|job| job.slot.as_ref())
+    }
+
+    /// A borrowed slot counts as free.
+    fn free_slots<'a>(&self, capacity: &Capacity<'a>) -> Capacity<'a> {
+        let mut free = capacity.clone();
+        for slot in self.slots() {
+            if let Some(count) = free.get_mut(slot.sandbox.as_str()) {
+                *count = if slot.neighbours == Neighbours::None { 0 } else { count.saturating_sub(1) };
+            }
+        }
+        free.retain(|_, count| *count > 0);
+        free
+    }
+
+    /// The job that gets one of these slots, and the best sandbox for it.
+    fn next_for<'a>(&self, free: &Capacity<'_>, demands: &Demands<'a>) -> Option<(JobNumber, &'a str)> {
+        if free.is_empty() {
+            return None;
+        }
+        let waiting = self.jobs.iter().filter(|(_, job)| job.slot.is_none());
+        let candidates = waiting.filter_map(|(number, job)| Candidate::new(*number, job, demands.get(number)?, free));
+        let running: Vec<&Job> = self.jobs.values().filter(|job| job.slot.is_some()).collect();
+        let next = self.order.next(candidates.collect(), running)?;
+        Some((next.number, next.sandbox))
+    }
+
+    fn give_slot(&mut self, number: JobNumber, sandbox: &str, demands: &Demands<'_>) {
+        let (Some(job), Some(demand)) = (self.jobs.get_mut(&number), demands.get(&number)) else { return };
+        job.has_begun = true;
+        job.slot = Some(Slot {
+            sandbox: sandbox.to_owned(),
+            neighbours: demand.neighbours,
+            awaits_neighbours: demand.neighbours == Neighbours::None,
+            slice_end: (!demand.is_preparing).then_some(self.now + TIME_SLICE),
+            interruptible_until: if self.order.is_out_of_turn(job) { self.now + INTERRUPTIBLE_FOR } else { self.now },
+            borrowed: 0,
+        });
+    }
+
+    /// Without this, each short gap between two quick jobs would cost them their slot for a whole hanging case.
+    fn interrupt_jobs_out_of_turn(&mut self, demands: &Demands<'_>) {
+        let interruptible = self.jobs.iter().rev().filter_map(|(number, job)| {
+            let slot = job.slot.as_ref().filter(|slot| self.now < slot.interruptible_until)?;
+            self.order.is_out_of_turn(job).then(|| (*number, slot.sandbox.clone()))
+        });
+        for (number, sandbox) in interruptible.collect::<Vec<_>>() {
+            let is_reserved = self.slots().any(|slot| slot.sandbox == sandbox && slot.neighbours == Neighbours::None);
+            let Some((successor, _)) = self.next_for(&Capacity::from([(&*sandbox, 1)]), demands) else { continue };
+            if !is_reserved && !self.order.is_out_of_turn(&self.jobs[&successor]) {
+                self.jobs.entry(number).and_modify(|job| job.slot = None);
+                self.give_slot(successor, &sandbox, demands);
+            }
+        }
+    }
+
+    /// Lends the idle slots of a sandbox, or starts the job that has waited for the sandbox to become empty.
+    fn use_idle_slots(&mut self, sandbox: &str, slots: usize, demands: &Demands<'_>) {
+        let with_demand = self.jobs.iter_mut().filter_map(|(number, job)| job.slot.as_mut().zip(demands.get(number)));
+        let mut taken: Vec<_> = with_demand.filter(|(slot, _)| slot.sandbox == sandbox).collect();
+        if let [(only, _)] = &mut taken[..] {
+            only.awaits_neighbours = false;
+        }
+        let may_lend = taken.iter().all(|(_, demand)| demand.neighbours == Neighbours::Any);
+        let mut idle = if may_lend { slots.saturating_sub(taken.len()) } else { 0 };
+        // Borrowers keep what they have before anybody gets more, because returning a slot ends its case.
+        for (slot, demand) in &mut taken {
+            slot.borrowed = slot.borrowed.min(demand.further_cases).min(idle);
+            idle -= slot.borrowed;
+        }
+        for (slot, demand) in &mut taken {
+            let more = (demand.further_cases - slot.borrowed).min(idle);
+            slot.borrowed += more;
+            idle -= more;
+        }
+    }
+
+    fn record_claims(&mut self, capacity: &Capacity<'_>, demands: &Demands<'_>) {
+        for (number, job) in &self.jobs {
+            let claim = match &job.slot {
+                Some(slot) if slot.neighbours == Neighbours::None => {
+                    Claim::Holds { slots: capacity.get(slot.sandbox.as_str()).copied().unwrap_or(1) }
+                }
+                Some(_) => Claim::Holds { slots: 1 },
+                None if demands.get(number).is_some_and(|demand| !demand.sandboxes.is_empty()) => Claim::Waits,
+                None => continue,
+            };
+            self.order.claim(job, claim);
+        }
+    }
+}

@@ -1,0 +1,199 @@
+//! A judger on a virtual clock, in milliseconds. After each plan it checks what must always hold.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use judge_relay_protocol::job::Origin;
+
+use crate::scheduling::order::{BEGUN_PER_SLOT, BEGUN_RESERVE};
+use crate::scheduling::{Capacity, Demand, Demands, JobNumber, Neighbours, Preference, Schedule};
+
+const SANDBOXES: [&str; 4] = ["a", "b", "c", "d"];
+pub const COMPILE_MS: u64 = 200;
+pub const HANGING_MS: u64 = 7_000;
+/// A job that has not ended by this time has starved.
+const END_MS: u64 = 100_000_000;
+
+#[derive(Clone)]
+pub struct Program {
+    pub lane: &'static str,
+    pub user: usize,
+    pub cases: u64,
+    /// A case of [`HANGING_MS`] is a time-out.
+    pub case_ms: u64,
+    pub needs_sandbox_alone: bool,
+}
+
+struct Job {
+    program: Program,
+    submitted: u64,
+    compiled_in: BTreeSet<&'static str>,
+    sandbox: Option<&'static str>,
+    step_end: Option<u64>,
+    has_begun: bool,
+}
+
+impl Job {
+    fn is_compiled(&self) -> bool {
+        self.sandbox.is_some_and(|sandbox| self.compiled_in.contains(sandbox))
+    }
+
+    fn demand(&self, capacity: &Capacity<'static>) -> Demand<'static> {
+        let preference =
+            |name| if self.compiled_in.contains(name) { Preference::HasProgram } else { Preference::Neutral };
+        Demand {
+            sandboxes: capacity.keys().map(|name| (*name, preference(name))).collect(),
+            is_in_step: self.step_end.is_some(),
+            is_preparing: !self.is_compiled(),
+            // The job asks for idle slots, but gains nothing by them.
+            further_cases: self.program.cases as usize - 1,
+            neighbours: if self.program.needs_sandbox_alone { Neighbours::None } else { Neighbours::Any },
+        }
+    }
+}
+
+#[derive(Default)]
+pub struct Simulation {
+    pub now: u64,
+    /// From the submission of each finished job to its end.
+    pub waits: BTreeMap<JobNumber, u64>,
+    /// The slot time of each lane.
+    pub used: BTreeMap<&'static str, u64>,
+    schedule: Schedule,
+    installed: Capacity<'static>,
+    working: Capacity<'static>,
+    jobs: BTreeMap<JobNumber, Job>,
+    submitted: JobNumber,
+}
+
+impl Simulation {
+    /// With up to 16 slots in each sandbox.
+    pub fn new(slots: usize) -> Simulation {
+        let installed: Capacity<'_> =
+            SANDBOXES[..slots.div_ceil(16)].iter().map(|name| (*name, slots.min(16))).collect();
+        Simulation { working: installed.clone(), installed, ..Simulation::default() }
+    }
+
+    pub fn submit(&mut self, program: Program) -> JobNumber {
+        let weight = match program.lane {
+            "contest" => 8,
+            "default" => 4,
+            _ => 1,
+        };
+        let origin =
+            Origin { lane: program.lane.to_owned(), user: program.user.to_string(), weight, ..Origin::default() };
+        self.submitted += 1;
+        self.schedule.add(self.submitted, &origin);
+        let job = Job {
+            program,
+            submitted: self.now,
+            compiled_in: BTreeSet::new(),
+            sandbox: None,
+            step_end: None,
+            has_begun: false,
+        };
+        self.jobs.insert(self.submitted, job);
+        self.submitted
+    }
+
+    /// Returns whether the job was still open.
+    pub fn cancel(&mut self, number: JobNumber) -> bool {
+        self.schedule.remove(number);
+        self.jobs.remove(&number).is_some()
+    }
+
+    pub fn kill_sandbox(&mut self, index: usize) {
+        let sandbox = SANDBOXES[index % self.installed.len()];
+        self.working.remove(sandbox);
+        for job in self.jobs.values_mut() {
+            job.compiled_in.remove(sandbox);
+            job.step_end.take_if(|_| job.sandbox == Some(sandbox));
+        }
+    }
+
+    pub fn revive_sandboxes(&mut self) {
+        self.working = self.installed.clone();
+    }
+
+    pub fn run_for(&mut self, milliseconds: u64) {
+        let end = self.now + milliseconds;
+        while self.now < end {
+            self.advance(end);
+        }
+        self.plan();
+    }
+
+    /// Runs until the job has ended, and returns its wait.
+    pub fn finish(&mut self, number: JobNumber) -> u64 {
+        while self.jobs.contains_key(&number) {
+            assert!(self.now < END_MS, "job {number} starves");
+            self.advance(END_MS);
+        }
+        self.waits[&number]
+    }
+
+    /// Moves the clock to the next end of a step, but not beyond `limit`.
+    fn advance(&mut self, limit: u64) {
+        self.plan();
+        let next = self.jobs.values().filter_map(|job| job.step_end).fold(limit, u64::min);
+        for (number, job) in self.jobs.iter_mut().filter(|(_, job)| job.step_end.is_some()) {
+            *self.used.entry(job.program.lane).or_default() += next - self.now;
+            if job.step_end.take_if(|end| *end == next).is_none() {
+                continue;
+            }
+            if !job.is_compiled() {
+                job.compiled_in.extend(job.sandbox);
+                continue;
+            }
+            job.program.cases -= 1;
+            if job.program.case_ms == HANGING_MS {
+                self.schedule.mark_slow(*number);
+            }
+        }
+        self.now = next;
+        for (number, job) in self.jobs.extract_if(.., |_, job| job.program.cases == 0) {
+            self.schedule.remove(number);
+            self.waits.insert(number, self.now - job.submitted);
+        }
+    }
+
+    fn plan(&mut self) {
+        let demands: Demands<'_> = self.jobs.iter().map(|(number, job)| (*number, job.demand(&self.working))).collect();
+        self.schedule.plan(Duration::from_millis(self.now), &self.working, &demands);
+        let mut left = self.working.clone();
+        for (number, job) in &mut self.jobs {
+            let grant = self.schedule.grant(*number);
+            let sandbox = grant.map(|grant| *self.working.get_key_value(grant.sandbox).expect("a dead sandbox").0);
+            job.step_end.take_if(|_| sandbox != job.sandbox);
+            job.sandbox = sandbox;
+            let Some(grant) = grant.filter(|grant| grant.slots > 0) else { continue };
+            let taken = if job.program.needs_sandbox_alone { self.working[grant.sandbox] } else { grant.slots };
+            let left = left.get_mut(grant.sandbox).unwrap();
+            *left = left.checked_sub(taken).expect("a slot is given twice");
+            let step_ms = if job.is_compiled() { job.program.case_ms } else { COMPILE_MS };
+            job.step_end.get_or_insert(self.now + step_ms);
+            job.has_begun = true;
+        }
+        self.check_no_slot_is_wasted();
+        self.check_begun_jobs_are_bounded();
+    }
+
+    fn check_no_slot_is_wasted(&self) {
+        if self.jobs.values().all(|job| job.sandbox.is_some()) {
+            return;
+        }
+        for (name, slots) in &self.working {
+            let inside: Vec<&Job> = self.jobs.values().filter(|job| job.sandbox == Some(name)).collect();
+            let is_taken = inside.len() == *slots || inside.iter().any(|job| job.program.needs_sandbox_alone);
+            assert!(is_taken, "a job waits beside a free slot at {} ms", self.now);
+        }
+    }
+
+    fn check_begun_jobs_are_bounded(&self) {
+        let bound = BEGUN_PER_SLOT * self.installed.values().sum::<usize>() + BEGUN_RESERVE;
+        for lane in self.used.keys() {
+            let begun = self.jobs.values().filter(|job| job.has_begun && job.program.lane == *lane).count();
+            assert!(begun <= bound, "{begun} begun jobs in {lane}");
+        }
+    }
+}
