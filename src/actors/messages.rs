@@ -159,6 +159,8 @@ pub struct DispatcherStatus {
     pub is_blocked: bool,
     /// The limit on unstarted jobs.
     pub limit: usize,
+    /// The submissions that wait in the judger behind another job of their user. Those users get no further place.
+    pub deferred: Vec<uuid::Uuid>,
     /// Jobs of any replica were in flight at the last count.
     pub has_jobs: bool,
 }

@@ -8,7 +8,7 @@
 //!
 //! A lane's *window* is the number of entries that its stream may hold. Further rows wait in PostgreSQL.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -22,6 +22,7 @@ use judge_relay_store::StoreResult;
 use judge_relay_store::outbox::{Head, Heads, Leased};
 use judge_relay_supervision::Progress;
 use tokio::time::Instant;
+use uuid::Uuid;
 
 use crate::actors::delivery::stream_publisher::StreamPublisher;
 use crate::actors::periodic::{Periodic, Schedule};
@@ -56,6 +57,8 @@ pub struct OutboxPoller {
     heads: Cell<Heads>,
     /// The dispatcher's limit on unstarted jobs.
     limit: Cell<usize>,
+    /// See [`DispatcherStatus::deferred`].
+    deferred: RefCell<Vec<Uuid>>,
     /// Counts the claims, to rotate the lane that goes first when a batch is too small for all.
     turn: Cell<usize>,
     last_batch: Cell<LastBatch>,
@@ -95,6 +98,7 @@ impl Periodic for OutboxPoller {
 impl Receives<DispatcherStatus> for OutboxPoller {
     fn receive(&self, status: DispatcherStatus) {
         self.limit.set(status.limit);
+        self.deferred.replace(status.deferred);
     }
 }
 
@@ -114,6 +118,7 @@ impl OutboxPoller {
             publisher,
             heads: Cell::default(),
             limit: Cell::new(0),
+            deferred: RefCell::default(),
             turn: Cell::new(0),
             last_batch: Cell::new(LastBatch::Succeeded),
             not_before: None,
@@ -137,6 +142,7 @@ impl OutboxPoller {
             self.heads.set(heads);
             return Ok(Progress::Idle);
         }
+        heads.skip_users_of(self.deferred.borrow().clone());
         // A lane's broken stream must not stop the events, so this error is returned last.
         let rooms = self.rooms(&heads).await;
         let rows = self.claim(&mut heads, rooms.as_deref().unwrap_or_default()).await?;

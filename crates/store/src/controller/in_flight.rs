@@ -6,6 +6,7 @@ use diesel::sql_types::{Bool, Nullable, Text, Timestamptz};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::controller::Time;
 use judge_relay_protocol::controller::limit::Unstarted;
+use judge_relay_protocol::controller::waiting_jobs::FurtherJob;
 use serde::Deserialize;
 use uuid::Uuid;
 
@@ -28,6 +29,8 @@ pub struct JobsInFlight {
     pub unstarted: Vec<Unstarted>,
     /// The lanes of the unstarted jobs.
     pub lane_of: HashMap<Uuid, String>,
+    /// The unstarted jobs whose user has a started one.
+    pub further: Vec<FurtherJob>,
 }
 
 /// Counts the jobs. The unstarted ones are listed only `with_unstarted`, and without those answered before `started_until`.

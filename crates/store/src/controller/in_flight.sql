@@ -4,12 +4,12 @@
 -- $2: leave out unstarted jobs that were answered before this time, or null
 
 with job as materialized (
-    select judge_id, s.lane, started_at as sent_at, answered_at, progress_at
+    select judge_id, submission_id, s.lane, s.tenant, s.user_id, started_at as sent_at, answered_at, progress_at
     from (
         {jobs}
     ) a
     -- `offset 0` forces a lookup per job instead of a scan of all submissions.
-    cross join lateral (select lane from submissions where id = a.submission_id offset 0) s
+    cross join lateral (select lane, tenant, user_id from submissions where id = a.submission_id offset 0) s
     where deadline_at > clock_timestamp()
 )
 
@@ -21,6 +21,17 @@ select json_build_object(
     ),
     'lane_of', (
         select coalesce(json_object_agg(judge_id, lane), json_build_object()) from job where $1 and progress_at is null
+    ),
+    'further', (
+        select coalesce(json_agg(f), '[]')
+        from (
+            select
+                judge_id, submission_id, lane, sent_at, progress_at,
+                count(progress_at) over (partition by lane, tenant, user_id) as started_of_user
+            from job
+            where $1
+        ) f
+        where progress_at is null and started_of_user > 0
     ),
     'unstarted', (
         select coalesce(json_agg(u order by sent_at), '[]')

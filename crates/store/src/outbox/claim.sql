@@ -9,12 +9,19 @@
 -- $5: how many ids of $6 belong to each head
 -- $6: event ids of all heads, one head after the other
 -- $7: how far above its lane's clock a tag may be and still move the clock
+-- $8: submissions whose users are skipped in their lanes
 
 with head as (
     select
         destination, room,
         $6[(sum(size) over (order by place))::int - size + 1:(sum(size) over (order by place))::int] as ids
     from unnest($3, $4, $5) with ordinality as head (destination, room, size, place)
+),
+
+skipped_user as materialized (
+    select distinct s.*
+    from unnest($8::uuid[]) as deferred (id)
+    cross join lateral (select lane, tenant, user_id from submissions where id = deferred.id offset 0) s
 ),
 
 claimed as (
@@ -44,6 +51,11 @@ claimed as (
                     or e.claim_until <= clock_timestamp()
                     or e.claim_until > clock_timestamp() + interval '1 hour'
                 )
+                and (e.destination not in (select 'judge:' || lane from skipped_user) or not exists (
+                    select
+                    from (select lane, tenant, user_id from submissions where id = e.aggregate_id offset 0) s
+                    join skipped_user using (lane, tenant, user_id)
+                ))
                 -- An event waits for the earlier events of its submission, leased ones too. Sequence number 1 is an
                 -- intent, so number 2 has no earlier event.
                 and (e.destination <> 'events' or e.aggregate_sequence <= 2 or not exists (

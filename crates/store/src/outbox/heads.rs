@@ -42,6 +42,7 @@ pub struct Heads {
     /// The `pg_snapshot` in which they were read.
     snapshot: Option<String>,
     all: Vec<Head>,
+    skipped_users_of: Vec<Uuid>,
 }
 
 type HeadTypes = (Text, Text, Integer, Array<SqlUuid>, Nullable<BigInt>);
@@ -78,6 +79,11 @@ impl Heads {
             head.skipped = own.map_or(0, |own| own.skipped);
         }
         *self = other;
+    }
+
+    /// Until the next refresh, claims skip the intents that have the lane and the user of one of these submissions.
+    pub fn skip_users_of(&mut self, submissions: Vec<Uuid>) {
+        self.skipped_users_of = submissions;
     }
 
     /// The rows of all heads, except those of paused lanes.
@@ -129,6 +135,7 @@ impl Heads {
             .bind::<Array<Integer>, _>(asked.iter().map(|(head, _)| integer(head.ids.len())).collect::<Vec<_>>())
             .bind::<Array<SqlUuid>, _>(asked.iter().flat_map(|(head, _)| &head.ids).collect::<Vec<_>>())
             .bind::<BigInt, _>(BEHIND / 2)
+            .bind::<Array<SqlUuid>, _>(&self.skipped_users_of)
             .load(&mut pool.get().await?)
             .await?;
         METRICS.outbox_lease_expired_total.inc_by(rows.iter().filter(|(_, had_expired)| *had_expired).count() as u64);

@@ -10,7 +10,7 @@ use std::time::Duration;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::JudgeId;
 use judge_relay_protocol::controller::limit::{News, Room, Start};
-use judge_relay_protocol::controller::waiting_jobs::WaitingJobs;
+use judge_relay_protocol::controller::waiting_jobs::{self, FurtherJob, WaitingJobs};
 use judge_relay_protocol::controller::{Model, Time};
 use judge_relay_store::clock::DatabaseClock;
 use judge_relay_store::controller::{self, in_flight};
@@ -31,6 +31,8 @@ const COUNT_AGE_MAX: Duration = Duration::from_secs(10);
 const STARTS_MAX: usize = 20_000;
 /// A lane stops once jobs that wait for their language take this part of the global cap, so that other lanes go on.
 const BLOCKED_PART: usize = 4;
+/// Beyond this part of the global cap, the deferred jobs of a lane count towards the limit again.
+const DEFERRED_PART: usize = 4;
 
 /// The dispatcher's view of lanes and jobs.
 #[derive(Debug, Default)]
@@ -51,6 +53,8 @@ pub(super) struct Capacity {
     room: Option<Room>,
     /// The jobs that wait in the judger; none unless it lists its jobs and chooses among lanes.
     waiting: Option<WaitingJobs>,
+    /// Those of them that let other users pass.
+    pub(super) deferred: Vec<FurtherJob>,
     /// The stream of each job that had not started at the count, or was sent since.
     streams: HashMap<Uuid, String>,
     /// Jobs that were sent or rejected since `room` was last brought up to date. They wait here, because a count that
@@ -143,7 +147,9 @@ impl Capacity {
         if let (Some(room), Some(waiting)) = (&self.room, &self.waiting) {
             let own_jobs = || self.streams.iter().filter(|(_, key)| *key == stream).map(|(judge_id, _)| *judge_id);
             let queued = own_jobs().filter(|judge_id| room.is_queued(*judge_id)).count() + positive(taken.unbegun);
-            places.own_queue = self.limit.saturating_sub(queued).div_ceil(self.replicas.max(1));
+            let deferred = self.deferred.iter().filter(|job| job.lane == lane.name && room.is_queued(job.judge_id));
+            let limit = self.limit + deferred.count().min(cap / DEFERRED_PART);
+            places.own_queue = limit.saturating_sub(queued).div_ceil(self.replicas.max(1));
             if own_jobs().filter(|judge_id| waiting.blocked.contains(judge_id)).count() > cap / BLOCKED_PART {
                 places.under_cap = 0;
             }
@@ -242,6 +248,9 @@ impl DispatcherState {
         capacity.room =
             is_limited.then(|| Room::new(model, limit, jobs.unstarted, all, report.as_ref(), replicas, jobs.at));
         capacity.counted = jobs.lanes;
+        let room = capacity.room.as_ref().filter(|_| waiting.is_some());
+        let further = jobs.further.into_iter().filter(|job| room.is_some_and(|room| room.is_queued(job.judge_id)));
+        capacity.deferred = waiting_jobs::deferred(further.collect(), jobs.at);
         capacity.waiting = waiting;
         let Capacity { streams, changes, .. } = &mut *capacity;
         streams.retain(|judge_id, _| changes.contains(&JobChange::Sent(JudgeId(*judge_id))));
