@@ -1,6 +1,7 @@
 //! Runs: their output with the real judger, their limits, and how they fail and expire.
 
 use futures_util::future::join_all;
+use judge_relay_store::problems::deletion;
 use judge_relay_store::retention::{self, Keep};
 use serde_json::{Value, json};
 
@@ -91,6 +92,7 @@ async fn bad_runs_are_refused() {
         ("$.memory_limit_mib", json!({"memory_limit_mib": -1})),
         ("$.problem_id", json!({"problem_id": "unknown"})),
         ("$.problem_id", json!({"problem_id": "echo"})),
+        ("$.user_id", json!({"user_id": ""})),
         ("$.stdin", json!({"stdin": ""})),
     ] {
         assert_eq!(site.post("client", "/v1/runs", &python("", fields), 422).await["problems"][0]["path"], path);
@@ -150,4 +152,35 @@ async fn waiting_runs_are_bounded_and_expire() {
     assert_eq!(rows(&site.database, left).await, [submission]);
     let traces = "select removed, (select count(*) from archive_queue) from sweeps where kind = 'submissions'";
     assert_eq!(rows(&site.database, traces).await, ["101 0"]);
+}
+
+#[actix::test]
+async fn a_cancel_makes_room_for_its_user() {
+    let site = Site::start("python").await;
+    let cancel = async |run: &Value| site.post("client", &format!("{}:cancel", path_of(run)), &json!({}), 200).await;
+    let finished = run(&site, python("", json!({}))).await;
+    assert_eq!(cancel(&finished).await, finished);
+
+    site.print(&["lanes", "pause", "run"]);
+    let click =
+        async |user, status| site.post("client", "/v1/runs", &python("", json!({"user_id": user})), status).await;
+    let clicks = join_all([(); 10].map(|()| click("bob", 202))).await;
+    click("bob", 429).await;
+    click("ann", 202).await;
+    let cancelled = cancel(&clicks[0]).await;
+    assert_eq!([&cancelled["state"], &cancelled["failure"]["cause"]], ["failed", "cancelled"]);
+    assert_eq!(cancel(&clicks[0]).await, cancelled);
+    click("bob", 202).await;
+}
+
+#[actix::test]
+async fn deleting_a_problem_ends_its_runs() {
+    let site = Site::start("python").await;
+    upload_echo(&site.service.stores.database_url, json!({})).await;
+    site.print(&["lanes", "pause", "run"]);
+    let of_problem = site.post("client", "/v1/runs", &python("", json!({"problem_id": "echo"})), 202).await;
+    let other = site.post("client", "/v1/runs", &python("", json!({})), 202).await;
+    deletion::delete(&pool(&site.service.stores.database_url, 1), "default", "echo", "test").await.unwrap();
+    assert_eq!(site.read("client", &path_of(&of_problem)).await["failure"]["cause"], "problem_deleted");
+    assert_eq!(site.read("client", &path_of(&other)).await["state"], "pending");
 }

@@ -405,6 +405,7 @@ class RunBody(TypedDict):
     problem_id: NotRequired[str | None]
     source: str
     time_limit_ms: NotRequired[int | None]
+    user_id: NotRequired[str | None]
 
 
 class SourceSubmissionBody(TypedDict):

@@ -13,6 +13,7 @@ use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::cursor::Cursor;
 use judge_relay_store::StoreError;
 use judge_relay_store::problems::deletion::DELETED;
+use judge_relay_store::runs::{OPEN_MAX, OPEN_OF_USER_MAX};
 use judge_relay_stream::StreamError;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -71,8 +72,8 @@ pub enum ApiError {
     Compressed,
     /// 422: the request was read and breaks rules; every problem that was found is listed.
     Invalid(Vec<InvalidField>),
-    /// 429: the tenant has this many unfinished runs.
-    TooManyRuns(i64),
+    /// 429: the tenant or the user has too many unfinished runs.
+    TooManyRuns,
     /// 503: PostgreSQL did not answer in time. Nothing is known to have happened, so the same request may be sent again.
     StoreUnavailable,
     /// 503: the budget for request bodies is used up.
@@ -139,7 +140,7 @@ impl ApiError {
             ApiError::BodyTooLarge(_) | ApiError::UploadTooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
             ApiError::NotJson | ApiError::Compressed => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             ApiError::Invalid(_) => StatusCode::UNPROCESSABLE_ENTITY,
-            ApiError::TooManyRuns(_) => StatusCode::TOO_MANY_REQUESTS,
+            ApiError::TooManyRuns => StatusCode::TOO_MANY_REQUESTS,
             ApiError::StoreUnavailable
             | ApiError::StreamsUnavailable
             | ApiError::Busy
@@ -166,7 +167,7 @@ impl ApiError {
             ApiError::UrlExpired => ("url-expired", "The signed URL has expired"),
             ApiError::CursorExpired(_) => ("cursor-expired", "The cursor is older than the event log"),
             ApiError::TooManyWaits(..) => ("too-many-waits", "Too many requests are waiting"),
-            ApiError::TooManyRuns(_) => ("too-many-runs", "Too many runs are waiting"),
+            ApiError::TooManyRuns => ("too-many-runs", "Too many runs are waiting"),
             ApiError::ShuttingDown => ("shutting-down", "This replica is shutting down"),
             ApiError::BodyTooSlow => ("body-too-slow", "The body did not arrive in time"),
             ApiError::KeyTaken(_) | ApiError::CommandKeyTaken(..) => {
@@ -198,8 +199,9 @@ impl ApiError {
                 "This replica allows {limit} {what}. Try again in {RETRY_AFTER_SECONDS} seconds, or read without waiting. \
                  JUDGE_RELAY_WAITS_MAX sets the limits of the replica and its tenants."
             ),
-            ApiError::TooManyRuns(limit) => {
-                format!("A tenant may have {limit} unfinished runs. Try again in {RETRY_AFTER_SECONDS} seconds.")
+            ApiError::TooManyRuns => {
+                format!("A tenant may have {OPEN_MAX} unfinished runs, and a user {OPEN_OF_USER_MAX}. \
+                     Try again in {RETRY_AFTER_SECONDS} seconds.")
             }
             ApiError::ShuttingDown => "Send the request again on a new connection.".to_owned(),
             ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),
@@ -274,7 +276,7 @@ impl ApiError {
             | ApiError::Busy
             | ApiError::TooManyUploads
             | ApiError::TooManyWaits(..)
-            | ApiError::TooManyRuns(_)
+            | ApiError::TooManyRuns
             | ApiError::ShuttingDown => retry_after = Some(RETRY_AFTER_SECONDS),
             _ => {}
         }
@@ -303,7 +305,7 @@ impl ApiError {
             | ApiError::Busy
             | ApiError::TooManyUploads
             | ApiError::TooManyWaits(..)
-            | ApiError::TooManyRuns(_)
+            | ApiError::TooManyRuns
             | ApiError::ShuttingDown => {
                 response.insert_header((RETRY_AFTER, RETRY_AFTER_SECONDS));
             }
@@ -365,7 +367,7 @@ impl From<OperationError> for ApiError {
             OperationError::TokenNameTaken(_) => ApiError::TokenNameTaken,
             OperationError::Forbidden(roles) => ApiError::Forbidden(roles),
             OperationError::NeedsSharedControls => ApiError::NeedsSharedControls,
-            OperationError::TooManyRuns(limit) => ApiError::TooManyRuns(limit),
+            OperationError::TooManyRuns => ApiError::TooManyRuns,
             OperationError::Store(error) => error.into(),
         }
     }

@@ -42,7 +42,7 @@ shared! {
         "403" "The role may not submit"
         "409" "The judge or a replica does not support runs"
         "422" "The request is invalid; all problems are listed"
-        "429" "The tenant has too many unfinished runs; repeat after Retry-After"
+        "429" "The tenant or the user has too many unfinished runs; repeat after Retry-After"
     }
     /// For routes that viewers may use.
     ForViewers {

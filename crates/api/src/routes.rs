@@ -50,6 +50,7 @@ routes! {
     feed => list_events,
     languages => list_languages,
     runs => start_run,
+    runs => cancel_run,
     runs => read_run,
     cutover => cancel_key,
     cutover => attach,

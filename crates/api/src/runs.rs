@@ -1,4 +1,4 @@
-//! `POST /v1/runs` and `GET /v1/runs/{id}`: a program's output for some inputs, without a submission.
+//! The routes below `/v1/runs`: a program's output for some inputs, without a submission.
 
 use std::time::Duration;
 
@@ -85,6 +85,34 @@ pub async fn read_run(
         Some(wait) if !run.state.is_final() => wait.until_end(&api, &request, id).await?,
         _ => run,
     }))
+}
+
+/// Stops a run, which then has failed with the cause `cancelled`. A run that has ended stays as it is.
+#[utoipa::path(
+    post, path = "/v1/runs/{id}:cancel", tag = "submissions", security(("bearer" = [])),
+    params(
+        ("id" = Uuid, Path, description = "The run's id"),
+        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+    ),
+    responses(
+        (status = 200, description = "The run, which has ended", body = Run),
+        (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 403, description = "The role may not submit",
+            body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 404, description = "The tenant has no such run, or it has expired",
+            body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 503, description = "PostgreSQL does not answer",
+            body = ProblemDetails, content_type = "application/problem+json"),
+    )
+)]
+pub async fn cancel_run(
+    api: web::Data<Api>,
+    request: HttpRequest,
+    id: web::Path<String>,
+) -> Result<HttpResponse, ApiError> {
+    let caller = caller(&api, &request, Permission::Submit).await?;
+    let id = id.parse().map_err(|_| ApiError::NotFound("run"))?;
+    Ok(HttpResponse::Ok().json(caller.view(runs::cancel(api.session(&caller), id).await?)))
 }
 
 struct Wait {

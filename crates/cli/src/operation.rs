@@ -184,7 +184,9 @@ pub(super) fn refusal(error: OperationError) -> StoreResult<CommandOutput> {
         OperationError::TokenNameTaken(name) => format!("a live token is called {name}; rotate or revoke it"),
         OperationError::Forbidden(roles) => format!("this needs one of the roles {roles}"),
         OperationError::NeedsSharedControls => "this needs the right shared_controls".to_owned(),
-        OperationError::TooManyRuns(limit) => format!("the tenant has {limit} unfinished runs; try again shortly"),
+        OperationError::TooManyRuns => {
+            format!("the tenant has {} unfinished runs; try again shortly", judge_relay_store::runs::OPEN_MAX)
+        }
         OperationError::Store(error) => return Err(error),
     }))
 }

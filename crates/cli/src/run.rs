@@ -75,6 +75,7 @@ impl Arguments {
             options: serde_json::value::to_raw_value(&options).ok(),
             cases: (!cases.is_empty()).then_some(cases),
             problem_id: self.problem.clone(),
+            user_id: None,
             time_limit_ms: self.time_limit_ms,
             memory_limit_mib: self.memory_limit_mib,
         })

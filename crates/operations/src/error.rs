@@ -28,8 +28,8 @@ pub enum OperationError {
     Forbidden(&'static str),
     /// The operator may not control what all tenants share, or give that right.
     NeedsSharedControls,
-    /// The tenant has this many unfinished runs, which is the limit.
-    TooManyRuns(i64),
+    /// The tenant or the user has as many unfinished runs as are allowed.
+    TooManyRuns,
     Store(StoreError),
 }
 

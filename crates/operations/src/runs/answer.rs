@@ -1,6 +1,6 @@
 //! A run as every front end shows it.
 
-use chrono::{DateTime, Utc};
+use chrono::{DateTime, TimeDelta, Utc};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::job::result::{Difference, ExceededLimit, Excerpt};
 use judge_relay_protocol::submission::State;
@@ -35,7 +35,7 @@ pub struct Run {
     pub details: Details,
 }
 
-/// A run has `finished` with any verdict. It has `failed` if the service could not get one.
+/// A run has `finished` with any verdict. It has `failed` if it was cancelled, or the service could not get one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RunState {
@@ -95,7 +95,7 @@ pub struct RunCase {
 /// Why a run has no verdict. A new run may succeed.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RunFailure {
-    /// `expired`, or the cause for which a submission would have been parked.
+    /// `expired`, `cancelled`, `problem_deleted`, or the cause for which a submission would have been parked.
     pub cause: String,
     pub reason: String,
     /// The error text; null except for operators.
@@ -113,7 +113,7 @@ impl Run {
             verdict: row.verdict,
             compile_message: details.compile_message.clone(),
             cases: cases_of(&details),
-            failure: (state == RunState::Failed).then(|| failure_of(row.failure)),
+            failure: (state == RunState::Failed).then(|| failure_of(row.failure, row.updated_at - row.created_at)),
             details,
         }
     }
@@ -151,9 +151,12 @@ fn cases_of(details: &Details) -> Vec<RunCase> {
     cases.collect()
 }
 
-fn failure_of(row: Option<FailureRow>) -> RunFailure {
+fn failure_of(row: Option<FailureRow>, age_at_end: TimeDelta) -> RunFailure {
     match row {
         Some(row) => RunFailure { cause: row.cause_class, reason: row.summary, detail: Some(row.message) },
+        None if age_at_end < TimeDelta::minutes(LIFETIME_MINUTES.into()) => {
+            RunFailure { cause: "cancelled".to_owned(), reason: "it was cancelled".to_owned(), detail: None }
+        }
         None => RunFailure {
             cause: "expired".to_owned(),
             reason: format!("it did not end within {LIFETIME_MINUTES} minutes; the judge is busy, paused or down"),

@@ -31,6 +31,8 @@ command! {
         pub cases: Option<Vec<RunInput>>,
         /// An uploaded problem, whose current version gives the samples, limits and comparison.
         pub problem_id: Option<String>,
+        /// Who has asked for it. Users take turns, and each may have 10 unfinished runs.
+        pub user_id: Option<String>,
         /// The CPU time for each case. By default the problem's, or 2000.
         #[schema(minimum = 200, maximum = 10_000)]
         pub time_limit_ms: Option<i32>,
@@ -77,6 +79,7 @@ impl StartRun {
                 .report("$.cases", "must have at most 256 KiB together; upload larger ones as a problem's samples");
         }
         validation.id("$.problem_id", self.problem_id.as_deref());
+        validation.id("$.user_id", self.user_id.as_deref());
         validation.range("$.time_limit_ms", self.time_limit_ms, 200, 10_000);
         validation.range("$.memory_limit_mib", self.memory_limit_mib, 4, 1_024);
         let options = self.options.as_deref().map(short_form::options);

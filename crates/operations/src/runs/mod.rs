@@ -39,13 +39,19 @@ pub async fn start(session: Session<'_>, input: Input<StartRun>, languages: &Lan
         None => vec![OwnInput::default()],
     };
     let run = StoredRun { language: command.language, options, source: command.source, limits, inputs, problem };
-    let id = session.store(runs::add(session.pool, session.tenant, &run)).await?;
-    Ok(id.ok_or(OperationError::TooManyRuns(runs::OPEN_MAX))?.0)
+    let id = session.store(runs::add(session.pool, session.tenant, command.user_id.as_deref(), &run)).await?;
+    Ok(id.ok_or(OperationError::TooManyRuns)?.0)
 }
 
 pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Run> {
     let row = session.store(runs::read(session.pool, session.tenant, id)).await?;
     Ok(Run::of(id, row.ok_or(OperationError::NotFound("run"))?))
+}
+
+/// Stops a run, and returns it. One that has ended stays as it is.
+pub async fn cancel(session: Session<'_>, id: Uuid) -> Outcome<Run> {
+    session.store(runs::withdraw(session.pool, session.tenant, id)).await?;
+    read(session, id).await
 }
 
 async fn require_support(session: Session<'_>) -> Outcome<()> {

@@ -10,7 +10,7 @@ use uuid::Uuid;
 use crate::operator::Answered;
 use crate::operator::audit::{self, Action, DONE};
 use crate::statement::{command, statement};
-use crate::{Pool, StoreResult};
+use crate::{Pool, StoreResult, runs};
 
 /// What precedes the tenant in the versions of deleted problems.
 pub const TENANT_PREFIX: &str = "~deleted:";
@@ -18,6 +18,8 @@ pub const TENANT_PREFIX: &str = "~deleted:";
 pub const DELETED: &str = "the problem was deleted; upload it again to judge its submissions";
 
 /// Deletes all versions unless work is open on them, and writes the audit log. Returns their number.
+///
+/// Unfinished runs of the problem fail.
 pub async fn delete(pool: &Pool, tenant: &str, problem_id: &str, by: &str) -> StoreResult<Answered<usize>> {
     let mut connection = pool.get().await?;
     connection
@@ -33,6 +35,7 @@ pub async fn delete(pool: &Pool, tenant: &str, problem_id: &str, by: &str) -> St
             if refusal.is_none() {
                 let hide = command(include_str!("delete.sql"));
                 hide.bind::<Text, _>(tenant).bind::<Text, _>(problem_id).execute(connection).await?;
+                runs::fail_for_deleted_problems(connection, tenant).await?;
             }
             let details = json!({"tenant": tenant, "count": versions});
             let outcome = refusal.as_deref().unwrap_or(DONE);

@@ -6,15 +6,19 @@ use diesel::{OptionalExtension, Queryable};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::job::run::StoredRun;
 use judge_relay_protocol::submission::State;
-use judge_relay_protocol::{SubmissionId, Verdict};
+use judge_relay_protocol::{Generation, SubmissionId, Verdict};
 use uuid::Uuid;
 
+use crate::problems::deletion::TENANT_PREFIX;
 use crate::rejudge_batches::shadows::tenant_of_shadows;
 use crate::statement::{command, statement};
+use crate::transitions::{self, Park};
 use crate::{OrUnknown, Pool, StoreError, StoreResult, cancel};
 
 /// The most unfinished runs of a tenant.
 pub const OPEN_MAX: i64 = 100;
+/// The most unfinished runs with one `user_id`, so that no user takes those of the whole tenant.
+pub const OPEN_OF_USER_MAX: i64 = 10;
 /// A run fails if it has not ended after this time, and is deleted so long after its end.
 pub const LIFETIME_MINUTES: i32 = 10;
 
@@ -23,30 +27,77 @@ fn tenant_of_runs(tenant: &str) -> String {
     tenant_of_shadows(&tenant_of_shadows(tenant))
 }
 
-/// Stores a run with its intent. `None`: the tenant has [`OPEN_MAX`] unfinished ones.
-pub async fn add(pool: &Pool, tenant: &str, run: &StoredRun) -> StoreResult<Option<SubmissionId>> {
-    let tenant = tenant_of_runs(tenant);
+/// Stores a run with its intent. `None`: the tenant or the user has too many unfinished ones.
+pub async fn add(
+    pool: &Pool,
+    tenant: &str,
+    user_id: Option<&str>,
+    run: &StoredRun,
+) -> StoreResult<Option<SubmissionId>> {
     let text = serde_json::to_string(run).map_err(|error| StoreError::Refused(error.to_string()))?;
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let one_at_a_time = "select pg_advisory_xact_lock(hashtextextended('judge-relay runs ' || $1, 0))";
-            command(one_at_a_time).bind::<Text, _>(&tenant).execute(connection).await?;
+            lock(connection, tenant).await?;
             let added: Option<Uuid> = statement::<SqlUuid>(include_str!("add.sql"))
                 .bind::<SqlUuid, _>(SubmissionId::of_run(Uuid::now_v7()).0)
                 .bind::<SqlUuid, _>(Uuid::now_v7())
-                .bind::<Text, _>(&tenant)
+                .bind::<Text, _>(tenant_of_runs(tenant))
                 .bind::<Text, _>(&text)
                 .bind::<Integer, _>(i32::try_from(run.case_count()).unwrap_or(i32::MAX))
                 .bind::<Integer, _>(run.limits.time_ms.cast_signed())
                 .bind::<Integer, _>(StoredRun::COMPILE_MS.cast_signed())
                 .bind::<BigInt, _>(OPEN_MAX)
+                .bind::<Nullable<Text>, _>(user_id)
+                .bind::<BigInt, _>(OPEN_OF_USER_MAX)
+                .bind::<Nullable<SqlUuid>, _>(run.problem.as_ref().map(|problem| problem.version))
                 .get_result(connection)
                 .await
                 .optional()?;
+            if run.problem.is_some() {
+                // The problem may have been deleted since it was read.
+                fail_for_deleted_problems(connection, tenant).await?;
+            }
             Ok(added.map(SubmissionId))
         })
         .await
+}
+
+/// Keeps others from adding runs of the tenant until the transaction ends.
+async fn lock(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<()> {
+    let lock = command("select pg_advisory_xact_lock(hashtextextended('judge-relay runs ' || $1, 0))");
+    lock.bind::<Text, _>(tenant_of_runs(tenant)).execute(connection).await?;
+    Ok(())
+}
+
+/// Ends the tenant's runs whose problem is deleted, inside the caller's transaction.
+pub(crate) async fn fail_for_deleted_problems(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<()> {
+    const REASON: &str = "its problem was deleted";
+    lock(connection, tenant).await?;
+    let runs: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(include_str!("of_deleted_problems.sql"))
+        .bind::<Text, _>(tenant_of_runs(tenant))
+        .bind::<Text, _>(format!("{TENANT_PREFIX}{tenant}"))
+        .load(connection)
+        .await?;
+    let failure = |(id, generation)| Park {
+        submission: SubmissionId(id),
+        generation: Generation(generation),
+        boundary: "problem deletion",
+        cause_class: "problem_deleted".to_owned(),
+        summary: REASON,
+        message: REASON.to_owned(),
+        event_id: None,
+    };
+    transitions::park(connection, &runs.into_iter().map(failure).collect::<Vec<_>>()).await
+}
+
+/// Cancels a run of the tenant, unless it has ended.
+pub async fn withdraw(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<()> {
+    let tenant = tenant_of_runs(tenant);
+    let ids = [SubmissionId(id)];
+    let mut connection = pool.get().await?;
+    connection.transaction(async |connection| cancel::withdraw(connection, &tenant, &ids, "client").await).await?;
+    Ok(())
 }
 
 #[derive(Queryable)]
@@ -54,6 +105,7 @@ pub struct RunRow {
     pub state: OrUnknown<State>,
     pub verdict: Option<OrUnknown<Verdict>>,
     pub created_at: DateTime<Utc>,
+    pub updated_at: DateTime<Utc>,
     pub report: Option<serde_json::Value>,
     /// Why the service gave up, if it did.
     pub failure: Option<FailureRow>,
@@ -69,7 +121,7 @@ pub struct FailureRow {
 }
 
 pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<RunRow>> {
-    type Types = (Text, Nullable<Text>, Timestamptz, Nullable<Jsonb>, Nullable<(Text, Text, Text)>);
+    type Types = (Text, Nullable<Text>, Timestamptz, Timestamptz, Nullable<Jsonb>, Nullable<(Text, Text, Text)>);
     let found =
         statement::<Types>(include_str!("read.sql")).bind::<SqlUuid, _>(id).bind::<Text, _>(tenant_of_runs(tenant));
     Ok(found.get_result(&mut pool.get().await?).await.optional()?)

@@ -4,7 +4,7 @@
 -- $2: tenant of the runs
 
 select
-    s.state, s.verdict, s.created_at,
+    s.state, s.verdict, s.created_at, s.updated_at,
     (select report from results where submission_id = $1 and disposition = 'applied' limit 1),
     d.cause_class, d.summary, d.message
 from (select * from submissions where id = $1 offset 0) s
