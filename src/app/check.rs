@@ -10,6 +10,7 @@ use judge_relay_controller::Controller;
 use judge_relay_operations::archive::files;
 use judge_relay_operations::self_test::SelfTest;
 use judge_relay_operations::{known_timeline, watermark_feed};
+use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::connect::{ConnectCause, ReadyConnection};
 use judge_relay_store::copies::{decision, schemas};
 use judge_relay_store::pool::PoolOptions;
@@ -193,7 +194,7 @@ async fn check_controller(config: &Arc<Config>, findings: &mut Findings) -> anyh
         return Ok(());
     }
     if controller.is_judger() {
-        findings.add("sandboxes", sandboxes(&controller).await);
+        check_sandboxes(&controller, findings).await;
     } else if let Some(observer) = &config.controller.observer {
         let status = controller.system_status(observer).await;
         let advice = |why| anyhow!("{why}. Correct HENG_OBSERVER_AK and HENG_OBSERVER_SK, or unset both");
@@ -202,9 +203,24 @@ async fn check_controller(config: &Arc<Config>, findings: &mut Findings) -> anyh
     Ok(())
 }
 
-async fn sandboxes(judger: &Controller) -> anyhow::Result<String> {
-    let status = judger.judger_status().await;
-    let all = status.map_err(|why| anyhow!("{why}; a proxy must pass on all paths below HENG_BASE_URL"))?.sandboxes;
+async fn check_sandboxes(judger: &Controller, findings: &mut Findings) {
+    let sandboxes = match judger.judger_status().await {
+        Ok(status) => status.sandboxes,
+        Err(why) => {
+            findings.add("sandboxes", Err(anyhow!("{why}; a proxy must pass on all paths below HENG_BASE_URL")));
+            return;
+        }
+    };
+    findings.add("sandboxes", working(&sandboxes));
+    for SandboxStatus { name, protections, warnings, .. } in sandboxes {
+        if !protections.is_empty() {
+            findings.add("protections", Ok(format!("{name}: {}", protections.join(", "))));
+        }
+        findings.warn("protections", warnings.iter().map(|warning| format!("{name}: {warning}")));
+    }
+}
+
+fn working(all: &[SandboxStatus]) -> anyhow::Result<String> {
     let faults: Vec<String> =
         all.iter().filter_map(|sandbox| Some(format!("; {}: {}", sandbox.name, sandbox.fault.as_ref()?))).collect();
     let summary = format!("working: {} of {}{}", all.len() - faults.len(), all.len(), faults.concat());

@@ -32,7 +32,7 @@ pub(super) struct UpOptions {
     /// The folder for all data and secrets. The first start makes it.
     #[arg(long, env = DATA_VARIABLE, value_name = "DIR")]
     data: PathBuf,
-    /// Where programs run: the URL of a go-judge, or `local`, which is not meant for hostile programs
+    /// Where programs run: the URL of a go-judge, or `local`. Use go-judge for the open internet
     /// [default: JUDGER_SANDBOX, or local].
     #[arg(long, value_name = "local|URL", value_parser = super::demo::sandbox)]
     judge: Option<String>,

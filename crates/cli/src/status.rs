@@ -107,7 +107,11 @@ fn sandboxes_text(sandboxes: &[SandboxStatus]) -> String {
         vec![sandbox.name.clone(), state.to_owned(), load, sandbox.languages.join(", "), failed.join(", ")]
     };
     let rows: Vec<Vec<String>> = sandboxes.iter().map(row).collect();
-    table(&["sandbox", "", "slots busy", "languages", "not working"], &rows) + "\n\n"
+    let mut text = table(&["sandbox", "", "slots busy", "languages", "not working"], &rows);
+    for sandbox in sandboxes.iter().filter(|sandbox| !sandbox.protections.is_empty()) {
+        text += &format!("\nprotections: {}", visible::line(&sandbox.protections.join(", ")));
+    }
+    text + "\n\n"
 }
 
 /// Formats the reconciliation counts, which the metrics also show.

@@ -12,10 +12,10 @@ use url::Url;
 
 use crate::Options;
 use crate::content::Content;
-use crate::languages::Languages;
-use crate::sandbox::Source;
+use crate::languages::{Language, Languages};
 use crate::sandbox::go_judge::Access;
-use crate::sandbox::local::LocalSandbox;
+use crate::sandbox::local::{LocalSandbox, Probe, Toolchains};
+use crate::sandbox::{Sandbox, Source};
 use crate::work_folder::WorkFolder;
 
 const CONNECT_LIMIT: Duration = Duration::from_secs(5);
@@ -62,12 +62,7 @@ impl Settings {
                  Listen on 127.0.0.1, use go-judge, or pass --allow-public-local",
                 options.listen
             );
-            let with_rust = languages.find("rust").is_some();
-            let sandbox = LocalSandbox::new(folder.path(), &options.isolation, with_rust).map_err(|cause| {
-                anyhow!("--sandbox local: {cause}. Or use a go-judge server: --sandbox http://HOST:5050")
-            })?;
-            let isolation = sandbox.isolation;
-            log::info!("the local sandbox's isolation is {isolation}. {}", isolation.gaps().join(" "));
+            let sandbox = local_sandbox(folder.path(), options, &languages)?;
             (vec![Source::Local(Arc::new(sandbox))], thread::available_parallelism().map_or(1, usize::from))
         } else {
             let access =
@@ -81,6 +76,29 @@ impl Settings {
     pub fn download_time(&self) -> Duration {
         Duration::from_millis(self.options.download_ms)
     }
+}
+
+fn local_sandbox(folder: &Path, options: &Options, languages: &Languages) -> anyhow::Result<LocalSandbox> {
+    let probes = languages.all().iter().filter_map(probe).collect();
+    let toolchains = Toolchains::find(languages.find("rust").is_some(), probes);
+    let sandbox = LocalSandbox::new(folder, &options.isolation, &toolchains)
+        .map_err(|cause| anyhow!("--sandbox local: {cause}. Or use a go-judge server: --sandbox http://HOST:5050"))?;
+    log::info!("the local sandbox's isolation is {}; protections: {:?}", sandbox.isolation, sandbox.protections());
+    for warning in sandbox.warnings() {
+        log::warn!("local sandbox: {warning}");
+    }
+    Ok(sandbox)
+}
+
+/// Asks for the version of a language's toolchain, or else looks for its compiler or interpreter.
+fn probe(language: &Arc<Language>) -> Option<Probe> {
+    let recipe = language.known_good().ok()?;
+    let mut arguments = language.version.clone();
+    if arguments.is_empty() {
+        let tool = recipe.compile.first().or(recipe.run.first())?;
+        arguments = ["sh", "-c", r#"test -x "$(command -v "$0")""#, tool].map(str::to_owned).to_vec();
+    }
+    Some(Probe { arguments, environment: recipe.environment })
 }
 
 fn read(flag: &str, path: &Path) -> anyhow::Result<String> {

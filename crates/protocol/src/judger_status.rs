@@ -102,6 +102,8 @@ pub struct SandboxStatus {
     pub languages: Vec<String>,
     /// The languages that failed it.
     pub failed_languages: Vec<FailedLanguage>,
+    /// What contains programs in the local sandbox, such as `bubblewrap` and `cgroup`. Empty for a go-judge.
+    pub protections: Vec<String>,
     /// What the operator should change in its set-up, although it gets jobs.
     pub warnings: Vec<String>,
 }

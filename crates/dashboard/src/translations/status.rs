@@ -118,7 +118,7 @@ wording! {
     SandboxFails "沙箱 {} 不接收任务：{}"
     SandboxAdvice "请启动或修复它。恢复后评测机会自动再次使用它，期间任务由其他沙箱承担。"
     SandboxWarns "沙箱 {} 需要调整：{}"
-    SandboxWarningAdvice "它仍会接收任务。go-judge 的参数见 docs/sandbox.md。"
+    SandboxWarningAdvice "它仍会接收任务。配置方法见 docs/sandbox.md。"
     LanguageFails "沙箱 {} 无法评测 {}：{}"
     LanguageAdvice "请在其主机上安装编译器，并挂载编译器所需的目录。"
     JudgersDiffer "各副本连接到了不同的评测机"

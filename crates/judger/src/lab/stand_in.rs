@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 
 use super::impairment::Condition;
 pub use super::impairment::Impairment;
-use crate::sandbox::local::{Isolation, LocalSandbox};
+use crate::sandbox::local::{Isolation, LocalSandbox, Toolchains};
 use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, Sandbox, SandboxError};
 use crate::work_folder::WorkFolder;
 
@@ -73,7 +73,8 @@ pub fn serve(listener: TcpListener) -> anyhow::Result<StandIn> {
 
 pub fn serve_as(listener: TcpListener, traits: Traits) -> anyhow::Result<StandIn> {
     let folder = WorkFolder::new(&std::env::temp_dir())?;
-    let sandbox = Arc::new(LocalSandbox::new(folder.path(), Isolation::ANY, false).map_err(anyhow::Error::msg)?);
+    let sandbox = LocalSandbox::new(folder.path(), Isolation::ANY, &Toolchains::of_system());
+    let sandbox = Arc::new(sandbox.map_err(anyhow::Error::msg)?);
     let condition = Arc::new(Condition::default());
     let shared = Arc::clone(&condition);
     let app = move || {

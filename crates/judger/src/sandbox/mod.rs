@@ -27,6 +27,16 @@ pub trait Sandbox: Send + Sync {
     /// Checks that it answers and may be used, and deletes the files that nobody holds. Called every second.
     async fn check(&self) -> Result<(), SandboxError>;
 
+    /// The names of the protections that a test at the start has shown to work. Only the local sandbox has that test.
+    fn protections(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// The protections that this test has found missing, each with its fix.
+    fn warnings(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// What to tell the operator if its programs have the user id 0. `None` if that does no harm.
     fn warning_for_root(&self) -> Option<&'static str> {
         None

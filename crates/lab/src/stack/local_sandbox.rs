@@ -1,4 +1,4 @@
-//! Tries the local sandbox before a stack starts, and words the warning about it.
+//! Tries the local sandbox before a stack starts.
 
 use anyhow::anyhow;
 use clap::ValueEnum;
@@ -7,9 +7,11 @@ use judge_relay_judger::{Isolation, check_local_sandbox};
 use super::Variables;
 
 const ISOLATION: &str = "JUDGER_ISOLATION";
+const NO_ISOLATION: &str =
+    "WARNING: Programs run without isolation, with resource limits only. Submit only programs that you trust.";
 
-/// Sets `JUDGER_ISOLATION` to the first of its values, or else of `default`, that works here. Returns the warning for
-/// the operator, or none if the stack does not use the local sandbox.
+/// Sets `JUDGER_ISOLATION` to the first of its values, or else of `default`, that works here. Returns a warning if
+/// that is `none`. The judger logs which other protections are missing.
 pub fn choose(variables: &mut Variables, default: &[Isolation]) -> anyhow::Result<Option<String>> {
     if variables.get("HENG_BASE_URL").is_some() || variables.get("JUDGER_SANDBOX") != Some("local") {
         return Ok(None);
@@ -17,16 +19,7 @@ pub fn choose(variables: &mut Variables, default: &[Isolation]) -> anyhow::Resul
     let allowed = variables.get(ISOLATION).map(parse).transpose()?;
     let isolation = check_local_sandbox(allowed.as_deref().unwrap_or(default)).map_err(anyhow::Error::msg)?;
     variables.set(ISOLATION, isolation.to_string());
-    let mut warning = if isolation == Isolation::None {
-        "WARNING: Programs run without isolation, with resource limits only. Submit only programs that you trust."
-            .to_owned()
-    } else {
-        format!(
-            "The local sandbox ({isolation}) is not meant for hostile programs. For those, use a go-judge: --judge URL."
-        )
-    };
-    warning.extend(isolation.gaps().iter().map(|gap| format!("\n  - {gap}")));
-    Ok(Some(warning))
+    Ok((isolation == Isolation::None).then(|| NO_ISOLATION.to_owned()))
 }
 
 fn parse(list: &str) -> anyhow::Result<Vec<Isolation>> {

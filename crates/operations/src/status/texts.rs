@@ -116,7 +116,7 @@ crate::phrase::texts! {
     SandboxFails "Sandbox {} gets no jobs: {}"
     SandboxAdvice "Start or repair it. The judger uses it again by itself, and the others take its jobs meanwhile."
     SandboxWarns "Sandbox {} needs a change: {}"
-    SandboxWarningAdvice "It still gets jobs. docs/sandbox.md has the flags for go-judge."
+    SandboxWarningAdvice "It still gets jobs. docs/sandbox.md explains the set-up."
     LanguageFails "Sandbox {} cannot judge {}: {}"
     LanguageAdvice "Install the compiler on its host, and mount the folders that the compiler needs."
     JudgersDiffer "The replicas reach more than one judger"

@@ -153,7 +153,8 @@ impl SandboxState {
             slots,
             load,
             fault: self.fault.clone(),
-            warnings: self.warnings.clone(),
+            protections: self.runner.sandbox.protections(),
+            warnings: [self.runner.sandbox.warnings(), self.warnings.clone()].concat(),
             ..SandboxStatus::default()
         };
         for language in self.tests.keys().cloned() {

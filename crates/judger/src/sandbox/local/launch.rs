@@ -1,38 +1,121 @@
 //! What an isolation needs to start the watcher for one command.
 
-use std::io;
+use std::collections::BTreeSet;
+use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Stdio};
+use std::process::{self, Child, Stdio};
+use std::{fs, io};
 
-use crate::sandbox::{Limits, TASKS_MAX};
+use command_fds::CommandFdExt;
+
+use super::user::{self, User};
+use crate::sandbox::{Command, Limits, PROGRAM, TASKS_MAX};
 
 /// The working folder within [`Launch::folder`].
 pub const WORKING_FOLDER: &str = "w";
+/// The watcher's copy of [`Command::kept_file`] within [`Launch::folder`].
+pub const KEPT_COPY: &str = "kept";
+/// A compiler may write a program of this size, as in go-judge. Its own limit applies once it has ended.
+const COMPILER_FILE_BYTES: u64 = 256 << 20;
+/// The kernel's bounds are this much above the limits, so that a program exceeds its limit before a call fails.
+pub const MARGIN_BYTES: u64 = 8 << 20;
 
-/// Starts the watcher in a process group of its own, so that Ctrl-C drains the judger instead of ending the programs.
-/// The child's error output is a pipe with the report.
 pub trait Launcher: Send + Sync {
+    /// The child's error output is a pipe with the watcher's report.
     fn launch(&self, launch: Launch<'_>) -> io::Result<Child>;
 }
 
 pub struct Launch<'a> {
+    pub command: &'a Command<'a>,
+    pub limits: Limits,
     /// The command's own folder. It has the [`WORKING_FOLDER`], and a file for each descriptor, named by its number.
     pub folder: &'a Path,
     /// Those files of the folder that are hard links to cached files, by their relative paths.
     pub linked: Vec<PathBuf>,
-    /// Those files of the folder that the watcher opens for writing.
-    pub written: Vec<PathBuf>,
+    /// The cached files that the launcher must copy to these relative paths.
+    pub copied: Vec<(PathBuf, fs::File)>,
     pub stdin: Stdio,
-    pub stdout: Stdio,
-    pub environment: Vec<(&'a str, &'a str)>,
-    pub limits: Limits,
-    pub arguments: &'a [String],
+    /// `None` keeps the judger's user.
+    pub user: Option<User>,
+    /// The watcher's arguments.
+    options: Vec<String>,
+    inherited: Vec<OwnedFd>,
 }
 
-impl Launch<'_> {
-    pub fn watcher_arguments(&self) -> Vec<String> {
-        let Limits { cpu, wall, memory, stack, output } = self.limits;
-        let numbers = [cpu.as_millis() as u64, wall.as_millis() as u64, memory, output + 1, stack, TASKS_MAX];
-        numbers.iter().map(u64::to_string).chain(self.arguments.iter().cloned()).collect()
+impl<'a> Launch<'a> {
+    pub fn new(command: &'a Command<'a>, folder: &'a Path, user: Option<User>) -> Launch<'a> {
+        let mut limits = command.limits;
+        if command.kept_file == Some(PROGRAM) {
+            limits.output = limits.output.max(COMPILER_FILE_BYTES);
+        }
+        let mut options = vec![
+            format!("cpu_ms={}", limits.cpu.as_millis()),
+            format!("wall_ms={}", limits.wall.as_millis()),
+            format!("memory={}", limits.memory),
+            format!("output={}", limits.output),
+            format!("stack={}", limits.stack),
+            format!("tasks={TASKS_MAX}"),
+        ];
+        options.extend(command.kept_file.map(|name| format!("kept_name={name}")));
+        if let Some(user) = user {
+            options.extend([format!("user={}", user.id), format!("group={}", user::GROUP)]);
+        }
+        Launch {
+            command,
+            limits,
+            folder,
+            linked: Vec::new(),
+            copied: Vec::new(),
+            stdin: Stdio::null(),
+            user,
+            options,
+            inherited: Vec::new(),
+        }
+    }
+
+    /// The room for [`Command::kept_file`].
+    pub fn kept_bytes(&self) -> u64 {
+        self.command.kept_file.map_or(0, |_| self.limits.output)
+    }
+
+    pub fn environment(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.command.environment.iter().filter_map(|pair| pair.split_once('='))
+    }
+
+    /// The folders that the command's files need within its working folder, parents first.
+    pub fn subfolders(&self) -> BTreeSet<PathBuf> {
+        let parents = self.command.files.iter().flat_map(|(name, _)| Path::new(*name).ancestors().skip(1));
+        parents.filter(|path| path.file_name().is_some()).map(|path| Path::new(WORKING_FOLDER).join(path)).collect()
+    }
+
+    /// Keeps a file open in the child. Returns its descriptor's number there.
+    pub fn inherit(&mut self, file: impl Into<OwnedFd>) -> String {
+        let file = file.into();
+        let number = file.as_raw_fd().to_string();
+        self.inherited.push(file);
+        number
+    }
+
+    /// Gives the watcher an open file as the option with this name.
+    pub fn pass(&mut self, option: &str, file: impl Into<OwnedFd>) {
+        let number = self.inherit(file);
+        self.options.push(format!("{option}={number}"));
+    }
+
+    /// Makes the command's user the owner of a file.
+    pub fn owned(&self, file: impl Into<OwnedFd>) -> io::Result<OwnedFd> {
+        let file = file.into();
+        self.user.map_or(Ok(()), |user| user.own(&file))?;
+        Ok(file)
+    }
+
+    /// Completes a command line that ends with the watcher.
+    pub fn complete(self, watcher: &mut process::Command) {
+        watcher.args(self.options).arg("--").args(&self.command.arguments);
+        // bubblewrap holds its own descriptor 1 open, so a peer would not notice that the command has closed that one.
+        watcher.stdin(self.stdin).stdout(Stdio::null()).stderr(Stdio::piped()).preserved_fds(self.inherited);
+        // In a group of its own, so that Ctrl-C drains the judger instead of ending the programs.
+        watcher.process_group(0);
     }
 }

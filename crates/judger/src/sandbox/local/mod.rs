@@ -1,73 +1,59 @@
-//! The local sandbox: an [`Isolation`] hides the machine, and `watcher.c` applies the limits. Not for hostile programs.
+//! The local sandbox: an [`Isolation`] hides the machine, and the program in `watcher/` measures a command and ends it at
+//! a limit. Where the machine allows it, each [`Protection`] makes the kernel enforce a bound as well.
 
 mod bubblewrap;
+mod cgroup;
 mod isolation;
 mod launch;
+mod protections;
+mod report;
 mod restriction;
+mod running;
 mod setup;
 mod system_calls;
 mod toolchains;
+mod trial;
+mod user;
 
 use std::fs;
 use std::io::{self, PipeReader, PipeWriter};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Stdio};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use cgroup::{Cgroup, Cgroups};
 pub use isolation::Isolation;
-use launch::{Launch, Launcher, WORKING_FOLDER};
-use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use launch::{KEPT_COPY, Launch, Launcher, MARGIN_BYTES, WORKING_FOLDER};
+use protections::Protection;
+use report::Report;
+use running::{Resources, Running, Watcher};
 pub use setup::check_local_sandbox;
-use tempfile::TempDir;
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe::Receiver;
+pub use toolchains::{Probe, Toolchains};
+use user::User;
 use uuid::Uuid;
 
-use super::{
-    Beginning, Command, Descriptor, End, ErrorOutput, File, Limits, Outcome, PROGRAM, SIGXFSZ, Sandbox, SandboxError,
-};
+use super::{Beginning, Command, Descriptor, End, File, Outcome, SIGXFSZ, Sandbox, SandboxError};
 use crate::content::{Content, beginning_of, read_file};
 use crate::work_folder;
 
 /// The wait for the watcher's report beyond the wall limit.
 const REPORT_LIMIT: Duration = Duration::from_secs(30);
-/// A compiler may write files of this size, as in go-judge, and the size of its program decides. gcc would report the signal for a
-/// file that is too large as an internal error.
-const COMPILER_FILE_BYTES: u64 = 256 << 20;
-/// The mode of the sandbox's files. Commands get hard links to them.
-const READ_ONLY: u32 = 0o500;
+/// The most that the watcher saves of an error output.
+const SAVED_ERROR_BYTES: u64 = 256 << 10;
+/// The mode of the sandbox's files. Commands get hard links to them, and their folder keeps other users out.
+const READ_ONLY: u32 = 0o555;
 const WRITABLE: u32 = 0o700;
 
 pub struct LocalSandbox {
     /// Holds the files, each named by its id.
     folder: PathBuf,
     pub isolation: Isolation,
+    protections: Vec<Protection>,
+    cgroups: Option<Cgroups>,
     launcher: Box<dyn Launcher>,
-}
-
-/// A started command. Dropping it ends all its processes and deletes its folder.
-struct Running {
-    /// The watcher, or bubblewrap around it.
-    process: Child,
-    isolation: Isolation,
-    /// See [`Launch::folder`].
-    folder: TempDir,
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let id = Pid::from_child(&self.process);
-        if self.isolation == Isolation::Bubblewrap {
-            // The whole group, because the child of a bubblewrap that is just starting would wait for it forever.
-            kill_process_group(id, Signal::KILL).unwrap_or(());
-        } else {
-            // The watcher must live to end its descendants. If it is suspended, the wait must not hang.
-            kill_process(id, Signal::TERM).and_then(|()| kill_process(id, Signal::CONT)).unwrap_or(());
-        }
-        drop(self.process.wait());
-    }
 }
 
 /// The pipes from and to the other command.
@@ -80,6 +66,15 @@ struct Peer {
 impl Sandbox for LocalSandbox {
     async fn check(&self) -> Result<(), SandboxError> {
         Ok(())
+    }
+
+    fn protections(&self) -> Vec<String> {
+        let isolation = (self.isolation != Isolation::None).then(|| self.isolation.to_string());
+        isolation.into_iter().chain(self.protections.iter().map(|protection| protection.name().to_owned())).collect()
+    }
+
+    fn warnings(&self) -> Vec<String> {
+        protections::warnings(self.isolation, &self.protections)
     }
 
     async fn put(&self, content: &Content) -> Result<File, SandboxError> {
@@ -123,6 +118,10 @@ impl LocalSandbox {
     async fn run_pair(&self, first: &Command<'_>, second: &Command<'_>) -> Result<Vec<Outcome>, SandboxError> {
         let (from_first, to_second) = io::pipe()?;
         let (from_second, to_first) = io::pipe()?;
+        // The commands may have different users, and each may open both pipes again, as /dev/stdin and /dev/stdout.
+        for pipe in [&from_first, &from_second] {
+            drop(rustix::fs::fchmod(pipe, rustix::fs::Mode::from_raw_mode(0o666)).map_err(io::Error::from));
+        }
         let outcomes = tokio::try_join!(
             self.run_peer(first, Peer { input: from_second, output: to_second }),
             self.run_peer(second, Peer { input: from_first, output: to_first }),
@@ -141,85 +140,85 @@ impl LocalSandbox {
     fn start(&self, command: &Command<'_>, peer: Option<Peer>) -> Result<Running, SandboxError> {
         self.restore_watcher()?;
         let folder = tempfile::tempdir_in(&self.folder)?;
-        let is_compiler = command.kept_file == Some(PROGRAM);
-        let output = command.limits.output.max(if is_compiler { COMPILER_FILE_BYTES } else { 0 });
-        let mut launch = Launch {
-            folder: folder.path(),
-            linked: Vec::new(),
-            written: Vec::new(),
-            stdin: Stdio::null(),
-            stdout: Stdio::null(),
-            environment: command.environment.iter().filter_map(|pair| pair.split_once('=')).collect(),
-            limits: Limits { output, ..command.limits },
-            arguments: &command.arguments,
-        };
-        self.add_files(command, &mut launch)?;
-        self.add_descriptors(command, &mut launch)?;
+        let user = self.protections.contains(&Protection::OwnUser).then(User::random);
+        let mut launch = Launch::new(command, folder.path(), user);
+        self.add_files(&mut launch)?;
+        self.add_descriptors(&mut launch)?;
         if let Some(peer) = peer {
             launch.stdin = peer.input.into();
-            launch.stdout = peer.output.into();
+            launch.pass("1", peer.output);
         }
+        let cgroup = self.add_cgroup(&mut launch).map_err(cgroup_error)?;
         let process = self.launcher.launch(launch).map_err(|error| match error.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => SandboxError::WorkDiskFull,
             _ => SandboxError::Failed(format!("the sandbox cannot be started: {error}")),
         })?;
-        Ok(Running { process, isolation: self.isolation, folder })
+        let watcher = Watcher { process, isolation: self.isolation };
+        Ok(Running { watcher, resources: Resources::new(folder, cgroup) })
     }
 
-    fn add_files(&self, command: &Command<'_>, launch: &mut Launch<'_>) -> io::Result<()> {
+    fn add_files(&self, launch: &mut Launch<'_>) -> io::Result<()> {
         fs::create_dir(launch.folder.join(WORKING_FOLDER))?;
-        for (name, file) in &command.files {
-            let relative = Path::new(WORKING_FOLDER).join(name);
-            let path = launch.folder.join(&relative);
-            fs::create_dir_all(path.parent().unwrap_or(launch.folder))?;
-            if command.may_change_files {
-                fs::copy(self.path(file), &path)?;
-                fs::set_permissions(path, fs::Permissions::from_mode(WRITABLE))?;
+        for path in launch.subfolders() {
+            fs::create_dir(launch.folder.join(path))?;
+        }
+        for (name, file) in &launch.command.files {
+            let path = Path::new(WORKING_FOLDER).join(name);
+            if launch.command.may_change_files {
+                launch.copied.push((path, fs::File::open(self.path(file))?));
             } else {
-                fs::hard_link(self.path(file), path)?;
-                launch.linked.push(relative);
+                fs::hard_link(self.path(file), launch.folder.join(&path))?;
+                launch.linked.push(path);
             }
         }
         Ok(())
     }
 
-    /// The watcher inherits descriptors 0 and 1, and opens the others itself.
-    fn add_descriptors(&self, command: &Command<'_>, launch: &mut Launch<'_>) -> io::Result<()> {
-        for (number, descriptor) in command.descriptors.iter().enumerate() {
-            let name = PathBuf::from(number.to_string());
+    /// The watcher inherits the files to write, and opens those to read itself.
+    fn add_descriptors(&self, launch: &mut Launch<'_>) -> io::Result<()> {
+        for (number, descriptor) in launch.command.descriptors.iter().enumerate() {
+            let name = number.to_string();
             let path = launch.folder.join(&name);
             match descriptor {
                 Descriptor::Empty | Descriptor::Discard | Descriptor::Peer => {}
                 Descriptor::Read(file) => {
-                    // Under Landlock, /dev/stdin works only for a file in the command's folder.
                     fs::hard_link(self.path(file), &path)?;
-                    match number {
-                        0 => launch.stdin = fs::File::open(path)?.into(),
-                        _ => launch.linked.push(name),
-                    }
+                    launch.linked.push(name.into());
                 }
                 Descriptor::Output | Descriptor::Message(_) | Descriptor::ErrorOutput(_) => {
-                    let created = fs::File::create(path)?;
-                    match number {
-                        1 => launch.stdout = created.into(),
-                        _ => launch.written.push(name),
-                    }
+                    launch.pass(&name, launch.owned(fs::File::create(path)?)?);
                 }
             }
         }
         Ok(())
     }
 
+    /// A cgroup counts outputs on a tmpfs as memory, so its bound has room for them. The watcher applies the exact limit.
+    fn add_cgroup(&self, launch: &mut Launch<'_>) -> io::Result<Option<Cgroup>> {
+        let Some(cgroups) = &self.cgroups else { return Ok(None) };
+        let outputs = launch.command.limits.output + launch.kept_bytes();
+        let cgroup = cgroups.add(launch.limits.memory + outputs + MARGIN_BYTES)?;
+        for (name, file) in cgroup.watcher_files()? {
+            launch.pass(name, file);
+        }
+        Ok(Some(cgroup))
+    }
+
     async fn finish(&self, command: &Command<'_>, mut running: Running) -> Result<Outcome, SandboxError> {
         let mut report = Vec::new();
-        if let Some(stderr) = running.process.stderr.take() {
+        if let Some(stderr) = running.watcher.process.stderr.take() {
             Receiver::from_owned_fd(stderr.into())?.read_to_end(&mut report).await?;
         }
-        let mut outcome = read_report(&report, command.limits)?;
-        let mut has_too_much_output = outcome.end == End::Signalled(SIGXFSZ);
+        let kill = running.resources.cgroup.as_ref().map_or(Ok(None), Cgroup::memory_kill).map_err(cgroup_error)?;
+        self.collect(command, running.resources.folder(), Report::read(&report, command.limits, kill)?)
+    }
+
+    /// Adds what the command has written to its outcome.
+    fn collect(&self, command: &Command<'_>, folder: &Path, report: Report) -> Result<Outcome, SandboxError> {
+        let mut outcome = report.outcome;
+        let mut has_too_much_output = matches!(outcome.end, End::OutputLimit | End::Signalled(SIGXFSZ));
         let mut keep = |path: PathBuf| {
             let Some(metadata) = path.symlink_metadata().ok().filter(fs::Metadata::is_file) else { return Ok(None) };
-            // The size decides, because Python survives the signal.
             has_too_much_output |= metadata.len() > command.limits.output;
             let file = self.new_file();
             fs::rename(path, self.path(&file))?;
@@ -227,16 +226,18 @@ impl LocalSandbox {
             io::Result::Ok(Some(file))
         };
         for (number, descriptor) in command.descriptors.iter().enumerate() {
-            let written = running.folder.path().join(number.to_string());
+            let written = folder.join(number.to_string());
             match descriptor {
                 Descriptor::Output => outcome.output = Some(keep(written)?.ok_or(SandboxError::WorkFileGone)?),
                 Descriptor::Message(bytes) => {
+                    // The command may have changed the mode through its descriptor.
+                    fs::set_permissions(&written, fs::Permissions::from_mode(READ_ONLY))?;
                     let beginning = beginning_of(&written, *bytes as u64)?;
                     outcome.messages.push(String::from_utf8_lossy(&beginning).into_owned());
                 }
                 Descriptor::ErrorOutput(bytes) => {
-                    // The watcher bounds the size of this file.
-                    let kept = fs::read(written)?;
+                    let saved = beginning_of(&written, SAVED_ERROR_BYTES)?;
+                    let kept = [&saved[..], outcome.error_output.text.as_bytes()].concat();
                     outcome.error_output.text =
                         String::from_utf8_lossy(&kept[kept.len().saturating_sub(*bytes)..]).into();
                 }
@@ -244,39 +245,16 @@ impl LocalSandbox {
             }
         }
         if let Some(name) = command.kept_file {
-            outcome.kept_file = keep(running.folder.path().join(WORKING_FOLDER).join(name))?;
+            let working_folder = folder.join(WORKING_FOLDER);
+            // Without isolation, a program can lock or delete its working folder.
+            drop(fs::set_permissions(&working_folder, fs::Permissions::from_mode(WRITABLE)));
+            let path = if report.has_copied { folder.join(KEPT_COPY) } else { working_folder.join(name) };
+            outcome.kept_file = keep(path)?;
         }
         Ok(outcome.within_limits(has_too_much_output))
     }
 }
 
-/// Without a report, the text is an error of the watcher or of bubblewrap.
-fn read_report(bytes: &[u8], limits: Limits) -> Result<Outcome, SandboxError> {
-    let text = String::from_utf8_lossy(bytes);
-    let line = text.lines().last().unwrap_or("it was killed");
-    if let Some(why) = line.strip_prefix("cannot-start ") {
-        return Err(SandboxError::NotStarted(why.to_owned()));
-    }
-    let outcome = || {
-        let ["report", end, number, cpu, wall, memory] = line.split(' ').collect::<Vec<_>>()[..] else { return None };
-        let end = match end {
-            "exit" => End::Exited(number.parse().ok()?),
-            "cpu" => End::CpuLimit,
-            "wall" => End::WallLimit,
-            "memory" => End::MemoryLimit,
-            _ => End::Signalled(number.parse().ok()?),
-        };
-        Some(Outcome {
-            end,
-            cpu: Duration::from_micros(cpu.parse().ok()?),
-            wall: Duration::from_millis(wall.parse().ok()?),
-            memory: memory.parse().ok()?,
-            limits,
-            messages: Vec::new(),
-            error_output: ErrorOutput::default(),
-            output: None,
-            kept_file: None,
-        })
-    };
-    outcome().ok_or_else(|| SandboxError::Failed(format!("the sandbox failed: {line}")))
+fn cgroup_error(error: io::Error) -> SandboxError {
+    SandboxError::Failed(format!("the cgroup of a program cannot be used; restart judge-relay: {error}"))
 }

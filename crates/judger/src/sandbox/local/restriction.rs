@@ -3,9 +3,9 @@
 //! Landlock decides which files can be opened, and [`system_calls`] refuses what Landlock does not cover. The hard links
 //! to cached files are protected by their mode, which a program can neither change nor override.
 
-use std::os::unix::process::CommandExt;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command};
 use std::{fs, io, thread};
 
 use anyhow::ensure;
@@ -17,8 +17,8 @@ use rustix::thread::{CapabilitySet, CapabilitySets, capabilities, set_capabiliti
 use seccompiler::BpfProgram;
 
 use super::launch::{Launch, Launcher, WORKING_FOLDER};
-use super::system_calls;
 use super::toolchains::{Toolchains, in_etc};
+use super::{WRITABLE, system_calls, user};
 use crate::sandbox::PATH;
 
 /// An older kernel enforces the part of this that it knows.
@@ -58,7 +58,7 @@ impl Restriction {
         readable.extend(OPENSSL_SETTINGS.map(PathBuf::from));
         // Python would complain of a refused sitecustomize.py in each program's error output.
         readable.extend(in_etc("python").chain(in_etc("pypy")));
-        let rules = Rules { readable, filters: system_calls::filters()? };
+        let rules = Rules { readable, filters: system_calls::for_landlock()? };
         Ok(Restriction { rules: Some(rules), ..Restriction::limits_only(watcher, toolchains) })
     }
 }
@@ -66,14 +66,17 @@ impl Restriction {
 impl Launcher for Restriction {
     fn launch(&self, launch: Launch<'_>) -> io::Result<Child> {
         let folder = launch.folder;
-        fs::create_dir(folder.join(TEMPORARY_FOLDER))?;
+        prepare_folder(&launch)?;
+        // Root keeps the capability to read, because its work folder may lie below another user's home folder. A watcher
+        // that changes its user loses all capabilities then.
+        let needed = if launch.user.is_some() { user::CAPABILITIES } else { CapabilitySet::DAC_READ_SEARCH };
         let mut watcher = Command::new(&self.watcher);
-        watcher.args(launch.watcher_arguments()).current_dir(folder.join(WORKING_FOLDER));
+        watcher.current_dir(folder.join(WORKING_FOLDER));
         watcher.env_clear().env("PATH", &self.path).env("TMPDIR", folder.join(TEMPORARY_FOLDER));
-        watcher.envs(launch.environment);
-        watcher.stdin(launch.stdin).stdout(launch.stdout).stderr(Stdio::piped()).process_group(0);
+        watcher.envs(launch.environment());
+        launch.complete(&mut watcher);
         let restrict_and_spawn = || {
-            drop_privileges()?;
+            drop_privileges(needed)?;
             if let Some(rules) = &self.rules {
                 rules.enforce(folder).map_err(io::Error::other)?;
             }
@@ -86,9 +89,26 @@ impl Launcher for Restriction {
     }
 }
 
-/// Root keeps only the capability to read, because its work folder may lie below another user's home folder.
-fn drop_privileges() -> io::Result<()> {
-    let kept = capabilities(None)?.effective & CapabilitySet::DAC_READ_SEARCH;
+/// Adds the temporary folder and the copies, and opens the folders to the command's user.
+fn prepare_folder(launch: &Launch<'_>) -> io::Result<()> {
+    let folder = launch.folder;
+    fs::create_dir(folder.join(TEMPORARY_FOLDER))?;
+    for (path, cached) in &launch.copied {
+        let mut copy =
+            fs::File::options().write(true).create(true).truncate(true).mode(WRITABLE).open(folder.join(path))?;
+        io::copy(&mut &*cached, &mut copy)?;
+        launch.owned(copy)?;
+    }
+    let Some(owner) = launch.user else { return Ok(()) };
+    for path in launch.subfolders().into_iter().chain([WORKING_FOLDER, TEMPORARY_FOLDER].map(PathBuf::from)) {
+        owner.own(fs::File::open(folder.join(path))?)?;
+    }
+    // The command's folder, and the judger's around it.
+    folder.ancestors().take(2).try_for_each(user::allow_passage)
+}
+
+fn drop_privileges(needed: CapabilitySet) -> io::Result<()> {
+    let kept = capabilities(None)?.effective & needed;
     set_capabilities(None, CapabilitySets { effective: kept, permitted: kept, inheritable: CapabilitySet::empty() })?;
     Ok(set_no_new_privs(true)?)
 }
@@ -116,18 +136,15 @@ impl Rules {
     }
 }
 
-/// What Landlock cannot prevent on the running kernel.
+/// What Landlock cannot prevent on the running kernel, if programs have the judger's user.
 pub fn landlock_gaps() -> Vec<&'static str> {
     let required = || Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
-    let mut gaps = vec![
-        "A program can make most system calls, and so exploit a flaw of the kernel.",
-        "A program can see the command lines of other processes, and whether a file exists.",
-    ];
+    let mut gaps = Vec::new();
     if required().scope(Scope::Signal).is_err() {
-        gaps.push("A program can end this user's other processes, and so escape its limits. Linux 6.12 prevents that.");
+        gaps.push("a program can end this user's other processes, and so escape its limits; use Linux 6.12 or newer");
     }
     if required().handle_access(AccessFs::Truncate).is_err() {
-        gaps.push("A program can empty files that this user owns. Linux 6.2 prevents that.");
+        gaps.push("a program can empty files that this user owns; use Linux 6.2 or newer");
     }
     gaps
 }

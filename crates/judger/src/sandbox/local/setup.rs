@@ -1,33 +1,36 @@
 //! Prepares the local sandbox with the first isolation that works on this machine, or says why none does.
 
-use std::fs;
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::process;
+use std::{fs, process};
 
-use judge_relay_protocol::job;
-
-use super::bubblewrap::Bubblewrap;
-use super::launch::Launcher;
-use super::restriction::Restriction;
+use super::cgroup::Cgroups;
 use super::toolchains::Toolchains;
-use super::{Isolation, LocalSandbox, read_report};
-use crate::sandbox::{Command, Descriptor, SandboxError};
+use super::trial::Trial;
+use super::{Isolation, LocalSandbox, READ_ONLY};
+use crate::sandbox::SandboxError;
 use crate::work_folder::{self, WorkFolder};
 
-const WATCHER: &str = "watcher";
-const WATCHER_SOURCE: &str = include_str!("watcher.c");
-const TRIAL_LIMITS: job::Limits = job::Limits { cpu_ms: 10_000, memory_bytes: 1 << 30, output_bytes: 0 };
+pub const WATCHER: &str = "watcher";
+const WATCHER_SOURCES: [(&str, &str); 6] = [
+    ("main.c", include_str!("watcher/main.c")),
+    ("errors.h", include_str!("watcher/errors.h")),
+    ("files.h", include_str!("watcher/files.h")),
+    ("options.h", include_str!("watcher/options.h")),
+    ("processes.h", include_str!("watcher/processes.h")),
+    ("start.h", include_str!("watcher/start.h")),
+];
 
 /// The first of these isolations that works on this machine. The error names the causes and the fix. It blocks for a
-/// moment.
+/// moment. It also divides a delegated cgroup, so `up` must call it before it starts its parts.
 pub fn check_local_sandbox(isolations: &[Isolation]) -> Result<Isolation, String> {
     let folder = WorkFolder::new(&std::env::temp_dir()).map_err(|error| format!("no temporary folder: {error}"))?;
-    Ok(LocalSandbox::new(folder.path(), isolations, false)?.isolation)
+    Ok(LocalSandbox::new(folder.path(), isolations, &Toolchains::of_system())?.isolation)
 }
 
 impl LocalSandbox {
     /// Compiles the watcher into `folder`, and tries the isolations in their order.
-    pub fn new(folder: &Path, isolations: &[Isolation], with_rust: bool) -> Result<LocalSandbox, String> {
+    pub fn new(folder: &Path, isolations: &[Isolation], toolchains: &Toolchains) -> Result<LocalSandbox, String> {
         compile_watcher(folder)?;
         if let Err(error) = process::Command::new(folder.join(WATCHER)).output() {
             return Err(format!(
@@ -35,10 +38,11 @@ impl LocalSandbox {
                 folder.display()
             ));
         }
-        let toolchains = Toolchains::find(with_rust);
+        let cgroups = Cgroups::claim().inspect_err(|why| log::debug!("programs get no cgroup: {why:#}")).ok();
         let mut failures = Vec::new();
         for &isolation in isolations {
-            match LocalSandbox::try_isolation(folder, isolation, &toolchains) {
+            let trial = Trial { folder, isolation, toolchains, cgroups: cgroups.as_ref() };
+            match trial.best_sandbox() {
                 Ok(sandbox) => return Ok(sandbox),
                 Err(error) => failures.push(format!("{isolation}: {error}")),
             }
@@ -48,22 +52,6 @@ impl LocalSandbox {
              Linux 5.13 or newer with Landlock. If you trust every program, set JUDGER_ISOLATION=none",
             failures.join("; ")
         ))
-    }
-
-    /// Runs one command.
-    fn try_isolation(folder: &Path, isolation: Isolation, toolchains: &Toolchains) -> anyhow::Result<LocalSandbox> {
-        let watcher = folder.join(WATCHER);
-        let launcher: Box<dyn Launcher> = match isolation {
-            Isolation::Bubblewrap => Box::new(Bubblewrap::new(&watcher, toolchains)),
-            Isolation::Landlock => Box::new(Restriction::landlock(&watcher, toolchains)?),
-            Isolation::None => Box::new(Restriction::limits_only(&watcher, toolchains)),
-        };
-        let sandbox = LocalSandbox { folder: folder.to_owned(), isolation, launcher };
-        let command = Command::new(vec!["true".to_owned()], vec![Descriptor::Empty], TRIAL_LIMITS.into());
-        let mut running = sandbox.start(&command, None)?;
-        let report = running.process.stderr.take().map(std::io::read_to_string).transpose()?;
-        read_report(report.unwrap_or_default().as_bytes(), command.limits)?;
-        Ok(sandbox)
     }
 
     /// Compiles the watcher again if a cleaner of temporary files has deleted it.
@@ -78,8 +66,11 @@ impl LocalSandbox {
 
 /// A static watcher starts sooner, but not every system has the static C library.
 fn compile_watcher(folder: &Path) -> Result<(), String> {
-    let source = folder.join("watcher.c");
-    fs::write(&source, WATCHER_SOURCE).map_err(|error| format!("cannot write {}: {error}", source.display()))?;
+    let cannot_write = |error| format!("cannot write to {}: {error}", folder.display());
+    for (name, text) in WATCHER_SOURCES {
+        fs::write(folder.join(name), text).map_err(cannot_write)?;
+    }
+    let source = folder.join("main.c");
     let compile = |options: &[&str]| {
         let mut compiler = process::Command::new("cc");
         match compiler.args(options).arg("-o").arg(folder.join(WATCHER)).arg(&source).output() {
@@ -90,5 +81,6 @@ fn compile_watcher(folder: &Path) -> Result<(), String> {
     };
     compile(&["-static"]).or_else(|_| compile(&[])).map_err(|why| {
         format!("the local sandbox needs a C compiler, and cc fails: {why}. Install gcc; scripts/install does")
-    })
+    })?;
+    fs::set_permissions(folder.join(WATCHER), fs::Permissions::from_mode(READ_ONLY)).map_err(cannot_write)
 }

@@ -1,4 +1,7 @@
-//! The seccomp filters beside Landlock: system calls that reach other processes or files without opening a file.
+//! The seccomp filters. One hides parts of the kernel that programs do not need. Landlock needs two more, for the calls
+//! that reach other processes or files without opening a file.
+//!
+//! Each filter also ends a process that makes a call of another architecture, such as a 32-bit one.
 
 use std::collections::BTreeMap;
 
@@ -15,13 +18,27 @@ const FILE_SETATTR: c_long = 469;
 /// On x86-64, a kernel may offer each call a second time with this bit in its number.
 const X32_BIT: c_long = 0x4000_0000;
 
-/// These calls fail.
+/// These calls look as if the kernel lacked them, so libraries do without them.
+const HIDDEN: &[c_long] = &[
+    // Keys outlast a program, and all processes of a user share them.
+    libc::SYS_add_key,
+    libc::SYS_request_key,
+    libc::SYS_keyctl,
+    // Large parts of the kernel that have often had flaws. No filter sees what io_uring does.
+    libc::SYS_io_uring_setup,
+    libc::SYS_bpf,
+    libc::SYS_perf_event_open,
+    libc::SYS_userfaultfd,
+    // A filter cannot read the flags of this call. The C library then uses `clone`.
+    libc::SYS_clone3,
+];
+
+/// Under Landlock, these calls fail.
 const REFUSED: &[c_long] = &[
-    // The network and the stores' sockets. io_uring can make sockets too.
+    // The network and the stores' sockets.
     libc::SYS_socket,
     libc::SYS_connect,
-    libc::SYS_io_uring_setup,
-    // Memory, queues and keys that all processes of a user share. PostgreSQL has such memory.
+    // Memory and queues that all processes of a user share. PostgreSQL has such memory.
     libc::SYS_shmget,
     libc::SYS_shmat,
     libc::SYS_shmctl,
@@ -35,9 +52,6 @@ const REFUSED: &[c_long] = &[
     libc::SYS_msgctl,
     libc::SYS_mq_open,
     libc::SYS_mq_unlink,
-    libc::SYS_add_key,
-    libc::SYS_request_key,
-    libc::SYS_keyctl,
     // Root's way to a file without its path.
     libc::SYS_open_by_handle_at,
 ];
@@ -78,14 +92,42 @@ const IGNORED: &[c_long] = &[
 /// By system call, the arguments with which it is filtered. An empty list stands for any arguments.
 type Calls = BTreeMap<c_long, Vec<SeccompRule>>;
 
-pub fn filters() -> anyhow::Result<Vec<BpfProgram>> {
+/// The filter as the bytes that `bwrap --seccomp` reads.
+pub fn for_bubblewrap() -> anyhow::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    for instruction in hiding()? {
+        bytes.extend(instruction.code.to_ne_bytes());
+        bytes.extend([instruction.jt, instruction.jf]);
+        bytes.extend(instruction.k.to_ne_bytes());
+    }
+    Ok(bytes)
+}
+
+fn hiding() -> anyhow::Result<BpfProgram> {
+    let mut hidden = with_any_arguments(HIDDEN);
+    // In a user namespace of its own, a program could mount file systems without a size.
+    let new_user = libc::CLONE_NEWUSER as u64;
+    for call in [libc::SYS_clone, libc::SYS_unshare] {
+        hidden.insert(call, if_argument(0, SeccompCmpOp::MaskedEq(new_user), new_user)?);
+    }
+    // A network namespace does not cut off the host of a virtual machine.
+    hidden.insert(libc::SYS_socket, if_argument(0, SeccompCmpOp::Eq, libc::AF_VSOCK as u64)?);
+    // The limits of the watcher, which is process 1 under bubblewrap.
+    hidden.insert(libc::SYS_prlimit64, if_argument(0, SeccompCmpOp::Eq, 1)?);
+    // Blocks beyond the end of a file do not count as its size.
+    let keep_size = libc::FALLOC_FL_KEEP_SIZE as u64;
+    hidden.insert(libc::SYS_fallocate, if_argument(1, SeccompCmpOp::MaskedEq(keep_size), keep_size)?);
+    answering(hidden, libc::ENOSYS as u32)
+}
+
+pub fn for_landlock() -> anyhow::Result<Vec<BpfProgram>> {
     let mut refused = with_any_arguments(REFUSED);
     // The limits of another process.
     refused.insert(libc::SYS_prlimit64, if_argument(0, SeccompCmpOp::Ne, 0)?);
     // A datagram socket can send to any address, also if it is one of a pair. SOCK_RAW has the same bit.
     let datagram = libc::SOCK_DGRAM as u64;
     refused.insert(libc::SYS_socketpair, if_argument(1, SeccompCmpOp::MaskedEq(datagram), datagram)?);
-    Ok(vec![answering(refused, libc::EACCES as u32)?, answering(with_any_arguments(IGNORED), 0)?])
+    Ok(vec![hiding()?, answering(refused, libc::EACCES as u32)?, answering(with_any_arguments(IGNORED), 0)?])
 }
 
 fn with_any_arguments(calls: &[c_long]) -> Calls {

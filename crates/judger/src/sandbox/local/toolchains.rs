@@ -11,12 +11,24 @@ pub struct Toolchains {
     pub system: Vec<PathBuf>,
     /// The toolchain of rustup, which is in a home folder.
     pub rust: Option<PathBuf>,
+    pub probes: Vec<Probe>,
+}
+
+/// A quick command that prints the same text whenever one toolchain is within reach, such as its version.
+pub struct Probe {
+    pub arguments: Vec<String>,
+    /// `NAME=value`.
+    pub environment: Vec<String>,
 }
 
 impl Toolchains {
-    pub fn find(with_rust: bool) -> Toolchains {
+    pub fn find(with_rust: bool, probes: Vec<Probe>) -> Toolchains {
         let system = SYSTEM.into_iter().map(PathBuf::from).chain(in_etc("java")).collect();
-        Toolchains { system, rust: with_rust.then(rust_toolchain).flatten() }
+        Toolchains { system, rust: with_rust.then(rust_toolchain).flatten(), probes }
+    }
+
+    pub fn of_system() -> Toolchains {
+        Toolchains::find(false, Vec::new())
     }
 }
 

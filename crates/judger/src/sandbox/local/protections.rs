@@ -1,0 +1,82 @@
+//! The protections of the local sandbox that depend on the machine, and what to tell the operator of missing ones.
+
+use std::path::Path;
+
+use rustix::process::{Resource, getrlimit};
+
+use super::{Isolation, restriction, user};
+
+/// The largest memory limit, which is also a program's stack.
+const STACK_BYTES_MAX: u64 = 2 << 30;
+
+const NO_ISOLATION: &str = "programs run without isolation, so they can read and change this user's files and use the \
+    network; install bubblewrap, allow user namespaces, and unset JUDGER_ISOLATION";
+const ONLY_LANDLOCK: &str = "under Landlock, programs see the command lines of other processes and can fill the disk; \
+    install bubblewrap and allow user namespaces";
+const ROOT: &str = "programs run as root, because another user cannot be set or cannot reach a toolchain or the work \
+    folder; install the toolchains for all users, and start judge-relay as an ordinary user";
+const NO_FILE_LIMIT: &str =
+    "a program's files can exceed its memory limit between two measurements; install bubblewrap 0.7 or newer";
+const NO_FILTER: &str = "programs can make any system call; use a kernel with seccomp, and 64-bit toolchains";
+const NO_PROCESS_LIMIT: &str = "a program can start any number of processes between two measurements; use the systemd \
+    unit, or bubblewrap on Linux 5.14 or newer";
+const NO_CGROUP: &str = "without a cgroup, a program can take memory that the rest of the machine needs; use cgroup v2 \
+    and deploy/judge-relay.service, which has Delegate=yes";
+const NO_CHILDREN: &str = "a program's child processes are not measured; use a kernel with CONFIG_PROC_CHILDREN";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Protection {
+    /// Each command has a user of its own. Only root can do that.
+    OwnUser,
+    ReadOnlyInput,
+    SystemCallFilter,
+    /// The kernel bounds the size of each folder.
+    FileLimit,
+    /// The kernel refuses too many processes.
+    ProcessLimit,
+    Cgroup,
+}
+
+impl Protection {
+    /// The name in the status.
+    pub fn name(self) -> &'static str {
+        match self {
+            Protection::OwnUser => "own_user",
+            Protection::ReadOnlyInput => "read_only_input",
+            Protection::SystemCallFilter => "system_call_filter",
+            Protection::FileLimit => "file_limit",
+            Protection::ProcessLimit => "process_limit",
+            Protection::Cgroup => "cgroup",
+        }
+    }
+}
+
+/// What is missing on this machine, each with its fix.
+pub fn warnings(isolation: Isolation, protections: &[Protection]) -> Vec<String> {
+    let lacks = |protection| !protections.contains(&protection);
+    let is_bubblewrap = isolation == Isolation::Bubblewrap;
+    let conditions = [
+        (isolation == Isolation::None, NO_ISOLATION),
+        (isolation == Isolation::Landlock, ONLY_LANDLOCK),
+        (isolation != Isolation::None && user::is_root() && lacks(Protection::OwnUser), ROOT),
+        (is_bubblewrap && lacks(Protection::FileLimit) && lacks(Protection::Cgroup), NO_FILE_LIMIT),
+        (is_bubblewrap && lacks(Protection::SystemCallFilter), NO_FILTER),
+        (lacks(Protection::ProcessLimit), NO_PROCESS_LIMIT),
+        (lacks(Protection::Cgroup), NO_CGROUP),
+        (lacks(Protection::Cgroup) && !Path::new("/proc/thread-self/children").exists(), NO_CHILDREN),
+    ];
+    let mut warnings: Vec<&str> = conditions.into_iter().filter_map(|(holds, text)| holds.then_some(text)).collect();
+    if isolation == Isolation::Landlock && lacks(Protection::OwnUser) {
+        warnings.extend(restriction::landlock_gaps());
+    }
+    warnings.into_iter().map(str::to_owned).chain(low_stack()).collect()
+}
+
+fn low_stack() -> Option<String> {
+    let bytes = getrlimit(Resource::Stack).maximum.filter(|bytes| *bytes < STACK_BYTES_MAX)?;
+    Some(format!(
+        "programs get a stack of at most {} MiB, so deep recursion may crash; raise the hard limit that `ulimit -Hs` \
+         shows, or set LimitSTACK=8M:infinity in the unit",
+        bytes >> 20
+    ))
+}

@@ -1,0 +1,122 @@
+//! Finds the protections that work on this machine, by running commands with them.
+
+use std::path::Path;
+use std::{fs, io};
+
+use anyhow::ensure;
+use judge_relay_protocol::job;
+
+use super::bubblewrap::Bubblewrap;
+use super::cgroup::Cgroups;
+use super::launch::Launcher;
+use super::protections::Protection;
+use super::report::Report;
+use super::restriction::Restriction;
+use super::setup::WATCHER;
+use super::toolchains::{Probe, Toolchains};
+use super::user::{self, User};
+use super::{Isolation, LocalSandbox};
+use crate::sandbox::{Command, Descriptor, End, TASKS_MAX};
+
+const LIMITS: job::Limits = job::Limits { cpu_ms: 10_000, memory_bytes: 1 << 30, output_bytes: 1 << 20 };
+/// Writes a file by its whole path, and prints its resource limits.
+const SHOW_SETUP: &str = r#": >"${TMPDIR:-/tmp}/file" && cat /proc/self/limits"#;
+
+pub struct Trial<'a> {
+    pub folder: &'a Path,
+    pub isolation: Isolation,
+    pub toolchains: &'a Toolchains,
+    pub cgroups: Option<&'a Cgroups>,
+}
+
+impl Trial<'_> {
+    /// The sandbox with each protection that works and loses no toolchain. Fails if the isolation itself does not work.
+    pub fn best_sandbox(&self) -> anyhow::Result<LocalSandbox> {
+        let mut best = self.sandbox_with(&[])?;
+        let versions = self.versions(&best);
+        let try_with = |protections: &[Protection]| {
+            let sandbox = self.sandbox_with(protections)?;
+            ensure!(self.versions(&sandbox) == versions, "a toolchain would not work");
+            Ok(sandbox)
+        };
+        let candidates = self.candidates();
+        if let Ok(sandbox) = try_with(&candidates) {
+            return Ok(sandbox);
+        }
+        let mut working = Vec::new();
+        for candidate in candidates {
+            working.push(candidate);
+            match try_with(&working) {
+                Ok(sandbox) => best = sandbox,
+                Err(error) => {
+                    log::info!("the local sandbox does without {}: {error}", candidate.name());
+                    working.pop();
+                }
+            }
+        }
+        Ok(best)
+    }
+
+    /// The protections that must be asked for.
+    fn candidates(&self) -> Vec<Protection> {
+        let mut candidates = Vec::new();
+        if self.isolation != Isolation::None && User::can_change() {
+            candidates.push(Protection::OwnUser);
+        }
+        if self.isolation == Isolation::Bubblewrap {
+            candidates.extend([Protection::SystemCallFilter, Protection::FileLimit]);
+        }
+        candidates.extend(self.cgroups.map(|_| Protection::Cgroup));
+        candidates
+    }
+
+    /// Runs one command, which also shows the protections that follow from those asked for.
+    fn sandbox_with(&self, requested: &[Protection]) -> anyhow::Result<LocalSandbox> {
+        let watcher = self.folder.join(WATCHER);
+        let mut protections = requested.to_vec();
+        let launcher: Box<dyn Launcher> = match self.isolation {
+            Isolation::Bubblewrap => {
+                protections.push(Protection::ReadOnlyInput);
+                Box::new(Bubblewrap::new(&watcher, self.toolchains, requested)?)
+            }
+            Isolation::Landlock => {
+                protections.extend([Protection::SystemCallFilter, Protection::ReadOnlyInput]);
+                Box::new(Restriction::landlock(&watcher, self.toolchains)?)
+            }
+            Isolation::None => Box::new(Restriction::limits_only(&watcher, self.toolchains)),
+        };
+        let cgroups = self.cgroups.filter(|_| requested.contains(&Protection::Cgroup)).cloned();
+        let folder = self.folder.to_owned();
+        let mut sandbox = LocalSandbox { folder, isolation: self.isolation, protections, cgroups, launcher };
+        let arguments = ["sh", "-c", SHOW_SETUP].map(str::to_owned).to_vec();
+        let limits = output_of(&sandbox, &Probe { arguments, environment: Vec::new() })?;
+        // The kernel does not apply this resource limit to root.
+        let stays_root = user::is_root() && !requested.contains(&Protection::OwnUser);
+        if sandbox.cgroups.is_some() || (!stays_root && process_limit(&limits) == Some(TASKS_MAX + 1)) {
+            sandbox.protections.push(Protection::ProcessLimit);
+        }
+        Ok(sandbox)
+    }
+
+    fn versions(&self, sandbox: &LocalSandbox) -> Vec<Option<String>> {
+        self.toolchains.probes.iter().map(|probe| output_of(sandbox, probe).ok()).collect()
+    }
+}
+
+/// `limits` is the text of `/proc/self/limits`. The limit includes the watcher.
+fn process_limit(limits: &str) -> Option<u64> {
+    limits.split_once("Max processes")?.1.split_whitespace().next()?.parse().ok()
+}
+
+/// Blocks until the command has ended.
+fn output_of(sandbox: &LocalSandbox, probe: &Probe) -> anyhow::Result<String> {
+    let command = Command {
+        environment: &probe.environment,
+        ..Command::new(probe.arguments.clone(), vec![Descriptor::Empty, Descriptor::Output], LIMITS.into())
+    };
+    let mut running = sandbox.start(&command, None)?;
+    let report = running.watcher.process.stderr.take().map(io::read_to_string).transpose()?;
+    let end = Report::read(report.unwrap_or_default().as_bytes(), command.limits, None)?.outcome.end;
+    ensure!(end == End::Exited(0), "a test command {end}");
+    Ok(fs::read_to_string(running.resources.folder().join("1"))?)
+}

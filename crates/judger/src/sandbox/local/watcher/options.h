@@ -1,0 +1,76 @@
+/* The watcher's arguments. launch.rs writes them. */
+
+typedef long long number;
+
+/* A number or descriptor that is not given is -1. */
+static struct {
+    number cpu_ms, wall_ms, memory, output, stack, tasks;
+    /* The ids that root changes to. */
+    number user, group;
+    /* By the command's descriptor, the file or pipe that it writes to. */
+    int written[5];
+    /* The name of the output file in the working folder, or NULL. */
+    const char *kept_name;
+    /* Gets a copy of that file, if the working folder ends with the sandbox. */
+    int kept_copy;
+    /* Files of the command's cgroup. */
+    int cgroup_procs, cpu_stat, memory_stat;
+    char **command;
+} options;
+
+/* The watcher's own descriptors begin here, so that the command's can be set without closing one. */
+enum { FIRST_OWN_DESCRIPTOR = 10 };
+
+static number larger(number first, number second) { return first > second ? first : second; }
+
+static int make_own(int descriptor) {
+    int moved = fcntl(descriptor, F_DUPFD_CLOEXEC, FIRST_OWN_DESCRIPTOR);
+    close(descriptor);
+    return moved;
+}
+
+static int own_pipe(int ends[2]) {
+    if (pipe(ends)) return -1;
+    ends[0] = make_own(ends[0]);
+    ends[1] = make_own(ends[1]);
+    return 0;
+}
+
+static const char *text_option(char **arguments, const char *name) {
+    size_t length = strlen(name);
+    for (; arguments < options.command; arguments++) {
+        if (!strncmp(*arguments, name, length) && (*arguments)[length] == '=') return *arguments + length + 1;
+    }
+    return NULL;
+}
+
+static number number_option(char **arguments, const char *name) {
+    const char *text = text_option(arguments, name);
+    return text ? atoll(text) : -1;
+}
+
+/* Returns whether there is a command. */
+static int read_options(char **arguments) {
+    char **separator = arguments;
+    while (*separator && strcmp(*separator, "--")) separator++;
+    if (!separator[0] || !separator[1]) return 0;
+    options.command = separator + 1;
+    options.cpu_ms = number_option(arguments, "cpu_ms");
+    options.wall_ms = number_option(arguments, "wall_ms");
+    options.memory = number_option(arguments, "memory");
+    options.output = number_option(arguments, "output");
+    options.stack = number_option(arguments, "stack");
+    options.tasks = number_option(arguments, "tasks");
+    options.user = number_option(arguments, "user");
+    options.group = number_option(arguments, "group");
+    options.kept_name = text_option(arguments, "kept_name");
+    options.kept_copy = make_own(number_option(arguments, "kept_copy"));
+    options.cgroup_procs = make_own(number_option(arguments, "cgroup.procs"));
+    options.cpu_stat = make_own(number_option(arguments, "cpu.stat"));
+    options.memory_stat = make_own(number_option(arguments, "memory.stat"));
+    for (int descriptor = 0; descriptor < 5; descriptor++) {
+        char name[] = {'0' + descriptor, 0};
+        options.written[descriptor] = make_own(number_option(arguments, name));
+    }
+    return 1;
+}
