@@ -17,7 +17,8 @@ use crate::sandbox::{Command, End, File, Outcome, SandboxError};
 /// The file in which an interactor records the dialogue for the check that follows.
 const RECORD: &str = "judge-relay-record";
 /// Runs its arguments, and then keeps the pipes open until the other side ends.
-const KEEP_OPEN: &str = r#""$@"; cat >/dev/null; exit"#;
+const KEEP_OPEN: &str =
+    concat!(r#"run_jury() { exec "$@"; };"#, include_str!("hold_output.sh"), "cat >/dev/null; exit");
 /// An interactor that only waits ends within this time after the user's program.
 const REACTION_TIME: Duration = Duration::from_millis(500);
 /// A program that crashes by itself does so within this time, plus twice the time of its first dialogue.

@@ -20,15 +20,17 @@ const FEEDBACK_FOLDER: &str = "./";
 /// both pipes open meanwhile, so the program cannot fail because the validator has left. A program that ends within 0.1 s counts as
 /// the first, which gives a wrong answer followed by a crash the same kind each time. `dd` then finds the end of the input without
 /// waiting, so a busy host cannot hide it.
-const WRAPPER: &str = r#"
-"$@" 3>&- 4>&-
-code=$?
+const WRAPPER: &str = concat!(
+    r#"run_jury() { exec "$@" 3>&- 4>&-; };"#,
+    include_str!("hold_output.sh"),
+    r#"
 [ -s judgemessage.txt ] && head -c 1024 judgemessage.txt >&3
 if [ $code = 43 ]; then
     timeout 0.1 cat >/dev/null
     [ "$(dd iflag=nonblock count=1 2>/dev/null && echo end)" = end ] || echo running >&4
 fi
-exit $code"#;
+exit $code"#
+);
 
 pub fn command<'a>(
     validator: &'a Executable<'_>,

@@ -21,6 +21,7 @@ const CLASS_OPTION: &str = "className";
 const OWN_PIPES: &str = include_str!("own_pipes.bash");
 /// A source with one of these texts runs under [`OWN_PIPES`].
 const STREAM_PATHS: [&str; 3] = ["/dev/std", "/dev/fd/", "/proc/self/fd/"];
+const OUTPUT_PATHS: [&str; 2] = ["/dev/stdout", "/fd/1"];
 
 /// How one program is compiled and run.
 #[derive(Clone)]
@@ -83,6 +84,7 @@ impl<'a> Request<'a> {
         let mut run = Vec::new();
         if STREAM_PATHS.iter().any(|path| self.text.contains(path)) {
             run.extend(["bash", "-c", OWN_PIPES, "bash"].map(str::to_owned));
+            run.push(OUTPUT_PATHS.iter().any(|path| self.text.contains(path)).to_string());
         }
         run.extend(placeholders.fill_all(&table.run));
         // Interpreters skip a byte order mark themselves, and in plain text it is a part of the output.
