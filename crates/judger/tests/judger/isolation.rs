@@ -1,4 +1,4 @@
-//! Each isolation that this machine offers gives the same verdicts, and keeps a careless program from doing harm.
+//! Each isolation that this machine offers keeps a careless program from doing harm.
 
 use std::fs;
 use std::net::TcpListener;
@@ -14,7 +14,7 @@ use crate::scheduling::withdraw;
 use crate::typed::{CPU, job, jury, obeying, three};
 
 #[expect(clippy::print_stdout, reason = "the output of a failed test must name the isolation")]
-fn rigs(isolations: &[Isolation], languages: &str) -> impl Iterator<Item = Rig> {
+pub fn rigs(isolations: &[Isolation], languages: &str) -> impl Iterator<Item = Rig> {
     let offered = isolations.iter().filter(|isolation| check_local_sandbox(&[**isolation]).is_ok());
     offered.map(|isolation| {
         println!("isolation: {isolation}");
@@ -28,23 +28,83 @@ pub fn is_running(marker: &str) -> bool {
 }
 
 #[test]
-fn verdicts_are_the_same() {
-    let table = [
-        ("print(3)", "Accepted"),
-        ("open('/dev/stdin').read(); open('/dev/stdout', 'w').write('3')", "Accepted"),
-        ("import shutil; os.mkdir('a'); shutil.copy('src.py', 'b'); shutil.move('b', 'a'); print(3)", "Accepted"),
-        ("print(4)", "WrongAnswer"),
-        ("os.kill(0, 15)", "RuntimeError"),
-        ("open('src.py', 'w'); print(3)", "RuntimeError"),
-        ("numbers = [1] * 30_000_000", "MemoryLimitExceeded"),
-        ("os.fork(); numbers = [1] * 6_000_000; time.sleep(99)", "MemoryLimitExceeded"),
-        ("while True: print('a' * 9999)", "OutpuLimitExceeded"),
-    ];
+fn a_validator_writes_its_message() {
     let validator = jury("icpc", "import sys; open(sys.argv[3] + 'judgemessage.txt', 'x').write('odd'); exit(43)");
-    for rig in rigs(Isolation::ANY, "c,python") {
-        rig.expect(&obeying(&table.map(|row| (row.0, "3"))), &table.map(|row| row.1).join(" "));
-        rig.expect(&with(job("c", "int main() { for (;;); }", &[("", "")]), CPU, 100), "TimeLimitExceeded");
+    for rig in rigs(Isolation::ANY, "python") {
         rig.expect_message(&with(three("print(3)"), "/check", json!({"checker": validator})), "WrongAnswer", "odd");
+    }
+}
+
+#[test]
+fn a_checker_without_tmp_rejects_nobody() {
+    let checker = jury("testlib", "open('/tmp/judge-relay-notes', 'w')");
+    for rig in rigs(&[Isolation::Landlock], "python") {
+        rig.expect(&with(three("print(3)"), "/check", json!({"checker": checker})), "SystemRuntimeError");
+    }
+}
+
+/// A Python expression that reads the program's own set-up, and is true if the protection is in place.
+fn evidence(protection: &str) -> &'static str {
+    match protection {
+        "bubblewrap" => "os.getppid() == 1 and (os.getuid() != 0 or os.statvfs('/proc').f_flag & os.ST_RDONLY)",
+        "landlock" => "'NoNewPrivs:\\t1' in status",
+        "own_user" => "min(os.getresuid()) > 65535 and not os.getgroups() and 'CapPrm:\\t' + '0' * 16 in status",
+        "read_only_input" => "not os.access('/proc/self/' + 'fd/0', os.W_OK, effective_ids=True)",
+        "system_call_filter" => "'Seccomp:\\t2' in status",
+        "file_limit" => "all(shutil.disk_usage(path).total < 80 << 20 for path in ['.', '/tmp', '/dev/shm'])",
+        "process_limit" => "resource.getrlimit(resource.RLIMIT_NPROC) == (129, 129) or in_cgroup",
+        "cgroup" => "in_cgroup",
+        other => panic!("unknown protection {other}"),
+    }
+}
+
+#[test]
+fn listed_protections_are_in_place() {
+    let source = "import os, resource, shutil\n\
+                  status = open('/proc/self/status').read()\n\
+                  in_cgroup = 'judge-relay-programs' in open('/proc/self/cgroup').read()\n\
+                  print(bool(eval(input())))";
+    for rig in rigs(Isolation::DEFAULT, "python") {
+        let status = rig.status().sandboxes.remove(0);
+        let cases: Vec<_> = status.protections.iter().map(|name| (evidence(name), "True")).collect();
+        rig.expect(&job("python", source, &cases), &vec!["Accepted"; cases.len()].join(" "));
+
+        let has = |name: &str| status.protections.iter().any(|listed| listed == name);
+        let warns = |text| status.warnings.iter().any(|warning| warning.contains(text));
+        assert!(has("system_call_filter") && has("read_only_input"), "{status:?}");
+        assert_eq!(warns("Delegate=yes"), !has("cgroup"));
+        assert_eq!(warns("any number of processes"), !has("process_limit"));
+        assert_eq!(warns("run as root"), rustix::process::geteuid().is_root() && !has("own_user"));
+    }
+}
+
+#[test]
+fn a_private_toolchain_is_kept() {
+    let languages = tempfile::NamedTempFile::new().unwrap();
+    let only_for_us =
+        format!("[plaintext]\nversion = ['sh', '-c', 'id -u | grep -x {}']", rustix::process::geteuid().as_raw());
+    fs::write(&languages, only_for_us).unwrap();
+    let rig = Rig::new(Sandbox::Local, "plaintext", &["--languages", languages.path().to_str().unwrap()]);
+    assert_eq!(rig.status().languages[0].versions, [rustix::process::geteuid().as_raw().to_string()]);
+}
+
+#[test]
+fn mapped_input_is_not_memory() {
+    let source = "#include <stdio.h>\n#include <sys/mman.h>\n#include <unistd.h>\n\
+                  int main() { mmap(0, 7 << 20, PROT_READ, MAP_SHARED | MAP_POPULATE, 0, 0); usleep(50000); }";
+    let maps = with(job("c", source, &[(&"1".repeat(7 << 20), "")]), "/program/limits/memory_bytes", 6 << 20);
+    Rig::new(Sandbox::Local, "c", &[]).expect(&maps, "Accepted");
+}
+
+#[test]
+fn own_files_cannot_fail_the_sandbox() {
+    let mistakes = [
+        ("os.write(os.open('out', os.O_WRONLY | os.O_CREAT, 0), b'3')", "3"),
+        ("open('out', 'w').write('3'); os.chmod('.', 0)", "3"),
+        ("os.mkdir('out', 0o300); open('out/a', 'w'); print(3)", "3"),
+    ];
+    for rig in rigs(Isolation::ANY, "python") {
+        rig.expect(&with(obeying(&mistakes), "/named_files/output", "out"), "Accepted Accepted Accepted");
     }
 }
 
@@ -66,6 +126,8 @@ fn the_machine_is_out_of_reach() {
         format!("import socket; socket.socket(socket.AF_UNIX).connect({socket:?})"),
         format!("import socket; socket.socket().connect(('127.0.0.1', {}))", server.local_addr().unwrap().port()),
         "os.chmod('src.py', 0o700); open('src.py', 'w')".to_owned(),
+        "os.chmod(0, 0o700); open('/dev/' + 'stdin', 'w')".to_owned(),
+        "open('/dev/nul', 'w')".to_owned(),
     ];
     let source = "import os\ntry: exec(input())\nexcept OSError: print('refused')";
     let cases = mistakes.each_ref().map(|mistake| (mistake.as_str(), "refused"));

@@ -2,6 +2,7 @@
 #![allow(clippy::panic, clippy::expect_used, clippy::unwrap_used, reason = "all of it is tests")]
 
 mod confirmation;
+mod contract;
 mod downloads;
 mod explanations;
 mod harness;

@@ -1,0 +1,108 @@
+//! The table of programs in `scripts/programs.toml` gets the same verdicts in every sandbox.
+
+use std::collections::BTreeMap;
+
+use judge_relay_judger::Isolation;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::harness::{Rig, Sandbox, kinds_of, with};
+use crate::isolation::rigs;
+use crate::typed::{CPU, job, jury};
+
+const TABLE: &str = include_str!("../../../../scripts/programs.toml");
+const QUICK: &str = "c,python,plaintext";
+const OTHERS: &str = "cpp,go,java,javascript,pypy";
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Row {
+    source: String,
+    verdict: Option<String>,
+    lines: Option<usize>,
+    time_limit_ms: Option<u64>,
+    files: Option<String>,
+    interactor: Option<String>,
+    convention: Option<String>,
+    #[serde(default)]
+    except: Vec<String>,
+}
+
+impl Row {
+    fn job(&self, language: &str) -> Value {
+        let answer = "42\n".repeat(self.lines.unwrap_or(1));
+        let mut job = job(language, &self.source, &[("14\n", &answer)]);
+        job["program"]["limits"]["output_bytes"] = json!(8 << 20);
+        if let Some(name) = &self.files {
+            job["named_files"] = json!({"input": format!("{name}.in"), "output": format!("{name}.out")});
+        }
+        if let Some(source) = &self.interactor {
+            job["interactor"] = jury(self.convention.as_ref().unwrap(), source);
+            job["check"] = json!("none");
+        }
+        with(job, CPU, self.time_limit_ms.unwrap_or(10_000))
+    }
+
+    fn kind(&self) -> &str {
+        match self.verdict.as_deref() {
+            None => "Accepted",
+            Some("wrong_answer") => "WrongAnswer",
+            Some("runtime_error") => "RuntimeError",
+            Some("time_limit_exceeded") => "TimeLimitExceeded",
+            Some("memory_limit_exceeded") => "MemoryLimitExceeded",
+            Some("output_limit_exceeded") => "OutpuLimitExceeded",
+            Some(other) => panic!("unknown verdict {other}"),
+        }
+    }
+}
+
+/// Judges the programs in these languages, apart from the exceptions for these sandboxes.
+fn check(rig: &Rig, languages: &str, sandboxes: &[String]) {
+    let table: BTreeMap<String, BTreeMap<String, Row>> = toml::from_str(TABLE).unwrap();
+    let is_stack_capped = rustix::process::getrlimit(rustix::process::Resource::Stack).maximum.is_some();
+    let mut jobs = Vec::new();
+    for language in languages.split(',') {
+        for (name, row) in &table[language] {
+            let is_excepted = row.except.iter().any(|sandbox| sandboxes.contains(sandbox));
+            if is_excepted || (is_stack_capped && name == "raises_its_stack") {
+                continue;
+            }
+            jobs.push((format!("{language}.{name}"), row.kind(), rig.submit(&row.job(language))));
+        }
+    }
+    let mut wrong = Vec::new();
+    for (name, kind, job) in jobs {
+        let result = rig.result(job);
+        if kinds_of(&result) != kind {
+            wrong.push(format!("{name} must get {kind}: {:.1500}", result.to_string()));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+fn check_local(rig: &Rig, languages: &str) {
+    check(rig, languages, &rig.status().sandboxes[0].protections);
+}
+
+#[test]
+fn holds_in_the_default_sandbox() {
+    check_local(&Rig::new(Sandbox::Local, QUICK, &[]), QUICK);
+}
+
+#[test]
+#[ignore = "slow"]
+fn holds_in_each_isolation() {
+    // A Rust in root's home folder can change the programs' user.
+    for languages in [&format!("{QUICK},{OTHERS}"), "rust"] {
+        rigs(Isolation::ANY, languages).for_each(|rig| check_local(&rig, languages));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn holds_in_go_judge() {
+    let languages = format!("{QUICK},{OTHERS}");
+    // The stand-in has the exceptions of the isolation below it too.
+    let isolation = judge_relay_judger::check_local_sandbox(Isolation::ANY).unwrap();
+    check(&Rig::new(Sandbox::GoJudge, &languages, &[]), &languages, &["go-judge".to_owned(), isolation.to_string()]);
+}
