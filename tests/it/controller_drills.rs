@@ -25,13 +25,13 @@ fn a_contest_submission_overtakes_a_rejudge_with_two_replicas() {
 
 #[test]
 #[ignore = "slow"]
-fn judgers_that_download_test_data_stay_busy() {
+fn nothing_is_lost_during_downloads() {
     short("priority", "8-judgers-downloads", 100);
 }
 
 #[test]
 #[ignore = "slow"]
-fn judgers_that_download_test_data_stay_busy_with_the_observer_key() {
+fn nothing_is_lost_during_downloads_with_the_observer_key() {
     short("priority", "8-judgers-downloads-observer", 100);
 }
 

@@ -184,6 +184,11 @@ impl FakeHandle {
         self.shared.switches_changed();
     }
 
+    /// Ends the oldest judging now. With a long `judge_seconds`, the caller decides when each job ends.
+    pub fn finish_oldest(&self) {
+        runs::finish_oldest(&self.shared);
+    }
+
     /// Adds a key, or replaces it.
     pub fn set_key(&self, access_key: &str, key: &Key) {
         self.shared.with(|world| world.set_key(access_key, key));

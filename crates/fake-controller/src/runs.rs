@@ -42,6 +42,16 @@ pub(super) fn start(shared: &Arc<Shared>) {
     }
 }
 
+/// Ends the judging that began first, and begins the next one.
+pub(super) fn finish_oldest(shared: &Arc<Shared>) {
+    shared.change(|world| {
+        if let Some(number) = world.held.keys().next().copied() {
+            world.end_run(number);
+        }
+    });
+    start(shared);
+}
+
 /// Queues judgings that a dead process held.
 pub(super) async fn resume_held(shared: Arc<Shared>, runs: Vec<Run>, after: Duration) {
     tokio::time::sleep(after).await;

@@ -33,7 +33,7 @@ const HANG_AFTER: Duration = Duration::from_secs(6);
 const WHOLE_SECONDS: f64 = 20.0;
 /// An actor that does not work again within this is lost.
 const RECOVERY_LIMIT: Duration = Duration::from_secs(60);
-const LOOK_EVERY: Duration = Duration::from_millis(10);
+const LOOK_EVERY: Duration = Duration::from_millis(50);
 const DEEDS: [ActorAction; 3] = [ActorAction::Panic, ActorAction::Stop, ActorAction::Hang];
 
 /// How long an actor took to work again.

@@ -6,6 +6,7 @@ use redis::aio::MultiplexedConnection;
 use redis::{AsyncCommands, Direction, RedisResult};
 
 use super::judge::Judge;
+use crate::drill::waiting::PATIENCE;
 
 const JOBS: &str = "judge-tx";
 const RESULTS: &str = "judge-rx";
@@ -20,7 +21,9 @@ pub(super) async fn run(redis_url: &str, judge: &Judge<'_>) {
 }
 
 async fn work(redis_url: &str, judge: &Judge<'_>) -> RedisResult<()> {
-    let mut redis = redis::Client::open(redis_url)?.get_multiplexed_async_connection().await?;
+    let config =
+        redis::AsyncConnectionConfig::new().set_connection_timeout(Some(PATIENCE)).set_response_timeout(Some(PATIENCE));
+    let mut redis = redis::Client::open(redis_url)?.get_multiplexed_async_connection_with_config(&config).await?;
     loop {
         // This also queues the jobs that Redis has lost. The drill is not about the old pipeline's own faults.
         for number in judge.open_in_old_pipeline() {

@@ -23,6 +23,7 @@ use crate::drill::oracle::{self, Observations};
 use crate::drill::report::{DrillFigure, DrillReport};
 use crate::drill::run::{Course, summary};
 use crate::drill::scenarios::body;
+use crate::drill::waiting::eventually;
 use crate::drill::watch::jobs_of;
 use crate::ports::free_port;
 use crate::replica::Replica;
@@ -140,25 +141,38 @@ impl<'a> Service<'a> {
         let submitter = async |number: usize| {
             tokio::time::sleep(gap.mul_f64(number as f64 / SUBMITTERS as f64)).await;
             while !is_over.get() {
+                if self.is_overloaded() {
+                    tokio::time::sleep(POLL_EVERY).await;
+                    continue;
+                }
                 tokio::join!(self.submit(&self.client), tokio::time::sleep(gap)).0?;
             }
             anyhow::Ok(())
         };
         let half = async || {
             let goal = self.accepted.borrow().len() + size.count / 2;
-            while self.accepted.borrow().len() < goal {
-                tokio::time::sleep(POLL_EVERY).await;
-            }
+            eventually(self.course, async || {
+                let accepted = self.accepted.borrow().len();
+                ensure!(accepted >= goal, "only {accepted} of {goal} submissions were accepted");
+                Ok(())
+            })
+            .await
         };
         let story = async {
-            half().await;
+            half().await?;
             self.faults.note(failure.description()).await?;
             let outcome = play.await?;
-            half().await;
+            half().await?;
             is_over.set(true);
             Ok(outcome)
         };
         Ok(tokio::try_join!(self.feed.during(story), try_join_all((0..SUBMITTERS).map(submitter)))?.0)
+    }
+
+    /// The short form bounds its backlog, because a busy machine may judge more slowly than the load arrives.
+    fn is_overloaded(&self) -> bool {
+        let sent = self.controller.with_journal(|journal| journal.counters.created) as usize;
+        self.course.is_short && self.accepted.borrow().len() > sent + self.course.size.count
     }
 
     async fn submit(&self, client: &Client) -> anyhow::Result<String> {

@@ -62,7 +62,7 @@ pub async fn violations(client: &Client) -> anyhow::Result<Vec<String>> {
 }
 
 /// The first column of a query, on a connection of its own.
-pub(super) async fn ask(database_url: &str, sql: &str) -> anyhow::Result<Vec<String>> {
+pub(crate) async fn ask(database_url: &str, sql: &str) -> anyhow::Result<Vec<String>> {
     sentences(&Database::connect(database_url).await?.client, sql).await
 }
 

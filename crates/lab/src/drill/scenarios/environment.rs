@@ -11,6 +11,7 @@ use uuid::Uuid;
 use crate::drill::client::{Client, Submission};
 use crate::drill::environment::DrillEnvironment;
 use crate::drill::fault_log::FaultLog;
+use crate::drill::oracle;
 use crate::drill::report::DrillFigure;
 use crate::drill::run::Course;
 use crate::drill::watch::Watcher;
@@ -18,12 +19,14 @@ use crate::sql::totals::{self, RunProgress};
 
 /// The most items that the API takes in one batch.
 const BATCH: usize = 500;
+const PATIENCE: Duration = Duration::from_secs(240);
 const POLL_EVERY: Duration = Duration::from_millis(50);
 
 /// A running service with its fake controller, and what a scenario has found so far.
 pub(super) struct Environment<'a> {
     pub(super) course: &'a Course<'a>,
     pub(super) fake: &'a FakeHandle,
+    database_url: &'a str,
     pub(super) client: Client,
     pub(super) watcher: Watcher<'a>,
     pub(super) faults: FaultLog<'a>,
@@ -36,7 +39,16 @@ impl<'a> Environment<'a> {
         let (client, watcher) = (Client::new(environment.urls()), Watcher::new(environment, course.say)?);
         let (figures, violations) = Default::default();
         let faults = FaultLog::start(course, &environment.database_url);
-        Ok(Self { course, fake: &environment.controller, client, watcher, faults, figures, violations })
+        Ok(Self {
+            course,
+            fake: &environment.controller,
+            database_url: &environment.database_url,
+            client,
+            watcher,
+            faults,
+            figures,
+            violations,
+        })
     }
 
     /// Picks the value of the full or the short form.
@@ -62,15 +74,15 @@ impl<'a> Environment<'a> {
 
     /// Polls until `look` finds something.
     pub(super) async fn until<T>(&self, what: &str, look: impl AsyncFn() -> Option<T>) -> anyhow::Result<T> {
-        let (began, limit) = (Instant::now(), self.full_or_short(240, 60));
-        while began.elapsed().as_secs() < limit {
+        let began = Instant::now();
+        while began.elapsed() < PATIENCE {
             if let Some(found) = look().await {
                 return Ok(found);
             }
             tokio::time::sleep(POLL_EVERY).await;
         }
         let (progress, pending) = (self.progress().await, self.fake.with_journal(|journal| journal.pending));
-        bail!("waited {limit} s for {what}: {progress:?}, {pending:?}, controller {}", self.controller().await)
+        bail!("waited {PATIENCE:?} for {what}: {progress:?}, {pending:?}, controller {}", self.controller().await)
     }
 
     /// Waits until the controller's records meet a condition.
@@ -100,6 +112,11 @@ impl<'a> Environment<'a> {
             self.violations.borrow_mut().push(format!("{} submissions are parked, not {parked}", found.parked));
         }
         Ok(())
+    }
+
+    /// Runs a statement, and returns its first column.
+    pub(super) async fn sql(&self, sql: &str) -> anyhow::Result<Vec<String>> {
+        oracle::ask(self.database_url, sql).await
     }
 
     pub(super) async fn progress(&self) -> Option<RunProgress> {

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::environment::{Environment, body};
 use super::seconds;
 use crate::drill::oracle::whose;
+use crate::drill::waiting::eventually;
 
 /// Normal submissions beside the failing ones.
 const NORMAL: usize = 12;
@@ -21,6 +22,19 @@ const BUDGET: f64 = 5.0;
 const SLOW_SECONDS: f64 = 6.0;
 /// How long the judgers stay away after a slow controller has become quick again.
 const QUEUED_FOR: Duration = Duration::from_secs(25);
+
+/// Retries of the bad requests then wait for [`skip_retry_delays`], however slowly the normal submissions start.
+const HOLD_RETRIES: &str = "
+    create function hold_retry() returns trigger language plpgsql as $$
+    begin
+        if (select problem_id from submissions where id = new.aggregate_id) = 'bad' then
+            new.available_at := new.available_at + interval '1 hour';
+        end if;
+        return new;
+    end
+    $$;
+    create trigger hold_retry before insert on outbox_events for each row
+    when (new.event_type = 'JudgeRequested' and new.cause <> 'submit') execute function hold_retry()";
 
 /// What a slow controller is late with.
 #[derive(Clone, Copy, Debug)]
@@ -66,8 +80,24 @@ async fn beside_normal(env: &Environment<'_>, failing: &[Value]) -> anyhow::Resu
     }
     env.figure("longest time from commit to start of a normal submission", seconds(committed, last_start), "s");
     let later = if failing.len() > 1 { keep_judging(env, count).await? } else { 0 };
+    if env.course.is_short {
+        skip_retry_delays(env, count).await?;
+    }
     env.settle(NORMAL + later, count).await?;
     Ok((ids, last_start))
+}
+
+/// Makes every retry due at once, until so many submissions are parked.
+async fn skip_retry_delays(env: &Environment<'_>, parked: usize) -> anyhow::Result<()> {
+    let make_due = "update outbox_events set available_at = clock_timestamp()
+                    where published_at is null and available_at > clock_timestamp()";
+    eventually(env.course, async || {
+        env.sql(make_due).await?;
+        let found = env.progress().await.map_or(0, |progress| progress.parked);
+        ensure!(found >= parked as i64, "only {found} of {parked} submissions are parked");
+        Ok(())
+    })
+    .await
 }
 
 /// Submits a normal submission each second until so many others are parked, and returns how many it took. Without any verdict, failures of
@@ -86,6 +116,9 @@ async fn keep_judging(env: &Environment<'_>, parked: usize) -> anyhow::Result<us
 /// The controller answers some requests with 500 every time.
 pub(super) async fn bad_requests(env: &Environment<'_>) -> anyhow::Result<()> {
     env.faults.note("the judge answers some requests with 500").await?;
+    if env.course.is_short {
+        env.sql(HOLD_RETRIES).await?;
+    }
     let mut bad = body("bad", "default", "accepted");
     bad["request"]["judge"]["user"]["environment"]["options"] = json!({ "constructor": "x" });
     let (_, last_start) = beside_normal(env, &[bad]).await?;

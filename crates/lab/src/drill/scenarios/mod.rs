@@ -3,6 +3,7 @@
 
 mod environment;
 mod failures;
+mod held_jobs;
 mod priority;
 
 use std::time::{Duration, SystemTime};
@@ -183,7 +184,7 @@ pub(super) async fn run(variants: &[Variant], course: &Course<'_>) -> anyhow::Re
     ensure!(!requested.is_empty(), "there is no such variant");
     let mut total = DrillReport::default();
     for group in requested.chunk_by(|one, next| one.baseline() == next.baseline()) {
-        // The short form compares with judgers that are never idle.
+        // The short form does not limit the idle share, so it needs no baseline.
         let mut baseline = 0.0;
         if let Some((name, backlog)) = group[0].baseline().filter(|_| !course.is_short) {
             let report = once(&name, &variant("", group[0].judgers, Scenario::Unlimited(backlog)), 0.0, course).await?;
@@ -227,6 +228,7 @@ async fn once(name: &str, variant: &Variant, baseline: f64, course: &Course<'_>)
 
 async fn play(scenario: Scenario, baseline: f64, env: &Environment<'_>) -> anyhow::Result<()> {
     match scenario {
+        Scenario::Priority(Backlog::Lane) if env.course.is_short => held_jobs::contest_overtakes(env).await,
         Scenario::Priority(backlog) => priority::limited(env, backlog, baseline).await,
         Scenario::Unlimited(backlog) => priority::unlimited(env, backlog).await,
         Scenario::BadRequests => failures::bad_requests(env).await,

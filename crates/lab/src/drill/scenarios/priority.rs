@@ -49,10 +49,12 @@ pub(super) async fn limited(env: &Environment<'_>, backlog: Backlog, baseline: f
     let has_downloads = backlog == Backlog::Downloads;
     let (most, most_allowed) =
         (ahead.iter().copied().fold(0.0, f64::max), if has_downloads { f64::MAX } else { judgers });
-    env.at_most("most jobs that started before one of them", most, most_allowed, "");
-    env.at_most("mean of these jobs", ahead.iter().sum::<f64>() / singles.max(1) as f64, judgers, "");
+    env.at_most("most jobs that started before one of them", most, env.course.speed_limit(most_allowed), "");
+    let mean = ahead.iter().sum::<f64>() / singles.max(1) as f64;
+    env.at_most("mean of these jobs", mean, env.course.speed_limit(judgers), "");
     env.figure("longest time from commit to start", longest, "s");
-    env.at_most(IDLE, window.idle(env), baseline + env.full_or_short(if has_downloads { 5.0 } else { 3.0 }, 25.0), "%");
+    let idle_max = baseline + if has_downloads { 5.0 } else { 3.0 };
+    env.at_most(IDLE, window.idle(env), env.course.speed_limit(idle_max), "%");
     window.drain(env, singles).await
 }
 
