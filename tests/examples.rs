@@ -156,6 +156,7 @@ impl Demo {
         command
             .args(["demo", "--serve"])
             .args(options)
+            .env("JUDGE_RELAY_STORE_TIMEOUT_FACTOR", "10")
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::piped());
@@ -202,6 +203,7 @@ fn run_without_demo(path: &str) {
     let (_, page) = pages().into_iter().find(|(name, _)| name == path).unwrap();
     let exports = format!(
         "export PATH='{}':$PATH PORT={} JUDGE_RELAY_LISTEN=127.0.0.1:{}\n\
+         export JUDGE_RELAY_STORE_TIMEOUT_FACTOR=10\n\
          export TMPDIR=~ JUDGER_ONLY_LANGUAGES=python JUDGER_ISOLATION=bubblewrap,landlock,none\n",
         Path::new(env!("CARGO_BIN_EXE_judge-relay")).parent().unwrap().display(),
         free_port().unwrap(),

@@ -141,7 +141,7 @@ impl App {
             health: Arc::clone(&self.engine.health),
             metrics: metrics(self.registry.clone()),
             body_limits: judge_relay_api::BodyLimits::default(),
-            store_limit: judge_relay_api::STORE_LIMIT,
+            store_limit: judge_relay_api::STORE_LIMIT * self.config.store_timeout_factor,
             secure_cookies: self.config.secure_cookies,
             access: self.config.access.clone(),
             events: judge_relay_api::EventOptions {
@@ -185,7 +185,8 @@ impl App {
 }
 
 fn streams(config: &Config, size: u32) -> anyhow::Result<Streams> {
-    let (connect_limit, response_limit) = (Duration::from_secs(1), Duration::from_secs(2));
+    let connect_limit = Duration::from_secs(1) * config.store_timeout_factor;
+    let response_limit = Duration::from_secs(2) * config.store_timeout_factor;
     let options = StreamOptions { prefix: config.redis_prefix.clone(), size, connect_limit, response_limit };
     Streams::new(config.redis_url.expose(), &options)
 }

@@ -48,11 +48,12 @@ impl Pools {
         let connector = connector(config.database_url.expose())?;
         let shares = Shares::of(config.database_connections);
         let part = |application_name, statement_limit, size, is_reserved| {
-            let connect_limit = Duration::from_millis(1_500);
+            let connect_limit = Duration::from_millis(1_500) * config.store_timeout_factor;
             Part::new(&connector, PoolOptions { application_name, size, connect_limit, statement_limit }, is_reserved)
         };
         let engine = |size, is_reserved| part("judge-relay engine", Duration::from_secs(10), size, is_reserved);
-        let edge = |size, is_reserved| part("judge-relay edge", STORE_LIMIT, size, is_reserved);
+        let edge_limit = STORE_LIMIT * config.store_timeout_factor;
+        let edge = |size, is_reserved| part("judge-relay edge", edge_limit, size, is_reserved);
         let heartbeat = part("judge-relay heartbeat", Duration::from_secs(2), 1, false);
 
         // Two or more each, so that a batch does not hold up single submissions.

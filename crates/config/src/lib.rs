@@ -79,6 +79,8 @@ pub struct Config {
     pub migrate_at_start: bool,
     /// Milliseconds added to the process's clock; 0 except in tests.
     pub clock_offset_ms: i64,
+    /// Multiplies the timeouts for PostgreSQL and Redis; 1 except in tests.
+    pub store_timeout_factor: u32,
     /// An actor that makes no progress for this long is restarted.
     pub hang_after: Duration,
     /// May actors be made to fail on purpose?
@@ -430,6 +432,11 @@ pub const VARIABLES: &[Variable] = &[
     optional("JUDGE_RELAY_DRAIN_MS", "25000", "longest time between SIGTERM and exit"),
     optional("JUDGE_RELAY_CLOCK_OFFSET_MS", "0", "shifts this process's clock, to test clock skew"),
     optional(
+        "JUDGE_RELAY_STORE_TIMEOUT_FACTOR",
+        "1",
+        "multiplies the timeouts for PostgreSQL and Redis (1..20); for tests on a busy machine only",
+    ),
+    optional(
         "JUDGE_RELAY_HANG_AFTER_MS",
         "60000",
         "an actor that makes no progress for this long is restarted; one round of its work may take a third of it",
@@ -473,6 +480,7 @@ impl Config {
             accepts_fsync_off: reader.boolean("JUDGE_RELAY_ACCEPT_FSYNC_OFF"),
             migrate_at_start: reader.boolean("JUDGE_RELAY_MIGRATE"),
             clock_offset_ms: reader.number("JUDGE_RELAY_CLOCK_OFFSET_MS", -DAY_MS, DAY_MS),
+            store_timeout_factor: reader.number("JUDGE_RELAY_STORE_TIMEOUT_FACTOR", 1, 20),
             hang_after: reader.duration("JUDGE_RELAY_HANG_AFTER_MS", 1_000, 600_000),
             drills: reader.boolean("JUDGE_RELAY_DRILLS"),
             own_stream_bytes: reader.number("JUDGE_RELAY_OWN_STREAM_BYTES", 0, u64::MAX),
