@@ -3,10 +3,11 @@
 //! It makes no decisions and carries no messages, so health checks never queue behind work.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use chrono::{DateTime, Utc};
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 use super::ActorState;
 use super::outage::{Announcement, Outage};

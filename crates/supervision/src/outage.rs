@@ -2,7 +2,9 @@
 //!
 //! The caller does the logging and reads the clock.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use tokio::time::Instant;
 
 /// While an outage lasts, one line per this period reminds of it.
 const REMINDER: Duration = Duration::from_secs(60);

@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use actix::dev::ContextFut;
 use actix::dev::channel::{AddressReceiver, channel};
@@ -14,6 +14,7 @@ use actix::fut::wrap_future;
 use actix::{Actor, ActorContext, Addr, ArbiterHandle, AsyncContext, Context, Supervised};
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
+use tokio::time::Instant;
 use tokio::time::{Interval, MissedTickBehavior, interval};
 
 use super::back_off::{BackOff, half_jitter};

@@ -4,17 +4,18 @@ use std::cell::Cell;
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use actix::prelude::*;
 use futures_util::future::LocalBoxFuture;
 use judge_relay_supervision::{
     ActorHandle, ActorState, ActorStatus, Escalation, PassLoop, Policy, Progress, Registry, crash, supervise,
 };
+use tokio::time::Instant;
 
 pub const NAME: &str = "boundary";
 
-/// The longest that any condition may take on a loaded machine; nothing is measured with it.
+/// The longest that any condition may take, on the paused clock.
 const DEADLINE: Duration = Duration::from_secs(120);
 
 type Pass = Arc<dyn Fn(u64, ActorHandle) -> LocalBoxFuture<'static, anyhow::Result<Progress>> + Send + Sync>;
@@ -164,7 +165,7 @@ pub struct Scene {
     escalated: Arc<Mutex<VecDeque<(String, String)>>>,
 }
 
-/// Hung after 2 s, which a busy machine does not cause by itself; restarted after 1 to 2 ms.
+/// Hung after 2 s; restarted after 1 to 2 ms.
 pub fn quick(escalation: Escalation) -> Policy {
     let mut policy = Policy::new(NAME, escalation);
     policy.hang_after = Duration::from_secs(2);
@@ -172,13 +173,16 @@ pub fn quick(escalation: Escalation) -> Policy {
     policy.back_off_max = Duration::from_millis(4);
     policy.passes.limit = Duration::from_secs(1);
     policy.passes.idle = Duration::from_secs(3600);
-    policy.passes.back_off_base = Duration::ZERO;
-    policy.passes.back_off_max = Duration::ZERO;
+    // Not zero: the paused clock stands still beside a loop that never sleeps.
+    policy.passes.back_off_base = Duration::from_millis(2);
+    policy.passes.back_off_max = Duration::from_millis(2);
     policy
 }
 
 impl Scene {
+    /// Pauses Tokio's clock: time then passes only while every task waits, however slow the machine is.
     pub fn set(policy: Policy, plan: Plan) -> Self {
+        tokio::time::pause();
         let escalated = Arc::new(Mutex::new(VecDeque::new()));
         let list = escalated.clone();
         let registry = Registry::new(move |name, why| {

@@ -29,6 +29,25 @@ fn an_idle_or_slow_actor_waits_longer_up_to_its_limits() {
     assert_eq!([(0, 0), (4, 0), (60, 0), (0, 1), (60, 10)].map(wait), [0, 2, 5, 20, 30]);
 }
 
+#[actix::test]
+async fn an_idle_loop_looks_rarely_until_it_is_woken() {
+    let mut policy = quick(Escalation::EndProcess);
+    policy.passes.idle = Duration::from_millis(200);
+    policy.passes.idle_max = Duration::from_secs(5);
+    let scene = Scene::set(policy, Plan::with_pass(async |_, _| Ok(Progress::Idle)));
+    let passes_within = async |seconds| {
+        let before = scene.status().passes;
+        tokio::time::sleep(Duration::from_secs(seconds)).await;
+        scene.status().passes - before
+    };
+    passes_within(30).await;
+    let idle = passes_within(60).await;
+    assert!((11..=13).contains(&idle), "{idle} passes in an idle minute");
+    scene.registry.wake(NAME);
+    let woken = passes_within(1).await;
+    assert!(woken >= 4, "{woken} passes in the second after a wake-up");
+}
+
 /// The first pass asks for an hour, and somebody has news.
 #[actix::test]
 async fn a_wake_up_ends_a_rest() {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use actix::MailboxError;
+use actix::{AsyncContext, MailboxError};
 use judge_relay_supervision::{
     ActorState, Escalation, FailureKind, InjectedFault, PanicText, Progress, catch_item, crash,
 };
@@ -50,6 +50,10 @@ async fn a_panic_in_an_interval_does_not_cost_the_mailbox() {
 #[actix::test]
 async fn an_actor_that_stops_itself_continues() {
     survives(Fail::Stop, FailureKind::Stop, "it stopped itself").await;
+}
+
+#[actix::test]
+async fn an_actor_that_terminates_itself_continues() {
     survives(Fail::Terminate, FailureKind::Stop, "it stopped itself").await;
 }
 
@@ -99,26 +103,31 @@ async fn a_future_that_panics_when_it_is_dropped_kills_neither_the_thread_nor_th
 async fn an_actor_that_nobody_addresses_is_restarted_anyway() {
     let mut scene = Scene::set(quick(Escalation::EndProcess), Plan::default());
     scene.running_after(0).await;
-    let elsewhere = Scene::set(quick(Escalation::EndProcess), Plan::default());
-    scene.address = elsewhere.address.clone();
+    // Drops the only address of the actor.
+    scene.address = actix::Context::new().address();
     scene.registry.inject(NAME, InjectedFault::Panic);
     scene.running_after(1).await;
 }
 
 #[actix::test]
-async fn the_back_off_doubles_and_a_healthy_period_resets_it() {
+async fn the_back_off_doubles() {
     let mut policy = quick(Escalation::EndProcess);
     policy.back_off_base = Duration::from_millis(20);
     policy.back_off_max = Duration::from_secs(1);
     policy.hang_after = Duration::from_secs(3600);
-    let scene = Scene::set(policy.clone(), Plan::default());
+    let scene = Scene::set(policy, Plan::default());
     scene.running_after(0).await;
     for (restarts, ceiling) in (0..).zip([20, 40, 80, 160]) {
         fail_and_expect_back_off(&scene, restarts, ceiling).await;
     }
+}
 
+#[actix::test]
+async fn a_healthy_period_resets_the_back_off() {
+    let mut policy = quick(Escalation::EndProcess);
+    policy.back_off_base = Duration::from_millis(20);
+    policy.back_off_max = Duration::from_secs(1);
     policy.healthy_after = Duration::ZERO;
-    policy.hang_after = Duration::from_secs(2);
     let scene = Scene::set(policy, Plan::default());
     scene.running_after(0).await;
     for restarts in 0..4 {
