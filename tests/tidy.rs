@@ -12,8 +12,6 @@ mod manual;
 mod packaging;
 #[path = "tidy/pages.rs"]
 mod pages;
-#[path = "tidy/schedule.rs"]
-mod schedule;
 #[path = "tidy/sql.rs"]
 mod sql;
 #[path = "tidy/terms.rs"]

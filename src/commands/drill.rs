@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 use std::pin::pin;
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 
 use clap::{Args, Subcommand};
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{asked_to_stop, err, out};
 use judge_relay_lab::drill::{self, DRILLS, Drill, DrillRunReport, DrillSettings};
+use judge_relay_lab::test_stores;
 
 /// The conventional exit code after Ctrl-C.
 const INTERRUPTED: u8 = 130;
@@ -23,6 +24,9 @@ pub(super) enum DrillCommand {
     /// A sandbox that `real-programs` starts and kills.
     #[command(hide = true)]
     Sandbox { port: u16 },
+    /// Run a program beside stores that its tests share, for `scripts/test`.
+    #[command(hide = true)]
+    WithStores { program: PathBuf, arguments: Vec<String> },
 }
 
 /// Which drills, and how.
@@ -81,6 +85,13 @@ pub(super) fn drill(command: DrillCommand) -> ExitCode {
     match command {
         DrillCommand::List => list(),
         DrillCommand::Run(options) => run(options),
+        DrillCommand::WithStores { program, arguments } => {
+            match test_stores::run_with(Command::new(program).args(arguments)) {
+                Ok(status) if status.success() => ExitCode::SUCCESS,
+                Ok(_) => ExitCode::FAILURE,
+                Err(error) => fail(&format!("{error:#}")),
+            }
+        }
         DrillCommand::Sandbox { port } => match actix::System::new().block_on(drill::serve_sandbox(port)) {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => fail(&format!("{error:#}")),

@@ -1,12 +1,11 @@
 //! A service whose clock is hours off: it is shown and corrected towards the controller, and changes nothing else.
 
-use std::time::{Duration, Instant};
-
 use judge_relay_fake_controller::{Restart, When};
 
-use crate::harness::engine::PATIENCE;
 use crate::harness::installation::{JUDGED, Replica, STANDSTILL, World, assert_exactly_once, number, until};
 use crate::harness::proxy::Proxy;
+use crate::harness::socket::patient_client;
+use crate::harness::wait::Wait;
 
 const COUNT: usize = 60;
 const HOURS: i64 = 8;
@@ -35,7 +34,7 @@ fn a_clock_that_is_hours_off_changes_nothing_but_the_log() {
         let world = World::start();
         world.controller.set(|switches| switches.create_delay = When::Never.with(0.0));
         actix::System::new().block_on(async {
-            let http = awc::Client::builder().timeout(Duration::from_secs(30)).finish();
+            let http = patient_client();
             let mut variables = world.variables.clone();
             let offset_ms = hours * 3_600_000;
             variables.push(("JUDGE_RELAY_CLOCK_OFFSET_MS".to_owned(), offset_ms.to_string()));
@@ -50,13 +49,13 @@ fn a_clock_that_is_hours_off_changes_nothing_but_the_log() {
             assert_exactly_once(&world, &database, all).await;
             assert_eq!(number(&database, MISDATED).await, 0);
             // The gauge is set with the next look at the lanes.
-            let started = Instant::now();
+            let wait = Wait::new();
             loop {
                 let shown = metric(&http, &world, "judge_relay_controller_clock_offset_seconds").await.unwrap();
                 if (shown + hours as f64 * 3600.0).abs() < 60.0 {
                     break;
                 }
-                assert!(started.elapsed() < PATIENCE, "the controller's clock is {shown} s ahead of ours");
+                wait.pause(format!("the controller's clock is {shown} s ahead of ours")).await;
             }
             let delays = metric(&http, &world, "judge_relay_stream_delay_seconds_sum").await.unwrap();
             assert!((0.0..f64::from(3600)).contains(&delays), "{delays}");
@@ -66,14 +65,13 @@ fn a_clock_that_is_hours_off_changes_nothing_but_the_log() {
 
 /// The metric, once it is above 0.
 async fn above_zero(http: &awc::Client, world: &World, name: &str) -> f64 {
-    let started = Instant::now();
+    let wait = Wait::new();
     loop {
         let shown = metric(http, world, name).await;
         if let Some(shown) = shown.filter(|shown| *shown > 0.0) {
             return shown;
         }
-        assert!(started.elapsed() < PATIENCE, "{name} stays {shown:?}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        wait.pause(format!("{name} stays {shown:?}")).await;
     }
 }
 
@@ -87,7 +85,7 @@ fn a_finish_that_waits_in_redis_comes_when_it_came_whatever_the_clocks_of_those_
             switches.judge_seconds = 1e6;
         });
         actix::System::new().block_on(async {
-            let http = awc::Client::builder().timeout(Duration::from_secs(30)).finish();
+            let http = patient_client();
             let (tcp_proxy, database_url) = Proxy::before_postgresql(&world.postgres.url()).await;
             let with_clock = |offset: i64| {
                 let mut variables = world.variables.clone();

@@ -7,7 +7,7 @@ use std::path::Path;
 use judge_relay_protocol::heng::json::{parse, stringify};
 use proptest::prelude::*;
 use proptest::sample::Index;
-use proptest::test_runner::{Config, TestRunner};
+use proptest::test_runner::{Config, TestRng, TestRunner};
 
 #[path = "../../fuzz/src/checks.rs"]
 mod checks;
@@ -62,9 +62,10 @@ fn recorded_traffic_keeps_the_rules_however_it_is_changed() {
         "[0-9eE.+-]{1,6}|null|true|\\[|\\]|\\{|\\}|,|:|\"|\\\\u[0-9a-f]{4}".prop_map(String::into_bytes),
     ];
     let changes = (any::<Index>(), any::<Index>(), 0..8_usize, pieces);
+    let config = Config { cases: 1_000, failure_persistence: None, ..Config::default() };
     for (target, check) in TARGETS {
         let seeds = seeds(target);
-        let mut runner = TestRunner::new(Config { cases: 1_000, failure_persistence: None, ..Config::default() });
+        let mut runner = TestRunner::new_with_rng(config.clone(), TestRng::deterministic_rng(config.rng_algorithm));
         let result = runner.run(&changes, |change| {
             check(&changed(&seeds, &change));
             Ok(())

@@ -11,8 +11,9 @@ use judge_relay_lab::drill::oracle::{Findings, Observations, examine};
 use judge_relay_lab::drill::{DRILLS, jobs_of};
 use serde_json::{Value, json};
 
-use crate::demo::{children_of, eventually, runs};
+use crate::demo::{children_of, runs};
 use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::wait::eventually;
 
 fn drill(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
@@ -49,7 +50,7 @@ fn a_small_storm_loses_nothing_doubles_nothing_and_tells_its_story() {
 
 #[test]
 fn every_actor_fails_under_load_and_works_again_and_nothing_is_lost() {
-    let arguments = ["restart", "--count", "200", "--replicas", "2", "--duration", "5"];
+    let arguments = ["restart", "--count", "200", "--replicas", "2", "--duration", "18"];
     let output = drill(&arguments).arg("--json").output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
     let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}; {said}"));

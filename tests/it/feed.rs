@@ -12,8 +12,8 @@ use uuid::Uuid;
 use crate::event_log::event;
 use crate::faults::service::Service;
 use crate::harness::database::{connect, rows, until};
-use crate::harness::engine::PATIENCE;
 use crate::harness::socket::{Socket, status_of};
+use crate::harness::wait::Wait;
 use crate::http::{CLIENT, STRANGER, Scene, with};
 
 pub const KEYS: &str = "test:0123456789abcdef0123456789abcdef";
@@ -74,14 +74,14 @@ fn body(answer: &str) -> Value {
 
 /// Waits until a series has a value that `is_expected`, and returns it.
 async fn metric(service: &Service, series: &str, is_expected: impl Fn(f64) -> bool) -> f64 {
-    let (prefix, began) = (format!("judge_relay_{series} "), Instant::now());
+    let prefix = format!("judge_relay_{series} ");
+    let wait = Wait::new();
     loop {
         let metrics = service.get("/metrics").await.unwrap().text;
         match metrics.lines().find_map(|line| line.strip_prefix(&prefix)?.parse().ok()) {
             Some(value) if is_expected(value) => return value,
-            value => assert!(began.elapsed() < PATIENCE, "{series} is {value:?}"),
+            value => wait.pause(format!("{series} is {value:?}")).await,
         }
-        tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
 
@@ -185,7 +185,7 @@ async fn lag_is_reported_before_retention_expires_a_cursor() {
         metric(&service, &format!("event_consumer_retention_ratio{{{labels}}}"), |ratio| (0.55..0.6).contains(&ratio))
             .await;
     }
-    let began = Instant::now();
+    let wait = Wait::new();
     loop {
         // The status does not wait long for the stores.
         let problems = get(&service, "/v1/status").await["problems"].to_string();
@@ -193,7 +193,7 @@ async fn lag_is_reported_before_retention_expires_a_cursor() {
             assert_eq!(problems.matches("consumer_lag").count(), 4, "{problems}");
             break;
         }
-        assert!(began.elapsed() < PATIENCE, "{problems}");
+        wait.pause(problems).await;
     }
 
     let age = "update event_log set logged_at = logged_at - interval '7 days' where position = 1;

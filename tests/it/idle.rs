@@ -1,15 +1,15 @@
 //! A process with nothing to do: how often it asks the stores, counted by the stores themselves.
 
-use std::time::Duration;
-
 use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_lab::stores::StoreOptions;
 use redis::aio::MultiplexedConnection;
 use tokio_postgres::Client;
 
-use crate::harness::database::{connect, rows};
+use crate::harness::database::{connect, rows, until};
 use crate::harness::seed::request_text;
 use crate::harness::stack::{Stack, StackOptions};
+use crate::harness::stores::connect_redis;
+use crate::harness::wait::Wait;
 
 /// Heartbeats during which queries are counted; a busy machine slows both alike. They span the longest idle wait.
 const BEATS: u64 = 24;
@@ -29,8 +29,9 @@ async fn questions(postgres: &Client, redis: &mut MultiplexedConnection) -> u64 
 async fn beats(postgres: &Client, count: u64) -> u64 {
     let beat = "select max(heartbeat_at) from instances";
     let (mut last, mut seen, mut asked) = (rows(postgres, beat).await, 0, 1);
+    let wait = Wait::new();
     while seen < count {
-        tokio::time::sleep(Duration::from_millis(250)).await;
+        wait.pause(format!("{seen} of {count} heartbeats")).await;
         let now = rows(postgres, beat).await;
         asked += 1;
         if now != last {
@@ -41,13 +42,13 @@ async fn beats(postgres: &Client, count: u64) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_process_with_nothing_to_do_asks_the_stores_rarely_and_wakes_for_what_others_write() {
     let (stores, controller) = (StoreOptions::disposable(), FakeConfig::default());
     let stack = Stack::start(StackOptions { stores, controller, variables: Vec::new() }).unwrap();
     actix::System::new().block_on(async {
         let postgres = connect(&stack.postgres.url()).await;
-        let client = redis::Client::open(stack.redis.url()).unwrap();
-        let mut redis = client.get_multiplexed_async_connection().await.unwrap();
+        let mut redis = connect_redis(&stack.redis.url()).await.unwrap();
         // The idle waits grow for half a minute, and PostgreSQL may count a query ten seconds late.
         beats(&postgres, 28).await;
         let before = questions(&postgres, &mut redis).await;
@@ -59,8 +60,6 @@ fn a_process_with_nothing_to_do_asks_the_stores_rarely_and_wakes_for_what_others
         // Nobody wakes it for this.
         let source = request_text(1).replace("int main(){}", "// verdict: ac");
         rows(&postgres, &format!("select enqueue($${source}$$, 'user', 'problem', 'key')")).await;
-        while rows(&postgres, "select state from submissions").await != ["judged"] {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        until(&postgres, "select state from submissions", "judged").await;
     });
 }

@@ -1,14 +1,14 @@
 //! One submission end to end: submitted over HTTP, judged, applied once, and published to consumers.
 
-use std::time::{Duration, Instant};
-
 use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_lab::stores::StoreOptions;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
 use crate::harness::database::{connect, rows};
+use crate::harness::socket::patient_client;
 use crate::harness::stack::{Stack, StackOptions};
+use crate::harness::wait::{Wait, until_equal};
 
 pub(crate) fn request(source: &str) -> Value {
     let limit = json!({ "memory": 134217728, "cpuTime": 1000, "output": 67108864 });
@@ -49,14 +49,13 @@ async fn read(client: &awc::Client, base: &str, id: &str) -> Value {
 
 /// Reads until the submission is in a state that this test waits for.
 pub(crate) async fn read_until(client: &awc::Client, base: &str, id: &str, state: &str) -> Value {
-    let started = Instant::now();
+    let wait = Wait::new();
     loop {
         let submission = read(client, base, id).await;
         if submission["state"] == state {
             return submission;
         }
-        assert!(started.elapsed() < Duration::from_secs(60), "not {state} after a minute: {submission:#}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        wait.pause(format!("not {state}: {submission:#}")).await;
     }
 }
 
@@ -70,7 +69,7 @@ fn a_submission_is_judged_and_its_verdict_can_be_read_with_its_whole_story() {
     .unwrap();
     let base = stack.base_url();
     actix::System::new().block_on(async {
-        let client = awc::Client::default();
+        let client = patient_client();
         let first = submit(&client, &base, "first", "int main(){} // verdict: accepted").await;
         let id = first["id"].as_str().unwrap();
         let again = submit(&client, &base, "first", "int main(){} // verdict: accepted").await;
@@ -86,10 +85,7 @@ fn a_submission_is_judged_and_its_verdict_can_be_read_with_its_whole_story() {
         // The counters are there at once, and somebody sums them.
         let database = connect(&stack.postgres.url()).await;
         assert_eq!(rows(&database, "select submits, accepts from user_stats_now").await, ["2 1"]);
-        let started = Instant::now();
-        while rows(&database, "select submits, accepts from user_stats").await != ["2 1"] {
-            assert!(started.elapsed() < Duration::from_secs(60), "nobody has summed the counters for a minute");
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        let sums = "select submits, accepts from user_stats";
+        until_equal(sums, ["2 1"], async || rows(&database, sums).await).await;
     });
 }

@@ -1,7 +1,5 @@
 //! The resource limits of `docs/security.md`, on a real process.
 
-use std::time::{Duration, Instant};
-
 use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
@@ -10,8 +8,8 @@ use serde_json::{Value, json};
 
 use crate::faults::service::Service;
 use crate::harness::database::{connect, rows, until};
-use crate::harness::engine::PATIENCE;
 use crate::harness::socket::{Socket, follow, status_of};
+use crate::harness::wait::{until_contains, until_equal};
 
 const MIB: usize = 1 << 20;
 const NEVER: &str = "600000";
@@ -29,11 +27,8 @@ async fn batch(service: &Service, token: &str, tenant: &str, bytes: usize) -> So
 }
 
 async fn until_metric(service: &Service, name: &str, value: usize) {
-    let started = Instant::now();
-    while !service.get("/metrics").await.unwrap().text.contains(&format!("judge_relay_{name} {value}\n")) {
-        assert!(started.elapsed() < PATIENCE, "{name} is not {value}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    until_contains(&format!("judge_relay_{name} {value}\n"), async || service.get("/metrics").await.unwrap().text)
+        .await;
 }
 
 /// Makes an authenticated request, which leaves the connection open.
@@ -240,8 +235,5 @@ async fn live_updates_have_places_for_each_token_and_tenant() {
         }
     }
     drop(pages);
-    let started = Instant::now();
-    while open("a").await.0 != 200 {
-        assert!(started.elapsed() < PATIENCE, "closed pages keep their places");
-    }
+    until_equal("a page after the others were closed", 200, async || open("a").await.0).await;
 }

@@ -7,6 +7,7 @@ use judge_relay_store::counters;
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{finish, new_submission};
 use crate::harness::settled::{settled, violations};
+use crate::harness::stores::connect_redis;
 
 /// One judged, rejudged and judged again in a contest, one parked, one with a compile error.
 async fn all_is_well() -> TestDatabase {
@@ -156,7 +157,7 @@ async fn entries_that_nobody_acked_are_found() {
     let database = all_is_well().await;
     let (url, prefix) = (&*database.stores.redis_url, &*database.stores.redis_prefix);
     let key = format!("{prefix}:judge:default");
-    let mut connection = redis::Client::open(url).unwrap().get_multiplexed_async_connection().await.unwrap();
+    let mut connection = connect_redis(url).await.unwrap();
     let mut run = redis::pipe();
     run.cmd("XADD").arg(&key).arg("1-1").arg("field").arg("value").ignore();
     run.cmd("XGROUP").arg("CREATE").arg(&key).arg("group").arg("0").ignore();

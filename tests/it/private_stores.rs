@@ -3,13 +3,13 @@
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 use std::{env, thread};
 
 use judge_relay_lab::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
 use tokio_postgres::NoTls;
 
-use crate::harness::stores::Template;
+use crate::harness::stores::{Template, connect_redis};
+use crate::harness::wait::eventually;
 
 /// Set for the process that the test of the killed owner starts.
 const OWNER: &str = "JUDGE_RELAY_TEST_STORES_OWNER";
@@ -30,7 +30,7 @@ async fn number(url: &str, sql: &str) -> String {
 }
 
 async fn redis(url: &str, command: &[&str]) -> redis::RedisResult<Option<String>> {
-    let mut connection = redis::Client::open(url)?.get_multiplexed_async_connection().await?;
+    let mut connection = connect_redis(url).await?;
     redis::cmd(command[0]).arg(&command[1..]).query_async(&mut connection).await
 }
 
@@ -38,15 +38,6 @@ async fn redis(url: &str, command: &[&str]) -> redis::RedisResult<Option<String>
 fn runs(process: u32) -> bool {
     let status = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
     status.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with(['Z', 'X']))
-}
-
-/// Looks again and again until it holds; the limit only ends a test that has failed.
-fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(30);
-    while !holds() {
-        assert!(Instant::now() < deadline, "still not so: {what}");
-        thread::sleep(Duration::from_millis(5));
-    }
 }
 
 async fn serves_survives_a_kill_and_leaves_nothing(options: StoreOptions) {

@@ -1,14 +1,14 @@
 //! Redis may be flushed, or come back older than it was, at any moment: it costs time, never a submission, an event or a verdict.
 
-use std::time::Duration;
-
 use judge_relay_fake_controller::Restart;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::outbox::{self, Published};
 use redis::aio::MultiplexedConnection;
 use redis::streams::StreamRangeReply;
 
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_short};
+use crate::harness::process::Timer;
+use crate::harness::wait::until_equal;
 
 /// Jobs are taken and judged only after `let_judging_begin`.
 fn hold_judging(relay: &Relay) {
@@ -373,25 +373,22 @@ fn entries_that_were_acked_and_are_there_again_are_acked_as_needless() {
 
 #[test]
 fn finishes_that_waited_in_redis_and_are_gone_are_judged_again_after_their_deadline() {
-    on_relay_with_outages(Options { has_results_loop: false, ..Options::default() }, async |relay| {
-        hold_judging(relay);
-        let id = relay.send("// verdict: ac").await;
-        // PostgreSQL is silent; the finish goes to Redis and is answered 2xx.
-        relay.postgresql.cut();
-        let_judging_begin(relay).await;
-        let waiting = async {
-            loop {
-                if relay.engine().streams.depth("results").await.is_ok_and(|depth| depth.length == 1) {
-                    return;
-                }
-                tokio::time::sleep(Duration::from_millis(10)).await;
-            }
-        };
-        tokio::time::timeout(crate::harness::engine::PATIENCE, waiting).await.expect("it is kept");
-        relay.flush_redis().await;
-        relay.postgresql.restore();
-        relay.deadlines_pass(true).await;
-        relay.run_until_settled().await;
-        assert_eq!(relay.standing(id).await, "judged 2 accepted");
-    });
+    on_relay_with_short(
+        &[Timer::PostgresConnect],
+        Options { has_results_loop: false, ..Options::default() },
+        async |relay| {
+            hold_judging(relay);
+            let id = relay.send("// verdict: ac").await;
+            // PostgreSQL is silent; the finish goes to Redis and is answered 2xx.
+            relay.postgresql.cut();
+            let_judging_begin(relay).await;
+            let buffered = async || Some(relay.engine().streams.depth("results").await.ok()?.length);
+            until_equal("finishes in Redis", Some(1), buffered).await;
+            relay.flush_redis().await;
+            relay.postgresql.restore();
+            relay.deadlines_pass(true).await;
+            relay.run_until_settled().await;
+            assert_eq!(relay.standing(id).await, "judged 2 accepted");
+        },
+    );
 }

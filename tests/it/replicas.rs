@@ -6,6 +6,7 @@ use judge_relay_lab::ports::free_port;
 use judge_relay_store::migrations;
 
 use crate::harness::installation::{JUDGED, Replica, STANDSTILL, World, assert_exactly_once, number, until};
+use crate::harness::stores::connect_redis;
 
 const COUNT: usize = 240;
 const ALL: i64 = 240;
@@ -60,8 +61,7 @@ fn http() -> awc::Client {
 
 /// Entries that a consumer holds and that look as if it were still at them.
 async fn held(world: &World, consumer: &str) -> usize {
-    let mut connection =
-        redis::Client::open(world.redis.url()).unwrap().get_multiplexed_async_connection().await.unwrap();
+    let mut connection = connect_redis(&world.redis.url()).await.unwrap();
     let mut held = 0;
     for lane in ["contest", "default", "rejudge"] {
         let mut command = redis::cmd("XPENDING");

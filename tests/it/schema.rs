@@ -4,11 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use judge_relay_store::lanes;
 
 use crate::harness::database::TestDatabase;
+use crate::harness::wait::{Wait, until_ok};
 
 const UPDATE: &str = "JUDGE_RELAY_UPDATE_SCHEMA=1 cargo test schema_matches_the_migrations";
 
@@ -271,9 +271,9 @@ async fn a_migration_of_all_tables_gives_way_to_who_has_one_of_them_and_needs_an
     database.execute("begin; select from sweeps").await;
     let work = async {
         let has_begun = "select count(*) from pg_locks where relation = 'lanes'::regclass and mode = 'AccessExclusiveLock' and granted";
-        let started = Instant::now();
+        let wait = Wait::new();
         while database.row(has_begun).await == "0" {
-            assert!(started.elapsed() < Duration::from_secs(180), "the migration has no lock yet");
+            wait.pause("the migration has no lock yet").await;
         }
         database.execute("select from lanes").await;
         database.execute("commit").await;
@@ -288,14 +288,7 @@ async fn who_knew_the_tables_before_a_migration_continues_after_it() {
     let before = lanes::list(&database.pool).await.unwrap();
     let applied = judge_relay_store::migrations::run(&database.stores.database_url).await.unwrap();
     assert_eq!(applied, ["20261224120000"]);
-    let started = Instant::now();
-    let after = loop {
-        match lanes::list(&database.pool).await {
-            Ok(after) => break after,
-            // One whose connection was closed just now is told so, and has another one next time.
-            Err(error) => assert!(started.elapsed() < Duration::from_secs(180), "{error}"),
-        }
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    };
+    // A connection that was closed just now fails once more.
+    let after = until_ok(async || lanes::list(&database.pool).await).await;
     assert_eq!(after, before);
 }

@@ -16,10 +16,11 @@ use judge_relay_stream::BufferedFinish;
 
 use crate::faults::service::Service;
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, with_source};
+use crate::harness::engine::{Options, Relay, on_relay, with_source};
 use crate::harness::seed::{CASES, TENANT, finish, finish_body, result_rules, unknown_attempt};
 use crate::harness::settled::violations;
 use crate::harness::sweep::{cut_points, polled};
+use crate::harness::wait::Wait;
 
 const STATE: &str = "select state from controller_state";
 const HELD: &str = "select count(*) from outbox_events where cause = 'streak' and published_at is null
@@ -170,10 +171,9 @@ async fn parking_is_logged_with_the_submission_and_the_cause() {
     let id = service.submit("key", "// verdict: system_compile_error").await;
     let is_logged =
         |line: &str| line.contains(&format!("parking submission {id}")) && line.contains("attempt_budget_spent");
-    let began = std::time::Instant::now();
+    let wait = Wait::new();
     while !service.log().lines().any(is_logged) {
-        assert!(began.elapsed() < PATIENCE, "{}", service.log());
-        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+        wait.pause(service.log()).await;
     }
 }
 

@@ -12,6 +12,7 @@ use textwrap::core::display_width;
 
 use crate::harness::command::{json_of, run};
 use crate::harness::database::{TestDatabase, until};
+use crate::harness::wait::until_contains;
 
 fn program() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
@@ -106,10 +107,6 @@ async fn a_service_outside_a_container_has_the_machines_name_and_warns_of_an_ope
     let _service = Running(command.arg("serve").stderr(log.reopen().unwrap()).spawn().unwrap());
     let name = String::from_utf8(Command::new("uname").arg("-n").output().unwrap().stdout).unwrap();
     until(&database.client, "select hostname from instances", name.trim()).await;
-    let warned = async {
-        while !std::fs::read_to_string(&log).unwrap().contains("REVOKE CREATE ON SCHEMA public FROM PUBLIC;") {
-            tokio::time::sleep(std::time::Duration::from_millis(10)).await;
-        }
-    };
-    tokio::time::timeout(crate::harness::engine::PATIENCE, warned).await.unwrap();
+    until_contains("REVOKE CREATE ON SCHEMA public FROM PUBLIC;", async || std::fs::read_to_string(&log).unwrap())
+        .await;
 }

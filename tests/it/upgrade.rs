@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 use judge_relay::actors::operator::rejudge_runner;
 use judge_relay_lab::judger::PrivateJudger;
@@ -14,6 +13,7 @@ use crate::harness::command::run;
 use crate::harness::database::{TestDatabase, until};
 use crate::harness::engine::{Options, PATIENCE, on_relay};
 use crate::harness::settled::violations;
+use crate::harness::wait::{Wait, until_equal};
 use crate::webhooks::receiver::Receiver;
 
 #[test]
@@ -32,8 +32,11 @@ fn held_submissions_and_live_attempts_of_the_previous_version_are_judged() {
         relay.fake.set(|s| s.judge_parallel = 1);
         // No wait is cut short here: the Reconciler must release the held one.
         let judged = async {
-            while relay.database.row("select count(verdict) from submissions").await != "2" {
+            let judged = "select count(verdict) from submissions";
+            let wait = Wait::new();
+            while relay.database.row(judged).await != "2" {
                 relay.round().await;
+                wait.pause(relay.database.row(judged).await).await;
             }
         };
         tokio::time::timeout(PATIENCE, judged).await.unwrap();
@@ -79,7 +82,7 @@ fn a_database_of_the_first_release_keeps_its_data_and_its_open_work_is_finished(
         );
 
         // The migration has closed the service's connections.
-        while !relay.engine().pool.answers().await {}
+        until_equal("PostgreSQL answers", true, async || relay.engine().pool.answers().await).await;
         relay.die().await;
         let database = &relay.database;
         database
@@ -163,10 +166,9 @@ async fn a_database_of_the_second_release_keeps_its_data_and_its_consumers_conti
     let board = database.rows("select problem_id, submits, accepts from my_board order by 1").await;
     assert_eq!(board, database.rows(recount).await);
     // The oracle recounts the other counters. It also reports events that are still on their way to Redis.
-    let started = Instant::now();
+    let wait = Wait::new();
     while let found @ [_, ..] = &violations(&database.client).await[..] {
-        assert!(started.elapsed() < PATIENCE, "{found:#?}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        wait.pause(format!("{found:#?}")).await;
     }
 }
 

@@ -3,7 +3,7 @@
 use judge_relay_lab::drill::DRILLS;
 
 use super::pages::quoted;
-use super::test_paths::is_a_test;
+use super::test_paths::{is_a_test, is_slow};
 use super::{assert_none, text_of};
 
 #[test]
@@ -29,4 +29,15 @@ fn every_claim_names_drills_and_tests_that_exist_and_every_drill_is_named() {
     let bare = claims.iter().filter(|claim| !claim.contains('`'));
     problems.extend(bare.map(|claim| format!("nothing shows: {claim}")));
     assert_none(&problems);
+}
+
+#[test]
+fn the_main_test_of_every_guarantee_always_runs() {
+    assert!(is_slow("it::interleaving::promises_are_kept_at_every_cut_point"));
+    let page = text_of("docs/testing.md");
+    let guarantees = page.split("\n## ").find(|section| section.starts_with("Guarantees\n")).expect("the section");
+    let tests: Vec<&str> = quoted(guarantees).filter(|name| name.contains("::")).collect();
+    assert!(tests.len() > 20, "only {} tests were found", tests.len());
+    let slow = tests.into_iter().filter(|test| is_slow(test));
+    assert_none(&slow.map(|test| format!("{test} runs only with --all")).collect::<Vec<_>>());
 }

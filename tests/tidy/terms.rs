@@ -54,6 +54,10 @@ fn retired_in(line: &str) -> Vec<(&'static str, &'static str)> {
 fn source_and_manual_use_no_retired_terms() {
     let mut problems = Vec::new();
     for (path, text) in sources(PRODUCT).into_iter().chain(pages()) {
+        // One search of the whole file is much quicker than one for each line.
+        if retired_in(&format!("{path}\n{text}")).is_empty() {
+            continue;
+        }
         // Line 0 is the path itself.
         for (number, line) in std::iter::once(path.as_str()).chain(text.lines()).enumerate() {
             for (old, new) in retired_in(line) {

@@ -1,4 +1,4 @@
-//! Finds a test by its path, for the pages and the schedule that name tests.
+//! Finds a test by its path, for the pages that name tests.
 
 use std::fs;
 use std::path::Path;
@@ -26,7 +26,14 @@ fn files_of(test: &str) -> Vec<String> {
 }
 
 pub(super) fn is_a_test(test: &str) -> bool {
-    const MARKS: [&str; 5] = ["#[test]", "#[tokio::test", "#[actix_rt::test", "#[actix_web::test", "#[actix::test"];
+    has_attribute(test, &["#[test]", "#[tokio::test", "#[actix_rt::test", "#[actix_web::test", "#[actix::test"])
+}
+
+pub(super) fn is_slow(test: &str) -> bool {
+    has_attribute(test, &["#[ignore"])
+}
+
+fn has_attribute(test: &str, marks: &[&str]) -> bool {
     let head = format!("fn {}(", test.rsplit("::").next().unwrap_or_default());
     files_of(test).iter().any(|file| {
         let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(file)).unwrap_or_default();
@@ -34,7 +41,7 @@ pub(super) fn is_a_test(test: &str) -> bool {
         lines.iter().enumerate().any(|(at, line)| {
             let mut above = lines[..at].iter().rev().take_while(|line| line.starts_with("#["));
             line.trim_start_matches("async ").starts_with(&head)
-                && above.any(|line| MARKS.iter().any(|mark| line.starts_with(mark)))
+                && above.any(|line| marks.iter().any(|mark| line.starts_with(mark)))
         })
     })
 }

@@ -1,5 +1,7 @@
 //! The dashboard's catalogues find a message by its wording, so a reworded one would silently stay English.
 
+use std::collections::BTreeSet;
+
 use super::{PRODUCT, assert_none, files, sources};
 
 /// What has no messages of the service.
@@ -56,7 +58,7 @@ fn every_translated_message_is_still_worded_so() {
     let code: Vec<String> = files_with_messages
         .map(|(_, text)| text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default().to_owned())
         .collect();
-    let messages: Vec<String> = code.iter().flat_map(|text| literals(text)).collect();
+    let messages: BTreeSet<String> = code.iter().flat_map(|text| literals(text)).collect();
     let scripts = files("crates/dashboard/src/assets", "js");
     let (mut problems, mut count) = (Vec::new(), 0);
     for (path, text) in files("crates/dashboard/src/translations", "tsv") {
@@ -64,7 +66,8 @@ fn every_translated_message_is_still_worded_so() {
             let pattern = with_plain_placeholders(original);
             // A sentence of advice may follow any cause, and a message may continue a list.
             let patterns = [&*pattern, pattern.trim_start_matches("{}. "), &format!("; {pattern}")];
-            let is_message = messages.iter().any(|message| patterns.iter().any(|pattern| fits(pattern, message)));
+            let is_message = messages.contains(&pattern)
+                || messages.iter().any(|message| patterns.iter().any(|pattern| fits(pattern, message)));
             // The name of a field is no literal.
             let mut all_code = code.iter().chain(scripts.iter().map(|(_, text)| text));
             let is_field = !original.contains([' ', '.']) && all_code.any(|text| text.contains(original));

@@ -12,5 +12,6 @@ pub mod sql;
 pub mod stack;
 pub mod stores;
 pub mod tcp_proxy;
+pub mod test_stores;
 pub mod variables;
 pub mod workload;

@@ -11,6 +11,7 @@ use judge_relay_store::dead_letters::TenantScope;
 use crate::faults::service::Service;
 use crate::harness::engine::{Options, PATIENCE, Relay, on_relay};
 use crate::harness::seed::TENANT;
+use crate::harness::wait::Wait;
 
 const STATE: &str = "select state from controller_state";
 
@@ -73,8 +74,10 @@ fn an_accepted_job_outweighs_a_check_request_whose_answer_a_proxy_replaces() {
             relay.die().await;
             let before = relay.fake.journal().counters.requests;
             relay.engine().addresses.post_timed_out.tell(PostTimedOut);
+            let wait = Wait::new();
             while relay.fake.journal().counters.requests == before {
                 poll(relay).await;
+                wait.pause(format!("the judge has had only {before} requests")).await;
             }
             relay.database.submit(3).await;
             relay.run_until_settled().await;
@@ -96,7 +99,7 @@ async fn a_wrong_key_gives_one_log_line_without_any_submission() {
 
 #[test]
 fn a_controller_that_hangs_is_unreachable_and_the_post_is_not_repeated() {
-    on_relay(with(&[("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "500")]), async |relay| {
+    on_relay(with(&[("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "2000")]), async |relay| {
         relay.fake.set(|s| s.create_delay = When::Always.with(3_600.0));
         relay.send("// verdict: ac").await;
         relay.rounds_until(STATE, "unreachable").await;

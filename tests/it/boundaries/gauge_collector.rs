@@ -6,7 +6,9 @@ use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay_base::telemetry::Metrics;
 use judge_relay_store::reconciliation;
 
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_short};
+use crate::harness::process::Timer;
+use crate::harness::wait::until_ok;
 
 /// The lines of the printed metrics that begin so, in their order.
 fn lines(metrics: &Metrics, start: &str) -> Vec<String> {
@@ -163,45 +165,46 @@ fn shown(metrics: &Metrics, names: [&str; 3]) -> [bool; 3] {
 
 #[test]
 fn what_cannot_be_read_is_not_shown_and_the_failure_is() {
-    on_relay_with_outages(Options::default(), async |relay| {
-        let metrics = Metrics::fresh();
-        relay.submit("// verdict: ac").await;
-        collect(relay.engine(), &metrics).await.unwrap();
-        assert_eq!((shown(&metrics, OF_TABLES), shown(&metrics, OF_STREAMS)), ([true; 3], [true; 3]));
-        assert_eq!(lines(&metrics, "collector"), ["collector_up 1"]);
-        for is_silent in [false, true] {
-            if is_silent {
-                relay.redis.hang()
-            } else {
-                relay.redis.cut()
-            }
-            collect(relay.engine(), &metrics).await.unwrap_err();
-            assert_eq!((shown(&metrics, OF_TABLES), shown(&metrics, OF_STREAMS)), ([true; 3], [false; 3]));
-            assert_eq!(metrics.collector_up.get(), 0);
-            relay.redis.restore();
+    on_relay_with_short(
+        &[Timer::PostgresConnect, Timer::RedisConnect, Timer::RedisResponse],
+        Options::default(),
+        async |relay| {
+            let metrics = Metrics::fresh();
+            relay.submit("// verdict: ac").await;
             collect(relay.engine(), &metrics).await.unwrap();
-            assert_eq!((shown(&metrics, OF_STREAMS), metrics.collector_up.get()), ([true; 3], 1));
-        }
-        relay.postgresql.cut();
-        collect(relay.engine(), &metrics).await.unwrap_err();
-        assert_eq!(shown(&metrics, OF_TABLES), [false; 3]);
-        assert_eq!(lines(&metrics, "outbox_quarantined "), ["outbox_quarantined NaN"]);
-        assert_eq!(lines(&metrics, "controller_silent"), ["controller_silent_seconds NaN"]);
-        relay.postgresql.restore();
-        let mut failures = 1;
-        // Connections that were cut fail once more.
-        while collect(relay.engine(), &metrics).await.is_err() {
-            failures += 1;
-            assert!(failures < 20, "PostgreSQL is there again");
-        }
-        assert_eq!((shown(&metrics, OF_TABLES), metrics.collector_up.get()), ([true; 3], 1));
-        // Given up by the loop around it.
-        relay.postgresql.hang();
-        let given_up = tokio::time::timeout(Duration::from_millis(300), collect(relay.engine(), &metrics)).await;
-        assert!(!matches!(given_up, Ok(Ok(_))), "nobody answers");
-        relay.postgresql.restore();
-        assert_eq!((shown(&metrics, OF_TABLES), metrics.collector_up.get()), ([false; 3], 0));
-        let errors = |source| metrics.collector_errors_total.with_label_values(&[source]).get();
-        assert!(errors("tables") >= 2 && errors("streams") >= 4, "{:?}", lines(&metrics, "collector_errors_total"));
-    });
+            assert_eq!((shown(&metrics, OF_TABLES), shown(&metrics, OF_STREAMS)), ([true; 3], [true; 3]));
+            assert_eq!(lines(&metrics, "collector"), ["collector_up 1"]);
+            for is_silent in [false, true] {
+                if is_silent {
+                    relay.redis.hang()
+                } else {
+                    relay.redis.cut()
+                }
+                collect(relay.engine(), &metrics).await.unwrap_err();
+                assert_eq!((shown(&metrics, OF_TABLES), shown(&metrics, OF_STREAMS)), ([true; 3], [false; 3]));
+                assert_eq!(metrics.collector_up.get(), 0);
+                relay.redis.restore();
+                until_ok(async || collect(relay.engine(), &metrics).await).await;
+                assert_eq!((shown(&metrics, OF_STREAMS), metrics.collector_up.get()), ([true; 3], 1));
+            }
+            relay.postgresql.cut();
+            collect(relay.engine(), &metrics).await.unwrap_err();
+            assert_eq!(shown(&metrics, OF_TABLES), [false; 3]);
+            assert_eq!(lines(&metrics, "outbox_quarantined "), ["outbox_quarantined NaN"]);
+            assert_eq!(lines(&metrics, "controller_silent"), ["controller_silent_seconds NaN"]);
+            relay.postgresql.restore();
+
+            // Connections that were cut fail once more.
+            until_ok(async || collect(relay.engine(), &metrics).await).await;
+            assert_eq!((shown(&metrics, OF_TABLES), metrics.collector_up.get()), ([true; 3], 1));
+            // Given up by the loop around it.
+            relay.postgresql.hang();
+            let given_up = tokio::time::timeout(Duration::from_millis(300), collect(relay.engine(), &metrics)).await;
+            assert!(!matches!(given_up, Ok(Ok(_))), "nobody answers");
+            relay.postgresql.restore();
+            assert_eq!((shown(&metrics, OF_TABLES), metrics.collector_up.get()), ([false; 3], 0));
+            let errors = |source| metrics.collector_errors_total.with_label_values(&[source]).get();
+            assert!(errors("tables") >= 2 && errors("streams") >= 4, "{:?}", lines(&metrics, "collector_errors_total"));
+        },
+    );
 }

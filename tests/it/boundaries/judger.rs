@@ -16,6 +16,7 @@ use judge_relay_store::dead_letters::TenantScope;
 use crate::harness::engine::{Options, PATIENCE, Relay, on_relay};
 use crate::harness::problems::upload_pairs;
 use crate::harness::seed::TENANT;
+use crate::harness::wait::Wait;
 
 const HAS_STATUS: &str = "select report -> 'sandboxes' -> 0 is not null from controller_reports";
 
@@ -100,9 +101,11 @@ fn a_failing_sandbox_and_a_second_judger_are_problems() {
         let controller = Controller::new(Arc::new(relay.config_towards(&second.base_url())), tls);
         let mut other_replica = ControllerMonitor::starting(Arc::clone(relay.engine()), controller);
         let noticed = async {
+            let wait = Wait::new();
             while !has_problem(relay, "different_judgers").await {
                 other_replica.pass().await.unwrap();
                 poll(relay).await;
+                wait.pause("the status lacks the notice different_judgers").await;
             }
         };
         tokio::time::timeout(PATIENCE, noticed).await.unwrap();

@@ -7,7 +7,8 @@ use judge_relay_store::outbox::{self};
 use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages, with_source};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_short, with_source};
+use crate::harness::process::Timer;
 use crate::harness::sweep::{cut_points, polled};
 
 const UNPUBLISHED: &str =
@@ -116,14 +117,17 @@ fn what_comes_after_a_rest_goes_at_once_but_not_into_a_lane_that_was_paused_mean
 #[test]
 fn it_is_no_error_that_all_lanes_are_paused() {
     on_relay(Options::default(), async |relay| {
+        submit_to(relay, "default", "user").await;
         relay.database.execute("update lanes set paused = true").await;
         relay.publish().await;
+        assert_eq!(lengths(relay).await, [0, 0, 0]);
+        assert_eq!(relay.database.row(UNPUBLISHED).await, "1 0 0");
     });
 }
 
 #[test]
 fn what_events_leased_is_published_although_redis_keeps_the_lanes_from_being_claimed() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::RedisConnect], Options::default(), async |relay| {
         let id = relay.send("// verdict: wa").await;
         relay.until(&format!("select state from submissions where id = '{}'", id.0), "judged").await;
         submit_to(relay, "default", "user").await;
@@ -141,7 +145,7 @@ fn what_events_leased_is_published_although_redis_keeps_the_lanes_from_being_cla
 
 #[test]
 fn with_postgresql_cut_a_pass_is_an_error_and_nothing_is_lost_or_counted() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
         submit_to(relay, "default", "user").await;
         relay.postgresql.cut();
         assert!(relay.process.poller.publish_due().await.is_err());
@@ -209,14 +213,19 @@ fn a_crash_at_any_await_of_the_poller_alone_loses_nothing() {
     on_relay(Options::default(), async |relay| {
         relay.run_until_settled().await;
         for polls in cut_points() {
-            relay.submit("// verdict: wa").await;
+            let jobs = relay.jobs();
+            let id = relay.submit("// verdict: wa").await;
             let done = polled(relay.process.poller.publish_due(), polls).await;
             relay.run_until_settled().await;
+            assert_eq!(relay.standing(id).await, "judged 1 wrong_answer", "after {polls} polls");
+            assert_eq!(relay.jobs(), jobs + 1, "after {polls} polls");
             if done.is_some() {
                 break;
             }
         }
-        assert_eq!(EVENTS, "events");
+        assert!(relay.jobs() > 1, "no pass was cut");
+        let events = relay.engine().streams.depth(EVENTS).await.unwrap().length;
+        assert_eq!(events, relay.jobs(), "each verdict has one event");
     });
 }
 

@@ -7,9 +7,11 @@ use judge_relay_stream::BufferedFinish;
 use judge_relay_supervision::Progress;
 
 use crate::harness::database::connect;
-use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, on_relay_with_short};
+use crate::harness::process::Timer;
 use crate::harness::seed::{CASES, finish, finish_body};
 use crate::harness::sweep::{cut_points, polled};
+use crate::harness::wait::Wait;
 
 const DEAD_LETTERS: &str = "select count(*) from dead_letters";
 const REFUSED: &str = "select cause_class, stream, payload is not null, submission_id is not null from dead_letters";
@@ -259,7 +261,7 @@ fn an_entry_of_a_newer_version_and_a_broken_one_stand_in_nobodys_way() {
 #[test]
 fn with_postgresql_away_nothing_is_acked_nor_dead_lettered() {
     for hangs in [false, true] {
-        on_relay_with_outages(Options::default(), async |relay| {
+        on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
             started(relay).await;
             let attempt = at_controller(relay).await;
             buffer_finish(relay, &attempt, "Accepted").await;
@@ -283,7 +285,7 @@ fn with_postgresql_away_nothing_is_acked_nor_dead_lettered() {
 #[test]
 fn with_redis_away_what_needs_only_postgresql_is_applied() {
     for hangs in [false, true] {
-        on_relay_with_outages(Options::default(), async |relay| {
+        on_relay_with_short(&[Timer::RedisConnect, Timer::RedisResponse], Options::default(), async |relay| {
             let (direct, buffered) = (at_controller(relay).await, at_controller(relay).await);
             buffer_finish(relay, &buffered, "WrongAnswer").await;
             if hangs {
@@ -306,7 +308,7 @@ fn with_redis_away_what_needs_only_postgresql_is_applied() {
 fn after_looks_that_ended_badly_fewer_entries_are_read_at_once() {
     let options =
         Options { variables: vec![("JUDGE_RELAY_BATCH", "4")], has_results_loop: false, ..Options::default() };
-    on_relay_with_outages(options, async |relay| {
+    on_relay_with_short(&[Timer::PostgresConnect], options, async |relay| {
         let mut attempts = Vec::new();
         for _ in 0..5 {
             attempts.push(at_controller(relay).await);
@@ -319,11 +321,13 @@ fn after_looks_that_ended_badly_fewer_entries_are_read_at_once() {
         }
         relay.postgresql.restore();
         let mut left = vec![5];
+        let wait = Wait::new();
         while left[left.len() - 1] > 0 {
             // The first may still meet a broken connection.
             relay.process.apply_queue.pass().await.ok();
             left.push(waiting(relay).await.0);
             left.dedup();
+            wait.pause(format!("entries left: {left:?}")).await;
         }
         assert_eq!(left, [5, 4, 2, 1, 0], "one, then two, then what is left of the four that were read, then the last");
         relay.run_until_settled().await;
@@ -332,7 +336,7 @@ fn after_looks_that_ended_badly_fewer_entries_are_read_at_once() {
 
 #[test]
 fn with_redis_gone_before_the_ack_the_finish_is_met_again_and_has_no_second_effect() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::RedisConnect], Options::default(), async |relay| {
         started(relay).await;
         let attempt = at_controller(relay).await;
         buffer_finish(relay, &attempt, "Accepted").await;

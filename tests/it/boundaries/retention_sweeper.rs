@@ -7,7 +7,8 @@ use judge_relay_protocol::submission::Applied;
 use judge_relay_supervision::Progress;
 
 use super::reconciler::passes_again;
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_short};
+use crate::harness::process::Timer;
 use crate::harness::seed::{finish, new_submission};
 use crate::harness::sweep::{cut_points, polled};
 
@@ -166,26 +167,30 @@ fn old_events_leave_their_stream_and_young_ones_and_work_of_any_age_stay() {
 
 #[test]
 fn with_a_store_cut_or_silent_a_pass_fails_and_the_next_one_continues() {
-    on_relay_with_outages(Options::default(), async |relay| {
-        rows_on_both_sides(relay).await;
-        relay.postgresql.cut();
-        pass(relay.engine()).await.unwrap_err();
-        relay.postgresql.restore();
-        assert_eq!(relay.database.rows(SIDES).await.len(), 6);
-        relay.postgresql.hang();
-        let given_up = tokio::time::timeout(Duration::from_millis(500), pass(relay.engine())).await;
-        assert!(!matches!(given_up, Ok(Ok(_))), "nobody answers");
-        relay.postgresql.restore();
-        assert_eq!(relay.database.rows(SIDES).await.len(), 6);
-        relay.redis.hang();
-        pass(relay.engine()).await.unwrap_err();
-        relay.redis.restore();
-        relay.redis.cut();
-        pass(relay.engine()).await.unwrap_err();
-        relay.redis.restore();
-        passes_again(async || pass(relay.engine()).await).await;
-        assert_eq!(relay.database.rows(SIDES).await, ["younger"; 3]);
-    });
+    on_relay_with_short(
+        &[Timer::PostgresConnect, Timer::RedisConnect, Timer::RedisResponse],
+        Options::default(),
+        async |relay| {
+            rows_on_both_sides(relay).await;
+            relay.postgresql.cut();
+            pass(relay.engine()).await.unwrap_err();
+            relay.postgresql.restore();
+            assert_eq!(relay.database.rows(SIDES).await.len(), 6);
+            relay.postgresql.hang();
+            let given_up = tokio::time::timeout(Duration::from_millis(500), pass(relay.engine())).await;
+            assert!(!matches!(given_up, Ok(Ok(_))), "nobody answers");
+            relay.postgresql.restore();
+            assert_eq!(relay.database.rows(SIDES).await.len(), 6);
+            relay.redis.hang();
+            pass(relay.engine()).await.unwrap_err();
+            relay.redis.restore();
+            relay.redis.cut();
+            pass(relay.engine()).await.unwrap_err();
+            relay.redis.restore();
+            passes_again(async || pass(relay.engine()).await).await;
+            assert_eq!(relay.database.rows(SIDES).await, ["younger"; 3]);
+        },
+    );
 }
 
 #[test]

@@ -8,7 +8,8 @@ use judge_relay_store::outbox::{self, Leased};
 use judge_relay_stream::{Appended, EventOut};
 use tokio::time::Instant;
 
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_short};
+use crate::harness::process::Timer;
 
 async fn claim(relay: &Relay) -> Vec<Leased> {
     let engine = relay.engine();
@@ -134,7 +135,7 @@ fn a_second_entry_of_one_intent_is_acked_without_a_second_judging() {
 
 #[test]
 fn with_redis_cut_the_rows_keep_their_lease_and_are_published_after_it() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::RedisConnect], Options::default(), async |relay| {
         relay.submit("// verdict: ac").await;
         let rows = claim(relay).await;
         relay.redis.cut();
@@ -149,7 +150,7 @@ fn with_redis_cut_the_rows_keep_their_lease_and_are_published_after_it() {
 
 #[test]
 fn with_postgresql_cut_after_the_append_the_entry_is_found_again_and_judged_once() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
         relay.submit("// verdict: ac").await;
         let rows = claim(relay).await;
         relay.postgresql.cut();

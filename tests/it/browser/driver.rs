@@ -11,7 +11,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 /// Only ends a test that has failed.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_secs(180);
 /// So often a driver is started that finds its port taken.
 const STARTS_MAX: usize = 5;
 /// By which WebDriver knows that a value is an element.

@@ -29,6 +29,7 @@ use serde_json::{Value, json};
 use self::driver::Browser;
 use crate::harness::database::connect;
 use crate::harness::seed::request_text;
+use crate::harness::socket::patient_client;
 use crate::harness::stack::{Stack, StackOptions};
 use crate::journey::{read_until, submit};
 
@@ -50,8 +51,7 @@ impl Dashboard {
     }
 
     async fn open_at(dashboard_url: String, stack: Stack, token: &str) -> Dashboard {
-        let dashboard =
-            Dashboard { stack, dashboard_url, client: awc::Client::default(), browser: Browser::open().await };
+        let dashboard = Dashboard { stack, dashboard_url, client: patient_client(), browser: Browser::open().await };
         dashboard.browser.size(1280, 900).await;
         dashboard.sign_in(token).await;
         dashboard

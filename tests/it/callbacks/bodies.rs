@@ -3,7 +3,8 @@
 use judge_relay_protocol::SubmissionId;
 
 use super::{accepted, at_controller, deliver};
-use crate::harness::engine::{Options, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, on_relay, on_relay_with_short};
+use crate::harness::process::Timer;
 
 /// Bodies that an authentic callback may bring, and what becomes of each: a verdict, or a system error of its attempt.
 fn odd_bodies() -> Vec<(Vec<u8>, Option<&'static str>)> {
@@ -91,7 +92,7 @@ fn sized(bytes: usize) -> Vec<u8> {
 #[test]
 #[ignore = "slow"]
 fn ten_mebibytes_that_waited_in_redis_are_applied_too() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
         let (id, url) = at_controller(relay).await;
         relay.postgresql.cut();
         deliver(&url, &sized(LIMIT)).await;

@@ -6,7 +6,7 @@ use std::process::Command;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::CallbackKind;
 
-use super::{accepted, at_controller, post};
+use super::{accepted, at_controller, deliver, post};
 use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
 
 /// Set in the process that runs this test alone: counters are the whole process's.
@@ -67,7 +67,7 @@ async fn outcomes_during_outages(relay: &mut Relay) {
     assert_eq!(counts(&lost, 503).await, once("finish not_stored"));
     relay.postgresql.restore();
     relay.redis.restore();
-    while post(&lost, accepted()).await.0 != 200 {}
+    deliver(&lost, &accepted()).await;
     assert_eq!(relay.database.row("select count(*) from dead_letters").await, "0");
     relay.run_until_settled().await;
 }

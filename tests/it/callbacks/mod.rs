@@ -12,8 +12,9 @@ use awc::http::StatusCode;
 use judge_relay_protocol::{CallbackKind, SubmissionId};
 
 use crate::harness::database::{connect, rows};
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, Relay, on_relay};
 use crate::harness::seed::{CASES, finish_body};
+use crate::harness::wait::Wait;
 
 /// A client that waits longer than any answer may take, so that a late answer is seen as one.
 fn client() -> awc::Client {
@@ -29,11 +30,14 @@ async fn post(url: &str, body: impl Into<actix_web::web::Bytes>) -> (u16, String
 
 /// Posts until it is stored, as the controller does: on a busy machine a long body may take longer than an answer.
 async fn deliver(url: &str, body: &[u8]) {
+    let wait = Wait::new();
     loop {
-        match post(url, body.to_vec()).await {
-            (200, _) => return,
-            (status, text) => assert_eq!(status, 503, "{text}"),
+        let (status, text) = post(url, body.to_vec()).await;
+        if status == 200 {
+            return;
         }
+        assert_eq!(status, 503, "{text}");
+        wait.pause(text).await;
     }
 }
 
@@ -63,7 +67,7 @@ fn the_answer_comes_after_the_commit() {
 
 #[test]
 fn whatever_is_wrong_with_an_address_the_answer_is_the_same_404_and_nothing_is_touched() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay(Options::default(), async |relay| {
         let (id, url) = at_controller(relay).await;
         let (path, query) = url.split_once('?').unwrap();
         let [g, k, t] = query.split('&').collect::<Vec<_>>()[..] else { panic!("{query}") };
@@ -101,7 +105,7 @@ fn whatever_is_wrong_with_an_address_the_answer_is_the_same_404_and_nothing_is_t
         assert_eq!(post(&format!("{path}?{g}&{k}&t={flipped}"), accepted()).await, expected);
         relay.postgresql.restore();
         relay.redis.restore();
-        while post(&url, accepted()).await.0 != 200 {}
+        deliver(&url, &accepted()).await;
         relay.run_until_settled().await;
     });
 }

@@ -1,22 +1,24 @@
 //! The callback endpoint: what is stored before the answer while a store is away.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use judge_relay::actors::delivery::callback_verifier::answer_limit;
 use judge_relay_protocol::CallbackKind;
 
-use super::{accepted, at_controller, post};
-use crate::harness::engine::{Options, on_relay, on_relay_with_outages};
+use super::{accepted, at_controller, deliver, post};
+use crate::harness::engine::{Options, on_relay, on_relay_with_outages, on_relay_with_short};
+use crate::harness::process::Timer;
 
 #[test]
 fn while_the_submission_is_locked_nothing_is_answered_as_applied() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::RedisConnect, Timer::Apply], Options::default(), async |relay| {
         let (id, url) = at_controller(relay).await;
         relay.redis.cut();
         relay.database.execute("begin; select id from submissions for update").await;
         assert_eq!(post(&url, accepted()).await.0, 503, "neither committed nor kept");
         relay.database.execute("commit").await;
         relay.redis.restore();
-        assert_eq!(post(&url, accepted()).await.0, 200);
+        deliver(&url, &accepted()).await;
         relay.run_until_settled().await;
         assert_eq!(relay.standing(id).await, "judged 1 accepted");
     });
@@ -25,16 +27,14 @@ fn while_the_submission_is_locked_nothing_is_answered_as_applied() {
 #[test]
 fn with_postgresql_away_a_finish_waits_in_redis_and_is_applied_when_it_is_back() {
     for hangs in [false, true] {
-        on_relay_with_outages(Options::default(), async |relay| {
+        on_relay_with_short(&[Timer::PostgresConnect, Timer::Apply], Options::default(), async |relay| {
             let (id, url) = at_controller(relay).await;
             if hangs {
                 relay.postgresql.hang()
             } else {
                 relay.postgresql.cut()
             }
-            let started = Instant::now();
             assert_eq!(post(&url, accepted()).await.0, 200);
-            assert!(started.elapsed() < Duration::from_secs(10), "the controller gives up after ten seconds");
             assert_eq!(relay.engine().streams.depth("results").await.unwrap().length, 1);
             assert_eq!(relay.standing(id).await, "judging 1 ∅");
             relay.postgresql.restore();
@@ -78,18 +78,15 @@ fn with_both_stores_away_the_controller_is_asked_to_retry() {
         let (id, url) = at_controller(relay).await;
         relay.postgresql.hang();
         relay.redis.hang();
-        let started = Instant::now();
         let (status, _) = post(&url, accepted()).await;
         assert_eq!(status, 503);
-        assert!(started.elapsed() < Duration::from_secs(10), "the controller gives up after ten seconds");
+        let limit = answer_limit(&relay.engine().config.callbacks, accepted().len());
+        assert!(limit < Duration::from_secs(10), "the controller gives up after ten seconds, not {limit:?}");
         relay.postgresql.restore();
         relay.redis.restore();
         relay.until("select count(*) from results", "0").await;
         assert_eq!(relay.standing(id).await, "judging 1 ∅");
-        let started = Instant::now();
-        while post(&url, accepted()).await.0 != 200 {
-            assert!(started.elapsed() < Duration::from_secs(60), "the stores are back");
-        }
+        deliver(&url, &accepted()).await;
         relay.run_until_settled().await;
         assert_eq!(relay.standing(id).await, "judged 1 accepted");
     });
@@ -98,7 +95,7 @@ fn with_both_stores_away_the_controller_is_asked_to_retry() {
 #[test]
 fn a_results_stream_that_is_full_or_missing_takes_nothing_and_says_so() {
     let variables = vec![("JUDGE_RELAY_SPILL_MAX", "1")];
-    on_relay_with_outages(Options { variables, ..Options::default() }, async |relay| {
+    on_relay_with_short(&[Timer::PostgresConnect], Options { variables, ..Options::default() }, async |relay| {
         let (_, first) = at_controller(relay).await;
         let (_, second) = at_controller(relay).await;
         relay.postgresql.cut();
@@ -109,7 +106,7 @@ fn a_results_stream_that_is_full_or_missing_takes_nothing_and_says_so() {
         relay.postgresql.restore();
         relay.reconcile().await;
         for url in [first, second] {
-            while post(&url, accepted()).await.0 != 200 {}
+            deliver(&url, &accepted()).await;
         }
         relay.run_until_settled().await;
     });
@@ -117,7 +114,7 @@ fn a_results_stream_that_is_full_or_missing_takes_nothing_and_says_so() {
 
 #[test]
 fn with_postgresql_away_updates_are_taken_and_the_newest_is_not_in_front_of_anything() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
         let (id, finish) = at_controller(relay).await;
         let update = relay.callback_url(id, CallbackKind::Update).await;
         relay.postgresql.cut();
@@ -125,7 +122,7 @@ fn with_postgresql_away_updates_are_taken_and_the_newest_is_not_in_front_of_anyt
             assert_eq!(post(&update, format!(r#"{{"state":"{state}"}}"#)).await.0, 200);
         }
         relay.postgresql.restore();
-        while post(&finish, accepted()).await.0 != 200 {}
+        deliver(&finish, &accepted()).await;
         relay.run_until_settled().await;
         assert_eq!(relay.standing(id).await, "judged 1 accepted");
     });

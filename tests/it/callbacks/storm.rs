@@ -7,6 +7,7 @@ use judge_relay_protocol::CallbackKind;
 use super::{at_controller, client, deliver};
 use crate::harness::engine::{Options, Relay, on_relay};
 use crate::harness::seed::finish_body;
+use crate::harness::wait::until_equal;
 
 const COUNT: usize = 1_000;
 const KEPT: &str = "select count(*), count(*) filter (where disposition = 'applied') from results";
@@ -15,7 +16,8 @@ const KEPT: &str = "select count(*), count(*) filter (where disposition = 'appli
 async fn storm(url: &str, body: impl Fn(usize) -> Vec<u8>) {
     let one = async |number: usize| {
         let body = body(number);
-        while client().post(url).send_body(body.clone()).await.unwrap().status() != 200 {}
+        until_equal("the status", 200, async || client().post(url).send_body(body.clone()).await.unwrap().status())
+            .await;
     };
     iter((0..COUNT).map(one)).buffer_unordered(32).collect::<Vec<()>>().await;
 }

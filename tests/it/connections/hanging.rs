@@ -9,8 +9,9 @@ use judge_relay_store::pool::PoolOptions;
 use judge_relay_store::{Pool, timeline};
 use tokio::time::timeout;
 
-use super::{PATIENCE, connect, eventually, on_loopback, port_of, streams, until};
+use super::{connect, on_loopback, port_of, streams, until, until_contains};
 use crate::harness::database::{TestDatabase, pool, rows};
+use crate::harness::engine::PATIENCE;
 use crate::harness::proxy::Proxy;
 
 /// The URL with another port of this machine as its first host.
@@ -110,7 +111,7 @@ async fn one_missed_answer_closes_all_connections_to_a_redis() {
         futures_util::future::join_all((0..3).map(|_| streams.now_ms())).await;
         old.tell("INFO clients").unwrap_or_default()
     };
-    eventually("connected_clients:4", clients).await;
+    until_contains("connected_clients:4", clients).await;
     old.freeze().unwrap();
     tcp_proxy.redirect_to_redis(&new.url());
     assert!(streams.now_ms().await.is_err());

@@ -10,8 +10,10 @@ use judge_relay_store::Pool;
 use judge_relay_store::connect::Connector;
 use judge_relay_store::pool::{Part, PoolOptions};
 
-use super::{PATIENCE, Service, connect, judges_one, until};
+use super::{Service, connect, judges_one, until};
 use crate::harness::database::rows;
+use crate::harness::engine::PATIENCE;
+use crate::harness::wait::Wait;
 
 /// A server, and the URL of a role with this connection limit.
 async fn limited_to(limit: u32) -> (PrivatePostgres, String) {
@@ -39,11 +41,13 @@ async fn the_smallest_maximum_holds_with_many_threads() {
     let service = Service::start(&variables, "info").await;
     let submit_and_read = async |number| {
         // On a busy machine the wait for one of so few connections can time out, and a client repeats its request.
+        let wait = Wait::new();
         let answer = loop {
             let answer = service.post_submission(&format!("key-{number}"), "// verdict: ac").await;
             if answer.status != 503 {
                 break serde_json::from_str::<serde_json::Value>(&answer.text).unwrap();
             }
+            wait.pause(answer.text).await;
         };
         service.get(answer["status_url"].as_str().unwrap()).await
     };
@@ -97,5 +101,6 @@ async fn background_work_gives_a_connection_up_for_intake_and_does_not_get_it_ba
     let (background, intake) = (pool(PATIENCE, false), pool(PATIENCE / 6, true));
     assert!(background.answers().await && intake.answers().await);
     let late = pool(Duration::from_millis(500), false);
-    super::eventually("too many connections", async || late.get().await.err().expect("none is free").to_string()).await;
+    super::until_contains("too many connections", async || late.get().await.err().expect("none is free").to_string())
+        .await;
 }

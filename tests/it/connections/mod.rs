@@ -10,14 +10,15 @@ mod tls;
 mod values;
 mod views;
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use judge_relay_lab::stores::{Listen, StoreOptions};
 use judge_relay_stream::{StreamOptions, Streams};
 
 use crate::faults::service::Service;
 use crate::harness::database::{connect, until};
-use crate::harness::engine::PATIENCE;
+use crate::harness::process::PRODUCTION_TIMEOUTS;
+use crate::harness::wait::until_contains;
 
 fn on_loopback() -> StoreOptions {
     StoreOptions::disposable().listen(Listen::Loopback)
@@ -33,22 +34,9 @@ fn streams(url: &str) -> Streams {
     Streams::new(url, &StreamOptions { prefix: "{test}".to_owned(), size: 3, connect_limit, response_limit }).unwrap()
 }
 
-/// Waits until a text contains these words, and returns it.
-async fn eventually(words: &str, text: impl AsyncFn() -> String) -> String {
-    let began = Instant::now();
-    loop {
-        let text = text().await;
-        if text.contains(words) {
-            return text;
-        }
-        assert!(began.elapsed() < PATIENCE, "{words:?} is not in: {text}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-}
-
 async fn redis_answers(url: &str, words: &str) -> String {
     let streams = streams(url);
-    eventually(words, async || format!("{:?}", streams.now_ms().await)).await
+    until_contains(words, async || format!("{:?}", streams.now_ms().await)).await
 }
 
 async fn judges_one(service: &Service, database_url: &str) {
@@ -58,7 +46,7 @@ async fn judges_one(service: &Service, database_url: &str) {
 }
 
 async fn is_refused(variables: &[(&str, &str)], words: &str) {
-    let mut service = Service::spawn(variables, "info");
+    let mut service = Service::spawn(&[variables, &[PRODUCTION_TIMEOUTS]].concat(), "info");
     assert_eq!(service.ended().await.code(), Some(64), "{}", service.log());
     assert!(service.log().contains(words), "{}", service.log());
 }

@@ -5,7 +5,7 @@ use std::process::{Child, Command, Stdio};
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::PrivatePostgres;
 
-use super::{Service, connect, eventually, is_refused, judges_one, on_loopback, port_of};
+use super::{Service, connect, is_refused, judges_one, on_loopback, port_of, until_contains};
 use crate::harness::command::run_on;
 use crate::harness::database::rows;
 
@@ -30,7 +30,7 @@ impl PgBouncer {
         let process = Command::new("pgbouncer").env("PATH", path).arg(file.path()).stderr(Stdio::null()).spawn();
         let process = process.expect("PgBouncer is installed; see scripts/install --tests");
         let pooler = PgBouncer { process, url: format!("postgres://postgres@127.0.0.1:{port}/postgres") };
-        eventually("Ok", async || format!("{:?}", std::net::TcpStream::connect(("127.0.0.1", port)))).await;
+        until_contains("Ok", async || format!("{:?}", std::net::TcpStream::connect(("127.0.0.1", port)))).await;
         pooler
     }
 }

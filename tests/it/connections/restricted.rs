@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use serde_json::Value;
 
-use super::{Service, connect, eventually, judges_one, on_loopback, port_of, redis_answers, streams};
+use super::{Service, connect, judges_one, on_loopback, port_of, redis_answers, streams, until_contains};
 use crate::harness::command::run_on;
 use crate::harness::database::{rows, until};
 
@@ -66,7 +66,7 @@ async fn the_eviction_policy_is_found_with_either_info_or_config() {
     for url in [without_config.url(), limited] {
         redis_answers(&url, "Ok(").await;
         let streams = streams(&url);
-        eventually("volatile-lru", async || format!("{:?}", streams.eviction_policy().await)).await;
+        until_contains("volatile-lru", async || format!("{:?}", streams.eviction_policy().await)).await;
     }
 }
 
@@ -95,7 +95,7 @@ async fn hidden_catalogues_cost_only_their_figures() {
     let service = Service::start(&variables, "warn").await;
     judges_one(&service, &postgres.url()).await;
     for figure in ["judge_relay_table_live_rows{", "judge_relay_collector_up 1"] {
-        eventually(figure, async || service.get("/metrics").await.unwrap().text).await;
+        until_contains(figure, async || service.get("/metrics").await.unwrap().text).await;
     }
     let status: Value = serde_json::from_str(&service.get("/v1/status").await.unwrap().text).unwrap();
     assert_eq!(status["problems"], serde_json::json!([]), "{status}");

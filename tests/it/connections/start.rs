@@ -6,12 +6,13 @@ use std::process::{Command, Stdio};
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 
-use super::{Service, connect, eventually, is_refused, judges_one, on_loopback};
+use super::{Service, connect, is_refused, judges_one, on_loopback, until_contains};
 use crate::harness::command::run_on;
 use crate::harness::database::{TestDatabase, rows};
+use crate::harness::process::PRODUCTION_TIMEOUTS;
 
 async fn readiness(service: &Service, status: u16, words: &str) {
-    let answer = eventually(words, async || {
+    let answer = until_contains(words, async || {
         service.get("/readyz").await.map(|answer| format!("{} {}", answer.status, answer.text)).unwrap_or_default()
     });
     assert!(answer.await.starts_with(&status.to_string()));
@@ -58,8 +59,8 @@ async fn every_line_of_the_log_can_be_json() {
         let (path, json) = ("/v1/admin/actors/PelReaper:crash", [("Content-Type", "application/json")]);
         service.call("POST", path, &json, r#"{"how":"panic"}"#).await.unwrap().status.to_string()
     };
-    eventually("202", crash).await;
-    let log = eventually("on purpose", async || service.log()).await;
+    until_contains("202", crash).await;
+    let log = until_contains("on purpose", async || service.log()).await;
     let whole = &log[..log.rfind('\n').unwrap()];
     let parse = |line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}"));
     let lines: Vec<serde_json::Value> = whole.lines().map(parse).collect();
@@ -74,7 +75,8 @@ async fn a_stop_before_the_stores_were_reached_waits_for_nothing() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = silent.local_addr().unwrap();
     let (database, redis) = (format!("postgres://u@{address}/d?connect_timeout=600"), format!("redis://{address}"));
-    let mut service = Service::spawn(&[("DATABASE_URL", &database), ("REDIS_URL", &redis)], "info");
+    let mut service =
+        Service::spawn(&[("DATABASE_URL", &database), ("REDIS_URL", &redis), PRODUCTION_TIMEOUTS], "info");
     readiness(&service, 503, "has not been reached").await;
     service.terminate();
     assert!(service.ended().await.success() && !service.log().contains("draining"), "{}", service.log());

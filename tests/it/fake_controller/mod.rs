@@ -18,7 +18,7 @@ use judge_relay_fake_controller::{Config, FakeController, Measurements, Weights}
 use judge_relay_protocol::Verdict;
 
 /// How long anything may take before a test gives up; nothing is measured with it.
-const PATIENCE: Duration = Duration::from_secs(30);
+const PATIENCE: Duration = Duration::from_secs(180);
 
 /// The recorded traffic, parts A to E.
 const TRAFFIC: &str = include_str!("../../fixtures/heng-traffic.txt");

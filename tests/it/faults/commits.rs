@@ -12,6 +12,7 @@ use super::{by_sql, new_id, waiting};
 use crate::harness::database::{connect, rows};
 use crate::harness::engine::{Options, on_relay};
 use crate::harness::process::reborn;
+use crate::harness::wait::Wait;
 
 #[test]
 fn a_row_that_commits_late_is_published_although_later_ones_left_before_it() {
@@ -75,6 +76,7 @@ fn thousands_of_rows_of_one_transaction_are_published_once_by_three_processes_at
                 }
                 assert!(rows.len() <= 200, "a batch is bounded, so that it ends inside its lease");
                 // Redis may be busy with others for longer than anybody waits: the batch is published again under the same lease.
+                let wait = Wait::new();
                 loop {
                     let batch = PublishBatch { rows: rows.clone(), claimed_at: Instant::now(), lease: LEASE };
                     let report = publish(&engine, batch).await;
@@ -82,6 +84,7 @@ fn thousands_of_rows_of_one_transaction_are_published_once_by_three_processes_at
                     if report.outage.is_none() {
                         break;
                     }
+                    wait.pause(format!("{report:?}")).await;
                 }
             }
         };

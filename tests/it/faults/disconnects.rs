@@ -19,6 +19,7 @@ use crate::harness::database::{TestDatabase, pool};
 use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::{CASES, finish_body};
 use crate::harness::sweep::{cut_points, polled};
+use crate::harness::wait::until_equal;
 use crate::http::{ADMIN, request, submission};
 
 /// The API over a pool, as each process has it. It knows no token and no lane yet, so that each sweep asks for them, too.
@@ -77,7 +78,7 @@ impl Scene {
     async fn is_left_clean(&self) {
         let open = "select count(*) from pg_stat_activity
                     where datname = current_database() and pid <> pg_backend_pid() and xact_start is not null";
-        while self.database.row(open).await != "0" {}
+        until_equal(open, "0", async || self.database.row(open).await).await;
         self.database
             .execute("begin; lock submissions, outbox_events, api_tokens in exclusive mode nowait; rollback")
             .await;

@@ -11,13 +11,16 @@ use crate::harness::database::{connect, rows};
 use crate::harness::frozen::Frozen;
 use crate::harness::seed::{CASES, finish_body};
 use crate::harness::socket::{Socket, status_of};
+use crate::harness::wait::Wait;
 
 async fn not_ready(service: &Service) {
+    let wait = Wait::new();
     loop {
         let answer = service.get("/readyz").await.unwrap_or_else(|| panic!("it has ended already: {}", service.log()));
         if answer.status == 503 {
             return;
         }
+        wait.pause(answer.text).await;
     }
 }
 

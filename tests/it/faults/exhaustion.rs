@@ -5,7 +5,7 @@ use std::time::Duration;
 use actix_web::test::{TestRequest, call_service, init_service};
 use actix_web::{App, web};
 use awc::http::header::RETRY_AFTER;
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join};
 use judge_relay_api::{Api, configure};
 use judge_relay_protocol::CallbackKind;
 use judge_relay_store::Pool;
@@ -18,6 +18,8 @@ use super::until;
 use crate::harness::database::{TestDatabase, connect, rows};
 use crate::harness::engine::{Options, Relay, on_relay};
 use crate::harness::seed::{CASES, finish_body};
+use crate::harness::socket::patient_client;
+use crate::harness::wait::{Wait, until_ok};
 use crate::http::{ADMIN, submission};
 
 /// Status and Retry-After of an answer.
@@ -33,7 +35,7 @@ async fn call(api: &web::Data<Api>, method: &str, path: &str, key: &str) -> (u16
 }
 
 fn edge_pool(database: &TestDatabase, size: u32, statement_limit: Duration) -> Pool {
-    let connect_limit = Duration::from_millis(if size == 1 { 10_000 } else { 200 });
+    let connect_limit = Duration::from_millis(if size == 1 { 10_000 } else { 1_000 });
     let options = PoolOptions { application_name: "judge-relay edge", size, connect_limit, statement_limit };
     Pool::new(&database.stores.database_url, &options).unwrap()
 }
@@ -43,6 +45,8 @@ async fn without_a_free_connection_callers_are_asked_to_retry_and_health_is_answ
     let database = TestDatabase::fresh().await;
     let pool = edge_pool(&database, 2, Duration::from_secs(30));
     let api = super::disconnects::api(&pool, Duration::from_secs(60));
+    // Both connections are opened first, which may take longer than this pool waits.
+    until_ok(async || try_join(pool.get(), pool.get()).await.map(drop)).await;
     assert_eq!(call(&api, "POST", "/v1/submissions", "first").await.0, 202);
     let held = (pool.get().await.unwrap(), pool.get().await.unwrap());
     let keys: Vec<String> = (0..40).map(|number| format!("k{number}")).collect();
@@ -62,7 +66,7 @@ async fn without_a_free_connection_callers_are_asked_to_retry_and_health_is_answ
 async fn a_locked_row_costs_its_caller_a_503_and_nobody_else_anything() {
     let database = TestDatabase::fresh().await;
     // The server ends what waits too long, as it does for the edge's connections: each comes back in a state to be used.
-    let pool = edge_pool(&database, 1, Duration::from_millis(300));
+    let pool = edge_pool(&database, 1, Duration::from_secs(3));
     let api = super::disconnects::api(&pool, Duration::from_secs(60));
     let other = crate::harness::database::connect(&database.stores.database_url).await;
     let item = crate::harness::seed::new_submission("locked");
@@ -98,23 +102,25 @@ fn callbacks_beyond_their_permits_are_asked_to_retry_and_a_slow_one_ends_as_it_s
         stream.write_all(head.as_bytes()).await.unwrap();
         stream.write_all(&body[..10]).await.unwrap();
         // As soon as the slow one has the only permit.
+        let wait = Wait::new();
         loop {
-            let client = awc::Client::default();
+            let client = patient_client();
             let answer = client.post(quick_url.as_str()).send_body("not a finish").await.unwrap();
             if answer.status().as_u16() == 503 {
                 assert_eq!(answer.headers().get(RETRY_AFTER).unwrap(), "30");
                 break;
             }
+            wait.pause(answer.status()).await;
         }
         // What is not authentic needs no permit to be refused.
         let forged = format!("{quick_url}0");
-        assert_eq!(awc::Client::default().post(forged).send().await.unwrap().status().as_u16(), 404);
+        assert_eq!(patient_client().post(forged).send().await.unwrap().status().as_u16(), 404);
         stream.write_all(&body[10..]).await.unwrap();
         let mut answer = [0; 12];
         stream.read_exact(&mut answer).await.unwrap();
         assert_eq!(&answer, b"HTTP/1.1 200");
         assert_eq!(relay.standing(slow).await, "judged 1 accepted");
-        let answer = awc::Client::default().post(quick_url.as_str()).send_body(body).await.unwrap();
+        let answer = patient_client().post(quick_url.as_str()).send_body(body).await.unwrap();
         assert_eq!(answer.status().as_u16(), 200);
         assert_eq!(relay.standing(quick).await, "judged 1 accepted");
     });

@@ -20,13 +20,11 @@ mod texts;
 mod transactions;
 mod versions;
 
-use std::time::{Duration, Instant};
-
 use judge_relay_protocol::SubmissionId;
 use uuid::Uuid;
 
-use crate::harness::database::{TestDatabase, rows};
-use crate::harness::engine::{PATIENCE, Relay, with_source};
+use crate::harness::database::{TestDatabase, until};
+use crate::harness::engine::{Relay, with_source};
 
 /// What a query of the service's own connections counts: transactions that are open while nothing runs in them.
 const IDLE_IN_TRANSACTION: &str = "
@@ -65,17 +63,4 @@ async fn entries(relay: &Relay, destination: &str) -> Vec<Vec<(String, String)>>
     let entries: Vec<(String, Vec<(String, String)>)> =
         redis::cmd("XRANGE").arg(key).arg("-").arg("+").query_async(&mut redis).await.unwrap();
     entries.into_iter().map(|(_, fields)| fields).collect()
-}
-
-/// Repeats a query until its rows are these.
-async fn until(client: &tokio_postgres::Client, sql: &str, expected: &str) {
-    let started = Instant::now();
-    loop {
-        let found = rows(client, sql).await.join("; ");
-        if found == expected {
-            return;
-        }
-        assert!(started.elapsed() < PATIENCE, "{sql}: {found:?}, not {expected:?}");
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
 }

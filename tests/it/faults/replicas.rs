@@ -12,6 +12,7 @@ use uuid::Uuid;
 use super::waiting;
 use crate::harness::engine::{Options, on_relay};
 use crate::harness::process::{controller, reborn};
+use crate::harness::wait::Wait;
 
 #[test]
 fn two_processes_read_one_stream_and_post_each_submission_once() {
@@ -20,8 +21,10 @@ fn two_processes_read_one_stream_and_post_each_submission_once() {
         for _ in 0..COUNT {
             relay.submit("// verdict: ac").await;
         }
+        let wait = Wait::new();
         while waiting(&relay.database).await != "0" {
             relay.publish().await;
+            wait.pause(format!("{} rows wait", waiting(&relay.database).await)).await;
         }
         let replica = reborn(relay.engine(), Uuid::new_v4());
         let other = DispatcherState::new(Arc::clone(&replica), controller(&replica));

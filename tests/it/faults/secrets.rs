@@ -6,6 +6,7 @@ use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
 
 use super::service::Service;
 use crate::harness::database::{connect, rows};
+use crate::harness::wait::until_equal;
 
 /// Secret of the callback key in these tests.
 const CALLBACK_SECRET: &str = "5f0e3a7b9c1d2e4f6a8b0c2d4e6f8a1b3c5d7e9f";
@@ -59,7 +60,8 @@ async fn no_line_of_the_log_has_a_secret_however_much_is_logged() {
     service.submit("fine", "// verdict: ac").await;
     service.submit("refused", "// verdict: system_error").await;
     let database = connect(&service.stores.database_url).await;
-    while rows(&database, "select 1 from submissions where state = 'judged'").await.is_empty() {}
+    let is_judged = "select count(*) > 0 from submissions where state = 'judged'";
+    until_equal(is_judged, ["t"], async || rows(&database, is_judged).await).await;
     let (update, finish) = service.controller.with_journal(|journal| {
         let job = journal.jobs().next().unwrap();
         (job.update_url.clone(), job.finish_url.clone())

@@ -9,9 +9,11 @@ use judge_relay_stream::{StreamError, StreamOptions, Streams};
 use super::service::Service;
 use super::until;
 use crate::harness::database::connect;
+use crate::harness::stores::connect_redis;
+use crate::harness::wait::until_ok;
 
 async fn connection(redis: &PrivateRedis) -> redis::aio::MultiplexedConnection {
-    redis::Client::open(redis.url()).unwrap().get_multiplexed_async_connection().await.unwrap()
+    connect_redis(&redis.url()).await.unwrap()
 }
 
 #[actix::test]
@@ -72,5 +74,5 @@ async fn a_server_that_still_reads_its_data_is_unavailable_and_nothing_of_it_is_
     }
     assert!(is_unavailable, "it was never asked while it was reading; said: {says_so}");
     let _server = starting.join().unwrap().unwrap();
-    while !matches!(streams.missing("judge:default").await, Ok(None)) {}
+    assert_eq!(until_ok(async || streams.missing("judge:default").await).await, None);
 }

@@ -4,7 +4,6 @@
 use std::fs::File;
 use std::path::PathBuf;
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::time::{Duration, Instant};
 
 use judge_relay_fake_controller::{Config as FakeConfig, FakeController, FakeThread};
 use judge_relay_lab::ports::free_port;
@@ -15,7 +14,9 @@ use uuid::Uuid;
 
 use crate::harness::SCHEMA;
 use crate::harness::engine::PATIENCE;
+use crate::harness::process::GENEROUS_TIMEOUTS;
 use crate::harness::stores::TestStores;
+use crate::harness::wait::Wait;
 
 /// A running `serve` with its stores and its controller. Killed when dropped.
 pub struct Service {
@@ -40,10 +41,9 @@ impl Service {
     /// Starts it; returns when it is ready.
     pub async fn start(variables: &[(&str, &str)], log_filter: &str) -> Service {
         let service = Service::spawn(variables, log_filter);
-        let started = Instant::now();
+        let wait = Wait::new();
         while !matches!(service.get("/readyz").await, Some(Answer { status: 200, .. })) {
-            assert!(started.elapsed() < PATIENCE, "not ready: {}", service.log());
-            tokio::time::sleep(Duration::from_millis(10)).await;
+            wait.pause(format!("not ready: {}", service.log())).await;
         }
         service
     }
@@ -55,7 +55,9 @@ impl Service {
         let port = free_port().unwrap();
         let mut all = variables_for(&stores.database_url, &stores.redis_url, &controller.base_url(), port);
         all.push(("JUDGE_RELAY_REDIS_PREFIX".to_owned(), format!("{{{}}}", stores.redis_prefix.trim_end_matches(':'))));
-        all.extend(variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
+        all.extend(
+            [GENEROUS_TIMEOUTS].iter().chain(variables).map(|(name, value)| ((*name).to_owned(), (*value).to_owned())),
+        );
         let log = std::env::temp_dir().join(format!("judge-relay-test-{}.log", Uuid::new_v4()));
         let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
         let (out, error) = (File::create(&log).unwrap(), File::options().append(true).open(&log).unwrap());
@@ -123,13 +125,12 @@ impl Service {
 
     /// Waits for its end.
     pub async fn ended(&mut self) -> ExitStatus {
-        let started = Instant::now();
+        let wait = Wait::new();
         loop {
             if let Some(status) = self.process.try_wait().unwrap() {
                 return status;
             }
-            assert!(started.elapsed() < PATIENCE, "it does not end: {}", self.log());
-            tokio::time::sleep(Duration::from_millis(10)).await;
+            wait.pause(format!("it does not end: {}", self.log())).await;
         }
     }
 

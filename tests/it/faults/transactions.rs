@@ -14,9 +14,10 @@ use uuid::Uuid;
 
 use super::IDLE_IN_TRANSACTION;
 use crate::harness::database::{TestDatabase, connect, pool, rows, until};
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, Relay, on_relay};
 use crate::harness::seed::{TENANT, attempt_rules, new_submission};
 use crate::harness::sweep::{cut_points, polled};
+use crate::harness::wait::until_equal;
 
 /// Nobody holds a transaction open, every row can be locked at once, and a submission is taken.
 async fn is_free(relay: &Relay) {
@@ -29,7 +30,7 @@ async fn is_free(relay: &Relay) {
 
 #[test]
 fn while_redis_is_silent_no_transaction_is_open_and_submissions_are_taken() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay(Options::default(), async |relay| {
         relay.submit("// verdict: ac").await;
         let engine = relay.engine();
         let (lease, claimed_at) = (engine.config.pace.lease, Instant::now());
@@ -120,7 +121,7 @@ async fn what_is_written_after_a_dropped_transaction_is_there_for_everybody() {
     }
     let open = "select count(*) from pg_stat_activity
                 where datname = current_database() and pid <> pg_backend_pid() and xact_start is not null";
-    while rows(&other, open).await != ["0"] {}
+    until_equal(open, ["0"], async || rows(&other, open).await).await;
     let half = "select count(*) from submissions s
                 where (state = 'judging') <> exists (select 1 from judge_attempts a where a.submission_id = s.id)";
     assert_eq!(rows(&other, half).await, ["0"], "state and attempt go together");

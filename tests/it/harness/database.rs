@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use judge_relay_store::Pool;
 use judge_relay_store::pool::PoolOptions;
-use tokio::time::Instant;
 use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
 
 use super::SCHEMA;
-use super::engine::PATIENCE;
 use super::stores::TestStores;
+use super::wait::until_equal;
 
 /// A fresh database with the schema.
 pub struct TestDatabase {
@@ -83,11 +82,7 @@ pub async fn rows(client: &Client, sql: &str) -> Vec<String> {
     messages.into_iter().filter_map(row).collect()
 }
 
-/// Waits until a query's single row is this.
+/// Waits until a query's rows, joined by `; `, are this.
 pub async fn until(client: &Client, sql: &str, expected: &str) {
-    let started = Instant::now();
-    while rows(client, sql).await != [expected] {
-        assert!(started.elapsed() < PATIENCE, "{sql}: {:?}, not {expected}", rows(client, sql).await);
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    until_equal(sql, expected, async || rows(client, sql).await.join("; ")).await;
 }

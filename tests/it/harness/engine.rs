@@ -3,9 +3,10 @@
 
 use std::net::TcpListener;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use actix_web::dev::ServerHandle;
+use futures_util::future::try_join_all;
 use judge_relay::actors::Engine;
 use judge_relay::actors::delivery::judge_dispatcher::DispatcherState;
 use judge_relay::actors::periodic::Periodic;
@@ -21,11 +22,13 @@ use judge_relay_store::submissions::NewSubmission;
 use judge_relay_supervision::Registry;
 use uuid::Uuid;
 
-use super::database::TestDatabase;
-use super::process::{Process, Timeouts, config, engine_with, front, prefix, reborn, serve};
+use super::database::{TestDatabase, until};
+use super::process::{Process, Timer, config, engine_with, front, prefix, reborn, serve};
 use super::proxy::Proxy;
 use super::seed::new_submission;
 use super::settled::settled;
+use super::stores::connect_redis;
+use super::wait::{Wait, until_ok};
 
 /// The longest that any condition may take on a loaded machine; nothing is measured with it.
 pub const PATIENCE: Duration = Duration::from_secs(180);
@@ -34,6 +37,12 @@ pub const STREAMS: [&str; 6] = ["judge:contest", "judge:default", "judge:rejudge
 
 /// Backdates the heartbeats, so that every replica has been alive long enough to declare others dead.
 const LONG_ALIVE: &str = "update instances set started_at = started_at - interval '1 minute'";
+
+const UNFINISHED: &str = "
+    select id, state from submissions where state in ('pending', 'judging')
+    union all
+    select event_id, 'unpublished' from outbox_events
+    where published_at is null and superseded_at is null and quarantined_at is null";
 
 /// How a relay is made.
 pub struct Options {
@@ -71,24 +80,26 @@ pub struct Relay {
 
 /// Runs a test on a relay of its own.
 pub fn on_relay(options: Options, test: impl AsyncFnOnce(&mut Relay)) {
-    run(options, Timeouts::Generous, test);
+    on_relay_with_short(&[], options, test);
 }
 
-/// The same for a test that cuts a store off, and so waits for timeouts.
+/// The same for a test in which both stores hang, so that it waits for every timer.
 pub fn on_relay_with_outages(options: Options, test: impl AsyncFnOnce(&mut Relay)) {
-    run(options, Timeouts::AsInProduction, test);
+    let all = [Timer::PostgresConnect, Timer::RedisConnect, Timer::RedisResponse, Timer::Apply, Timer::Buffer];
+    on_relay_with_short(&all, options, test);
 }
 
-fn run(options: Options, timeouts: Timeouts, test: impl AsyncFnOnce(&mut Relay)) {
+/// The same for a test that waits for these timers.
+pub fn on_relay_with_short(short: &[Timer], options: Options, test: impl AsyncFnOnce(&mut Relay)) {
     actix::System::new().block_on(async {
-        let mut relay = Relay::start(options, timeouts).await;
+        let mut relay = Relay::start(options, short).await;
         test(&mut relay).await;
         relay.endpoint.stop(false).await;
     });
 }
 
 impl Relay {
-    async fn start(options: Options, timeouts: Timeouts) -> Relay {
+    async fn start(options: Options, short: &[Timer]) -> Relay {
         let database = TestDatabase::fresh().await;
         let (postgresql, database_url) = Proxy::before_postgresql(&database.stores.database_url).await;
         let (redis, redis_url) = Proxy::before_redis(&database.stores.redis_url).await;
@@ -103,12 +114,16 @@ impl Relay {
         variables.push(("JUDGE_RELAY_RESERVE_MIN".to_owned(), "512".to_owned()));
         variables.extend(options.variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
         let mut config = config(&variables);
-        config.callbacks.apply_limit *= timeouts.factor();
-        config.callbacks.buffer_limit *= timeouts.factor();
+        config.callbacks.apply_limit *= Timer::Apply.factor(short);
+        config.callbacks.buffer_limit *= Timer::Buffer.factor(short);
         let config = Arc::new(config);
-        let engine = engine_with(&config, timeouts);
+        let engine = engine_with(&config, short);
+        if short.contains(&Timer::PostgresConnect) {
+            // The steps before the outage then need no new connection within the short time.
+            until_ok(async || try_join_all((0..4).map(|_| engine.pool.get())).await.map(drop)).await;
+        }
         for stream in STREAMS {
-            engine.streams.create(stream).await.expect("Redis is there");
+            until_ok(async || engine.streams.create(stream).await).await;
         }
         let silent = Registry::new(|name, why| panic!("{name}: {why}"));
         silent.drain();
@@ -197,12 +212,15 @@ impl Relay {
 
     /// Repeats all passes until a query's rows are these. Waits and leases end at once.
     pub async fn rounds_until(&self, sql: &str, expected: &str) {
-        let started = Instant::now();
-        while self.database.rows(sql).await.join("; ") != expected {
-            assert!(started.elapsed() < PATIENCE, "{sql}: {:?}, not {expected:?}", self.database.rows(sql).await);
-            self.round().await;
+        let wait = Wait::new();
+        loop {
+            let found = self.database.rows(sql).await.join("; ");
+            if found == expected {
+                return;
+            }
+            let errors = self.round().await;
             self.time_passes().await;
-            tokio::time::sleep(Duration::from_millis(5)).await;
+            wait.pause(format!("{sql}: {found:?}, not {expected:?}; {errors:#?}")).await;
         }
     }
 
@@ -223,21 +241,21 @@ impl Relay {
 
     /// Repeats all passes until every submission is at its end and every promise was kept. Waits and leases end at once.
     pub async fn run_until_settled(&self) {
-        let started = Instant::now();
+        let wait = Wait::new();
         loop {
             let errors = self.round().await;
-            let violations = self.violations().await;
-            if violations.is_empty() {
+            // The oracle plans dozens of queries, so it is asked only when no work is left.
+            let mut unsettled = self.database.rows(UNFINISHED).await;
+            if unsettled.is_empty() {
+                unsettled = self.violations().await;
+            }
+            if unsettled.is_empty() {
                 counter_keeper::sum(self.engine()).await.expect("PostgreSQL answers");
                 return;
             }
-            assert!(
-                started.elapsed() < PATIENCE,
-                "not settled: {violations:#?}, {errors:#?}; the judge: {:?}",
-                status::read(&self.database.pool).await
-            );
             self.time_passes().await;
-            tokio::time::sleep(Duration::from_millis(5)).await;
+            let judge = self.database.rows("select state from controller_state").await;
+            wait.pause(format!("not settled: {unsettled:#?}, {errors:#?}; the judge is {judge:?}")).await;
         }
     }
 
@@ -297,15 +315,7 @@ impl Relay {
 
     /// Waits until a query's single row is this.
     pub async fn until(&self, sql: &str, expected: &str) {
-        let started = Instant::now();
-        loop {
-            let row = self.database.rows(sql).await.join("; ");
-            if row == expected {
-                return;
-            }
-            assert!(started.elapsed() < PATIENCE, "{sql}: {row:?}, not {expected:?}");
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
+        until(&self.database.client, sql, expected).await;
     }
 
     /// State, attempts used and current verdict of a submission.
@@ -315,15 +325,7 @@ impl Relay {
 
     /// A Redis connection that bypasses the proxy.
     pub async fn raw_redis(&self) -> redis::aio::MultiplexedConnection {
-        redis::Client::open(&*self.database.stores.redis_url)
-            .expect("a Redis URL")
-            .get_multiplexed_async_connection_with_config(
-                &redis::AsyncConnectionConfig::new()
-                    .set_connection_timeout(Some(PATIENCE))
-                    .set_response_timeout(Some(PATIENCE)),
-            )
-            .await
-            .expect("Redis is there")
+        connect_redis(&self.database.stores.redis_url).await.expect("Redis is there")
     }
 
     /// Everything of this test is gone from Redis, as after a flush.

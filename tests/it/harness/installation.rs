@@ -10,6 +10,8 @@ use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
 use serde_json::{Value, json};
 use tokio_postgres::NoTls;
 
+use super::stores::connect_redis;
+use super::wait::{Wait, until_equal};
 use crate::journey::request;
 
 const BATCH: usize = 100;
@@ -83,14 +85,8 @@ impl World {
     }
 
     pub async fn wait_until_ready(&self, http: &awc::Client) {
-        let started = Instant::now();
-        loop {
-            match http.get(format!("{}/readyz", self.base)).send().await {
-                Ok(answer) if answer.status() == 200 => return,
-                _ if started.elapsed() > STANDSTILL => panic!("the service is not ready"),
-                _ => tokio::time::sleep(Duration::from_millis(20)).await,
-            }
-        }
+        let url = format!("{}/readyz", self.base);
+        until_equal(&url, Some(200), async || Some(http.get(&url).send().await.ok()?.status().as_u16())).await;
     }
 
     /// Returns when every submission is answered 202: from then on none may be lost.
@@ -113,7 +109,7 @@ impl World {
 
     /// As a judge's backend does it: 503 means to send the same again, and the keys make that safe.
     async fn submit_batch(&self, http: &awc::Client, body: &Value) {
-        let started = Instant::now();
+        let wait = Wait::new();
         loop {
             let request = http.post(format!("{}/v1/submissions:batch", self.base)).bearer_auth(ADMIN_TOKEN);
             let mut answer = request.timeout(Duration::from_secs(30)).send_json(body).await.unwrap();
@@ -121,9 +117,9 @@ impl World {
             let answer: Value = answer.json().limit(1 << 20).await.unwrap();
             match answer["items"].as_array() {
                 Some(items) => return assert!(items.iter().all(|item| item["status"] == 202), "{answer:#}"),
-                None => assert!(status == 503 && started.elapsed() < STANDSTILL, "{answer:#}"),
+                None => assert_eq!(status, 503, "{answer:#}"),
             }
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            wait.pause(answer).await;
         }
     }
 }
@@ -150,13 +146,13 @@ pub async fn until(database: &tokio_postgres::Client, what: &str, sql: &str, eno
             (moves, moved_at) = (now, Instant::now());
         }
         assert!(moved_at.elapsed() < STANDSTILL, "{what}: nothing moves any more, it is {found}");
-        tokio::time::sleep(Duration::from_millis(10)).await;
+        tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
 
 /// Entries of a stream; one that does not exist has none.
 async fn entries(redis: &PrivateRedis, stream: &str) -> usize {
-    let mut connection = redis::Client::open(redis.url()).unwrap().get_multiplexed_async_connection().await.unwrap();
+    let mut connection = connect_redis(&redis.url()).await.unwrap();
     redis::cmd("XLEN").arg(format!("{{judge-relay}}:{stream}")).query_async(&mut connection).await.unwrap()
 }
 
@@ -193,12 +189,8 @@ pub async fn assert_exactly_once(world: &World, database: &tokio_postgres::Clien
         assert_eq!(number(database, sql).await, expected, "{what}");
     }
     // What the killed process had read and not acked is taken over once its heartbeat is old, and found to be judged.
-    let started = Instant::now();
     for stream in ["judge:default", "judge:contest", "results"] {
-        while entries(&world.redis, stream).await > 0 {
-            assert!(started.elapsed() < STANDSTILL, "entries left in {stream}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        until_equal(&format!("entries in {stream}"), 0, async || entries(&world.redis, stream).await).await;
     }
     assert!(entries(&world.redis, "events").await >= usize::try_from(all).unwrap(), "every event was sent");
 }

@@ -16,13 +16,15 @@ pub mod socket;
 pub mod stack;
 pub mod stores;
 pub mod sweep;
+pub mod wait;
 
 use std::sync::LazyLock;
 
 use self::stores::Template;
 
 /// The schema, applied once for this process; `SCHEMA.fresh()` is a copy for one test.
-pub static SCHEMA: LazyLock<Template> = LazyLock::new(|| Template::made_by(migrate));
+pub static SCHEMA: LazyLock<Template> =
+    LazyLock::new(|| Template::given().unwrap_or_else(|| Template::made_by(migrate)));
 
 fn migrate(url: &str) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime starts");

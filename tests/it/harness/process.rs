@@ -108,47 +108,52 @@ pub fn controller(engine: &Arc<Engine>) -> Controller {
 
 /// Dispatcher state with its own engine.
 pub fn dispatcher_state(config: Config) -> DispatcherState {
-    let engine = engine_with(&Arc::new(config), Timeouts::Generous);
+    let engine = engine(&Arc::new(config));
     DispatcherState::new(Arc::clone(&engine), controller(&engine))
 }
 
-/// How long an engine waits for its stores.
-#[derive(Clone, Copy)]
-pub enum Timeouts {
-    /// For tests of an outage, which wait for them.
-    AsInProduction,
-    /// A busy machine does not reach them.
-    Generous,
+/// A timeout that ends a step during an outage. A test names those that it waits for, and they keep their length from
+/// production. All others are so long that a busy machine does not reach them.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Timer {
+    PostgresConnect,
+    RedisConnect,
+    RedisResponse,
+    /// After it, a finish is buffered in Redis instead of being applied.
+    Apply,
+    /// After it, a finish is refused instead of being buffered.
+    Buffer,
 }
 
-impl Timeouts {
-    /// The number by which the timeouts of production are multiplied.
-    pub(super) fn factor(self) -> u32 {
-        match self {
-            Timeouts::AsInProduction => 1,
-            Timeouts::Generous => 20,
-        }
+impl Timer {
+    /// The number by which its length in production is multiplied.
+    pub(super) fn factor(self, short: &[Timer]) -> u32 {
+        if short.contains(&self) { 1 } else { 20 }
     }
 }
 
-/// An engine of its own over the stores of this configuration, with the timeouts of production.
+/// Lengthens the store timeouts of a whole service, so that a busy machine causes no 503.
+pub const GENEROUS_TIMEOUTS: (&str, &str) = ("JUDGE_RELAY_STORE_TIMEOUT_FACTOR", "10");
+/// For a test that waits for a whole service's timeouts.
+pub const PRODUCTION_TIMEOUTS: (&str, &str) = (GENEROUS_TIMEOUTS.0, "1");
+
+/// An engine of its own over the stores of this configuration.
 pub fn engine(config: &Arc<Config>) -> Arc<Engine> {
-    engine_with(config, Timeouts::AsInProduction)
+    engine_with(config, &[])
 }
 
-pub(super) fn engine_with(config: &Arc<Config>, timeouts: Timeouts) -> Arc<Engine> {
-    let factor = timeouts.factor();
+pub(super) fn engine_with(config: &Arc<Config>, short: &[Timer]) -> Arc<Engine> {
     let options = PoolOptions {
         application_name: "judge-relay engine",
         size: 8,
-        connect_limit: Duration::from_millis(1_500) * factor,
+        connect_limit: Duration::from_millis(1_500) * Timer::PostgresConnect.factor(short),
         statement_limit: Duration::from_secs(10),
     };
     let streams = StreamOptions {
         prefix: config.redis_prefix.clone(),
         size: 8,
-        connect_limit: Duration::from_secs(1) * factor,
-        response_limit: Duration::from_secs(2) * factor,
+        connect_limit: Duration::from_secs(1) * Timer::RedisConnect.factor(short),
+        response_limit: Duration::from_secs(2) * Timer::RedisResponse.factor(short),
     };
     let pool = judge_relay_store::Pool::new(config.database_url.expose(), &options).expect("a pool");
     let streams = Streams::new(config.redis_url.expose(), &streams).expect("a pool");

@@ -68,3 +68,8 @@ pub async fn follow(base: &str, path: &str, token: &str) -> Socket {
     );
     Socket::open(base, &head).await
 }
+
+/// An HTTP client that waits long enough for a busy machine.
+pub fn patient_client() -> awc::Client {
+    awc::Client::builder().timeout(PATIENCE).finish()
+}

@@ -3,7 +3,6 @@
 use std::net::SocketAddr;
 use std::sync::mpsc;
 use std::thread::JoinHandle;
-use std::time::Duration;
 
 use anyhow::{Context, anyhow};
 use judge_relay::app::App;
@@ -14,6 +13,9 @@ use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use judge_relay_lab::variables::variables_for;
 use judge_relay_supervision::Registry;
 use tokio::sync::oneshot;
+
+use super::engine::PATIENCE;
+use super::process::GENEROUS_TIMEOUTS;
 
 /// The service on a thread of its own, with a system of its own.
 pub struct ServiceThread {
@@ -112,6 +114,7 @@ impl Stack {
         let redis = PrivateRedis::start(&stores)?;
         let port = free_port()?;
         variables.extend(variables_for(&postgres.url(), &redis.url(), &url, port));
+        variables.push((GENEROUS_TIMEOUTS.0.to_owned(), GENEROUS_TIMEOUTS.1.to_owned()));
         let service = ServiceThread::start(variables)?;
         let stack = Stack { service, controller, redis, postgres };
         stack.wait_until_ready()?;
@@ -132,9 +135,9 @@ impl Stack {
             let works = |registry: &Registry| registry.snapshot().iter().all(|actor| actor.consecutive_errors == 0);
             registry.until(works).await;
         };
-        runtime.block_on(async { tokio::time::timeout(Duration::from_secs(60), ready).await }).with_context(|| {
+        runtime.block_on(async { tokio::time::timeout(PATIENCE, ready).await }).with_context(|| {
             format!(
-                "the service is not ready after a minute: {}",
+                "the service is not ready after {PATIENCE:?}: {}",
                 registry.ready().err().unwrap_or_default().join("; ")
             )
         })

@@ -3,18 +3,20 @@
 //!
 //! The servers are private ones, which end with the test process however it ends. With `TEST_DATABASE_URL` or
 //! `TEST_REDIS_URL` the tests use those servers instead: then the user must be allowed to create databases, and one
-//! template per test process stays there.
+//! template per test process stays there unless `TEST_DATABASE_TEMPLATE` names one. `scripts/test` sets all three.
 
 use std::sync::LazyLock;
 use std::{env, thread};
 
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_lab::test_stores;
+use redis::aio::MultiplexedConnection;
+use redis::{AsyncConnectionConfig, RedisResult};
 use tokio_postgres::NoTls;
 use url::Url;
 use uuid::Uuid;
 
-/// Tests run in parallel, each with pools of its own.
-const CONNECTIONS_MAX: &str = "400";
+use super::engine::PATIENCE;
 
 /// A server that the environment names, or one of our own.
 enum Source<Server> {
@@ -32,15 +34,15 @@ impl<Server> Source<Server> {
 }
 
 /// Statics are never dropped: the kernel ends the servers with the process, and the next start removes the directories.
-static POSTGRES: LazyLock<Source<PrivatePostgres>> = LazyLock::new(|| match env::var("TEST_DATABASE_URL") {
+static POSTGRES: LazyLock<Source<PrivatePostgres>> = LazyLock::new(|| match env::var(test_stores::DATABASE_URL) {
     Ok(url) => Source::Given(url),
     Err(_) => Source::Private(
-        PrivatePostgres::start(&StoreOptions::disposable().setting("max_connections", CONNECTIONS_MAX))
+        PrivatePostgres::start(&test_stores::postgres_options())
             .unwrap_or_else(|error| panic!("the tests need a PostgreSQL server: {error}")),
     ),
 });
 
-static REDIS: LazyLock<Source<PrivateRedis>> = LazyLock::new(|| match env::var("TEST_REDIS_URL") {
+static REDIS: LazyLock<Source<PrivateRedis>> = LazyLock::new(|| match env::var(test_stores::REDIS_URL) {
     Ok(url) => Source::Given(url),
     Err(_) => Source::Private(
         PrivateRedis::start(&StoreOptions::disposable())
@@ -65,6 +67,11 @@ pub struct TestStores {
 }
 
 impl Template {
+    /// The template that the environment names. Other processes use it too, so it must never be dropped.
+    pub(super) fn given() -> Option<Self> {
+        env::var(test_stores::DATABASE_TEMPLATE).ok().map(|name| Self(Database(name)))
+    }
+
     /// `migrate` gets the URL of an empty database, and must have closed its connections when it returns. It runs on a
     /// plain thread, outside every asynchronous runtime, so that it may block and start a runtime of its own.
     pub fn made_by(migrate: impl FnOnce(&str) + Send) -> Self {
@@ -114,6 +121,13 @@ impl Drop for Database {
         // A second panic during a failed test's cleanup would abort all tests and hide the first.
         assert!(dropped.is_ok() || thread::panicking(), "{}: {dropped:?}", self.0);
     }
+}
+
+/// A plain connection to Redis. The library's own timeouts, of a second and less, are too short for a busy machine.
+pub async fn connect_redis(url: &str) -> RedisResult<MultiplexedConnection> {
+    let config =
+        AsyncConnectionConfig::new().set_connection_timeout(Some(PATIENCE)).set_response_timeout(Some(PATIENCE));
+    redis::Client::open(url)?.get_multiplexed_async_connection_with_config(&config).await
 }
 
 /// Runs one statement in the server's own database.

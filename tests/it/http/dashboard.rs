@@ -1,8 +1,6 @@
 //! The dashboard without a browser: who gets in, what each role is shown, and what keeps other sites out. How it works in a browser is in
 //! `tests/it/browser`.
 
-use std::time::Instant;
-
 use futures_util::StreamExt;
 use judge_relay_lab::sql::baseline;
 use judge_relay_store::instances;
@@ -11,6 +9,7 @@ use uuid::Uuid;
 
 use super::operators::{OPERATOR, RECORD, scene};
 use super::{ADMIN, Answer, CLIENT, PATIENCE, SOURCE, Scene, token_row};
+use crate::harness::wait::until_equal;
 
 const VIEWER: &str = "viewer-secret-token";
 const FORM: (&str, &str) = ("Content-Type", "application/x-www-form-urlencoded");
@@ -174,10 +173,7 @@ const READ: &str = "
 impl Scene {
     /// Waits until all sessions have reported their read statistics.
     async fn statistics_are_flushed(&self) {
-        let begun = Instant::now();
-        while self.one(ENDED).await != "0" {
-            assert!(begun.elapsed() < PATIENCE, "somebody does not end");
-        }
+        until_equal(ENDED, "0", async || self.one(ENDED).await).await;
         self.one("select pg_stat_force_next_flush()::text").await;
     }
 }

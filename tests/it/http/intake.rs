@@ -2,7 +2,6 @@
 
 use std::collections::HashSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use diesel::sql_types::BigInt;
 use diesel_async::RunQueryDsl;
@@ -19,6 +18,7 @@ use serde_json::{Value, json};
 use super::{ADMIN, CLIENT, PATIENCE, STRANGER, Scene, request, submission, with, without};
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::new_submission;
+use crate::harness::wait::Wait;
 
 async fn rows(scene: &Scene) -> i64 {
     let sql = "select count(*) from submissions s join outbox_events o on o.aggregate_id = s.id
@@ -309,8 +309,9 @@ async fn submissions_that_come_while_others_are_written_are_committed_together()
     };
     let release = async {
         // Tests beside this one may count along for a moment: they only make it wait less.
+        let wait = Wait::new();
         while METRICS.intake_uncommitted.get() < MANY as i64 {
-            tokio::time::sleep(Duration::from_millis(5)).await;
+            wait.pause(format!("{} submissions wait", METRICS.intake_uncommitted.get())).await;
         }
         command("commit").execute(&mut lock).await.expect("the end of the lock");
     };

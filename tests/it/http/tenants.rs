@@ -1,7 +1,5 @@
 //! The rules behind `docs/security.md` that its table of routes does not show: shared controls, tokens, sign-in, error texts.
 
-use std::time::{Duration, Instant};
-
 use actix::{Actor, Arbiter, Context, Supervised};
 use futures_util::future::join_all;
 use judge_relay_protocol::controller::answer::{Answer as ControllerAnswer, Response};
@@ -11,11 +9,12 @@ use judge_relay_supervision::{ActorHandle, PassLoop, Registry, supervise};
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, scene};
-use super::{ADMIN, Answer, CLIENT, PATIENCE, STRANGER, Scene, submission};
+use super::{ADMIN, Answer, CLIENT, STRANGER, Scene, submission};
 use crate::faults::service::Service;
 use crate::harness::command::{json_of, run};
 use crate::harness::database::{TestDatabase, rows, until};
 use crate::harness::seed::new_submission;
+use crate::harness::wait::until_equal;
 
 const TOKENS: &str = "/v1/admin/tokens";
 const PAUSE: &str = "/v1/admin/lanes/default:pause";
@@ -187,11 +186,7 @@ async fn a_token_and_its_successor_end_at_their_expiry_date_although_they_are_ca
     scene.get("/v1/submissions", &token).await.problem(401);
     assert_eq!(set(&scene, ADMIN, "guest", json!({})).await.paths(), ["$"]);
     assert_eq!(set(&scene, ADMIN, "guest", json!({"expires_at": null})).await.status, 200);
-    let started = Instant::now();
-    while scene.get("/v1/submissions", &token).await.status != 200 {
-        assert!(started.elapsed() < PATIENCE, "the token stays expired");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    until_equal("the renewed token", 200, async || scene.get("/v1/submissions", &token).await.status).await;
 }
 
 #[actix::test]

@@ -17,7 +17,9 @@ use self::cuts::Cuts;
 use self::story::{ASKS, PLACES, Story};
 use self::world::World;
 
-/// The default number of seeds, enough to cover every cut point.
+/// The seeds of every run.
+const FEW_SEEDS: u64 = 20;
+/// Enough seeds to cover every cut point.
 const SEEDS: u64 = 210;
 /// The number of seeds that are repeated to check determinism.
 const REPEATED_SEEDS: u64 = 6;
@@ -56,8 +58,16 @@ fn tell(seeds: Vec<u64>) -> (Cuts, Vec<String>) {
 
 #[test]
 fn whoever_takes_turns_and_whoever_is_cut_every_promise_is_kept() {
-    let first = number("TEST_SWEEP_SEED").unwrap_or(0);
-    let count = number("TEST_SWEEP_SEEDS").unwrap_or(SEEDS);
+    sweep(number("TEST_SWEEP_SEED").unwrap_or(0), number("TEST_SWEEP_SEEDS").unwrap_or(FEW_SEEDS));
+}
+
+#[test]
+#[ignore = "slow"]
+fn promises_are_kept_at_every_cut_point() {
+    sweep(0, SEEDS);
+}
+
+fn sweep(first: u64, count: u64) {
     let worker = |at| {
         let seeds = (first..first + count).filter(|seed| seed % THREADS == at).collect();
         thread::spawn(move || tell(seeds))

@@ -20,6 +20,7 @@ use crate::harness::engine::{PATIENCE, with_source};
 use crate::harness::process::{config, engine};
 use crate::harness::seed::TENANT;
 use crate::harness::stack::{ServiceThread, Stack, StackOptions};
+use crate::harness::wait::Wait;
 
 async fn submit(engine: &Engine, lane: &str) {
     let item = NewSubmission { lane: lane.to_owned(), ..with_source("// verdict: ac") };
@@ -84,9 +85,11 @@ fn two_services_apply_a_pause_within_a_second_and_continue_when_the_other_one_is
 
         // Both read the streams again, and find the other lane's entries only.
         let both = "select count(distinct instance_id) from judge_attempts";
+        let wait = Wait::new();
         while rows(&client, both).await != ["2"] {
             submit(&outside, "contest").await;
             until(&client, "select count(*) from submissions where lane = 'contest' and state <> 'judged'", "0").await;
+wait.pause("only one replica has sent jobs").await;
         }
         let left = "select s.state, o.published_at is not null, (select count(*) from judge_attempts a where a.submission_id = s.id)
                     from submissions s join outbox_events o on o.aggregate_id = s.id

@@ -14,6 +14,7 @@ use crate::harness::database::TestDatabase;
 use crate::harness::engine::{Options, Relay, on_relay, with_source};
 use crate::harness::seed::{TENANT, finish, new_submission};
 use crate::harness::settled::violations;
+use crate::harness::wait::Wait;
 
 const LEASE: Duration = Duration::from_secs(10);
 const SKIP: Skip<'_> = Skip { tenant: TENANT, by: "ann", reason: "of no use", dry_run: false };
@@ -27,8 +28,10 @@ async fn broken(relay: &Relay) -> SubmissionId {
     relay.database.execute("update outbox_events set payload = '[1]' where destination = 'events'").await;
     relay.database.rejudge(id).await;
     let again = "select count(*) from submissions where state = 'judged' and generation = 2";
+    let wait = Wait::new();
     while relay.database.row(again).await != "1" {
         relay.round().await;
+        wait.pause(relay.database.row(again).await).await;
     }
     relay.round().await;
     id

@@ -9,6 +9,7 @@ use judge_relay_store::statistics::{Figures, Span, Stage, StageStatistics, Stati
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{finish, new_submission};
 use crate::harness::sweep::{cut_points, polled};
+use crate::harness::wait::Wait;
 
 /// Everything that has happened is old enough to be counted.
 async fn time_passes(database: &TestDatabase) {
@@ -119,11 +120,11 @@ async fn nothing_is_counted_twice_wherever_the_counting_dies() {
     }
     // Whoever was dropped last may still hold the turn for a moment; several at once are as good as one.
     let all = "select sum(passed), sum(failed) from journey_statistics where span_seconds = 60";
-    let started = std::time::Instant::now();
+    let wait = Wait::new();
     while database.row(all).await != "11 3" {
         let (one, other) = tokio::join!(count(&database.pool), count(&database.pool));
         one.and(other).unwrap();
-        assert!(started.elapsed() < Duration::from_secs(60), "{}", database.row(all).await);
+        wait.pause(database.row(all).await).await;
     }
     count(&database.pool).await.unwrap();
     assert_eq!(database.row(all).await, "11 3");
@@ -150,11 +151,10 @@ async fn what_has_not_committed_yet_is_waited_for() {
     count(&database.pool).await.unwrap();
     other.batch_execute("commit").await.unwrap();
     assert_eq!(database.row(until).await, "t");
-    let started = std::time::Instant::now();
+    let wait = Wait::new();
     while database.row(failed).await != "1" {
         count(&database.pool).await.unwrap();
-        assert!(started.elapsed() < Duration::from_secs(60));
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        wait.pause(database.row(failed).await).await;
     }
 }
 

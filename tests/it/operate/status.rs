@@ -1,7 +1,6 @@
 //! The status lists problems first, with or without a running service.
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use judge_relay_fake_controller::{Config as FakeConfig, StatusAnswer, When};
 use judge_relay_lab::stores::StoreOptions;
@@ -13,10 +12,11 @@ use uuid::Uuid;
 
 use crate::harness::command::{json_of, run, run_on};
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{PATIENCE, with_source};
+use crate::harness::engine::with_source;
 use crate::harness::process::{config, engine};
 use crate::harness::seed::{TENANT, new_submission};
 use crate::harness::stack::{Stack, StackOptions};
+use crate::harness::wait::Wait;
 
 fn first_problem(status: &Value) -> &str {
     status["problems"][0]["text"].as_str().unwrap_or("none")
@@ -113,14 +113,14 @@ fn a_rejecting_controller_is_reported_with_its_reason_until_it_recovers() {
     stack.controller.set(|switches| switches.create_status = When::Always.with(refusal));
     let url = stack.postgres.url();
     let until = |what: &str, is_so: &dyn Fn(&str) -> bool| {
-        let begun = Instant::now();
+        let wait = Wait::new();
         loop {
             let output = run_on(&url, &["status", "--json"]);
             let status: Value = serde_json::from_slice(&output.stdout).unwrap();
             if is_so(first_problem(&status)) {
                 return output.status.code();
             }
-            assert!(begun.elapsed() < PATIENCE, "not {what}: {status}");
+            wait.pause_thread(format!("not {what}: {status}"));
         }
     };
     actix::System::new().block_on(async {

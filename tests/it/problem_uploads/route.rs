@@ -1,7 +1,5 @@
 //! The routes of problems, on a real process.
 
-use std::time::{Duration, Instant};
-
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
@@ -11,6 +9,7 @@ use crate::harness::database::{connect, pool, rows};
 use crate::harness::engine::PATIENCE;
 use crate::harness::problems::{zip_of, zip_of_pairs};
 use crate::harness::socket::{Socket, status_of};
+use crate::harness::wait::Wait;
 
 /// `target` is the problem's id with the query.
 async fn put(service: &Service, target: &str, zip: Vec<u8>) -> (u16, Value) {
@@ -36,10 +35,9 @@ fn pair() -> Vec<u8> {
 }
 
 async fn until(what: &str, is_reached: impl AsyncFn() -> bool) {
-    let started = Instant::now();
+    let wait = Wait::new();
     while !is_reached().await {
-        assert!(started.elapsed() < PATIENCE, "{what}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        wait.pause(what).await;
     }
 }
 

@@ -17,9 +17,10 @@ use uuid::Uuid;
 use super::{publish_events, until_contains};
 use crate::harness::command::json_of;
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
-use crate::harness::process::reborn;
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_short};
+use crate::harness::process::{Timer, reborn};
 use crate::harness::seed::{CASES, TENANT, finish_body, new_submission};
+use crate::harness::socket::patient_client;
 use crate::http::{ADMIN, Scene, token_row};
 
 const LOSSES: &str = "select count(*) from data_losses where is_confirmed";
@@ -62,7 +63,7 @@ async fn rise_to(relay: &Relay, engine: &Arc<Engine>, number: u32) {
 }
 
 async fn finish(url: String) {
-    let answer = awc::Client::default().post(url).send_body(finish_body(&["Accepted"; CASES])).await.unwrap();
+    let answer = patient_client().post(url).send_body(finish_body(&["Accepted"; CASES])).await.unwrap();
     assert_eq!(answer.status(), 200);
 }
 
@@ -192,21 +193,25 @@ fn confirmed_finishes_are_judged_again_at_once_even_if_no_watermark_was_lost() {
 
 #[test]
 fn a_finish_that_still_waits_in_redis_is_not_judged_again_until_redis_has_lost_it() {
-    on_relay_with_outages(Options { has_results_loop: false, ..Options::default() }, async |relay| {
-        relay.fake.set(|s| s.judge_updates = false);
-        let id = relay.send("// verdict: never").await;
-        detect(relay.engine()).await;
-        relay.postgresql.cut();
-        finish(url_of(relay, id).await).await;
-        relay.postgresql.restore();
-        until_contains("true", async || relay.engine().pool.answers().await.to_string()).await;
-        relay.database.execute("update watermarks set timeline = 0").await;
-        detect(relay.engine()).await;
-        assert_eq!(relay.database.row("select resent from data_losses").await, "0");
-        relay.flush_redis().await;
-        detect(relay.engine()).await;
-        assert_eq!(relay.database.row("select is_confirmed, resent from data_losses").await, "f 1");
-    });
+    on_relay_with_short(
+        &[Timer::PostgresConnect],
+        Options { has_results_loop: false, ..Options::default() },
+        async |relay| {
+            relay.fake.set(|s| s.judge_updates = false);
+            let id = relay.send("// verdict: never").await;
+            detect(relay.engine()).await;
+            relay.postgresql.cut();
+            finish(url_of(relay, id).await).await;
+            relay.postgresql.restore();
+            until_contains("true", async || relay.engine().pool.answers().await.to_string()).await;
+            relay.database.execute("update watermarks set timeline = 0").await;
+            detect(relay.engine()).await;
+            assert_eq!(relay.database.row("select resent from data_losses").await, "0");
+            relay.flush_redis().await;
+            detect(relay.engine()).await;
+            assert_eq!(relay.database.row("select is_confirmed, resent from data_losses").await, "f 1");
+        },
+    );
 }
 
 #[tokio::test(start_paused = true)]

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use super::{command, replica, until_contains};
 use crate::faults::service::Service;
 use crate::harness::database::{connect, pool, rows, until};
+use crate::harness::process::PRODUCTION_TIMEOUTS;
 use crate::harness::stack::ServiceThread;
 use crate::http::token_row;
 
@@ -37,6 +38,7 @@ impl DrillEnvironment {
             ("DATABASE_URL", &*database_url),
             ("REDIS_URL", &*redis_url),
             ("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}"),
+            PRODUCTION_TIMEOUTS,
         ];
         DrillEnvironment { service: Service::start(&variables, "warn").await, postgres, redis }
     }

@@ -10,7 +10,6 @@ mod promotions;
 mod split_redis;
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use judge_relay::actors::delivery::stream_publisher;
 use judge_relay::actors::{Engine, PublishBatch};
@@ -22,6 +21,8 @@ use redis::streams::StreamRangeReply;
 use crate::harness::database::{TestDatabase, rows, until};
 use crate::harness::engine::PATIENCE;
 use crate::harness::process::{config, engine};
+use crate::harness::stores::connect_redis;
+use crate::harness::wait::until_contains;
 
 /// A replica without loops and without a controller.
 fn replica(database_url: &str, redis_url: &str) -> Arc<Engine> {
@@ -30,8 +31,7 @@ fn replica(database_url: &str, redis_url: &str) -> Arc<Engine> {
 
 /// Sends a command to the Redis of this replica, as an operator would.
 async fn redis_command<T: FromRedisValue>(engine: &Engine, command: &str) -> T {
-    let client = redis::Client::open(engine.config.redis_url.expose()).unwrap();
-    let mut connection = client.get_multiplexed_async_connection().await.unwrap();
+    let mut connection = connect_redis(engine.config.redis_url.expose()).await.unwrap();
     let words: Vec<&str> = command.split(' ').collect();
     redis::cmd(words[0]).arg(&words[1..]).query_async(&mut connection).await.unwrap()
 }
@@ -54,19 +54,6 @@ async fn publish_events(database: &TestDatabase, engine: &Engine) -> usize {
     let rows = outbox::claim_events(&engine.pool, engine.instance, PATIENCE, 500).await.unwrap();
     let batch = PublishBatch { rows, claimed_at: tokio::time::Instant::now(), lease: PATIENCE };
     stream_publisher::publish(engine, batch).await.published
-}
-
-/// Repeats a look until its text contains `expected`, and returns that text.
-async fn until_contains(expected: &str, look: impl AsyncFn() -> String) -> String {
-    let started = Instant::now();
-    loop {
-        let text = look().await;
-        if text.contains(expected) {
-            return text;
-        }
-        assert!(started.elapsed() < PATIENCE, "no {expected:?} in {text}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
 }
 
 /// Runs a command with these variables; returns its output and whether it succeeded.

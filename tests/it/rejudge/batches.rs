@@ -1,7 +1,5 @@
 //! RejudgeRunner: what it selects and begins, how it continues after a crash at any await, and what it leaves alone.
 
-use std::time::{Duration, Instant};
-
 use judge_relay::actors::operator::rejudge_runner::pass;
 use judge_relay_protocol::heng::request::Patch;
 use judge_relay_store::operator::Answered;
@@ -12,9 +10,10 @@ use judge_relay_store::{OrUnknown, rejudge_batches as batches};
 use judge_relay_supervision::Progress;
 use uuid::Uuid;
 
-use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, with_source};
+use crate::harness::engine::{Options, Relay, on_relay, with_source};
 use crate::harness::seed::TENANT;
 use crate::harness::sweep::{cut_points, polled};
+use crate::harness::wait::Wait;
 
 const PATCH: &str = r#"{"data":{"type":"url","url":"http://example.com/tests.zip"},"test":{"cases":[{"input":"a","output":"b"}],"policy":"all"}}"#;
 
@@ -52,21 +51,20 @@ async fn run(relay: &Relay) {
 
 /// Passes until this many items are begun: what died may hold the batch's lock until PostgreSQL has seen that it is gone.
 async fn run_until_begun(relay: &Relay, id: Uuid, number: i64) {
-    let started = Instant::now();
+    let wait = Wait::new();
     loop {
         run(relay).await;
         let batch = read(relay, id).await;
         if batch.items.begun >= number {
             return;
         }
-        assert!(started.elapsed() < PATIENCE, "not begun: {batch:#?}");
-        tokio::time::sleep(Duration::from_millis(5)).await;
+        wait.pause(format!("not begun: {batch:#?}")).await;
     }
 }
 
 /// Passes of everything until the batch is finished and everything is settled.
 async fn run_to_the_end(relay: &Relay, id: Uuid) -> BatchRow {
-    let started = Instant::now();
+    let wait = Wait::new();
     loop {
         run(relay).await;
         relay.run_until_settled().await;
@@ -74,7 +72,7 @@ async fn run_to_the_end(relay: &Relay, id: Uuid) -> BatchRow {
         if batch.finished_at.is_some() {
             return batch;
         }
-        assert!(started.elapsed() < PATIENCE, "not finished: {batch:#?}");
+        wait.pause(format!("not finished: {batch:#?}")).await;
     }
 }
 

@@ -1,7 +1,5 @@
 //! Shadow batches: rejudged for comparison, then applied or discarded, despite crashes and concurrent changes.
 
-use std::time::{Duration, Instant};
-
 use judge_relay::actors::operator::rejudge_runner::pass;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::operator::Answered;
@@ -13,9 +11,10 @@ use judge_relay_supervision::Progress;
 use uuid::Uuid;
 
 use crate::harness::command::{json_of, run};
-use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, with_source};
+use crate::harness::engine::{Options, Relay, on_relay, with_source};
 use crate::harness::seed::TENANT;
 use crate::harness::sweep::{cut_points, polled};
+use crate::harness::wait::Wait;
 
 pub(super) async fn judged(relay: &Relay, problem: &str, number: usize) -> Vec<SubmissionId> {
     let mut ids = Vec::new();
@@ -69,7 +68,7 @@ pub(super) async fn apply(relay: &Relay, id: Uuid, but: &[Uuid]) {
 
 /// Passes of everything until the batch is in this state and nothing moves any more.
 pub(super) async fn run_until(relay: &Relay, id: Uuid, state: &str) -> BatchRow {
-    let started = Instant::now();
+    let wait = Wait::new();
     loop {
         while pass(relay.engine()).await.expect("PostgreSQL answers") == Progress::More {}
         let batch = read(relay, id).await;
@@ -77,10 +76,9 @@ pub(super) async fn run_until(relay: &Relay, id: Uuid, state: &str) -> BatchRow 
             relay.run_until_settled().await;
             return batch;
         }
-        assert!(started.elapsed() < PATIENCE, "not {state}: {batch:#?}");
         relay.round().await;
         relay.time_passes().await;
-        tokio::time::sleep(Duration::from_millis(5)).await;
+        wait.pause(format!("not {state}: {batch:#?}")).await;
     }
 }
 
@@ -144,11 +142,11 @@ fn what_was_rejudged_or_cancelled_meanwhile_is_left_out_and_reported() {
         let waiting = relay.submit_item(waiting).await;
         changes_its_mind(relay, &ids, "ac").await;
         let id = make(relay, "p").await;
-        let started = Instant::now();
+        let wait = Wait::new();
         while read(relay, id).await.state.as_str() != "compared" {
             pass(relay.engine()).await.unwrap();
             relay.round().await;
-            assert!(started.elapsed() < PATIENCE, "{:#?}", read(relay, id).await);
+            wait.pause(format!("{:#?}", read(relay, id).await)).await;
         }
         relay.database.cancel(waiting).await;
         relay.database.rejudge(ids[0]).await;
@@ -223,11 +221,11 @@ fn a_discarded_batch_leaves_nothing_open_and_a_failing_judge_no_dead_letter() {
         changes_its_mind(relay, &ids[1..], "never").await;
         let before = what_stands(relay).await;
         let id = make(relay, "p").await;
-        let started = Instant::now();
+        let wait = Wait::new();
         while read(relay, id).await.items.parked == 0 {
             pass(relay.engine()).await.unwrap();
             relay.round().await;
-            assert!(started.elapsed() < PATIENCE, "{:#?}", read(relay, id).await);
+            wait.pause(format!("{:#?}", read(relay, id).await)).await;
         }
         let control = batches::control(&relay.engine().pool, TENANT, id, Control::Cancel, "ann").await.unwrap();
         assert_eq!(control, Answered::Done(()));

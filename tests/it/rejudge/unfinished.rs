@@ -5,7 +5,8 @@ use uuid::Uuid;
 
 use super::shadows::{changes_its_mind, judged, read, run_until, start_run};
 use crate::harness::command::{json_of, run};
-use crate::harness::engine::{Options, PATIENCE, Relay, on_relay};
+use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::wait::Wait;
 
 const VERDICTS: &str = "select generation, verdict from submissions where tenant = 'tenant' order by id";
 const SHADOWS: &str = "select state from submissions where tenant <> 'tenant' order by id";
@@ -17,11 +18,12 @@ async fn blocked(relay: &Relay) -> (Uuid, Vec<String>) {
     changes_its_mind(relay, &ids, "ac").await;
     let (batch, _) =
         json_of(&relay.database, &["rejudge", "--json", "batch", "--problem=p", "--shadow", "--open-max=1"]);
-    let (id, started) = (batch["id"].as_str().unwrap().parse().unwrap(), std::time::Instant::now());
+    let id = batch["id"].as_str().unwrap().parse().unwrap();
+    let wait = Wait::new();
     while relay.database.rows(SHADOWS).await != ["judged", "judging"] {
-        assert!(started.elapsed() < PATIENCE, "{:#?}", read(relay, id).await);
         start_run(relay).await;
         relay.round().await;
+        wait.pause(format!("{:#?}", read(relay, id).await)).await;
     }
     (id, ids.iter().map(ToString::to_string).collect())
 }

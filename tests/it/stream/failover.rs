@@ -5,6 +5,7 @@ use judge_relay_stream::{StreamError, StreamOptions, Streams};
 
 use super::{LANE, MINUTE, event, is_now};
 use crate::harness::proxy::Proxy;
+use crate::harness::stores::connect_redis;
 
 fn streams(url: &str) -> Streams {
     let options = StreamOptions { prefix: "{test}".to_owned(), size: 3, connect_limit: MINUTE, response_limit: MINUTE };
@@ -26,7 +27,7 @@ async fn connections_to_a_server_that_has_become_a_replica_are_thrown_away() {
     let opened = futures_util::future::join_all((0..3).map(append)).await;
     assert!(opened.iter().all(|appended| is_now(&appended.as_ref().unwrap()[0])));
 
-    let mut admin = redis::Client::open(old.url()).unwrap().get_multiplexed_async_connection().await.unwrap();
+    let mut admin = connect_redis(&old.url()).await.unwrap();
     let _: () = redis::cmd("REPLICAOF").arg("127.0.0.1").arg(1).query_async(&mut admin).await.unwrap();
     tcp_proxy.redirect_to_redis(&new.url());
     let refused = streams_under_test.create(LANE).await;

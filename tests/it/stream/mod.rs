@@ -17,7 +17,7 @@ use redis::aio::MultiplexedConnection;
 use uuid::Uuid;
 
 use crate::harness::SCHEMA;
-use crate::harness::stores::TestStores;
+use crate::harness::stores::{TestStores, connect_redis};
 
 const LANE: &str = "judge:default";
 const MINUTE: Duration = Duration::from_secs(60);
@@ -42,8 +42,7 @@ impl Test {
             response_limit: Duration::from_secs(10),
         };
         let streams = Streams::new(&stores.redis_url, &options).unwrap();
-        let client = redis::Client::open(&*stores.redis_url).unwrap();
-        let connection = client.get_multiplexed_async_connection().await.unwrap();
+        let connection = connect_redis(&stores.redis_url).await.unwrap();
         Test { key: streams.key(LANE), streams, connection, _stores: stores }
     }
 

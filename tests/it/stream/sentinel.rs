@@ -2,7 +2,7 @@
 
 use std::net::Ipv4Addr;
 use std::process::{Child, Command};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{Listen, PrivateRedis, StoreOptions};
@@ -11,6 +11,8 @@ use redis::aio::MultiplexedConnection;
 use url::Url;
 
 use super::{LANE, MINUTE, event, is_now};
+use crate::harness::stores::connect_redis;
+use crate::harness::wait::{Wait, until_ok};
 
 /// A Sentinel, which ends with the test.
 struct Sentinel {
@@ -45,7 +47,7 @@ impl Sentinel {
 async fn server() -> (PrivateRedis, MultiplexedConnection, u16, String) {
     let server = PrivateRedis::start(&StoreOptions::disposable().listen(Listen::Loopback)).unwrap();
     let url = Url::parse(&server.url()).unwrap();
-    let connection = redis::Client::open(server.url()).unwrap().get_multiplexed_async_connection().await.unwrap();
+    let connection = connect_redis(&server.url()).await.unwrap();
     (server, connection, url.port().unwrap(), url.password().unwrap().to_owned())
 }
 
@@ -56,7 +58,7 @@ async fn tell(connection: &mut MultiplexedConnection, words: &[&str]) {
 /// Waits until the Sentinel knows of a replica that it can make the master.
 async fn knows_a_replica(sentinel: &Sentinel) {
     let client = redis::Client::open((Ipv4Addr::LOCALHOST.to_string(), sentinel.port)).unwrap();
-    let began = Instant::now();
+    let wait = Wait::new();
     loop {
         if let Ok(mut connection) = client.get_multiplexed_async_connection().await {
             let master: redis::RedisResult<Vec<String>> =
@@ -69,8 +71,7 @@ async fn knows_a_replica(sentinel: &Sentinel) {
                 return;
             }
         }
-        assert!(began.elapsed() < MINUTE, "the Sentinel finds no replica");
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        wait.pause("the Sentinel finds no replica").await;
     }
 }
 
@@ -96,16 +97,11 @@ async fn after_a_failover_the_same_address_leads_to_the_new_master() {
     assert!(is_now(&streams.append(&[event(1)], MINUTE).await.unwrap()[0]));
 
     old.kill().unwrap();
-    let began = Instant::now();
     // What the old one had not handed on may be missing, the stream included; the Reconciler makes it again.
-    while streams.create(LANE).await.is_err() {
-        assert!(began.elapsed() < MINUTE, "there is no new master");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    until_ok(async || streams.create(LANE).await).await;
     assert!(is_now(&streams.append(&[event(2)], MINUTE).await.unwrap()[0]));
     // The Sentinel has cut the new master's connections, this test's own, too.
-    let client = redis::Client::open(format!("redis://:{password}@127.0.0.1:{new_port}/0")).unwrap();
-    let mut to_new = client.get_multiplexed_async_connection().await.unwrap();
+    let mut to_new = connect_redis(&format!("redis://:{password}@127.0.0.1:{new_port}/0")).await.unwrap();
     let length: usize = redis::cmd("XLEN").arg(streams.key(LANE)).query_async(&mut to_new).await.unwrap();
     assert!(length >= 1, "it is in the new one");
 }

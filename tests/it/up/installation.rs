@@ -9,7 +9,8 @@ use judge_relay_lab::ports::free_port;
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
-use crate::demo::{children_of, eventually, runs};
+use crate::demo::{children_of, runs};
+use crate::harness::wait::eventually;
 
 /// Relative, and with characters that URLs, shells and Redis's configuration treat specially.
 pub const DATA: &str = "it's \"a\" #1%ü";

@@ -11,7 +11,8 @@ use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
 use rustix::process::Signal;
 
 use self::installation::{Installation, signal};
-use crate::demo::{children_of, eventually, runs};
+use crate::demo::{children_of, runs};
+use crate::harness::wait::eventually;
 
 #[track_caller]
 fn assert_refused(up: &mut Command, reason: &str) {

@@ -10,7 +10,7 @@ use super::log_events;
 use super::receiver::{Received, Receiver};
 use crate::faults::service::Service;
 use crate::harness::database::{connect, rows, until};
-use crate::harness::engine::PATIENCE;
+use crate::harness::wait::until_contains;
 
 const ALLOW: (&str, &str) = ("JUDGE_RELAY_WEBHOOK_ALLOW", "127.0.0.1");
 
@@ -62,12 +62,7 @@ fn verifies(received: &Received, endpoint: &Value) -> bool {
 }
 
 async fn until_shown(service: &Service, path: &str, text: &str) {
-    let shown = async {
-        while !service.get(path).await.unwrap().text.contains(text) {
-            tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-        }
-    };
-    tokio::time::timeout(PATIENCE, shown).await.unwrap_or_else(|_| panic!("{path} does not show {text}"));
+    until_contains(text, async || service.get(path).await.unwrap().text).await;
 }
 
 #[actix::test]

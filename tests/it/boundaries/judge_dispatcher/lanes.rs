@@ -1,10 +1,9 @@
 //! JudgeDispatcher: which lane is read how far.
 
-use std::time::Duration;
-
 use super::{hold_judging, let_judging_begin};
 use crate::harness::database::{connect, rows};
 use crate::harness::engine::{Options, on_relay, with_source};
+use crate::harness::wait::until_equal;
 
 #[test]
 fn never_more_than_the_cap_is_at_the_controller() {
@@ -22,11 +21,9 @@ fn never_more_than_the_cap_is_at_the_controller() {
             "select count(*) from pg_stat_activity where wait_event_type = 'Lock' and query like '%for update%'
                       and datname = current_database()";
         let other = connect(&relay.database.stores.database_url).await;
-        while rows(&other, begins).await != ["1"] {
-            tokio::select! {
-                _ = &mut first => panic!("its rows are locked"),
-                () = tokio::time::sleep(Duration::from_millis(5)) => {}
-            }
+        tokio::select! {
+            _ = &mut first => panic!("its rows are locked"),
+            () = until_equal(begins, ["1"], async || rows(&other, begins).await) => {}
         }
         let second = relay.process.dispatcher_state.pass().await.unwrap();
         relay.database.execute("commit").await;

@@ -7,6 +7,7 @@ use judge_relay_store::controller::in_flight;
 use super::hold_judging;
 use crate::harness::engine::{Options, Relay, on_relay, with_source};
 use crate::harness::seed::{CASES, finish_body};
+use crate::harness::socket::patient_client;
 
 fn limited() -> Options {
     Options { variables: vec![("JUDGE_RELAY_RESERVE_MIN", "1")], ..Options::default() }
@@ -24,7 +25,7 @@ async fn call_back(relay: &Relay, id: SubmissionId, kind: CallbackKind) {
         CallbackKind::Finish => finish_body(&["Accepted"; CASES]),
     };
     let url = relay.callback_url(id, kind).await;
-    assert_eq!(awc::Client::new().post(url).send_body(body).await.unwrap().status(), 200);
+    assert_eq!(patient_client().post(url).send_body(body).await.unwrap().status(), 200);
 }
 
 #[test]

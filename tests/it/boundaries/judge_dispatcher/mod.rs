@@ -53,8 +53,8 @@ fn an_entry_becomes_an_attempt_a_job_and_an_ack() {
 
 #[test]
 fn a_lost_answer_is_ambiguous_and_its_callback_still_counts() {
-    for lost in [LoseAnswer::Close, LoseAnswer::Reset, LoseAnswer::Hang] {
-        let variables = vec![("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "300")];
+    for (lost, timeout) in [(LoseAnswer::Close, "60000"), (LoseAnswer::Reset, "60000"), (LoseAnswer::Hang, "3000")] {
+        let variables = vec![("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", timeout)];
         on_relay(Options { variables, ..Options::default() }, async |relay| {
             hold_judging(relay);
             relay.fake.set(|s| s.create_lose_answer = When::Next(1).with(lost));

@@ -1,13 +1,15 @@
 //! JudgeDispatcher: outages and crashes, at every await.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures_util::future::poll_immediate;
 use judge_relay_fake_controller::{LoseAnswer, When};
 
 use super::{ATTEMPTS, hold_judging, let_judging_begin, settles_as};
-use crate::harness::engine::{Options, PATIENCE, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, PATIENCE, on_relay, on_relay_with_short};
+use crate::harness::process::Timer;
 use crate::harness::sweep::{cut_points, polled};
+use crate::harness::wait::{Wait, until_equal};
 
 #[test]
 fn a_process_that_dies_while_it_sends_leaves_an_entry_that_another_one_takes_over() {
@@ -18,11 +20,9 @@ fn a_process_that_dies_while_it_sends_leaves_an_entry_that_another_one_takes_ove
         relay.publish().await;
         // The POST is in progress when the process ends.
         let mut pass = Box::pin(relay.process.dispatcher_state.pass());
-        while relay.jobs() == 0 {
-            tokio::select! {
-                _ = &mut pass => panic!("the answer never comes"),
-                () = tokio::time::sleep(Duration::from_millis(5)) => {}
-            }
+        tokio::select! {
+            _ = &mut pass => panic!("the answer never comes"),
+            () = until_equal("jobs", 1, async || relay.jobs()) => {}
         }
         drop(pass);
         assert_eq!(relay.database.row(ATTEMPTS).await, "sending ∅ ∅");
@@ -53,7 +53,7 @@ fn restarted_actors_find_their_own_entry_again() {
 
 #[test]
 fn an_entry_that_fails_during_a_reread_is_read_again_at_once() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
         // The lanes are known for a moment.
         assert_eq!(relay.dispatch().await, 0);
         let id = relay.submit("// verdict: ac").await;
@@ -66,11 +66,11 @@ fn an_entry_that_fails_during_a_reread_is_read_again_at_once() {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
         relay.postgresql.restore();
-        let begun = Instant::now();
+        let wait = Wait::new();
         while relay.jobs() == 0 {
             // Until connections are made again.
-            assert!(begun.elapsed() < PATIENCE, "it lies in the pending list and nobody looks");
             drop(relay.process.dispatcher_state.pass().await);
+            wait.pause("it lies in the pending list and nobody looks").await;
         }
         settles_as(relay, id, "judged 1 accepted").await;
     });
@@ -78,7 +78,7 @@ fn an_entry_that_fails_during_a_reread_is_read_again_at_once() {
 
 #[test]
 fn with_postgresql_cut_nothing_is_read_and_nothing_is_burned() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         relay.postgresql.cut();
@@ -93,7 +93,7 @@ fn with_postgresql_cut_nothing_is_read_and_nothing_is_burned() {
 
 #[test]
 fn with_postgresql_gone_during_the_post_its_outcome_is_recorded_later_and_nothing_is_sent_again() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
         hold_judging(relay);
         relay.fake.set(|s| s.create_delay = When::Next(1).with(0.3));
         let id = relay.submit("// verdict: ac").await;
@@ -107,7 +107,7 @@ fn with_postgresql_gone_during_the_post_its_outcome_is_recorded_later_and_nothin
         relay.postgresql.cut();
         tokio::select! {
             _ = &mut pass => panic!("nothing is forgotten"),
-            created = relay.fake.wait_until(Duration::from_secs(20), |journal| journal.counters.created == 1) => created.unwrap(),
+            created = relay.fake.wait_until(PATIENCE, |journal| journal.counters.created == 1) => created.unwrap(),
         }
         relay.postgresql.restore();
         assert_eq!(pass.await.unwrap(), 1);
@@ -120,7 +120,7 @@ fn with_postgresql_gone_during_the_post_its_outcome_is_recorded_later_and_nothin
 
 #[test]
 fn with_redis_cut_before_the_ack_the_entry_is_met_again_and_needs_nothing() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::RedisConnect], Options::default(), async |relay| {
         hold_judging(relay);
         relay.fake.set(|s| s.create_delay = When::Next(1).with(0.2));
         let id = relay.submit("// verdict: ac").await;

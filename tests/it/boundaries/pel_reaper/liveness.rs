@@ -9,7 +9,7 @@ use judge_relay_store::instances;
 use uuid::Uuid;
 
 use super::{DEAD, LANE, buffered, held_by, pending, published, without_results_loop};
-use crate::harness::engine::{Options, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, on_relay};
 
 /// All heartbeats are old, as when PostgreSQL comes back.
 const OUTAGE: &str = "update instances set heartbeat_at = heartbeat_at - interval '30 seconds',
@@ -57,7 +57,7 @@ fn a_process_that_has_just_started_takes_nobody_for_dead() {
 #[test]
 fn with_postgresql_or_redis_away_nothing_is_taken_over_and_nothing_is_lost() {
     for (is_postgresql, hangs) in [(true, false), (true, true), (false, false), (false, true)] {
-        on_relay_with_outages(without_results_loop(), async |relay| {
+        on_relay(without_results_loop(), async |relay| {
             let (finished, requested) = (buffered(relay).await, published(relay).await);
             held_by(relay, "results", DEAD).await;
             held_by(relay, LANE, DEAD).await;

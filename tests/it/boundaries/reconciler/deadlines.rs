@@ -7,7 +7,8 @@ use judge_relay_protocol::controller::Availability;
 
 use super::super::result_applier::raise;
 use super::{everything, hold_judging, passes_again, settles_as};
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_short};
+use crate::harness::process::Timer;
 
 const ATTEMPTS: &str = "select state, close_reason, is_rescue from judge_attempts order by started_at";
 const CLOSED: &str = "select count(*) from judge_attempts where close_reason = 'probe'";
@@ -307,7 +308,7 @@ fn after_the_clock_jumped_back_no_deadline_is_further_off_than_the_longest_and_t
 
 #[test]
 fn a_process_that_starts_and_one_that_finds_postgresql_again_give_the_controller_time() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::PostgresConnect, Timer::RedisConnect], Options::default(), async |relay| {
         hold_judging(relay);
         relay.send("// verdict: ac, never").await;
         relay.deadlines_pass(true).await;

@@ -5,7 +5,8 @@ use std::time::Duration;
 use judge_relay::actors::recovery::reconciler::pass;
 
 use super::{delete_stream, everything, hold_judging, passes_again};
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
+use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_short};
+use crate::harness::process::Timer;
 use crate::harness::sweep::{cut_points, polled};
 
 /// One submission was in a stream that is gone, the event of another one, too, and the attempt of a third is overdue.
@@ -35,7 +36,7 @@ async fn it_is_well_again(relay: &Relay) {
 
 #[test]
 fn with_postgresql_cut_or_silent_a_pass_changes_nothing_and_the_next_one_is_good() {
-    on_relay_with_outages(Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
         much_is_amiss(relay).await;
         let before = everything(relay).await;
         relay.postgresql.cut();
@@ -56,7 +57,7 @@ fn with_postgresql_cut_or_silent_a_pass_changes_nothing_and_the_next_one_is_good
 #[test]
 fn with_redis_cut_or_silent_a_pass_is_an_error_deadlines_end_and_no_loss_is_believed() {
     for is_silent in [false, true] {
-        on_relay_with_outages(Options::default(), async |relay| {
+        on_relay_with_short(&[Timer::RedisConnect, Timer::RedisResponse], Options::default(), async |relay| {
             much_is_amiss(relay).await;
             if is_silent {
                 relay.redis.hang()

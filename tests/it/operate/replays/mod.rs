@@ -3,7 +3,6 @@
 mod steps;
 
 use std::collections::{HashMap, HashSet};
-use std::time::Instant;
 
 use judge_relay::actors::operator::rejudge_runner::pass;
 use judge_relay_protocol::SubmissionId;
@@ -15,9 +14,10 @@ use uuid::Uuid;
 
 use crate::harness::command::{json_of, run};
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, with_source};
+use crate::harness::engine::{Options, Relay, on_relay, with_source};
 use crate::harness::seed::{TENANT, new_submission};
 use crate::harness::sweep::{cut_points, polled};
+use crate::harness::wait::Wait;
 
 fn new_replay(selection: Selection) -> NewReplay {
     NewReplay {
@@ -88,7 +88,7 @@ async fn with_two_events(relay: &Relay, problem: &str, count: usize) -> Vec<Subm
 
 /// Passes of everything until a replay is finished.
 async fn finished(relay: &Relay, id: Uuid) -> Replay {
-    let started = Instant::now();
+    let wait = Wait::new();
     loop {
         pass(relay.engine()).await.expect("PostgreSQL answers");
         relay.publish().await;
@@ -96,8 +96,8 @@ async fn finished(relay: &Relay, id: Uuid) -> Replay {
         if replay.finished_at.is_some() {
             return replay;
         }
-        assert!(started.elapsed() < PATIENCE, "not finished: {replay:#?}");
         relay.time_passes().await;
+        wait.pause(format!("not finished: {replay:#?}")).await;
     }
 }
 
@@ -227,8 +227,11 @@ fn a_submission_with_a_row_in_quarantine_is_passed_over_until_it_flows_again() {
         let ids = with_two_events(relay, "p", 2).await;
         relay.database.rejudge(ids[0]).await;
         relay.until("select count(*) from submissions where state = 'judged'", "1").await;
-        while relay.database.row("select count(*) from submissions where state = 'judged'").await != "2" {
+        let judged = "select count(*) from submissions where state = 'judged'";
+        let wait = Wait::new();
+        while relay.database.row(judged).await != "2" {
             relay.round().await;
+            wait.pause(relay.database.row(judged).await).await;
         }
         relay
             .database
