@@ -4,30 +4,64 @@ on:
   push:
     branches: [main]
   pull_request:
+  # These two add the slow tests.
+  schedule:
+    - cron: '17 3 * * 1'
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
+    env:
+      RUNS_ALL: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
     # A fresh Debian, on which scripts/test installs what it needs. The container refuses user namespaces.
     container:
       image: debian:bookworm
       options: --init --shm-size 5g
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git zstd
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       # The files belong to the runner's user, and the container runs as root.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: scripts/test
+      - name: Install Rust, whose version is part of the cache's key
+        run: |
+          scripts/install
+          echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref == 'refs/heads/main' }}
+      - uses: taiki-e/install-action@v2
+        with:
+          tool: cargo-nextest
+      - if: env.RUNS_ALL == 'false'
+        run: scripts/test
+      - if: env.RUNS_ALL == 'true'
+        uses: azure/setup-helm@v4
+      - if: env.RUNS_ALL == 'true'
+        run: scripts/test --all
+
+  advisories:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: taiki-e/install-action@v2
+        with:
+          tool: cargo-deny
+      - run: rustup toolchain install
+      - run: cargo deny --locked check advisories
 
   compose:
     runs-on: ubuntu-24.04
