@@ -21,8 +21,15 @@ use serde_json::Value;
 const LIMIT: Duration = Duration::from_secs(240);
 
 /// The pages whose examples need real judging. The others choose verdicts and delays with comments, as the fake controller reads them.
-const REALLY_JUDGED: [&str; 6] =
-    ["README.md", "docs/explanations.md", "docs/runs.md", "docs/languages.md", "docs/problems.md", "docs/request.md"];
+const REALLY_JUDGED: [&str; 7] = [
+    "README.md",
+    "docs/exercises.md",
+    "docs/explanations.md",
+    "docs/runs.md",
+    "docs/languages.md",
+    "docs/problems.md",
+    "docs/request.md",
+];
 
 /// The pages that start `judge-relay up` themselves, and so need no demo.
 const TUTORIAL: &str = "docs/tutorial.md";

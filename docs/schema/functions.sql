@@ -1124,15 +1124,24 @@ CREATE OR REPLACE FUNCTION public.link_problem_version()
 AS $function$
 declare
     version record;
+    rule text;
 begin
     new.problem_version := substr(new.body, 24, 36);
     -- The foreign key takes the same lock. A deletion either waits for this request, or is seen here.
-    select tenant, case_count, cpu_time_ms, compile_time_ms into version
+    select tenant, case_count, cpu_time_ms, compile_time_ms, languages into version
     from public.problem_versions where id = new.problem_version for key share;
     if starts_with(version.tenant, '~deleted:') then
         -- store::problems::deletion has the same text.
         raise exception using errcode = 'invalid_parameter_value',
             message = 'the problem was deleted; upload it again to judge its submissions';
+    end if;
+    -- store::problems::languages has the same texts.
+    rule := 'must be one that the problem takes: ' || public.refusing_languages(version.languages, new.body);
+    if rule is not null then
+        raise exception using errcode = 'invalid_parameter_value',
+            message = case when new.generation > 1 then 'the submission keeps its verdict, because its ' else '' end
+                || 'language ' || rule,
+            detail = jsonb_build_array(jsonb_build_object('path', '$.language', 'rule', rule));
     end if;
     if new.case_count is null then
         new.case_count := version.case_count;
@@ -1485,6 +1494,24 @@ begin
     end if;
     return null;
 end
+$function$;
+
+CREATE OR REPLACE FUNCTION public.refusing_languages(languages jsonb, request text)
+ RETURNS text
+ LANGUAGE sql
+ IMMUTABLE STRICT
+AS $function$
+    select string_agg(name, ', ')
+    from jsonb_array_elements_text(languages) as name,
+         lower(substring(left(request, 200) from '"language":"([^"]*)"') collate "C") as given
+    where not languages ? case
+        when given in ('cxx', 'c++') then 'cpp'
+        when given in ('py', 'py3', 'python3') then 'python'
+        when given = 'pypy3' then 'pypy'
+        when given in ('js', 'node', 'nodejs') then 'javascript'
+        when given = 'golang' then 'go'
+        else given
+    end
 $function$;
 
 CREATE OR REPLACE FUNCTION public.repaired_name(name text)

@@ -359,6 +359,7 @@ CREATE TABLE instances (
     awaits_decision boolean NOT NULL DEFAULT false,
     supports_problems boolean NOT NULL DEFAULT false,
     supports_jobs boolean NOT NULL DEFAULT false,
+    features text[] COLLATE "C" NOT NULL DEFAULT '{icpc,jobs,testlib,named_files,scores}'::text[],
     CONSTRAINT instances_pkey PRIMARY KEY (instance_id)
 ) WITH (fillfactor=50);
 
@@ -668,6 +669,7 @@ CREATE TABLE problem_versions (
     created_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     details jsonb,
     is_scored boolean NOT NULL GENERATED ALWAYS AS (definition ? 'groups'::text) STORED,
+    languages jsonb GENERATED ALWAYS AS (definition -> 'languages'::text) STORED,
     CONSTRAINT problem_versions_pkey PRIMARY KEY (id),
     CONSTRAINT problem_versions_tenant_problem_id_number_key UNIQUE (tenant, problem_id, number),
     CONSTRAINT problem_versions_number_check CHECK (number > 0)

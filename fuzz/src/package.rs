@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 
-use judge_relay_package::{Bounds, Error, Input, Package, read, write_zip};
-use judge_relay_protocol::job::Features;
+use judge_relay_package::{Bounds, Destination, Error, Input, Package, read, write_zip};
 use judge_relay_protocol::problem::{Definition, Details, FileHash, UploadOptions};
 
 /// The paths and contents of files. A path `link -> target` stands for a symbolic link.
@@ -48,7 +47,7 @@ pub fn file_with(content: &[u8]) -> std::fs::File {
 }
 
 pub fn uploaded(zip: &[u8], options: &UploadOptions, bounds: &Bounds) -> Result<Package, Error> {
-    read(Input::Uploaded(file_with(zip)), options, bounds, Some(&Features::all()))
+    read(Input::Uploaded(file_with(zip)), options, bounds, &Destination::default())
 }
 
 /// The zip that a download of this package gives.

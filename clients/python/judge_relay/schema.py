@@ -26,7 +26,10 @@ class CaseProgress(TypedDict):
     cases_total: int
 
 
-Convention: TypeAlias = Literal["heng", "icpc", "testlib"]
+CheckerPoints: TypeAlias = Literal["fraction", "percent", "points", "pc_only", "hydro", "icpc", "icpc_legacy"]
+
+
+Convention: TypeAlias = Literal["heng", "icpc", "testlib", "cms"]
 
 
 class Count(TypedDict):
@@ -165,6 +168,13 @@ ProblemChangeSubject: TypeAlias = Literal[
     "input_file",
     "output_file",
     "online_judge",
+    "eval",
+    "languages",
+    "included_file",
+    "submission_name",
+    "driver",
+    "include_in_runs",
+    "checker_points",
     "open",
     "group_points",
     "group_rule",
@@ -205,14 +215,19 @@ class ProblemVersion(TypedDict):
     after_interactor: NotRequired[str | None]
     arguments: list[str]
     case_count: int
+    checker_points: NotRequired[CheckerPoints | None]
     convention: Convention
     created_at: str
     created_by: str
     data_sha256: str
+    drivers: dict[str, str]
     groups: list[ProblemGroup]
     id: str
+    include_in_runs: bool
+    included_files: list[str]
     input_file: NotRequired[str | None]
     judging: str
+    languages: list[str]
     max_score: NotRequired[float | None]
     memory_limit_mib: int
     name: NotRequired[str | None]

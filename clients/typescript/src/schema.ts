@@ -268,7 +268,9 @@ export interface components {
             cases_total: number;
         };
         /** @enum {string} */
-        Convention: "heng" | "icpc" | "testlib";
+        CheckerPoints: "fraction" | "percent" | "points" | "pc_only" | "hydro" | "icpc" | "icpc_legacy";
+        /** @enum {string} */
+        Convention: "heng" | "icpc" | "testlib" | "cms";
         Count: {
             /** Format: int64 */
             count: number;
@@ -446,7 +448,7 @@ export interface components {
         /** @enum {string} */
         ProblemChangeKind: "added" | "removed" | "changed";
         /** @enum {string} */
-        ProblemChangeSubject: "name" | "time_limit_ms" | "time_limit_guessed" | "time_rule" | "time_factor" | "memory_limit_mib" | "output_limit_mib" | "policy" | "comparison" | "checker" | "interactor" | "interactor_file" | "input_file" | "output_file" | "online_judge" | "open" | "group_points" | "group_rule" | "group_cases" | "group_requires" | "group_order" | "case_order" | "test_data" | "case" | "input" | "answer" | "sample" | "solution" | "skipped_solution";
+        ProblemChangeSubject: "name" | "time_limit_ms" | "time_limit_guessed" | "time_rule" | "time_factor" | "memory_limit_mib" | "output_limit_mib" | "policy" | "comparison" | "checker" | "interactor" | "interactor_file" | "input_file" | "output_file" | "online_judge" | "eval" | "languages" | "included_file" | "submission_name" | "driver" | "include_in_runs" | "checker_points" | "open" | "group_points" | "group_rule" | "group_cases" | "group_requires" | "group_order" | "case_order" | "test_data" | "case" | "input" | "answer" | "sample" | "solution" | "skipped_solution";
         ProblemDetails: {
             detail: string;
             oldest_cursor?: string | null;
@@ -471,16 +473,23 @@ export interface components {
             after_interactor?: string | null;
             arguments: string[];
             case_count: number;
+            checker_points?: components["schemas"]["CheckerPoints"] | null;
             convention: components["schemas"]["Convention"];
             /** Format: date-time */
             created_at: string;
             created_by: string;
             data_sha256: string;
+            drivers: {
+                [key: string]: string;
+            };
             groups: components["schemas"]["ProblemGroup"][];
             /** Format: uuid */
             id: string;
+            include_in_runs: boolean;
+            included_files: string[];
             input_file?: string | null;
             judging: string;
+            languages: string[];
             /** Format: double */
             max_score?: number | null;
             /** Format: int32 */
@@ -1731,18 +1740,22 @@ export interface operations {
                 output_limit_mib?: number;
                 time_factors?: string;
                 policy?: "all" | "fuse";
-                comparison?: "heng" | "icpc" | "testlib";
+                comparison?: "heng" | "icpc" | "testlib" | "cms";
                 checker?: string;
                 interactor?: string;
-                convention?: "heng" | "icpc" | "testlib";
+                convention?: "heng" | "icpc" | "testlib" | "cms";
                 arguments?: string;
                 keep_bytes?: boolean;
                 ignore_interactor_file?: boolean;
-                layout?: "pairs" | "icpc" | "polygon" | "hydro";
+                layout?: "pairs" | "icpc" | "polygon" | "hydro" | "cms";
                 name?: string;
                 samples?: string;
                 open?: boolean;
                 points?: string;
+                checker_points?: "fraction" | "percent" | "points" | "pc_only" | "hydro" | "icpc" | "icpc_legacy";
+                languages?: string;
+                submission_name?: string;
+                include_in_runs?: boolean;
                 keep_options?: boolean;
                 dry_run?: boolean;
             };

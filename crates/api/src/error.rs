@@ -13,6 +13,7 @@ use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::cursor::Cursor;
 use judge_relay_store::StoreError;
 use judge_relay_store::problems::deletion::DELETED;
+use judge_relay_store::problems::languages;
 use judge_relay_store::runs::{OPEN_MAX, OPEN_OF_USER_MAX};
 use judge_relay_stream::StreamError;
 use serde::Serialize;
@@ -341,6 +342,10 @@ impl ResponseError for ApiError {
 impl From<StoreError> for ApiError {
     fn from(error: StoreError) -> Self {
         super::refusals::note_cause(&error);
+        // A new version dropped the language while a submission was being stored.
+        if let Some(why) = languages::refusal(error.message()) {
+            return ApiError::NotNow(why.to_owned());
+        }
         match error {
             StoreError::Unavailable(cause) | StoreError::Temporary { message: cause, .. } => {
                 log::warn!("a request was answered 503: {cause}");

@@ -316,6 +316,9 @@ fn outcome_of(plan: &Planned, stored: &NewSubmission, submitted: &Submitted, pat
             return Outcome::Invalid(vec![InvalidField::new(path() + ".lane", rule)]);
         }
         Submitted::NoProblem => return Outcome::Invalid(vec![short_form::no_problem(&path())]),
+        Submitted::OtherLanguage { languages } => {
+            return Outcome::Invalid(vec![short_form::other_language(&path(), languages)]);
+        }
         Submitted::SourceTooLarge { room, bytes } => {
             return Outcome::Invalid(vec![short_form::too_large(&path(), *room, *bytes)]);
         }

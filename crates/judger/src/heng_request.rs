@@ -116,6 +116,7 @@ pub fn into_job(request: &Value, origin: Origin) -> Result<Job, String> {
         cases: test.cases.into_iter().map(case).collect(),
         policy: test.policy,
         groups: Vec::new(),
+        checker_points: None,
     })
 }
 
@@ -135,6 +136,8 @@ fn program(request: &Value, role: &str) -> Result<Program, String> {
         options: environment["options"].as_object().cloned().into_iter().flatten().collect(),
         defaults: Defaults::Heng,
         source: source.into(),
+        included: None,
+        defines_eval: false,
         limits: limits.runtime.into(),
         compiler_limits: limits.compiler.into(),
         message_bytes: limits.compiler.message,

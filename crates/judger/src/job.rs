@@ -15,6 +15,7 @@ pub struct AdmittedJob {
     pub user: AdmittedProgram,
     pub interactor: Option<AdmittedProgram>,
     pub checker: Option<AdmittedProgram>,
+    /// Also for the comparison of CMS.
     pub icpc_comparison: Option<Comparison>,
     pub update_url: Url,
     pub finish_url: Url,
@@ -64,6 +65,7 @@ impl AdmittedJob {
                 let invalid = |rule| format!("judge.user.environment.options.arguments {rule}");
                 icpc_comparison = Some(Comparison::parse(arguments).map_err(invalid)?);
             }
+            Check::CmsComparison => icpc_comparison = Some(Comparison::of_cms()),
             Check::None if interactor.is_none() => return Err("check must not be none without an interactor".into()),
             Check::None | Check::HengComparison => {}
         }
@@ -90,6 +92,9 @@ impl AdmittedJob {
 
 impl AdmittedProgram {
     fn new(role: Role, spec: &Program, languages: &Languages) -> Result<AdmittedProgram, String> {
+        if let Some(included) = &spec.included {
+            included.validate().map_err(|error| error.to_string())?;
+        }
         let recipe = languages.recipe(spec).map_err(|error| format!("judge.{}.environment.{error}", role.field()))?;
         Ok(AdmittedProgram { role, spec: spec.clone(), recipe, convention: Convention::Heng, arguments: Vec::new() })
     }

@@ -3,6 +3,7 @@
 use judge_relay_store::StoreError;
 use judge_relay_store::operator::Answered;
 use judge_relay_store::problems::deletion::DELETED;
+use judge_relay_store::problems::languages;
 use uuid::Uuid;
 
 use crate::InvalidField;
@@ -42,6 +43,9 @@ impl OperationError {
 
 impl From<StoreError> for OperationError {
     fn from(error: StoreError) -> Self {
+        if let Some(why) = languages::refusal(error.message()) {
+            return OperationError::NotNow(why.to_owned());
+        }
         match error {
             // A trigger refuses every request for a deleted problem, whichever action adds it.
             StoreError::Refused(why) if why.starts_with(DELETED) => OperationError::NotNow(DELETED.to_owned()),

@@ -5,12 +5,14 @@ use std::ops::RangeInclusive;
 
 use judge_relay_protocol::problem::scoring::Group;
 use judge_relay_protocol::problem::{
-    Details, Layout, Limits, MEMORY_MIB, NamedFiles, OUTPUT_MIB, Policy, TIME_MS, TimeRule, UploadOptions,
+    CheckerPoints, Details, Layout, Limits, MEMORY_MIB, NamedFiles, OUTPUT_MIB, Policy, TIME_MS, TimeRule,
+    UploadOptions,
 };
 
+use crate::included::ByLanguage;
 use crate::judging::Way;
 use crate::solutions::Candidate;
-use crate::{Error, options, refuse};
+use crate::{Context, Error, options, refuse};
 
 /// More than a second, which accepted solutions of small problems may well take.
 pub const DEFAULT_TIME_MS: u32 = 2_000;
@@ -34,9 +36,17 @@ pub struct Draft {
     pub groups: Vec<Group>,
     pub solutions: Vec<Candidate>,
     pub is_open: bool,
-    pub keeps_bytes: bool,
+    pub checker_points: Option<CheckerPoints>,
+    pub languages: BTreeSet<String>,
+    pub included: ByLanguage,
+    pub include_in_runs: bool,
+    pub defines_eval: bool,
+    /// It counts only for a new id.
+    pub has_samples_first: bool,
+    /// The files and rules are those of a stored version, and are taken as they are.
+    pub is_download: bool,
     pub omits_online_judge: bool,
-    /// Stored as an option, if the same files with a time limit in the options would be read as pairs.
+    /// Stored as an option, if the same files could also be read as pairs.
     pub pinned_layout: Option<Layout>,
 }
 
@@ -87,23 +97,52 @@ pub fn matching(cases: &[Case], option: &str, pattern: &str) -> Result<Vec<usize
     Ok(found)
 }
 
-/// The option, else the stated limit times `scale`, which must be in the range.
-fn limit(
-    option: (&str, Option<u32>),
-    stated: Option<&Stated>,
-    (scale, unit): (f64, &str),
+/// A limit, and the values that a package may state for it.
+struct Limit {
+    option: &'static str,
     range: RangeInclusive<u32>,
-) -> Result<Option<u32>, Error> {
-    let ((name, None), Some(Stated { place, text })) = (option, stated) else { return Ok(option.1) };
-    let (least, most) = (f64::from(*range.start()) / scale, f64::from(*range.end()) / scale);
-    match text.parse::<f64>() {
-        Ok(number) if (least..=most).contains(&number) => Ok(Some((number * scale).round() as u32)),
-        _ => refuse!("{place} must be a number of {unit} from {least} to {most}; change it, or give the option {name}"),
+    /// The unit of a stated value, and how many of the option's units that is.
+    unit: &'static str,
+    scale: f64,
+    /// Less time or memory than a package states would fail right programs.
+    may_be_lowered: bool,
+}
+
+const TIME: Limit =
+    Limit { option: "time_limit_ms", range: TIME_MS, unit: "seconds", scale: 1e3, may_be_lowered: false };
+const MEMORY: Limit =
+    Limit { option: "memory_limit_mib", range: MEMORY_MIB, unit: "MiB", scale: 1.0, may_be_lowered: false };
+const OUTPUT: Limit =
+    Limit { option: "output_limit_mib", range: OUTPUT_MIB, unit: "MiB", scale: 1.0, may_be_lowered: true };
+
+impl Limit {
+    /// The option's value, else the stated one, which is moved into the range.
+    fn choose(
+        self,
+        given: Option<u32>,
+        stated: Option<&Stated>,
+        warnings: &mut Vec<String>,
+    ) -> Result<Option<u32>, Error> {
+        let Some(Stated { place, text }) = stated.filter(|_| given.is_none()) else { return Ok(given) };
+        let Limit { option, range, unit, scale, may_be_lowered } = self;
+        let least = f64::from(*range.start()) / scale;
+        let most = f64::from(*range.end()) / scale;
+        let is_usable = |number: &f64| *number > 0.0 && (may_be_lowered || *number <= most);
+        let Some(number) = text.parse().ok().filter(is_usable) else {
+            refuse!("{place} must be a number of {unit} from {least} to {most}; change it, or give the option {option}")
+        };
+        let nearest = number.clamp(least, most);
+        if !(least..=most).contains(&number) {
+            warnings
+                .push(format!("{place} is {text:.20} {unit}; the nearest possible limit is used, which is {nearest}"));
+        }
+        Ok(Some((nearest * scale).round() as u32))
     }
 }
 
 impl Draft {
-    pub fn details(&self, options: &UploadOptions, warnings: &mut Vec<String>) -> Result<Details, Error> {
+    pub fn details(&self, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Details, Error> {
+        let options = context.options;
         let samples = self.samples(options)?;
         if options.samples.is_none() && samples.len() == self.cases.len() {
             warnings
@@ -118,8 +157,26 @@ impl Draft {
             online_judge: !self.omits_online_judge,
             is_time_limit_guessed: options.time_limit_ms.is_none() && self.time.is_none(),
             time_rule: self.time_rule,
+            include_in_runs: !self.included.is_empty() && options.include_in_runs.unwrap_or(self.include_in_runs),
+            has_samples_first: self.puts_samples_first(context),
             options: Some(UploadOptions { layout: options.layout.or(self.pinned_layout), ..options.clone() }.given()),
         })
+    }
+
+    fn puts_samples_first(&self, context: Context<'_>) -> bool {
+        context.destination.current.as_ref().map_or(self.has_samples_first, |(_, details)| details.has_samples_first)
+    }
+
+    /// Moves the samples to the front, unless the id has another order. There must be no groups yet.
+    pub fn sort_samples(&mut self, context: Context<'_>) -> Result<(), Error> {
+        if self.puts_samples_first(context) {
+            let samples = self.samples(context.options)?;
+            for (index, case) in self.cases.iter_mut().enumerate() {
+                case.is_sample = samples.contains(&index);
+            }
+            self.cases.sort_by_key(|case| !case.is_sample);
+        }
+        Ok(())
     }
 
     fn samples(&self, options: &UploadOptions) -> Result<BTreeSet<usize>, Error> {
@@ -142,7 +199,7 @@ impl Draft {
         options: &UploadOptions,
         warnings: &mut Vec<String>,
     ) -> Result<(u32, BTreeMap<String, u32>), Error> {
-        let time_ms = limit(("time_limit_ms", options.time_limit_ms), self.time.as_ref(), (1e3, "seconds"), TIME_MS)?;
+        let time_ms = TIME.choose(options.time_limit_ms, self.time.as_ref(), warnings)?;
         if time_ms.is_none() {
             warnings.push(format!(
                 "no time limit is given, so it is {DEFAULT_TIME_MS} ms, which is a guess; set it with the option \
@@ -155,10 +212,9 @@ impl Draft {
         Ok((time_ms, factors))
     }
 
-    pub fn limits(&self, time_ms: u32, options: &UploadOptions) -> Result<Limits, Error> {
-        let mib = (1.0, "MiB");
-        let memory = limit(("memory_limit_mib", options.memory_limit_mib), self.memory.as_ref(), mib, MEMORY_MIB)?;
-        let output = limit(("output_limit_mib", options.output_limit_mib), self.output.as_ref(), mib, OUTPUT_MIB)?;
+    pub fn limits(&self, time_ms: u32, options: &UploadOptions, warnings: &mut Vec<String>) -> Result<Limits, Error> {
+        let memory = MEMORY.choose(options.memory_limit_mib, self.memory.as_ref(), warnings)?;
+        let output = OUTPUT.choose(options.output_limit_mib, self.output.as_ref(), warnings)?;
         let Defaults { memory_mib, output_mib, .. } = self.defaults;
         Ok(Limits { time_ms, memory_mib: memory.unwrap_or(memory_mib), output_mib: output.unwrap_or(output_mib) })
     }

@@ -4,17 +4,36 @@ use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::icpc::Comparison;
 use judge_relay_protocol::problem::{AfterInteractor, Convention, Judging, JuryProgram, UploadOptions};
 
+use crate::checker_points::Signs;
 use crate::draft::Draft;
 use crate::programs::{self, Source};
 use crate::spool::Spool;
 use crate::tree::Tree;
 use crate::{Context, Error, options, refuse};
 
+/// A number with so many decimals is probably not exact.
+const MANY_DECIMALS: usize = 4;
+
+/// How the output is judged, once the programs are read.
+pub struct Rules {
+    pub judging: Judging,
+    pub after_interactor: Option<AfterInteractor>,
+    pub signs: Signs,
+}
+
+impl Rules {
+    pub fn has_program_of(&self, convention: Convention) -> bool {
+        self.judging.jury_program().is_some_and(|jury| jury.convention == convention)
+            || matches!(&self.after_interactor, Some(AfterInteractor::Checker(jury)) if jury.convention == convention)
+    }
+}
+
 #[derive(Clone, Default)]
 pub enum Way {
     #[default]
     HengComparison,
     IcpcComparison,
+    CmsComparison,
     Checker(Jury),
     Interactor(Jury, After),
 }
@@ -50,18 +69,19 @@ impl Jury {
         tree: &Tree,
         arguments: Vec<String>,
         context: Context<'_>,
+        signs: &mut Signs,
         spool: &mut Spool,
         warnings: &mut Vec<String>,
     ) -> Result<JuryProgram, Error> {
-        let (program, has_testlib) = programs::jury_program(tree, &self.source, spool, warnings)?;
+        let (program, has_testlib) = programs::jury_program(tree, &self.source, signs, spool, warnings)?;
         let convention = match self.convention {
             Some(convention) => convention,
             None if !has_testlib => Convention::Heng,
-            None if context.has(Feature::Testlib) => Convention::Testlib,
+            None if !context.lacks(Feature::Testlib) => Convention::Testlib,
             None => {
                 warnings.push(format!(
-                    "{} includes testlib.h, but the judge and all replicas are not known to have the convention \
-                     testlib; it gets heng's, which ignores the file that an interactor writes",
+                    "{} includes testlib.h, but the judge or a replica lacks the convention testlib; it gets heng's, \
+                     which ignores the file that an interactor writes",
                     self.source.path
                 ));
                 Convention::Heng
@@ -74,16 +94,10 @@ impl Jury {
 impl Way {
     pub fn programs(&self) -> Vec<&Jury> {
         match self {
-            Way::HengComparison | Way::IcpcComparison => Vec::new(),
+            Way::HengComparison | Way::IcpcComparison | Way::CmsComparison => Vec::new(),
             Way::Interactor(interactor, After::Checker(checker)) => vec![interactor, checker],
             Way::Checker(jury) | Way::Interactor(jury, _) => vec![jury],
         }
-    }
-
-    /// For a package with points, unless the options replace its programs.
-    pub fn check_gives_no_points(&self, tree: &Tree, options: &UploadOptions) -> Result<(), Error> {
-        let mut used = self.programs().into_iter().filter(|_| !options.states_judging());
-        used.try_for_each(|jury| programs::check_gives_no_points(tree, &jury.source.path))
     }
 }
 
@@ -93,19 +107,26 @@ pub fn read(
     context: Context<'_>,
     spool: &mut Spool,
     warnings: &mut Vec<String>,
-) -> Result<(Judging, Option<AfterInteractor>), Error> {
+) -> Result<Rules, Error> {
+    let mut signs = Signs::default();
     let way = choose(&draft.way, context.options)?;
     let arguments = arguments(draft, &way, context.options, warnings)?;
     let judging = match &way {
         Way::HengComparison => Judging::HengComparison,
+        Way::CmsComparison => Judging::CmsComparison,
         Way::IcpcComparison => match Comparison::parse(&arguments) {
             Ok(_) => Judging::IcpcComparison { arguments },
             Err(why) => refuse!("the arguments {why}"),
         },
-        Way::Checker(jury) => Judging::Checker(jury.read(tree, arguments, context, spool, warnings)?),
-        Way::Interactor(jury, _) => Judging::Interactor(jury.read(tree, arguments, context, spool, warnings)?),
+        Way::Checker(jury) => Judging::Checker(jury.read(tree, arguments, context, &mut signs, spool, warnings)?),
+        Way::Interactor(jury, _) => {
+            Judging::Interactor(jury.read(tree, arguments, context, &mut signs, spool, warnings)?)
+        }
     };
-    let Way::Interactor(_, after) = &way else { return Ok((judging, None)) };
+    let Way::Interactor(_, after) = &way else { return Ok(Rules { judging, after_interactor: None, signs }) };
+    if way.programs().iter().any(|jury| jury.convention == Some(Convention::Cms)) {
+        refuse!("the convention cms is not for interactive problems; use testlib, icpc or heng");
+    }
     if !draft.named_files.is_empty() {
         refuse!("an interactive problem uses standard input and output; remove the names of files from its settings");
     }
@@ -114,7 +135,7 @@ pub fn read(
             refuse!("an interactor with the convention icpc writes no file for a checker; leave out the checker")
         }
         (After::Checker(jury), _) => {
-            Some(AfterInteractor::Checker(jury.read(tree, Vec::new(), context, spool, warnings)?))
+            Some(AfterInteractor::Checker(jury.read(tree, Vec::new(), context, &mut signs, spool, warnings)?))
         }
         (After::Default, Convention::Testlib) if context.options.ignore_interactor_file != Some(true) => {
             let warning = "no checker follows the interactor, so the file that it writes is compared with the answer, \
@@ -124,13 +145,42 @@ pub fn read(
         }
         (After::Default | After::Nothing, _) => None,
     };
-    Ok((judging, after))
+    Ok(Rules { judging, after_interactor: after, signs })
+}
+
+/// A warning if an exact comparison meets answers that look rounded.
+pub fn warning_of_decimals(tree: &Tree, draft: &Draft, judging: &Judging) -> Option<String> {
+    match judging {
+        Judging::Checker(_) | Judging::Interactor(_) => return None,
+        Judging::IcpcComparison { arguments } if arguments.iter().any(|word| word.starts_with("float_")) => {
+            return None;
+        }
+        _ => {}
+    }
+    let looks_rounded = |word: &str| {
+        word.split_once('.').is_some_and(|(_, decimals)| decimals.len() >= MANY_DECIMALS) && word.parse::<f64>().is_ok()
+    };
+    let mut answers = draft.cases.iter().filter_map(|case| case.answer.as_ref());
+    let path = answers.find(|path| tree.head(path).split_ascii_whitespace().any(looks_rounded))?;
+    Some(format!(
+        "{path} has numbers with many decimals, but the comparison is exact; for a tolerance, give the options \
+         comparison=icpc and arguments='float_tolerance 1e-6'"
+    ))
 }
 
 /// The options replace the parts of the package's way that they name.
 fn choose(own: &Way, options: &UploadOptions) -> Result<Way, Error> {
     let jury = |path: &String| Jury { source: Source::at(path), convention: options.convention };
-    let checker = options.checker.as_ref().map(jury);
+    let mut checker = options.checker.as_ref().map(jury);
+    match (own, &mut checker) {
+        // Nothing in the source of a checker for CMS shows its convention.
+        (Way::Checker(own), Some(checker)) if own.convention == Some(Convention::Cms) => {
+            checker.convention = checker.convention.or(own.convention);
+        }
+        // A checker that was found beside pairs follows the interactor of the options.
+        (Way::Checker(found), None) if found.convention.is_none() => checker = Some(found.clone()),
+        _ => {}
+    }
     let interactor = options.interactor.as_ref().map(jury);
     Ok(match (own, interactor, checker) {
         _ if !options.states_judging() => own.clone(),
@@ -148,6 +198,7 @@ fn choose(own: &Way, options: &UploadOptions) -> Result<Way, Error> {
         ),
         (_, None, Some(checker)) => Way::Checker(checker),
         (_, None, None) if options.comparison == Some(Convention::Icpc) => Way::IcpcComparison,
+        (_, None, None) if options.comparison == Some(Convention::Cms) => Way::CmsComparison,
         (_, None, None) => Way::HengComparison,
     })
 }

@@ -1,12 +1,16 @@
-//! Reads a problem from a folder or a zip: pairs of files, or a package of ICPC, Polygon or Hydro.
+//! Reads a problem from a folder or a zip: pairs of files, or a package of ICPC, Polygon, Hydro or CMS.
 //!
 //! The result is a [`Definition`] and the files that it names. It depends only on the content, not on how that was packed.
 //! Everything here blocks. Test data is streamed, so memory is bounded.
 
+mod checker_points;
+mod destination;
 mod draft;
 mod flat_zip;
 mod groups;
+mod included;
 mod judging;
+mod languages;
 mod layouts;
 mod options;
 mod programs;
@@ -22,9 +26,11 @@ use std::fs::File;
 use std::io;
 use std::path::PathBuf;
 
-use judge_relay_protocol::job::{Feature, Features};
+use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::{CASES_MAX, Definition, Details, UploadOptions};
 
+pub use self::destination::Destination;
+use self::draft::Draft;
 pub use self::layouts::download::write_zip;
 pub use self::options::{check_options, check_scaled_times, time_percent};
 pub use self::spool::PackageFile;
@@ -105,44 +111,44 @@ fn unsupported(place: &str, feature: &str) -> Error {
 struct Context<'a> {
     options: &'a UploadOptions,
     bounds: &'a Bounds,
-    features: Option<&'a Features>,
+    destination: &'a Destination,
 }
 
 impl Context<'_> {
-    /// While the judge is unknown, it neither has nor lacks a feature.
-    fn has(self, feature: Feature) -> bool {
-        self.features.is_some_and(|features| features.has(feature))
-    }
-
     fn lacks(self, feature: Feature) -> bool {
-        self.features.is_some_and(|features| !features.has(feature))
+        !self.destination.features.has(feature)
     }
 }
 
 /// Reads and checks a problem. All that can be refused without the test data is refused before that is packed.
-///
-/// `features` are those of the judge, if it is known. They only choose defaults: the caller must check the result.
 pub fn read(
     input: Input,
     options: &UploadOptions,
     bounds: &Bounds,
-    features: Option<&Features>,
+    destination: &Destination,
 ) -> Result<Package, Error> {
     check_options(options)?;
-    let context = Context { options, bounds, features };
+    layouts::read(&Tree::open(input)?, Context { options, bounds, destination })
+}
+
+/// Completes what the files say with the options and the defaults, and packs the files.
+fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<String>) -> Result<Package, Error> {
+    let Context { options, bounds, .. } = context;
     let mut spool = Spool::new()?;
-    let mut warnings = Vec::new();
-    let (tree, draft) = layouts::read(&Tree::open(input)?, context, &mut warnings)?;
     check_case_count(draft.cases.len())?;
     draft.named_files.validate().map_err(Error::Refused)?;
-    let details = draft.details(options, &mut warnings)?;
+    let details = draft.details(context, &mut warnings)?;
     let groups = groups::choose(&draft, &details.samples, options)?;
     let (time_ms, time_percent) = draft.time(options, &mut warnings)?;
-    let mut limits = draft.limits(time_ms, options)?;
-    let (judging, after_interactor) = judging::read(&tree, &draft, context, &mut spool, &mut warnings)?;
-    let (solutions, skipped_solutions) = solutions::read(&tree, &draft.solutions, !groups.is_empty(), &mut spool)?;
-    let keeps_bytes = options.keep_bytes.unwrap_or(draft.keeps_bytes);
-    let data = flat_zip::write(&tree, &draft.cases, keeps_bytes, bounds, &mut spool, &mut warnings)?;
+    let mut limits = draft.limits(time_ms, options, &mut warnings)?;
+    let rules = judging::read(tree, &draft, context, &mut spool, &mut warnings)?;
+    let checker_points = checker_points::choose(&draft, &rules, &groups, &details, context, &mut warnings)?;
+    let languages = languages::choose(&draft, options)?;
+    let (solutions, skipped_solutions) = solutions::read(tree, &draft.solutions, !groups.is_empty(), &mut spool)?;
+    let keeps_bytes = options.keep_bytes.unwrap_or(draft.is_download);
+    let included = included::read(tree, &draft, keeps_bytes, &mut spool)?;
+    let data = flat_zip::write(tree, &draft.cases, keeps_bytes, bounds, &mut spool, &mut warnings)?;
+    warnings.extend(judging::warning_of_decimals(tree, &draft, &rules.judging));
     limits.output_mib = draft.output_for(limits.output_mib, data.largest_answer, options, &mut warnings);
     let definition = Definition {
         limits,
@@ -150,12 +156,16 @@ pub fn read(
         policy: options.policy.unwrap_or(draft.defaults.policy),
         cases: draft.cases.into_iter().map(|case| case.name).collect(),
         data: data.hash,
-        judging,
+        judging: rules.judging,
         solutions,
         skipped_solutions,
-        after_interactor,
+        after_interactor: rules.after_interactor,
         named_files: draft.named_files,
         groups,
+        checker_points,
+        languages,
+        included,
+        defines_eval: draft.defines_eval,
     };
     // Settings can spell this character, and PostgreSQL cannot store it.
     if serde_json::json!([definition, details]).to_string().replace(r"\\", "").contains(r"\u0000") {

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use judge_relay_protocol::problem::{Convention, MEMORY_MIB, OUTPUT_MIB, TIME_MS, UploadOptions, canonical_language};
 
-use crate::{Error, groups, refuse};
+use crate::{Error, groups, languages, refuse};
 
 /// The value of a list that asks for no samples, or for no points.
 pub const NONE: &str = "none";
@@ -37,13 +37,20 @@ pub fn check_options(options: &UploadOptions) -> Result<(), Error> {
         }
     }
     options.points.as_deref().map(groups::PointsOption::parse).transpose()?;
+    options.languages.as_deref().map(languages::parse).transpose()?;
+    let is_word = |name: &str| {
+        (1..=64).contains(&name.len()) && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte))
+    };
+    if !options.submission_name.as_deref().is_none_or(is_word) {
+        refuse!("the option submission_name must be 1 to 64 letters, digits, _ and -, without an extension");
+    }
     check_arguments(&arguments(options).unwrap_or_default())?;
     let has_program = options.checker.is_some() || options.interactor.is_some();
     if has_program && options.comparison.is_some() {
         refuse!("give only one of the two: the option comparison, or a checker or interactor");
     }
     if options.comparison == Some(Convention::Testlib) {
-        refuse!("the option comparison must be heng or icpc; for testlib, give the option checker");
+        refuse!("the option comparison must be heng, icpc or cms; for testlib, give the option checker");
     }
     if options.ignore_interactor_file == Some(true) && options.checker.is_some() {
         refuse!("a checker judges the interactor's file; give only one of checker and ignore_interactor_file");

@@ -8,6 +8,7 @@ use std::path::Path;
 use judge_relay_protocol::problem::{Program, language_of_extension};
 use serde_json::Value;
 
+use crate::checker_points::Signs;
 use crate::spool::Spool;
 use crate::tree::{Tree, split_extension, split_folder, unreadable};
 use crate::{Error, refuse, text};
@@ -29,6 +30,23 @@ pub type Options = BTreeMap<String, Value>;
 /// The language of a file, if the judger has it built in.
 pub fn language_of(path: &str) -> Option<&'static str> {
     language_of_extension(split_extension(path).1)
+}
+
+pub fn extension_of(language: &str) -> &str {
+    match language {
+        "c" | "cpp" | "go" | "java" => language,
+        "python" | "pypy" => "py",
+        "javascript" => "js",
+        "rust" => "rs",
+        _ => "txt",
+    }
+}
+
+/// Whether a file begins with `#!` and names one of these interpreters.
+pub fn is_script(tree: &Tree, path: &str, interpreters: &[&str]) -> bool {
+    let head = tree.head(path);
+    let command = head.lines().next().and_then(|line| line.strip_prefix("#!")).unwrap_or_default();
+    command.split([' ', '/']).any(|word| interpreters.contains(&word))
 }
 
 pub fn is_source(path: &str) -> bool {
@@ -56,18 +74,9 @@ impl Source {
     }
 }
 
-/// Refuses a checker or interactor that gives points of its own, as far as its source shows that.
-pub fn check_gives_no_points(tree: &Tree, path: &str) -> Result<(), Error> {
-    const SIGNS: [&str; 6] =
-        ["quitp(", "(_pc(", "(_points,", "score.txt", "score_multiplier.txt", "accept_with_score("];
-    let source = tree.text(path, SOURCE_BYTES_MAX)?;
-    let mut code = source.lines().filter(|line| !line.trim_start().starts_with(['/', '*', '#']));
-    match code.find_map(|line| SIGNS.iter().find(|sign| line.contains(**sign))) {
-        Some(sign) if !source.contains(TESTLIB_GUARD) => {
-            Err(crate::unsupported(path, &format!("points from a checker ({})", sign.trim_matches(['(', ',']))))
-        }
-        _ => Ok(()),
-    }
+/// The lines that do not look like comments.
+pub fn code_lines(source: &str) -> impl Iterator<Item = &str> {
+    source.lines().filter(|line| !line.trim_start().starts_with(['/', '*', '#']))
 }
 
 /// The options with which the source runs, or why it cannot. ICPC packages expect newer standards than heng's defaults.
@@ -87,10 +96,11 @@ pub fn options_for(tree: &Tree, path: &str, language: &str, source: &str) -> Res
     Ok(option.into_iter().map(|(name, value)| (name.to_owned(), Value::from(value))).collect())
 }
 
-/// The program, and whether it includes testlib.h.
+/// The program, and whether it includes testlib.h. Adds to `signs` what its own files show.
 pub fn jury_program(
     tree: &Tree,
     source: &Source,
+    signs: &mut Signs,
     spool: &mut Spool,
     warnings: &mut Vec<String>,
 ) -> Result<(Program, bool), Error> {
@@ -99,9 +109,10 @@ pub fn jury_program(
     }
     let path = &source.path;
     let is_on_disk = tree.is_local && tree.find(path).is_none();
-    let mut paster = Paster { tree, is_on_disk, seen: BTreeSet::new(), bytes: 0, missing: BTreeSet::new() };
+    let mut paster = Paster { tree, is_on_disk, signs, seen: BTreeSet::new(), bytes: 0, missing: BTreeSet::new() };
     let Some(found) = paster.find(path) else { refuse!("the checker or interactor {path} is not among the files") };
-    let Some(language) = language_of(&found) else {
+    let of_script = || is_script(tree, &found, &["python3"]).then_some("python");
+    let Some(language) = language_of(&found).or_else(of_script) else {
         refuse!(
             "the checker or interactor {path} must be a source in C, C++, Python 3, Java, JavaScript, Go or Rust, \
              with its extension"
@@ -129,6 +140,7 @@ struct Paster<'a> {
     tree: &'a Tree,
     /// The program is not a part of the problem's files.
     is_on_disk: bool,
+    signs: &'a mut Signs,
     seen: BTreeSet<String>,
     bytes: usize,
     missing: BTreeSet<String>,
@@ -155,6 +167,9 @@ impl Paster<'_> {
             self.bytes += text.len();
             text
         };
+        if split_folder(path).1 != "testlib.h" && !text.contains(TESTLIB_GUARD) {
+            self.signs.search(&text);
+        }
         self.seen.insert(path.to_owned());
         if self.bytes > SOURCE_BYTES_MAX || self.seen.len() > HEADERS_MAX {
             refuse!(
@@ -168,7 +183,7 @@ impl Paster<'_> {
     fn paste(&mut self, path: &str) -> Result<String, Error> {
         let mut pasted = String::new();
         for line in self.read(path)?.lines() {
-            let directive = line.trim_start().strip_prefix('#').unwrap_or_default().trim_start();
+            let directive = directive(line);
             match local_header(directive) {
                 Some(name) => match self.find(&format!("{}{name}", split_folder(path).0)) {
                     Some(header) if self.seen.contains(&header) => {}
@@ -187,7 +202,12 @@ impl Paster<'_> {
     }
 }
 
-fn local_header(directive: &str) -> Option<&str> {
+/// What follows the `#` of a line in C; empty for other lines.
+pub fn directive(line: &str) -> &str {
+    line.trim_start().strip_prefix('#').unwrap_or_default().trim_start()
+}
+
+pub fn local_header(directive: &str) -> Option<&str> {
     let operand = directive.strip_prefix("include")?.trim_start();
     if operand.starts_with("<testlib.h>") {
         return Some("testlib.h");

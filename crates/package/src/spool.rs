@@ -41,9 +41,9 @@ impl Spool {
         Ok(Writer { spool: self, start, size: 0, hash: Sha256::new() })
     }
 
-    pub fn add(&mut self, text: &str) -> io::Result<FileHash> {
+    pub fn add(&mut self, content: impl AsRef<[u8]>) -> io::Result<FileHash> {
         let mut writer = self.begin()?;
-        writer.write_all(text.as_bytes())?;
+        writer.write_all(content.as_ref())?;
         Ok(writer.keep())
     }
 

@@ -168,6 +168,7 @@ diesel::table! {
         awaits_decision -> Bool,
         supports_problems -> Bool,
         supports_jobs -> Bool,
+        features -> Array<Text>,
     }
 }
 

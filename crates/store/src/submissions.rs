@@ -165,6 +165,8 @@ pub enum Submitted {
     NoProblem,
     /// Its source has more bytes than its problem leaves room for.
     SourceTooLarge { room: i32, bytes: i32 },
+    /// Its problem takes only these other languages.
+    OtherLanguage { languages: String },
 }
 
 /// A row of [`KNOWN`].
@@ -200,8 +202,14 @@ pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreR
 }
 
 const VERSIONS: &str = "
-    select v.id, v.case_count, v.cpu_time_ms, v.compile_time_ms, v.exceeded_room
-    from unnest($1::text[], $2::text[], $3::text[], $4::int[]) with ordinality as item (tenant, problem_id, key, bytes, place)
+    select v.id, v.case_count, v.cpu_time_ms, v.compile_time_ms, v.exceeded_room,
+           (select refusing_languages(languages, request) from problem_versions
+            where id = v.id and languages is not null
+                -- A retry gets its earlier submission, whatever the problem takes by now.
+                and not exists (select from submissions s
+                                where s.tenant in (item.tenant, '~shadow:' || item.tenant) and s.idempotency_key = key))
+    from unnest($1::text[], $2::text[], $3::text[], $4::int[], $5::text[])
+        with ordinality as item (tenant, problem_id, key, bytes, request, place)
     left join lateral version_to_submit(tenant, problem_id, key, bytes) v on true
     order by place";
 
@@ -221,20 +229,22 @@ async fn with_versions<'a>(
     }
     let texts = |pick: fn(&NewSubmission) -> &str| short.iter().map(|(at, _)| pick(items[*at].1)).collect::<Vec<_>>();
     let sizes: Vec<i32> = short.iter().map(|(_, sent)| sent.source_bytes().try_into().unwrap_or(i32::MAX)).collect();
-    type Types = (Nullable<(SqlUuid, Integer, Integer, Integer)>, Nullable<Integer>);
-    type Row = (Option<(Uuid, i32, i32, i32)>, Option<i32>);
+    type Types = (Nullable<(SqlUuid, Integer, Integer, Integer)>, Nullable<Integer>, Nullable<Text>);
+    type Row = (Option<(Uuid, i32, i32, i32)>, Option<i32>, Option<String>);
     let versions: Vec<Row> = statement::<Types>(VERSIONS)
         .bind::<Array<Text>, _>(short.iter().map(|(at, _)| items[*at].0).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(texts(|item| &item.problem_id))
         .bind::<Array<Text>, _>(texts(|item| &item.idempotency_key))
         .bind::<Array<Integer>, _>(&sizes)
+        .bind::<Array<Text>, _>(texts(|item| StoredRequest::without_source(&item.request)))
         .load(connection)
         .await?;
     for (((at, sent), bytes), found) in short.into_iter().zip(sizes).zip(versions) {
         ready[at] = match found {
-            (None, _) => Err(Submitted::NoProblem),
-            (_, Some(room)) => Err(Submitted::SourceTooLarge { room, bytes }),
-            (Some((version, case_count, cpu_time_ms, compile_time_ms)), None) => {
+            (None, ..) => Err(Submitted::NoProblem),
+            (_, _, Some(languages)) => Err(Submitted::OtherLanguage { languages }),
+            (_, Some(room), _) => Err(Submitted::SourceTooLarge { room, bytes }),
+            (Some((version, case_count, cpu_time_ms, compile_time_ms)), None, None) => {
                 let request = StoredRequest { version, ..sent }.text();
                 Ok(Cow::Owned(NewSubmission {
                     request,

@@ -174,7 +174,8 @@ fn test_data() -> Vec<u8> {
         std::fs::write(folder.path().join(name), SOURCE).unwrap();
     }
     let input = judge_relay_package::Input::Local(folder.path().into());
-    let package = judge_relay_package::read(input, &Default::default(), &Default::default(), None).unwrap();
+    let package =
+        judge_relay_package::read(input, &Default::default(), &Default::default(), &Default::default()).unwrap();
     let mut zip = vec![0; package.files[0].size as usize];
     package.read_at(&package.files[0], 0, &mut zip).unwrap();
     zip

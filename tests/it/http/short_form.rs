@@ -255,3 +255,21 @@ fn the_command_submits_a_file_and_waits_for_the_verdict_with_the_names_of_the_ca
         assert!(code == 1 && said.contains("cancelled"), "{said}");
     });
 }
+
+#[actix::test]
+async fn another_language_is_refused_with_the_list() {
+    let scene = scene().await;
+    let client = scene.database().await;
+    let in_c = short(&json!({"language": "c"}));
+    let earlier = scene.submit("earlier", &in_c).await.json()["id"].clone();
+    let example = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/examples/largest");
+    assert!(run_on(scene.database_url(), &["problems", "upload", "p", example, "--tenant", "judge"]).status.success());
+
+    let problems =
+        json!([{"path": "$.language", "rule": "must be one that the problem takes: cpp, java, pypy, python"}]);
+    assert_eq!(scene.submit("later", &in_c).await.json()["problems"], problems);
+    assert_eq!(by_sql(&client, "later", &in_c).await, Err(("22023".to_owned(), problems)));
+    assert_eq!(scene.submit("earlier", &in_c).await.json()["id"], earlier);
+    assert_eq!(by_sql(&client, "earlier", &in_c).await, Ok(earlier));
+    assert!(scene.submit("later", &short(&json!({"language": "C++"}))).await.json()["id"].is_string());
+}

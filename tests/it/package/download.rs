@@ -16,7 +16,7 @@ fn edited_files_and_options_count() {
 #[test]
 fn edited_settings_are_checked() {
     for (from, to, expected) in [
-        ("700", "7", "time_ms"),
+        ("700", "70000", "time_ms"),
         ("\"cases\": [0]", "\"cases\": [0, 1]", "only cases that exist"),
         ("\"small\"", "\"small\", \"new\"", "the case new is in no group"),
         ("@checker.py", "@cases/2.in\n@checker.py", "lacks cases/2.in"),

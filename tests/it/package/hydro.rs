@@ -3,7 +3,7 @@
 use judge_relay_protocol::problem::{Convention, Limits};
 use serde_json::json;
 
-use super::{assert_refused, cases, groups, read, read_for, read_with};
+use super::{assert_refused, assert_warns, cases, data_text, groups, read, read_for, read_with};
 
 const FILES: &str = include_str!("../../../fuzz/corpus/package/hydro");
 
@@ -28,7 +28,7 @@ fn names_of_files_imply_the_subtasks() {
     assert_eq!(groups(&read(&files("1 2 extra"))), ["1 100 each [0, 1] []"]);
     assert_eq!(groups(&read(&files("1 2 3"))), ["1/1 33 all [0] []", "1/2 33 all [1] []", "1/3 34 all [2] []"]);
     assert_eq!(groups(&read(&files("a2-1 a2_2 a10-1"))), ["2 50 all [0, 1] []", "10 50 all [2] []"]);
-    assert!(read_for(Some(""), &files("1 2"), json!({})).definition.groups.is_empty());
+    assert!(read_for("", &files("1 2"), json!({})).definition.groups.is_empty());
     let bare = read(&format!("@problem.yaml\ntitle: A\n{}", cases("testdata/1")));
     assert_eq!(bare.definition.limits, Limits { time_ms: 1000, memory_mib: 256, output_mib: 64 });
 }
@@ -50,4 +50,23 @@ fn refusals_name_their_cause() {
     ] {
         assert_refused(&FILES.replace(from, to), json!({}), expected);
     }
+}
+
+#[test]
+fn extra_files_only_lie_beside() {
+    let files =
+        format!("{}@lib/grader.cpp\nint main() {{}}\n@config.yaml\nuser_extra_files: [lib/grader.cpp]", cases("1"));
+    let definition = read(&files).definition;
+    let included = definition.included_for("cpp").unwrap();
+    assert!(included.files.contains_key("grader.cpp") && included.compiled.is_empty() && definition.takes("java"));
+    assert_refused(&files.replace("grader.cpp", "compile.sh"), json!({}), "compile.sh");
+}
+
+#[test]
+fn no_input_and_little_time() {
+    let package = read("@config.yaml\ntime: 100ms\ncases: [{input: /dev/null, output: a.out}]\n@a.out\nhi\n");
+    assert_eq!(package.definition.cases, ["a"]);
+    assert_eq!(data_text(&package), "@1.in\n@1.out\nhi\n");
+    assert_eq!(package.definition.limits.time_ms, 200);
+    assert_warns(&package, "is 0.1 seconds");
 }

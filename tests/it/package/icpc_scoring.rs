@@ -43,7 +43,6 @@ fn other_scoring_is_refused_by_name() {
         (format!("{LEGACY}{}", cases("data/secret/1")), "both cases and groups"),
         (CURRENT.replace("80", "unbounded"), "not \"unbounded\""),
         (CURRENT.replace("max_score: 80", ""), "max_score is missing"),
-        (format!("{CURRENT}@output_validator/v.py\nopen('score.txt')"), "points from a checker"),
     ] {
         assert_refused(&files, json!({}), expected);
     }

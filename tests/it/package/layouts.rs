@@ -3,7 +3,7 @@
 use judge_relay_protocol::problem::Convention;
 use serde_json::json;
 
-use super::{assert_refused, assert_warns, cases, read, read_for, read_with};
+use super::{assert_refused, assert_warns, cases, read, read_after, read_for, read_with};
 
 #[test]
 fn unread_files_refuse_unless_options_state_the_rules() {
@@ -36,18 +36,43 @@ fn unread_files_refuse_unless_options_state_the_rules() {
 }
 
 #[test]
-fn what_was_pairs_with_options_stays_pairs() {
+fn only_stored_pairs_stay_pairs() {
     for (files, layout) in
         [(format!("@config.yaml\nmemory: 2g\n{}", cases("1")), "hydro"), (cases("data/secret/1"), "icpc")]
     {
-        let package = read_with(&files, json!({"time_limit_ms": 500}));
-        assert_eq!(package.definition.limits.memory_mib, 256);
-        assert_warns(&package, &format!("layout={layout}"));
-        let package = read(&files);
-        assert_eq!(package.definition.limits.memory_mib, 2048);
-        let mut kept = json!(package.details.options);
-        kept["time_limit_ms"] = json!(500);
-        assert_eq!(read_with(&files, kept).definition.limits.memory_mib, 2048, "kept options keep the layout");
+        let with_time = json!({"time_limit_ms": 500});
+        let pairs = read_after(&read(&cases("1")), &files, with_time.clone());
+        assert_eq!(pairs.definition.limits.memory_mib, 256);
+        assert_warns(&pairs, &format!("layout={layout}"));
+        assert_eq!(read_after(&pairs, &files, with_time.clone()).definition, pairs.definition);
+        assert_eq!(
+            read_for("", &files.replace("2g", "2g\nfilename: a"), with_time.clone()).definition,
+            pairs.definition
+        );
+
+        let mut package = read(&files);
+        package.definition.limits.time_ms = 500;
+        assert_eq!(read_with(&files, with_time.clone()).definition, package.definition);
+        assert_eq!(read_after(&package, &files, with_time).definition, package.definition);
+    }
+}
+
+#[test]
+fn a_refused_package_may_be_pairs() {
+    let files = format!("@config.yaml\nchecker_type: lemon\n{}", cases("1"));
+    assert_warns(&read_with(&files, json!({"time_limit_ms": 500})), "would be refused (config.yaml: checker_type");
+}
+
+#[test]
+fn a_package_names_what_it_leaves() {
+    let bare = cases("data/secret/1");
+    let package = format!("{bare}@problem.yaml\nlimits: {{output: 256}}\n");
+    assert_eq!(read(&package).definition.limits.output_mib, 128);
+    assert_warns(&read(&format!("{package}{}", cases("data/more/1"))), "does not use them: data/more/1.in");
+    assert_refused(&format!("{package}@executables/compare/run\n"), json!({}), "executables/compare/run");
+    for (name, content) in [("check", "#!/usr/bin/env bash"), ("checker/main.cpp", "")] {
+        assert_warns(&read(&format!("{package}@{name}\n{content}")), &format!("not used: {name}"));
+        assert_refused(&format!("{bare}@{name}\n{content}"), json!({}), name);
     }
 }
 
@@ -56,7 +81,7 @@ fn icpc_without_settings() {
     let files = cases("p/data/sample/1 p/data/secret/1");
     assert_eq!(read(&files).definition.judging.convention(), Convention::Icpc);
     assert_eq!(read(&files.replace(".ans", ".out")).definition.judging.convention(), Convention::Heng);
-    assert_eq!(read_for(Some(""), &files, json!({})).definition.judging.convention(), Convention::Heng);
+    assert_eq!(read_for("", &files, json!({})).definition.judging.convention(), Convention::Heng);
     assert_refused(&format!("{files}@p/output_validators/v.cc\n"), json!({}), "needs a problem.yaml");
     assert_refused(&format!("{files}@p/check.cc\n"), json!({}), "check.cc looks like a checker");
     assert_refused(&format!("@problem.yaml\n@generators/g.py\n{}", cases("data/sample/1")), json!({}), "generators/");

@@ -1,10 +1,14 @@
 //! Problems as folders and zips: how they are read, and `problems verify`. Files are written as in `properties::files_of`.
 
 mod archives;
+mod checker_points;
+mod cms;
 mod download;
+mod exercises;
 mod hydro;
 mod icpc;
 mod icpc_scoring;
+mod included;
 mod layouts;
 mod pairs;
 mod polygon;
@@ -17,7 +21,7 @@ use std::fs;
 use std::io::Read;
 use std::os::unix::ffi::OsStrExt;
 
-use judge_relay_package::{Bounds, Error, Input, Package};
+use judge_relay_package::{Bounds, Destination, Error, Input, Package};
 use judge_relay_protocol::job::Features;
 use judge_relay_protocol::problem::UploadOptions;
 use serde_json::{Value, json};
@@ -47,7 +51,7 @@ fn folder(files: &Files) -> TempDir {
 fn read_both(files: &Files, fields: Value) -> Result<Package, Error> {
     let (options, bounds, folder) = (options(fields), Bounds::default(), folder(files));
     let local =
-        judge_relay_package::read(Input::Local(folder.path().into()), &options, &bounds, Some(&Features::all()));
+        judge_relay_package::read(Input::Local(folder.path().into()), &options, &bounds, &Destination::default());
     let zipped = uploaded(&zip(files), &options, &bounds);
     match (&local, &zipped) {
         (Ok(local), Ok(zipped)) => {
@@ -101,11 +105,20 @@ fn jury_source(package: &Package) -> String {
     String::from_utf8(content(package, package.definition.judging.jury_program().unwrap().program.source)).unwrap()
 }
 
-/// Reads the files for a judge with these features, or for an unknown one.
-fn read_for(features: Option<&str>, notation: &str, fields: Value) -> Package {
+/// Reads the files for a judge with these features.
+fn read_for(features: &str, notation: &str, fields: Value) -> Package {
+    read_into(&Destination { features: Features::from_header(features), current: None }, notation, fields)
+}
+
+/// Reads the files as the version that follows `current`.
+fn read_after(current: &Package, notation: &str, fields: Value) -> Package {
+    let current = Some((current.definition.clone(), current.details.clone()));
+    read_into(&Destination { current, ..Destination::default() }, notation, fields)
+}
+
+fn read_into(destination: &Destination, notation: &str, fields: Value) -> Package {
     let input = Input::Uploaded(properties::file_with(&zip(&files_of(notation.as_bytes()))));
-    let features = features.map(Features::from_header);
-    judge_relay_package::read(input, &options(fields), &Bounds::default(), features.as_ref()).unwrap()
+    judge_relay_package::read(input, &options(fields), &Bounds::default(), destination).unwrap()
 }
 
 /// Cases with these names, each with an input of its own.

@@ -8,8 +8,8 @@ use serde_json::json;
 
 use super::properties::{files_of, uploaded, zip};
 use super::{
-    assert_refused, assert_warns, cases, data_text, folder, groups, jury_source, options, read, read_both, read_for,
-    read_with,
+    assert_refused, assert_warns, cases, data_text, folder, groups, jury_source, options, read, read_after, read_both,
+    read_for, read_with,
 };
 
 const PAIR: &str = "@1.in\n@1.out\n";
@@ -78,7 +78,7 @@ fn wrong_options_are_refused_by_name() {
         (json!({"time_factors": "java=NaN"}), "time_factors must look like"),
         (json!({"time_factors": "py=2,python=3"}), "names python twice"),
         (json!({"time_factors": "java=40"}), "gives java 80000 ms"),
-        (json!({"comparison": "testlib"}), "must be heng or icpc"),
+        (json!({"comparison": "testlib"}), "must be heng, icpc or cms"),
         (json!({"checker": "a.py", "ignore_interactor_file": true}), "only one of"),
         (json!({"samples": "2"}), "matches no case; the cases are 1"),
         (json!({"points": "-1"}), "points must be a number"),
@@ -116,7 +116,8 @@ fn only_the_command_line_may_name_a_checker_elsewhere() {
     let options = options(json!({"checker": elsewhere.path().join("c.cc")}));
     let path = elsewhere.path().join("problem.zip");
     fs::write(&path, zip(&pair)).unwrap();
-    let local = judge_relay_package::read(Input::Local(path), &options, &Bounds::default(), None).unwrap();
+    let local =
+        judge_relay_package::read(Input::Local(path), &options, &Bounds::default(), &Default::default()).unwrap();
     assert_eq!(jury_source(&local), "header\n\n");
     let refusal = uploaded(&zip(&pair), &options, &Bounds::default()).unwrap_err().to_string();
     assert!(refusal.contains("is not among the files"), "{refusal}");
@@ -138,16 +139,12 @@ fn testlib_is_the_default_where_the_judge_has_it() {
         (definition.judging.convention(), definition.after_interactor)
     };
     let talk = json!({"interactor": "talk.cpp"});
-    assert_eq!(rules(Some("testlib"), talk.clone()), (Convention::Testlib, Some(AfterInteractor::Comparison)));
-    assert_eq!(rules(Some("icpc"), talk.clone()), (Convention::Heng, None));
-    assert_eq!(rules(None, talk.clone()), (Convention::Heng, None));
+    assert_eq!(rules("testlib", talk.clone()), (Convention::Testlib, Some(AfterInteractor::Comparison)));
+    assert_eq!(rules("icpc", talk.clone()), (Convention::Heng, None));
     assert_warns(&read_with(&files, talk), "is compared with the answer");
     let ignoring = json!({"interactor": "talk.cpp", "ignore_interactor_file": true});
-    assert_eq!(rules(Some("testlib"), ignoring), (Convention::Testlib, None));
-    assert_eq!(
-        rules(Some("testlib"), json!({"interactor": "talk.cpp", "convention": "heng"})),
-        (Convention::Heng, None)
-    );
+    assert_eq!(rules("testlib", ignoring), (Convention::Testlib, None));
+    assert_eq!(rules("testlib", json!({"interactor": "talk.cpp", "convention": "heng"})), (Convention::Heng, None));
 }
 
 #[test]
@@ -158,6 +155,7 @@ fn a_checker_follows_an_interactor() {
     assert_eq!(jury_source(&package), "talk\n");
     let Some(AfterInteractor::Checker(checker)) = &package.definition.after_interactor else { panic!("{package:?}") };
     assert_eq!(checker.program.source, FileHash::of(b"check\n"));
+    assert_refused(&files, json!({"interactor": "talk.py"}), "check.py looks like a checker");
     fields["convention"] = json!("icpc");
     assert_refused(&files, fields, "writes no file for a checker");
 }
@@ -166,7 +164,7 @@ fn a_checker_follows_an_interactor() {
 fn samples_by_name_or_option() {
     let samples = |names, fields| Vec::from_iter(read_with(&cases(names), fields).details.samples);
     let names = "1 resample Sample1 samples/1";
-    assert_eq!(samples(names, json!({})), [2, 3]);
+    assert_eq!(samples(names, json!({})), [0, 1]);
     assert_eq!(samples(names, json!({"samples": "1, r*e"})), [0, 1]);
     assert!(samples(names, json!({"samples": "none"})).is_empty());
     assert!(samples("sample-sort/1 sample-sort/2", json!({})).is_empty(), "that is the problem's name");
@@ -178,8 +176,8 @@ fn samples_by_name_or_option() {
 fn points_by_option() {
     let files = cases("easy/1 easy/2 hard/1 sample");
     let groups = |points| groups(&read_with(&files, json!({"points": points})));
-    assert_eq!(groups("7.5"), ["sample 0 each [3] []", "tests 7.5 each [0, 1, 2] []"]);
-    assert_eq!(groups("easy/*=30,*=70"), ["easy 30 all [0, 1] []", "* 70 all [0, 1, 2, 3] []"]);
+    assert_eq!(groups("7.5"), ["sample 0 each [0] []", "tests 7.5 each [1, 2, 3] []"]);
+    assert_eq!(groups("easy/*=30,*=70"), ["easy 30 all [1, 2] []", "* 70 all [0, 1, 2, 3] []"]);
     assert_refused(&files, json!({"points": "easy/*=30"}), "leaves out the cases hard/1");
 }
 
@@ -199,5 +197,51 @@ fn other_names_of_pairs() {
         assert_eq!(data_text(&read(&files)), "@1.in\n9?\n@1.out\n9!\n@2.in\n10?\n@2.out\n10!\n", "{input}");
         assert_refused(&format!("{files}@{}\n", input.replace('#', "11")), json!({}), "the answer is missing");
     }
-    assert_eq!(read(&format!("{PAIR}@1.sol\n@input2.txt\n@output2.txt\n")).definition.cases, ["1"]);
+    assert_eq!(read(&format!("{PAIR}@1.sol\n")).definition.cases, ["1"]);
+}
+
+#[test]
+fn samples_come_first_under_a_new_id() {
+    let files = cases("1 2 sample1");
+    let mut first = read(&cases("1"));
+    assert_eq!(read_after(&first, &files, json!({})).definition.cases, ["sample1", "1", "2"]);
+    let chosen = read_with(&files, json!({"samples": "2", "points": "10"}));
+    assert_eq!(chosen.definition.cases, ["2", "1", "sample1"]);
+    assert_eq!(groups(&chosen), ["sample 0 each [0] []", "tests 10 each [1, 2] []"]);
+    assert!(data_text(&chosen).starts_with("@1.in\n2\n"));
+
+    first.details.has_samples_first = false;
+    let second = read_after(&first, &files, json!({}));
+    assert_eq!(read_after(&second, &files, json!({})).definition.cases, ["1", "2", "sample1"]);
+    assert_eq!(read(&format!("{files}@config.yaml\ntime: 1s")).definition.cases, ["1", "2", "sample1"]);
+}
+
+#[test]
+fn cases_named_in_two_ways() {
+    let package =
+        read(&format!("{PAIR}@input2.txt\n@output2.txt\n@input.txt\n@output.txt\n@1\n@brute2\n@brute2.out\n"));
+    assert_eq!(package.definition.cases, ["1", "input2"]);
+    assert_warns(&package, "not used: 1, brute2, brute2.out, input.txt");
+}
+
+#[test]
+fn a_lone_testlib_checker_is_used() {
+    let files = format!("{PAIR}@src/chk.cpp\n#include \"testlib.h\"\n@src/chk.exe\n@talk.py\n");
+    for fields in [json!({}), json!({"time_limit_ms": 500})] {
+        assert_eq!(read_with(&files, fields).definition.judging.convention(), Convention::Testlib);
+    }
+    for fields in [json!({"layout": "pairs"}), json!({"comparison": "heng"})] {
+        assert_eq!(read_with(&files, fields).definition.judging, Judging::HengComparison);
+    }
+    let after = read_with(&files, json!({"interactor": "talk.py"})).definition.after_interactor;
+    assert!(matches!(after, Some(AfterInteractor::Checker(_))));
+    assert_refused(&format!("{files}@check.cpp\n"), json!({}), "looks like a checker");
+}
+
+#[test]
+fn decimals_without_a_tolerance() {
+    let warns = |answer, fields| read_with(&format!("{PAIR}{answer}"), fields).warnings.concat().contains("decimals");
+    assert!(warns("1 -0.333333", json!({})));
+    assert!(!warns("2.50 10.0.0.1 a.jpeg", json!({})));
+    assert!(!warns("0.333333", json!({"comparison": "icpc", "arguments": "float_tolerance 1e-4"})));
 }

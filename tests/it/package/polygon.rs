@@ -36,7 +36,6 @@ fn refusals_name_their_cause() {
         ("@tests/03.a", "@other", "tests/03.a is missing, and generators are not run"),
         ("run-count=\"1\"", "run-count='2'", "several passes"),
         ("<assets>", grader, "graders"),
-        ("#include", "quitp(1);\n#include", "points from a checker"),
         (">4<", ">4000000000<", "a problem may have 2000"),
         (">4<", ">3<", "4 tests are listed"),
         ("1500", "soon", "time-limit"),

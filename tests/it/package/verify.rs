@@ -100,9 +100,23 @@ async fn a_strict_checker_and_a_misspelt_language_get_warnings() {
     }
 }
 
+#[actix::test]
+async fn a_failing_checker_is_quoted() {
+    let (_judger, service) = start().await;
+    let files = format!("{CASES}@submissions/accepted/a.py\n@v.py\nraise SystemExit('the jury is beaten')");
+    let folder = folder(&files_of(files.as_bytes()));
+    problems(&service, &["upload", "p", folder.path().to_str().unwrap(), "--checker=v.py", "--convention=icpc"]).await;
+    let report = problems(&service, &["verify", "p"]).await;
+    assert!(report["solutions"][0]["message"].as_str().unwrap().contains("the jury is beaten"), "{report:#}");
+}
+
 /// A service that has the status of its judger.
 async fn start() -> (PrivateJudger, Service) {
-    let options = ["--sandbox", "local", "--only-languages", "python"];
+    start_with("python").await
+}
+
+pub(super) async fn start_with(languages: &str) -> (PrivateJudger, Service) {
+    let options = ["--sandbox", "local", "--only-languages", languages];
     let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
     judger.until_ready().await.unwrap();
     let service = Service::start(&[("HENG_BASE_URL", &judger.base_url())], "info").await;
@@ -117,7 +131,7 @@ async fn start() -> (PrivateJudger, Service) {
 }
 
 /// The JSON of a subcommand of `problems`.
-async fn problems(service: &Service, arguments: &[&str]) -> Value {
+pub(super) async fn problems(service: &Service, arguments: &[&str]) -> Value {
     let url = service.stores.database_url.clone();
     let words: Vec<String> = [&["problems"], arguments, &["--json"]].concat().into_iter().map(str::to_owned).collect();
     let run = move || run_on(&url, &words.iter().map(String::as_str).collect::<Vec<_>>());

@@ -2,6 +2,7 @@
 
 mod command_line;
 mod deletion;
+mod exercises;
 mod expiry;
 mod managing;
 mod route;

@@ -16,7 +16,7 @@ use crate::paging::Parameters;
 use crate::query::Query;
 use crate::{Api, spooled_body};
 
-/// A zip of an ICPC, Polygon or Hydro package, or of pairs such as `1.in` and `1.out`.
+/// A zip of an ICPC, Polygon, Hydro or CMS package, or of pairs such as `1.in` and `1.out`.
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary)]
 #[expect(dead_code, reason = "describes a body that is read as a stream")]
@@ -151,8 +151,10 @@ fn options_of(query: &Query) -> Result<(UploadOptions, UploadMode), Vec<InvalidF
     let [time_factors, checker, interactor, arguments] =
         ["time_factors", "checker", "interactor", "arguments"].map(&mut text);
     let [name, samples, points] = ["name", "samples", "points"].map(&mut text);
+    let [languages, submission_name] = ["languages", "submission_name"].map(&mut text);
     let mut flag = |name| parameters.parsed(name, "must be true or false", |text| text.parse::<bool>().ok());
     let [keep_bytes, ignore_interactor_file, open] = ["keep_bytes", "ignore_interactor_file", "open"].map(&mut flag);
+    let include_in_runs = flag("include_in_runs");
     let mode = UploadMode { keep_options: flag("keep_options"), dry_run: flag("dry_run") };
     let options = UploadOptions {
         time_limit_ms,
@@ -160,18 +162,26 @@ fn options_of(query: &Query) -> Result<(UploadOptions, UploadMode), Vec<InvalidF
         output_limit_mib,
         time_factors,
         policy: parameters.parsed("policy", "must be all or fuse", |text| text.parse().ok()),
-        comparison: parameters.parsed("comparison", "must be heng or icpc", |text| text.parse().ok()),
+        comparison: parameters.parsed("comparison", "must be heng, icpc or cms", |text| text.parse().ok()),
         checker,
         interactor,
-        convention: parameters.parsed("convention", "must be heng, icpc or testlib", |text| text.parse().ok()),
+        convention: parameters.parsed("convention", "must be heng, icpc, testlib or cms", |text| text.parse().ok()),
         arguments,
         keep_bytes,
         ignore_interactor_file,
-        layout: parameters.parsed("layout", "must be pairs, icpc, polygon or hydro", |text| text.parse().ok()),
+        layout: parameters.parsed("layout", "must be pairs, icpc, polygon, hydro or cms", |text| text.parse().ok()),
         name,
         samples,
         open,
         points,
+        checker_points: parameters.parsed(
+            "checker_points",
+            "must be fraction, percent, points, pc_only, hydro, icpc or icpc_legacy",
+            |text| text.parse().ok(),
+        ),
+        languages,
+        submission_name,
+        include_in_runs,
     };
     parameters.checked((options, mode))
 }

@@ -36,8 +36,8 @@ struct VersionArguments {
 enum Verb {
     /// Store a folder or zip as the next version of a problem. The same content and options again change nothing.
     ///
-    /// It takes an ICPC, Polygon or Hydro package, or pairs such as 1.in with 1.out or 1.ans. Options win over the package, and are not
-    /// inherited from the previous version without --keep-options.
+    /// It takes an ICPC, Polygon, Hydro or CMS package, or pairs such as 1.in with 1.out or 1.ans. Options win over the
+    /// package, and are not inherited from the previous version without --keep-options.
     Upload(Box<upload::Arguments>),
     /// List the problems with their current versions.
     List {

@@ -96,6 +96,15 @@ pub(super) fn describe(version: &ProblemVersion) -> String {
         let requires = if requires.is_empty() { String::new() } else { format!(", requires {}", case_names(requires)) };
         lines.push(format!("  {}: {points}, rule {rule}, cases: {case_count}{requires}", visible::line(name)));
     }
+    lines.extend(version.checker_points.map(|unit| format!("  from the checker or interactor: {unit}")));
+    if !version.languages.is_empty() {
+        lines.push(format!("languages:    {}", version.languages.join(", ")));
+    }
+    if !version.included_files.is_empty() {
+        let runs = if version.include_in_runs { "runs get them too" } else { "runs that need them are refused" };
+        lines.push(format!("included:     {}; {runs}", case_names(&version.included_files)));
+    }
+    lines.extend(version.drivers.iter().map(|(language, driver)| format!("  driver for {language}: {driver}")));
     if !version.time_factors.is_empty() {
         lines.push(format!("time factors: {}", version.time_factors_text()));
     }

@@ -9,7 +9,7 @@ use judge_relay_base::visible;
 use judge_relay_operations::problems::previous_options;
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem, WHOLE_UPLOAD};
 use judge_relay_operations::{OperationError, Outcome, Session};
-use judge_relay_protocol::problem::{Convention, Layout, Policy, UploadOptions};
+use judge_relay_protocol::problem::{CheckerPoints, Convention, Layout, Policy, UploadOptions};
 
 use super::report::{describe, describe_changes, offer_comparison};
 use crate::operation::{CommandOutput, refused};
@@ -37,7 +37,7 @@ pub(super) struct Arguments {
     #[arg(long, value_parser = one_of::<Policy>(&Policy::ALL.map(Policy::as_str)))]
     policy: Option<Policy>,
     /// Compare the output by these rules. Default: the package's way, and heng for pairs.
-    #[arg(long, value_parser = one_of::<Convention>(&["heng", "icpc"]))]
+    #[arg(long, value_parser = one_of::<Convention>(&["heng", "icpc", "cms"]))]
     comparison: Option<Convention>,
     /// A checker's source: a path among the uploaded files, or a file of this machine.
     #[arg(long, value_name = "FILE")]
@@ -74,6 +74,22 @@ pub(super) struct Arguments {
     /// problem pass-fail. Default: the package's.
     #[arg(long)]
     points: Option<String>,
+    /// Which numbers the checker or interactor reports. For testlib, fraction, percent or points is the unit of quitp.
+    /// Default: the package's, and pc_only or icpc for pairs with points.
+    #[arg(long, value_name = "UNIT")]
+    #[arg(value_parser = one_of::<CheckerPoints>(&CheckerPoints::ALL.map(CheckerPoints::as_str)))]
+    checker_points: Option<CheckerPoints>,
+    /// The languages that submissions may have, such as c,cpp, or all. Default: the package's. With drivers, only their
+    /// languages are possible.
+    #[arg(long, value_name = "NAMES")]
+    languages: Option<String>,
+    /// The name of the submission's file beside included files, without extension. Default: solution, or the name of a
+    /// CMS task.
+    #[arg(long, value_name = "NAME")]
+    submission_name: Option<String>,
+    /// Runs get the included files, and can print them. Default: true for pairs, false for a package.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    include_in_runs: Option<bool>,
     /// Take the options that are not given from the current version.
     #[arg(long)]
     keep_options: bool,
@@ -113,6 +129,10 @@ impl Arguments {
             samples: self.samples.clone(),
             open: self.open.then_some(true),
             points: self.points.clone(),
+            checker_points: self.checker_points,
+            languages: self.languages.clone(),
+            submission_name: self.submission_name.clone(),
+            include_in_runs: self.include_in_runs,
         }
     }
 }

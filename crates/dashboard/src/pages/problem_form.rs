@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use judge_relay_operations::problems::previous_options::{self, OptionMap};
 use judge_relay_operations::problems::report::ProblemVersion;
-use judge_relay_protocol::problem::{Convention, Layout, MEMORY_MIB, OUTPUT_MIB, Policy, TIME_MS};
+use judge_relay_protocol::problem::{CheckerPoints, Convention, Layout, MEMORY_MIB, OUTPUT_MIB, Policy, TIME_MS};
 use judge_relay_store::names::NameKind;
 use maud::{Markup, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -19,6 +19,7 @@ use crate::pages::problem_changes;
 pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &OptionMap) -> Markup {
     let fields = Fields { context, values };
     let policies = [(Policy::All, L::All), (Policy::Fuse, L::ProblemPolicyFuse)];
+    let units = CheckerPoints::ALL.map(CheckerPoints::as_str);
     html! { @if context.may_operate() { details.sheet #upload {
         summary { (context.label(if problem_id.is_some() { L::UploadNextVersion } else { L::UploadProblem })) }
         form.act.stack data-method="PUT" data-url=(context.api("admin/problems/")) data-then=(context.to("problems/"))
@@ -45,11 +46,15 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
                     div.grid {
                         (fields.text("points", L::ScorePoints, "easy/*=30,hard/*=70"))
                         (fields.text("samples", L::ProblemSamples, "1,2,small/*"))
-                        (fields.choice("comparison", L::ProblemComparison, &["heng", "icpc"]))
+                        (fields.choice("comparison", L::ProblemComparison, &["heng", "icpc", "cms"]))
                         (fields.text("arguments", L::ProblemArguments, "float_tolerance 1e-6"))
                         (fields.text("checker", L::ProblemChecker, context.label(L::ProblemPathInZip)))
                         (fields.text("interactor", L::ProblemInteractor, context.label(L::ProblemPathInZip)))
                         (fields.choice("convention", L::ProblemConvention, &Convention::ALL.map(Convention::as_str)))
+                        (fields.choice("checker_points", L::ProblemCheckerPoints, &units))
+                        (fields.text("languages", L::ProblemLanguages, "c,cpp"))
+                        (fields.text("submission_name", L::ProblemSubmissionName, "solution"))
+                        (fields.choice("include_in_runs", L::ProblemIncludeInRuns, &["true", "false"]))
                         (fields.choice("layout", L::UploadLayout, &Layout::ALL.map(Layout::as_str)))
                         label { span { (context.label(L::ProblemPolicy)) } select name="policy" {
                             option value="" { "–" }

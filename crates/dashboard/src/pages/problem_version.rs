@@ -78,6 +78,9 @@ fn facts(context: &PageContext, shown: &ProblemVersion) -> Markup {
         (text(L::ProblemOutputFile, shown.output_file.as_deref().unwrap_or_default()))
         (fact(L::ProblemPolicy, html! { (context.label(policy)) }))
         @if let Some(points) = shown.max_score { (fact(L::ScorePoints, html! { (points) })) }
+        (text(L::ProblemCheckerPoints, shown.checker_points.map_or("", |unit| unit.as_str())))
+        (text(L::ProblemLanguages, &shown.languages.join(", ")))
+        (text(L::ProblemIncludedFiles, &shown.included_files.join(", ")))
         (fact(L::ProblemPublicCases, html! { @if shown.open { (context.label(L::All)) } @else { (shown.samples.len()) } }))
         (fact(L::ProblemSolutions, html! { (shown.solution_count) }))
     } }

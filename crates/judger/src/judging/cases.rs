@@ -62,6 +62,7 @@ impl CaseOutcome {
             memory: self.run.memory,
             limit,
             message: self.ruling.message.clone(),
+            part: self.ruling.part,
             ..CaseResult::default()
         }
     }
@@ -92,7 +93,8 @@ impl CaseRun<'_> {
             self.user.command(vec![Read(input), Output, ErrorOutput(ERROR_OUTPUT_BYTES)], self.extra_time);
         command.files.extend(named.input.as_deref().map(|name| (name, input)));
         // C++'s `fstream` opens its input for writing too.
-        Command { may_change_files: named.input.is_some(), kept_file: named.output.as_deref(), ..command }
+        command.may_change_files |= named.input.is_some();
+        Command { kept_file: named.output.as_deref(), ..command }
     }
 
     /// go-judge keeps only the beginning of an output, and the cause of a crash is at the end. This run only finds that.
@@ -153,11 +155,13 @@ impl CaseRun<'_> {
                 vec![Read(output), Message(MESSAGE_BYTES), Message(JURY_ERROR_BYTES), Read(input), Read(&answer)];
             let mut command = checker.command(descriptors, self.extra_time);
             command.files.extend([(INPUT, input), (OUTPUT, output), (ANSWER, &*answer)]);
-            command.arguments.extend([INPUT, OUTPUT, ANSWER].map(str::to_owned));
+            let is_cms = checker.program.convention == Convention::Cms;
+            let paths = if is_cms { [INPUT, ANSWER, OUTPUT] } else { [INPUT, OUTPUT, ANSWER] };
+            command.arguments.extend(paths.map(str::to_owned));
             command
         };
         let [outcome] = self.runner.run([command]).await?;
-        let ruling = rulings::of_jury(checker.program, &outcome);
+        let ruling = rulings::of_jury(checker.program, &outcome, self.context.scale);
         if ruling.kind == Kind::Accepted {
             return Ok((ruling, None));
         }

@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use judge_relay_protocol::job;
 use judge_relay_protocol::job::result::CompilerResult;
+use judge_relay_protocol::problem::language_of_extension;
 
 use super::confirmation::{ExtraTime, Symptom};
 use super::{Runner, cut};
@@ -17,6 +18,19 @@ const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
 /// How gcc, rustc and go report that one of their own processes was killed.
 const KILLED_PASS: [&str; 4] = ["Killed signal terminated program", "signal 9 [Killed]", "signal: 9", "signal: killed"];
 
+/// The files from which a program is made.
+pub struct Sources {
+    pub own: Content,
+    /// The files that the problem puts beside it, with their paths.
+    pub included: Vec<(String, Content)>,
+}
+
+impl From<String> for Sources {
+    fn from(text: String) -> Sources {
+        Sources { own: text.into(), included: Vec::new() }
+    }
+}
+
 #[derive(Clone)]
 pub struct Compilation {
     /// The error is how the compiler ended.
@@ -29,6 +43,8 @@ pub struct Compilation {
 pub struct Compiled {
     /// The compiled program, or the source of a language without a compiler.
     file: File,
+    /// The included files that the program finds when it runs.
+    beside: Vec<(String, Rc<File>)>,
     recipe: Recipe,
 }
 
@@ -48,20 +64,30 @@ impl<'p> Executable<'p> {
         let name = if recipe.compile.is_empty() { &recipe.source } else { PROGRAM };
         let limits = extra_time.widen(self.program.spec.limits.into());
         let limits = Limits { memory: limits.memory + recipe.extra_memory, stack: recipe.stack_bytes, ..limits };
+        let mut files: Vec<_> = self.compiled.beside.iter().map(|(path, file)| (path.as_str(), &**file)).collect();
+        files.push((name, &self.compiled.file));
         Command {
             environment: &recipe.environment,
-            files: vec![(name, &self.compiled.file)],
+            files,
+            may_change_files: !self.compiled.beside.is_empty(),
             ..Command::new(recipe.run.clone(), descriptors, limits)
         }
     }
 }
 
 /// A recipe depends on the source, which was not at hand when a job with a URL arrived.
-async fn recipe_for(program: &AdmittedProgram, source: &Content) -> Result<Recipe, SandboxError> {
-    if !matches!(program.spec.source, job::File::Text(_))
+async fn recipe_for(program: &AdmittedProgram, sources: &Sources) -> Result<Recipe, SandboxError> {
+    let source = &sources.own;
+    let mut included_text = String::new();
+    for (path, content) in &sources.included {
+        if path.rsplit('.').next().and_then(language_of_extension).is_some() {
+            included_text += &String::from_utf8_lossy(&content.read().await?);
+        }
+    }
+    if (!matches!(program.spec.source, job::File::Text(_)) || !included_text.is_empty())
         && source.size <= READ_SOURCE_BYTES_MAX
         && let Ok(text) = std::str::from_utf8(&source.read().await?)
-        && let Ok(recipe) = program.recipe.for_source(&program.spec, text)
+        && let Ok(recipe) = program.recipe.for_source(&program.spec, text, &included_text)
     {
         return Ok(recipe);
     }
@@ -73,18 +99,20 @@ impl Runner {
     pub(super) async fn compile(
         &self,
         program: &AdmittedProgram,
-        source: &Content,
+        sources: &Sources,
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
         if program.role == Role::User {
-            return self.try_recipes(program, source, extra_time).await;
+            return self.try_recipes(program, sources, extra_time).await;
         }
         let spec = &program.spec;
-        let key =
-            format!("{:?}", (&source.hash, &spec.language, &spec.options, spec.defaults, spec.limits.memory_bytes));
+        let key = format!(
+            "{:?}",
+            (&sources.own.hash, &spec.language, &spec.options, spec.defaults, spec.limits.memory_bytes)
+        );
         let renew = async |cached: Option<Compilation>| match cached.filter(|cached| cached.result.is_ok()) {
             Some(compilation) => Ok((compilation, 0)),
-            None => Ok((self.try_recipes(program, source, extra_time).await?, 0)),
+            None => Ok((self.try_recipes(program, sources, extra_time).await?, 0)),
         };
         self.programs.get(&key, renew).await
     }
@@ -93,26 +121,26 @@ impl Runner {
     pub(super) async fn try_recipes(
         &self,
         program: &AdmittedProgram,
-        source: &Content,
+        sources: &Sources,
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
         let may_be_fault = |compilation: &Compilation| compilation.symptom.is_some_and(Symptom::is_transient);
-        let recipe = recipe_for(program, source).await?;
+        let recipe = recipe_for(program, sources).await?;
         // Only a success with the header counts, so the header can neither cause a compile error nor change its message.
         if program.role == Role::User
             && let Some(header) = self.header_for(&recipe).await
         {
-            match self.compile_once(program, &recipe, source, Some(&header), extra_time).await {
+            match self.compile_once(program, &recipe, sources, Some(&header), extra_time).await {
                 Ok(Compilation { result: Err(_), .. }) | Err(SandboxError::TooLarge(_)) => {}
                 other => return other,
             }
         }
-        let first = self.compile_once(program, &recipe, source, None, extra_time).await?;
+        let first = self.compile_once(program, &recipe, sources, None, extra_time).await?;
         if first.result.is_ok() || may_be_fault(&first) {
             return Ok(first);
         }
         for fallback in std::iter::successors(recipe.fallback.as_deref(), |recipe| recipe.fallback.as_deref()) {
-            let next = self.compile_once(program, fallback, source, None, extra_time).await?;
+            let next = self.compile_once(program, fallback, sources, None, extra_time).await?;
             if next.result.is_ok() || may_be_fault(&next) {
                 return Ok(next);
             }
@@ -124,13 +152,19 @@ impl Runner {
         &self,
         program: &AdmittedProgram,
         recipe: &Recipe,
-        source: &Content,
+        sources: &Sources,
         precompiled: Option<&File>,
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
-        let compiled = |file| Rc::new(Compiled { file, recipe: recipe.clone() });
+        let mut included = Vec::new();
+        for (path, content) in sources.included.iter().filter(|(path, _)| *path != recipe.source) {
+            included.push((path.clone(), self.upload(content).await?));
+        }
+        let mut beside = included.clone();
+        beside.retain(|(path, _)| program.spec.included.as_ref().is_none_or(|spec| !spec.compiled.contains(path)));
+        let compiled = |file| Rc::new(Compiled { file, beside, recipe: recipe.clone() });
         let changed_source = recipe.text.clone().map(Content::from);
-        let source = self.sandbox.put(changed_source.as_ref().unwrap_or(source)).await?;
+        let source = self.sandbox.put(changed_source.as_ref().unwrap_or(&sources.own)).await?;
         if recipe.compile.is_empty() {
             return Ok(Compilation { result: Ok(compiled(source)), report: None, symptom: None });
         }
@@ -140,6 +174,7 @@ impl Runner {
         };
         let mut files = vec![(recipe.source.as_str(), &source)];
         files.extend(testlib.as_deref().map(|file| ("testlib.h", file)));
+        files.extend(included.iter().map(|(path, file)| (path.as_str(), &**file)));
         let message = Descriptor::Message(MESSAGE_BYTES_MAX);
         let limits = extra_time.widen(program.spec.compiler_limits.into());
         let mut command = Command {

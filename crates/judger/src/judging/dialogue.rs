@@ -5,6 +5,7 @@ use std::time::Duration;
 use judge_relay_protocol::job::Check;
 use judge_relay_protocol::job::result::Kind;
 use judge_relay_protocol::problem::Convention;
+use judge_relay_protocol::problem::credit::Credit;
 
 use super::cases::{ANSWER, CaseOutcome, CaseRun, ERROR_OUTPUT_BYTES, INPUT};
 use super::compiler::Executable;
@@ -29,7 +30,9 @@ impl CaseRun<'_> {
         let answer = self.runner.upload(self.answer.as_ref().unwrap_or(&String::new().into())).await?;
         let command = || self.interactor_command(interactor, input, &answer);
         let [mut run, mut jury] = self.talk(command(), Duration::MAX).await?;
-        let ruling = rulings::of_jury(interactor.program, &jury);
+        let ruling = rulings::of_jury(interactor.program, &jury, self.context.scale);
+        let is_part = ruling.part != Credit::Nothing;
+        let is_rejected = ruling.kind != Kind::Accepted && !is_part;
         let jury_symptom = rulings::symptom_of_jury(interactor.program, &jury);
 
         if let Some(failure) = rulings::of_user(self.user.program, &run) {
@@ -45,7 +48,9 @@ impl CaseRun<'_> {
                 let symptom = waited_for_jury(&run, &jury).filter(|_| has_lost_peer).or(jury_symptom);
                 return Ok(CaseOutcome { run, output: None, ruling, symptom });
             }
-            if !is_icpc && let Some(waited) = self.repeat_with_open_input(command(), &run, &jury, ruling.kind).await? {
+            // A part of the points needs the same proof as all of them.
+            let kind = if is_part { Kind::Accepted } else { ruling.kind };
+            if !is_icpc && let Some(waited) = self.repeat_with_open_input(command(), &run, &jury, kind).await? {
                 run = waited;
             } else {
                 let symptom = Symptom::stronger(waited_for_jury(&run, &jury).or(Symptom::of_end(&run)), jury_symptom);
@@ -53,7 +58,7 @@ impl CaseRun<'_> {
             }
         }
 
-        if ruling.kind != Kind::Accepted || matches!(self.job.spec.check, Check::None) {
+        if is_rejected || matches!(self.job.spec.check, Check::None) {
             let symptom = jury_symptom.filter(|_| ruling.kind != Kind::Accepted);
             return Ok(CaseOutcome { run, output: None, ruling, symptom });
         }
@@ -62,7 +67,12 @@ impl CaseRun<'_> {
             None => self.runner.sandbox.put(&String::new().into()).await?,
         };
         let mut outcome = self.judge_output(run, input, record).await?;
-        if outcome.ruling.kind == Kind::Accepted && self.checker.is_none() {
+        let scale = self.context.scale;
+        let does_interactor_decide = match outcome.ruling.kind {
+            Kind::Accepted => is_part || self.checker.is_none(),
+            _ => is_part && scale.earned(ruling.part) < scale.earned(outcome.ruling.part),
+        };
+        if does_interactor_decide {
             outcome.ruling = ruling;
         }
         Ok(outcome)

@@ -1,6 +1,9 @@
 //! How an output validator or an interactor of an ICPC package is called, and how it rules.
 
 use judge_relay_protocol::job::result::Kind;
+use judge_relay_protocol::problem::CheckerPoints;
+use judge_relay_protocol::problem::credit::{Reported, Scale};
+use judge_relay_protocol::problem::scoring::Points;
 
 use super::cases::{ANSWER, INPUT};
 use super::compiler::Executable;
@@ -14,7 +17,7 @@ pub const REJECTED: End = End::Exited(43);
 /// The working folder, which is new for each run.
 const FEEDBACK_FOLDER: &str = "./";
 
-/// Runs the validator, and copies its message to descriptor 3.
+/// Runs the validator, and copies its message to descriptor 3. Descriptor 4 gets a line for each file with points.
 ///
 /// After a rejection, it writes to descriptor 4 if the user's program still runs: no sandbox tells who ended first. The shell keeps
 /// both pipes open meanwhile, so the program cannot fail because the validator has left. A program that ends within 0.1 s counts as
@@ -25,6 +28,9 @@ const WRAPPER: &str = concat!(
     include_str!("hold_output.sh"),
     r#"
 [ -s judgemessage.txt ] && head -c 1024 judgemessage.txt >&3
+for name in score.txt score_multiplier.txt; do
+    [ -f $name ] && echo "$name $(head -c 400 $name | tr '\n' ' ')" >&4
+done
 if [ $code = 43 ]; then
     timeout 0.1 cat >/dev/null
     [ "$(dd iflag=nonblock count=1 2>/dev/null && echo end)" = end ] || echo running >&4
@@ -51,20 +57,49 @@ pub fn command<'a>(
 pub fn has_ended_first(interactor: &Outcome) -> bool {
     match interactor.end {
         ACCEPTED => false,
-        REJECTED => interactor.messages.last().is_some_and(|note| !note.is_empty()),
+        REJECTED => notes(interactor).any(|note| note == "running"),
         _ => true,
     }
 }
 
-pub fn ruling(outcome: &Outcome) -> Ruling {
+/// The lines of descriptor 4.
+fn notes(outcome: &Outcome) -> impl Iterator<Item = &str> {
+    outcome.messages.last().into_iter().flat_map(|text| text.lines())
+}
+
+/// A file without a number counts as out of range.
+fn reported(note: &str) -> Option<Reported> {
+    let (name, text) = note.split_once(' ')?;
+    let number = text.trim().parse().unwrap_or(f64::NAN);
+    match name {
+        "score.txt" => Some(Reported::IcpcScore(number)),
+        "score_multiplier.txt" => Some(Reported::IcpcMultiplier(number)),
+        _ => None,
+    }
+}
+
+pub fn ruling(outcome: &Outcome, scale: Scale) -> Ruling {
     let text = |number: usize| outcome.messages.get(number).map_or("", |text| cut(text, MESSAGE_BYTES).trim());
     let errors = text(0);
     let message = text(1);
     let either = if message.is_empty() { errors } else { message };
-    match outcome.end {
-        ACCEPTED => Ruling::new(Kind::Accepted, either),
-        REJECTED => Ruling::new(Kind::WrongAnswer, either),
-        end => {
+    let has_worth = scale.worth > Points::default();
+    let numbers: Vec<Reported> = notes(outcome).filter_map(reported).filter(|_| has_worth).collect();
+    let failed = |rule: &str| rulings::of_failed_jury(outcome.end, &format!("{rule} {either}"));
+    match (outcome.end, &numbers[..]) {
+        (ACCEPTED, []) if has_worth && scale.expected == Some(CheckerPoints::IcpcLegacy) => {
+            failed("It must write score.txt when it accepts.")
+        }
+        (ACCEPTED, []) => Ruling::new(Kind::Accepted, either),
+        (ACCEPTED, [number]) => rulings::of_number(*number, scale, either),
+        (ACCEPTED, _) => failed("It must write only one of score.txt and score_multiplier.txt."),
+        (REJECTED, [Reported::IcpcScore(number) | Reported::IcpcMultiplier(number), ..])
+            if *number > 0.0 && scale.expected == Some(CheckerPoints::Icpc) =>
+        {
+            failed("It must give no points when it rejects.")
+        }
+        (REJECTED, _) => Ruling::new(Kind::WrongAnswer, either),
+        (end, _) => {
             let both = [message, errors].join(" ");
             rulings::of_failed_jury(end, &format!("It must exit with 42 or 43. {}", both.trim()))
         }

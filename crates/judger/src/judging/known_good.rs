@@ -125,6 +125,8 @@ fn known_good(language: &Arc<Language>) -> Result<AdmittedProgram, SandboxError>
         options: Default::default(),
         defaults: Defaults::Heng,
         source: File::Text(language.test.clone()),
+        included: None,
+        defines_eval: false,
         limits: LIMITS,
         compiler_limits: COMPILER_LIMITS,
         message_bytes: MESSAGE_BYTES,

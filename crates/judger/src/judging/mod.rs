@@ -19,6 +19,7 @@ mod progress;
 mod rulings;
 mod runner;
 mod step;
+mod testlib;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;

@@ -2,6 +2,7 @@
 
 use judge_relay_protocol::job::result::{CaseResult, EXPLANATIONS_MAX, Explanation, Finish, Kind};
 use judge_relay_protocol::job::{Explain, Job};
+use judge_relay_protocol::problem::credit::{Credit, Scale};
 use judge_relay_protocol::problem::{Policy, scoring};
 
 use super::compiler::Compilation;
@@ -24,6 +25,7 @@ pub struct Progress {
 /// never needed.
 #[derive(Default)]
 pub struct CaseContext {
+    pub scale: Scale,
     earlier_kinds: Vec<Kind>,
     matters_for_score: bool,
     explains_success: bool,
@@ -91,6 +93,7 @@ impl Progress {
             Explain::Every => true,
         };
         CaseContext {
+            scale: Scale { expected: job.checker_points, worth: scoring::worth(&job.groups, case) },
             earlier_kinds: self.kinds.clone(),
             matters_for_score: self.matters_for_score(job, case),
             explains_success: explain == Explain::Every,
@@ -109,7 +112,7 @@ impl Progress {
             result.cases.push(CaseResult { name: case.name.clone(), kind: rest, ..CaseResult::default() });
         }
         if !job.groups.is_empty() && !result.cases.iter().any(|case| is_judge_failure(case.kind)) {
-            result.score = Some(scoring::score(&job.groups, |case| result.cases[case].kind == Kind::Accepted));
+            result.score = Some(scoring::score(&job.groups, job.checker_points, |case| result.cases[case].credit()));
         }
         result.sandbox = sandbox.to_owned();
         finish
@@ -121,8 +124,8 @@ impl Progress {
 
     fn matters_for_score(&self, job: &Job, case: usize) -> bool {
         let cases = &self.finish.result.cases;
-        let has_failed = |index: usize| cases.get(index).is_some_and(|case| case.kind != Kind::Accepted);
-        scoring::matters(&job.groups, case, has_failed)
+        let credit_of = |index: usize| cases.get(index).map_or(Credit::Whole, CaseResult::credit);
+        scoring::matters(&job.groups, job.checker_points, case, credit_of)
     }
 
     /// The service takes the first failing case as the verdict, so a later failure of the judge would silently cost points.

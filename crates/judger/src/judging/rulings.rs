@@ -3,8 +3,10 @@
 use judge_relay_protocol::job::Defaults;
 use judge_relay_protocol::job::result::{Difference, Kind};
 use judge_relay_protocol::problem::Convention;
+use judge_relay_protocol::problem::credit::{Credit, Reported, Scale};
 
 use super::confirmation::Symptom;
+use super::testlib::{self, FAIL, OK, UNEXPECTED_END, WRONG_ANSWER, WRONG_FORMAT};
 use super::{cut, icpc};
 use crate::job::AdmittedProgram;
 use crate::sandbox::{End, Outcome};
@@ -14,25 +16,18 @@ pub const MESSAGE_BYTES: usize = 1024;
 /// How much of its error output is read, to find testlib's last words or an interpreter's error.
 pub const JURY_ERROR_BYTES: usize = 64 << 10;
 
-/// testlib's exit codes.
-const OK: i32 = 0;
-const WRONG_ANSWER: i32 = 1;
-const WRONG_FORMAT: i32 = 2;
-const FAIL: i32 = 3;
-const EXTRA_OUTPUT: i32 = 4;
-const POINTS: i32 = 7;
-const UNEXPECTED_END: i32 = 8;
-
 pub struct Ruling {
     pub kind: Kind,
     pub message: String,
     /// Where a comparison has failed.
     pub difference: Option<Difference>,
+    /// What the case earns although it is not accepted.
+    pub part: Credit,
 }
 
 impl Ruling {
     pub fn new(kind: Kind, message: impl Into<String>) -> Ruling {
-        Ruling { kind, message: message.into(), difference: None }
+        Ruling { kind, message: message.into(), difference: None, part: Credit::Nothing }
     }
 }
 
@@ -77,7 +72,7 @@ pub fn of_user(program: &AdmittedProgram, run: &Outcome) -> Option<Ruling> {
 }
 
 /// For a checker or interactor.
-pub fn of_jury(program: &AdmittedProgram, outcome: &Outcome) -> Ruling {
+pub fn of_jury(program: &AdmittedProgram, outcome: &Outcome, scale: Scale) -> Ruling {
     if cannot_start(program, outcome) {
         let errors = error_output(outcome).trim();
         let last_words = &errors[errors.ceil_char_boundary(errors.len().saturating_sub(MESSAGE_BYTES))..];
@@ -86,8 +81,9 @@ pub fn of_jury(program: &AdmittedProgram, outcome: &Outcome) -> Ruling {
     let message = outcome.messages.iter().map(|message| cut(message, MESSAGE_BYTES).trim()).collect();
     match program.convention {
         Convention::Heng => by_heng(outcome.end, message),
-        Convention::Testlib => by_testlib(outcome, message),
-        Convention::Icpc => icpc::ruling(outcome),
+        Convention::Testlib => testlib::ruling(outcome.end, error_output(outcome), message, scale),
+        Convention::Icpc => icpc::ruling(outcome, scale),
+        Convention::Cms => by_cms(outcome, scale),
     }
 }
 
@@ -100,8 +96,8 @@ pub fn cannot_start(program: &AdmittedProgram, outcome: &Outcome) -> bool {
 pub fn symptom_of_jury(program: &AdmittedProgram, outcome: &Outcome) -> Option<Symptom> {
     let is_silent = outcome.messages.iter().all(String::is_empty);
     match (program.convention, outcome.end) {
-        // heng's convention accepts only with a message.
-        (Convention::Heng, End::Exited(OK)) if is_silent => Some(Symptom::CutOutput),
+        // These conventions accept only with a message.
+        (Convention::Heng | Convention::Cms, End::Exited(OK)) if is_silent => Some(Symptom::CutOutput),
         (Convention::Icpc, icpc::ACCEPTED | icpc::REJECTED) => None,
         _ => Symptom::of_end(outcome),
     }
@@ -122,19 +118,31 @@ fn by_heng(end: End, message: String) -> Ruling {
     Ruling::new(kind, message)
 }
 
-fn by_testlib(outcome: &Outcome, message: String) -> Ruling {
-    let kind = match outcome.end {
-        // The exit code of partial credit is its amount, so it can be any of those below.
-        End::Exited(_) if error_output(outcome).contains("partially correct (") => Kind::WrongAnswer,
-        End::Exited(OK) => Kind::Accepted,
-        End::Exited(WRONG_ANSWER) => Kind::WrongAnswer,
-        End::Exited(WRONG_FORMAT | EXTRA_OUTPUT | UNEXPECTED_END) => Kind::PresentationError,
-        end @ End::Exited(POINTS) => {
-            return of_failed_jury(end, &format!("It gives points, but may only accept or reject a case: {message}"));
-        }
-        end => return of_failed_jury(end, &message),
+fn by_cms(outcome: &Outcome, scale: Scale) -> Ruling {
+    let message = match cut(error_output(outcome), MESSAGE_BYTES).trim() {
+        "translate:success" => "the output is correct",
+        "translate:partial" => "the output is partly correct",
+        "translate:wrong" => "the output is not correct",
+        other => other,
     };
-    Ruling::new(kind, message)
+    let first_line = outcome.messages.first().and_then(|output| output.lines().next()).unwrap_or_default();
+    match (outcome.end, first_line.trim().parse()) {
+        (End::Exited(OK), Ok(number)) => of_number(Reported::CmsOutcome(number), scale, message),
+        (end, _) => of_failed_jury(end, &format!("It must print a number from 0 to 1, and exit with 0. {message}")),
+    }
+}
+
+/// For a checker or interactor that has reported a number.
+pub fn of_number(reported: Reported, scale: Scale, message: &str) -> Ruling {
+    let after = |start: String| format!("{start}. {message}").trim_end().to_owned();
+    let partly = |part, amount| Ruling { part, ..Ruling::new(Kind::WrongAnswer, after(amount)) };
+    match scale.credit(reported) {
+        Ok(Credit::Whole) => Ruling::new(Kind::Accepted, message),
+        Ok(Credit::Nothing) => Ruling::new(Kind::WrongAnswer, message),
+        Ok(part @ Credit::Fraction(fraction)) => partly(part, format!("{} % of the points", (fraction * 100.0) as f32)),
+        Ok(part @ Credit::Points(points)) => partly(part, format!("{points} of {} points", scale.worth)),
+        Err(fault) => Ruling::new(Kind::SystemRuntimeError, after(format!("the checker or interactor {fault}"))),
+    }
 }
 
 /// For a checker or interactor that has not ruled.

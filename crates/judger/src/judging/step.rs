@@ -7,7 +7,7 @@ use judge_relay_protocol::job::result::{CaseResult, Explanation, Kind};
 
 use super::Runner;
 use super::cases::{CaseRun, ERROR_OUTPUT_BYTES};
-use super::compiler::{Compilation, Compiled, Executable};
+use super::compiler::{Compilation, Compiled, Executable, Sources};
 use super::confirmation::{Check, Conditions, Decision, Evidence, PassedCheck, Run, Symptom, decide};
 use super::progress::CaseContext;
 use crate::content::Content;
@@ -134,7 +134,12 @@ impl Task {
         let program = self.job.programs().find(|program| program.role == role).context("the job lacks a program")?;
         let source = data.file(&program.spec.source, &self.job.reader).await;
         let source = source.with_context(|| format!("judge.{}.source", role.field()))?;
-        let compilation = self.runner.compile(program, &source, self.conditions.extra_time).await?;
+        let mut sources = Sources { own: source, included: Vec::new() };
+        for (path, file) in program.spec.included.iter().flat_map(|included| &included.files) {
+            let content = data.file(file, &self.job.reader).await.with_context(|| format!("included file {path}"))?;
+            sources.included.push((path.clone(), content));
+        }
+        let compilation = self.runner.compile(program, &sources, self.conditions.extra_time).await?;
         let run = self.with_evidence(compilation.symptom).await?;
         Ok(Output::Compiled { role, compilation, run })
     }

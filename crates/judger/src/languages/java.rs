@@ -63,12 +63,16 @@ impl<'a> Outline<'a> {
         candidates.min_by_key(|class| (class.name != usual, !class.is_public)).map_or(usual, |class| class.name)
     }
 
+    pub fn public_class(&self) -> Option<&'a str> {
+        self.classes.iter().find(|class| class.is_public).map(|class| class.name)
+    }
+
     pub fn names(&self, main_class: &str) -> Names {
         let main = match &self.package {
             Some(package) if !main_class.contains('.') => format!("{package}.{main_class}"),
             _ => main_class.to_owned(),
         };
-        let file = self.classes.iter().find(|class| class.is_public).map_or(main_class, |class| class.name);
+        let file = self.public_class().unwrap_or(main_class);
         Names { main, file: file.to_owned() }
     }
 }

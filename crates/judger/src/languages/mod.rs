@@ -91,8 +91,7 @@ impl Languages {
             File::Text(text) => text.as_str(),
             File::Uploaded { .. } | File::Remote { .. } => "",
         };
-        let memory = program.limits.memory_bytes;
-        Request { language, options: &program.options, defaults: program.defaults, memory, text, testlib }.recipe()
+        Request::of(program, language, text, testlib).recipe()
     }
 
     fn unknown(&self, name: &str) -> String {
@@ -133,7 +132,18 @@ impl Language {
     fn test_recipe(self: &Arc<Self>, defaults: Defaults) -> Result<Recipe, String> {
         let options = &LanguageOptions::new();
         let text = &self.test;
-        Request { language: self, options, defaults, memory: KNOWN_GOOD_MEMORY, text, testlib: None }.recipe()
+        Request {
+            language: self,
+            options,
+            defaults,
+            memory: KNOWN_GOOD_MEMORY,
+            text,
+            testlib: None,
+            included: None,
+            included_text: "",
+            defines_eval: false,
+        }
+        .recipe()
     }
 
     /// Whether the runtime says that a failed program ran out of memory.

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use judge_relay_protocol::job::{Defaults, Program};
+use judge_relay_protocol::job::{Defaults, File, Program};
+use judge_relay_protocol::problem::Included;
 use judge_relay_protocol::problem::stored::LanguageOptions;
 use serde_json::Value;
 
@@ -17,6 +18,7 @@ const LONG_FORM_STACK_BYTES: u64 = 64 * MIB;
 /// The least memory that a Java virtual machine needs beside its heap.
 const JVM_BYTES: u64 = 16 * MIB;
 const ONLINE_JUDGE: &str = "ONLINE_JUDGE";
+const SOURCE: &str = "{source}";
 const CLASS_OPTION: &str = "className";
 const OWN_PIPES: &str = include_str!("own_pipes.bash");
 /// A source with one of these texts runs under [`OWN_PIPES`].
@@ -48,17 +50,9 @@ pub struct Recipe {
 }
 
 impl Recipe {
-    /// The recipe of the same program, once its source has been downloaded.
-    pub fn for_source(&self, program: &Program, text: &str) -> Result<Recipe, String> {
-        let request = Request {
-            language: &self.language,
-            options: &program.options,
-            defaults: program.defaults,
-            memory: program.limits.memory_bytes,
-            text,
-            testlib: self.testlib.as_ref(),
-        };
-        request.recipe()
+    /// The recipe of the same program, once its source and its included files have been downloaded.
+    pub fn for_source(&self, program: &Program, text: &str, included_text: &str) -> Result<Recipe, String> {
+        Request { included_text, ..Request::of(program, &self.language, text, self.testlib.as_ref()) }.recipe()
     }
 }
 
@@ -71,30 +65,55 @@ pub struct Request<'a> {
     /// The source. Empty if it is not at hand.
     pub text: &'a str,
     pub testlib: Option<&'a Content>,
+    pub included: Option<&'a Included<File>>,
+    /// The included sources together. Empty if they are not at hand.
+    pub included_text: &'a str,
+    pub defines_eval: bool,
 }
 
 impl<'a> Request<'a> {
+    pub fn of(program: &'a Program, language: &'a Arc<Language>, text: &'a str, testlib: Option<&'a Content>) -> Self {
+        Request {
+            language,
+            options: &program.options,
+            defaults: program.defaults,
+            memory: program.limits.memory_bytes,
+            text,
+            testlib,
+            included: program.included.as_deref(),
+            included_text: "",
+            defines_eval: program.defines_eval,
+        }
+    }
+
     pub fn recipe(&self) -> Result<Recipe, String> {
         let table = self.table();
+        self.check_commands()?;
         let placeholders = self.placeholders(table)?;
         let mut environment = placeholders.fill_all(&table.environment);
         if self.defaults == (Defaults::Contest { online_judge: true }) {
             environment.push(format!("{ONLINE_JUDGE}=1"));
         }
+        if self.script_driver().is_some_and(|driver| driver.ends_with(".py")) {
+            // A driver in a subfolder must find the submission too.
+            environment.insert(0, "PYTHONPATH=.".to_owned());
+        }
         let mut run = Vec::new();
-        if STREAM_PATHS.iter().any(|path| self.text.contains(path)) {
+        let is_named = |path: &&str| self.text.contains(path) || self.included_text.contains(path);
+        if STREAM_PATHS.iter().any(is_named) {
             run.extend(["bash", "-c", OWN_PIPES, "bash"].map(str::to_owned));
-            run.push(OUTPUT_PATHS.iter().any(|path| self.text.contains(path)).to_string());
+            run.push(OUTPUT_PATHS.iter().any(is_named).to_string());
         }
         run.extend(placeholders.fill_all(&table.run));
         // Interpreters skip a byte order mark themselves, and in plain text it is a part of the output.
         let without_mark = self.text.strip_prefix('\u{feff}').filter(|_| !table.compile.is_empty());
         let mut recipe = Recipe {
             language: Arc::clone(self.language),
-            source: placeholders.fill(&table.source),
+            source: self.source_name(&placeholders),
             text: without_mark.map(str::to_owned),
             compile: placeholders.fill_all(&table.compile),
-            can_use_header: header::suits(&table.compile, without_mark.unwrap_or(self.text)),
+            // A header is kept for one command, and the names of a problem's sources would be a part of that.
+            can_use_header: self.included.is_none() && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
             run,
             environment,
             testlib: self.testlib.cloned(),
@@ -108,6 +127,56 @@ impl<'a> Request<'a> {
             }
         }
         Ok(recipe)
+    }
+
+    /// The driver, if an interpreter starts it.
+    fn script_driver(&self) -> Option<&'a String> {
+        self.included.filter(|included| included.compiled.is_empty())?.driver.as_ref()
+    }
+
+    /// The commands of an operator's language could pass over the included sources.
+    fn check_commands(&self) -> Result<(), String> {
+        let Table { compile, run, .. } = self.table();
+        let has = |command: &[String], placeholder| command.iter().any(|argument| argument.contains(placeholder));
+        let Some(included) = self.included else { return Ok(()) };
+        let starts_class = included.driver.as_ref().is_some_and(|driver| !included.files.contains_key(driver));
+        let rule = if self.script_driver().is_some() && !(compile.is_empty() && has(run, SOURCE)) {
+            "no compile, and {source} in run"
+        } else if !included.compiled.is_empty() && !has(compile, SOURCE) {
+            "{source} in compile"
+        } else if starts_class && !has(run, "{className}") {
+            "{className} in run"
+        } else {
+            return Ok(());
+        };
+        Err(format!("language {} must have {rule} for this problem; change --languages", self.language.name))
+    }
+
+    /// In Java, a submission must have the name of its public class. If that is taken, the compiler says so.
+    fn source_name(&self, placeholders: &Placeholders<'_>) -> String {
+        let usual = placeholders.fill(&self.table().source);
+        let Some(included) = self.included else { return usual };
+        let is_named_by_class = usual.ends_with(".java")
+            && !included.files.contains_key(&usual)
+            && (included.driver.is_none() || java::Outline::read(self.text).public_class().is_some());
+        included.submission.clone().filter(|_| !is_named_by_class).unwrap_or(usual)
+    }
+
+    /// The arguments that [`SOURCE`] stands for.
+    fn sources(&self, submission: String) -> Vec<String> {
+        if let Some(driver) = self.script_driver() {
+            return vec![driver.clone()];
+        }
+        let mut arguments = Vec::new();
+        if matches!(self.language.name.as_str(), "c" | "cpp") {
+            arguments.extend(self.defines_eval.then(|| "-DEVAL".to_owned()));
+            arguments.extend(self.included.map(|_| "-I.".to_owned()));
+        }
+        arguments.extend(self.included.iter().flat_map(|included| included.compiled.clone()));
+        if !self.included.is_some_and(|included| included.includes_submission) {
+            arguments.push(submission);
+        }
+        arguments
     }
 
     /// The commands for a source that compiles only as in the long form: by an older standard, or without the macro.
@@ -151,12 +220,13 @@ impl<'a> Request<'a> {
         }
         if let Some(class) = values.remove(CLASS_OPTION) {
             let names = self.class_names(&class);
-            values.insert(CLASS_OPTION, names.main);
+            let driver = self.included.and_then(|included| included.driver.clone());
+            values.insert(CLASS_OPTION, driver.unwrap_or(names.main));
             values.insert("public_class", names.file);
         }
-        let mut placeholders = Placeholders { values };
-        let source = placeholders.fill(&self.table().source);
-        placeholders.values.insert("source", source);
+        let mut placeholders = Placeholders { values, sources: Vec::new() };
+        placeholders.sources = self.sources(self.source_name(&placeholders));
+        placeholders.values.insert("source", placeholders.sources.join(" "));
         Ok(placeholders)
     }
 
@@ -191,6 +261,8 @@ impl<'a> Request<'a> {
 
 struct Placeholders<'a> {
     values: BTreeMap<&'a str, String>,
+    /// They replace an argument that is exactly [`SOURCE`].
+    sources: Vec<String>,
 }
 
 impl Placeholders<'_> {
@@ -200,7 +272,9 @@ impl Placeholders<'_> {
 
     /// An argument is left out if it becomes empty, or names `{online_judge}` where that has no value.
     fn fill_all(&self, templates: &[String]) -> Vec<String> {
-        let filled = templates.iter().map(|template| self.fill(template));
+        let expand =
+            |template: &String| if template == SOURCE { self.sources.clone() } else { vec![self.fill(template)] };
+        let filled = templates.iter().flat_map(expand);
         filled.filter(|argument| !argument.is_empty() && !argument.contains("{online_judge}")).collect()
     }
 }

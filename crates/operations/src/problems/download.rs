@@ -15,7 +15,7 @@ use crate::{OperationError, Outcome, Session};
 pub async fn zip(session: Session<'_>, version: Version, slot: impl Send + 'static) -> Outcome<File> {
     let data = test_data(session, &version).await?;
     let mut sources = BTreeMap::new();
-    for hash in version.definition.files().into_iter().filter(|hash| *hash != version.definition.data) {
+    for hash in version.definition.small_files() {
         let source = session.store(files::read(session.pool, session.tenant, &hash.to_string())).await?;
         sources.insert(hash, source.ok_or(OperationError::NotFound("problem"))?);
     }

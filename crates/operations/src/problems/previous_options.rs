@@ -66,7 +66,8 @@ pub async fn keep(session: Session<'_>, problem_id: &str, options: UploadOptions
     })
 }
 
-const JUDGING: &[Subject] = &[Subject::Comparison, Subject::Checker, Subject::Interactor, Subject::InteractorFile];
+const JUDGING: &[Subject] =
+    &[Subject::Comparison, Subject::Checker, Subject::Interactor, Subject::InteractorFile, Subject::CheckerPoints];
 
 /// The parts of a problem that an option can change.
 fn subjects(option: &str) -> &'static [Subject] {
@@ -77,9 +78,18 @@ fn subjects(option: &str) -> &'static [Subject] {
         "output_limit_mib" => &[Subject::OutputLimit],
         "time_factors" => &[Subject::TimeFactor],
         "policy" => &[Subject::Policy],
-        "comparison" | "checker" | "interactor" | "convention" | "arguments" | "ignore_interactor_file" => JUDGING,
+        "comparison"
+        | "checker"
+        | "interactor"
+        | "convention"
+        | "arguments"
+        | "ignore_interactor_file"
+        | "checker_points" => JUDGING,
         "keep_bytes" => &[Subject::Case, Subject::Input, Subject::Answer],
         "samples" => &[Subject::Sample],
+        "languages" => &[Subject::Languages],
+        "submission_name" => &[Subject::SubmissionName],
+        "include_in_runs" => &[Subject::IncludeInRuns],
         "open" => &[Subject::Open],
         "points" => &[Subject::GroupPoints, Subject::GroupRule, Subject::GroupCases],
         _ => &Subject::ALL,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use chrono::{DateTime, Utc};
 use judge_relay_protocol::problem::difference::Change;
 use judge_relay_protocol::problem::scoring::{self, Group, GroupRule};
-use judge_relay_protocol::problem::{AfterInteractor, Convention, Judging, Policy};
+use judge_relay_protocol::problem::{AfterInteractor, CheckerPoints, Convention, Judging, Policy};
 use judge_relay_store::problems::{self, Version, deletion, listing};
 use judge_relay_store::rejudge::count_outdated;
 use judge_relay_store::selection::Count;
@@ -71,6 +71,16 @@ pub struct ProblemVersion {
     pub max_score: Option<f64>,
     /// Empty for a pass-fail problem.
     pub groups: Vec<ProblemGroup>,
+    /// Null if the problem expects no points from its checker or interactor, or has the convention `cms`.
+    pub checker_points: Option<CheckerPoints>,
+    /// The languages that submissions may have. Empty if they may have any.
+    pub languages: Vec<String>,
+    /// The files beside a submission, with their language as the first folder: `python/main.py`.
+    pub included_files: Vec<String>,
+    /// The file or class that starts in place of the submission, by language.
+    pub drivers: BTreeMap<String, String>,
+    /// Whether runs get the included files.
+    pub include_in_runs: bool,
 }
 
 /// Cases that earn points together.
@@ -88,7 +98,7 @@ impl From<&Version> for ProblemVersion {
     fn from(stored: &Version) -> ProblemVersion {
         let definition = &stored.definition;
         let (judging, arguments) = match &definition.judging {
-            Judging::HengComparison => ("comparison", Vec::new()),
+            Judging::HengComparison | Judging::CmsComparison => ("comparison", Vec::new()),
             Judging::IcpcComparison { arguments } => ("comparison", arguments.clone()),
             Judging::Checker(jury) => ("checker", jury.arguments.clone()),
             Judging::Interactor(jury) => ("interactor", jury.arguments.clone()),
@@ -103,6 +113,8 @@ impl From<&Version> for ProblemVersion {
             case_count: group.cases.len(),
             requires: group.requires.iter().filter_map(|index| Some(groups.get(*index)?.name.clone())).collect(),
         };
+        let drivers =
+            definition.included.iter().filter_map(|(language, files)| Some((language.clone(), files.driver.clone()?)));
         ProblemVersion {
             id: stored.id,
             problem_id: stored.problem_id.clone(),
@@ -132,6 +144,11 @@ impl From<&Version> for ProblemVersion {
             output_file: definition.named_files.output.clone(),
             max_score: (!groups.is_empty()).then(|| scoring::max_score(groups).into()),
             groups: groups.iter().map(group).collect(),
+            checker_points: definition.checker_points,
+            languages: definition.languages.iter().cloned().collect(),
+            included_files: definition.included_files().map(|(path, _)| path).collect(),
+            drivers: drivers.collect(),
+            include_in_runs: details.include_in_runs,
         }
     }
 }

@@ -3,7 +3,7 @@
 use judge_relay_protocol::job::{Feature, Features};
 use judge_relay_protocol::problem::{Definition, request};
 use judge_relay_store::controller;
-use judge_relay_store::problems::upload;
+use judge_relay_store::problems::upload::Replicas;
 
 use super::upload::{invalid, older_replicas};
 use crate::languages::LanguageNames;
@@ -16,8 +16,7 @@ const SOURCE_ROOM_MIN: usize = 16 * 1024;
 pub struct Support {
     /// `None` until a replica has reached the judge.
     judge: Option<Features>,
-    /// The hosts of the replicas that send only heng's request.
-    older_replicas: Vec<String>,
+    replicas: Replicas,
 }
 
 impl Support {
@@ -28,27 +27,24 @@ impl Support {
             // Older replicas record only this.
             None => session.store(controller::knows_icpc_rules(pool)).await?.map(without_jobs),
         };
-        let older_replicas =
-            session.store(async { upload::older_replicas(&mut *pool.get().await?, true).await }).await?;
-        Ok(Support { judge, older_replicas })
+        let replicas = session.store(async { Replicas::read(&mut *pool.get().await?).await }).await?;
+        Ok(Support { judge, replicas })
     }
 
-    /// The features that the judge and all replicas have, if that is known.
-    pub fn features(&self) -> Option<Features> {
-        if self.older_replicas.is_empty() {
-            return self.judge.clone();
-        }
-        Some(without_jobs(self.judge.as_ref().is_none_or(|judge| judge.has(Feature::Icpc))))
+    /// The features that the judge and all replicas have. A judge that has not answered yet counts as having all, so
+    /// that an early upload means the same as a later one.
+    pub fn features(&self) -> Features {
+        self.replicas.common(self.judge.clone().unwrap_or_else(Features::all))
     }
 
     pub fn has_jobs(&self) -> bool {
-        self.features().is_some_and(|features| features.has(Feature::Jobs))
+        self.judge.is_some() && self.features().has(Feature::Jobs)
     }
 
     /// Refuses a problem that cannot be judged by its rules. Returns a warning if that is not known yet.
     pub fn check(&self, definition: &Definition) -> Outcome<Option<String>> {
-        if !self.older_replicas.is_empty() && upload::feature_of_jobs(definition).is_some() {
-            return Err(older_replicas(&self.older_replicas, upload::feature_of_jobs(definition)));
+        if let Some((hosts, feature)) = self.replicas.lacking_for(definition) {
+            return Err(older_replicas(&hosts, Some(feature)));
         }
         let room = request::source_room(definition);
         if !self.has_jobs() && room < SOURCE_ROOM_MIN {
@@ -68,6 +64,10 @@ impl Support {
             Feature::Icpc => "choose heng's stricter comparison with the option comparison=heng",
             Feature::Testlib => "give either the option checker or the option interactor, with convention=heng",
             Feature::Scores => "drop the points with the option points=none",
+            Feature::CheckerPoints => "use a checker that gives no points",
+            Feature::IncludedFiles => "remove the included files",
+            Feature::Languages => "allow any language with the option languages=all",
+            Feature::Cms => "take the files as plain pairs with the option layout=pairs",
             Feature::Jobs | Feature::NamedFiles => "remove the names of files from the settings",
         };
         Err(invalid(format!(
@@ -77,11 +77,14 @@ impl Support {
     }
 }
 
-/// A warning for each time factor whose language the judge does not offer.
+/// A warning for each language of the problem or its time factors that the judge does not offer.
 pub async fn unknown_languages(session: Session<'_>, definition: &Definition) -> Outcome<Vec<String>> {
     let names = session.store(LanguageNames::read(session.pool)).await?;
     let warning = |name: &String| Some(format!("the option time_factors names {name}, which {}", names.flaw(name)?));
-    Ok(definition.time_percent.keys().filter_map(warning).collect())
+    let unoffered = |name: &String| Some(format!("the problem takes {name}, which {}", names.flaw(name)?));
+    // PyPy comes with Python unasked.
+    let taken = definition.languages.iter().filter(|name| *name != "pypy" || !definition.takes("python"));
+    Ok(definition.time_percent.keys().filter_map(warning).chain(taken.filter_map(unoffered)).collect())
 }
 
 fn without_jobs(has_icpc: bool) -> Features {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use judge_relay_package::Input;
-use judge_relay_package::{Bounds, Error as PackageError, Package, PackageFile};
+use judge_relay_package::{Bounds, Destination, Error as PackageError, Package, PackageFile};
 use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::UploadOptions;
 use judge_relay_protocol::problem::difference::Change;
@@ -112,16 +112,16 @@ impl Upload {
         let Upload { problem_id, options, is_dry_run } = self;
         let bounds = Bounds { packed_bytes: bytes_max, unpacked_bytes: bytes_max.saturating_mul(UNPACKED_FACTOR) };
         let support = Support::read(session).await?;
-        let features = support.features();
+        let previous = report::current(session, &problem_id).await?;
+        let current = previous.clone().map(|version| (version.definition, version.details));
+        let destination = Destination { features: support.features(), current };
         let (package, _slot) =
-            on_thread(move || Ok((judge_relay_package::read(input, &options, &bounds, features.as_ref()), slot)))
-                .await?;
+            on_thread(move || Ok((judge_relay_package::read(input, &options, &bounds, &destination), slot))).await?;
         let package = Arc::new(package.map_err(unreadable)?);
         let definition = &package.definition;
         let mut warnings = package.warnings.clone();
         warnings.extend(support.check(definition)?);
         warnings.extend(support::unknown_languages(session, definition).await?);
-        let previous = report::current(session, &problem_id).await?;
         let mut changes = Vec::new();
         if let Some(previous) = previous.as_ref().filter(|previous| !previous.has_content(definition, &package.details))
         {
@@ -155,7 +155,7 @@ pub async fn add_version(session: Session<'_>, new: NewVersion<'_>) -> Outcome<(
     match session.store(upload::add_version(session.pool, new)).await? {
         Addition::Added(version) => Ok((version, true)),
         Addition::Unchanged(version) => Ok((version, false)),
-        Addition::OlderReplicas(hosts) => Err(older_replicas(&hosts, upload::feature_of_jobs(new.definition))),
+        Addition::OlderReplicas(hosts, feature) => Err(older_replicas(&hosts, feature)),
         Addition::Overtaken => {
             Err(OperationError::NotNow("the problem was changed in the meantime; look at it and try again".to_owned()))
         }

@@ -15,7 +15,7 @@ pub use self::answer::{Run, RunState};
 pub use self::body::{RunInput, StartRun};
 use crate::command::Input;
 use crate::languages::LanguageNames;
-use crate::submissions::short_form::no_problem;
+use crate::submissions::short_form::{no_problem, other_language};
 use crate::{InvalidField, OperationError, Outcome, Session};
 
 /// The limits without a problem.
@@ -70,6 +70,14 @@ async fn problem_of(session: Session<'_>, command: &StartRun) -> Outcome<Option<
     let Some(problem_id) = &command.problem_id else { return Ok(None) };
     let current = async { problems::numbered(&mut *session.pool.get().await?, session.tenant, problem_id, None).await };
     let Version { id, definition, details, .. } = session.store(current).await?.ok_or_else(|| vec![no_problem("$")])?;
+    if !definition.takes(&command.language) {
+        return Err(vec![other_language("$", &Vec::from_iter(definition.languages).join(", "))].into());
+    }
+    if definition.included_for(&command.language).is_some() && !details.include_in_runs {
+        let rule = "names a problem with included files, which a run could print; submit instead, or upload the \
+                    problem with the option include_in_runs";
+        return Err(vec![InvalidField::new("$.problem_id", rule)].into());
+    }
     if command.cases.is_none() && details.samples.is_empty() {
         let rule = "must name a problem with samples; upload it with the option samples, or give your own input";
         return Err(vec![InvalidField::new("$.problem_id", rule)].into());

@@ -7,6 +7,7 @@ use judge_relay_protocol::job::SOURCE_BYTES_MAX;
 use judge_relay_protocol::problem::stored::{
     LANGUAGE_CHARACTERS_MAX, LanguageOptions, OPTIONS_BYTES_MAX, StoredRequest,
 };
+use judge_relay_store::problems::languages;
 use serde_json::Value;
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
@@ -88,6 +89,11 @@ pub(crate) fn options(raw: &RawValue) -> Result<LanguageOptions, &'static str> {
 pub fn no_problem(path: &str) -> InvalidField {
     let rule = "must name an uploaded problem of this tenant; upload it with `judge-relay problems upload`";
     InvalidField::new(format!("{path}.problem_id"), rule)
+}
+
+/// The refusal for a language that is not in the problem's list.
+pub fn other_language(path: &str, list: &str) -> InvalidField {
+    InvalidField::new(format!("{path}.language"), languages::rule(list))
 }
 
 /// The refusal for a source that does not fit into the request of its problem.

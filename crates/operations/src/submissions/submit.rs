@@ -36,6 +36,7 @@ pub async fn submit(session: Session<'_>, new: &NewSubmission) -> Outcome<Receip
             refuse(format!("key {key} belongs to submission {id}, which has different content"))
         }
         Some(Submitted::NoProblem) => invalid(short_form::no_problem("$")),
+        Some(Submitted::OtherLanguage { languages }) => invalid(short_form::other_language("$", languages)),
         Some(Submitted::SourceTooLarge { room, bytes }) => invalid(short_form::too_large("$", *room, *bytes)),
         Some(Submitted::NoLane) | None => refuse(format!("lane {} was deleted just now", new.lane)),
     }

@@ -1,7 +1,7 @@
 //! Writes a stored version as a zip, and reads that zip again. No other layout can say all that a definition says.
 //!
-//! The zip has `judge-relay.json`, the cases as `cases/1.in` and so on, and the programs. The hashes in the settings
-//! are not used, so files may be edited. Such zips must open in every later version.
+//! The zip has `judge-relay.json`, the cases as `cases/1.in` and so on, the programs and `include/`. The hashes in the
+//! settings are not used, so files may be edited. Such zips must open in every later version.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -10,17 +10,17 @@ use std::io::Write;
 use flate2::Compression;
 use judge_relay_protocol::problem::stored::{LANGUAGE_CHARACTERS_MAX, OPTIONS_BYTES_MAX};
 use judge_relay_protocol::problem::{
-    AfterInteractor, Definition, Details, FileHash, Judging, JuryProgram, Program, Solution, case_files,
+    AfterInteractor, Definition, Details, FileHash, Judging, JuryProgram, Program, Solution, UploadOptions, case_files,
 };
 use serde::{Deserialize, Serialize};
 
 use crate::draft::{Case, DEFAULT_TIME_MS, Defaults, Draft, Stated};
 use crate::flat_zip::Packer;
 use crate::judging::{After, Jury, Way};
-use crate::programs::Source;
+use crate::programs::{Source, extension_of};
 use crate::solutions::Candidate;
-use crate::tree::{Tree, unreadable};
-use crate::{Error, Input, check_case_count, refuse, some_of};
+use crate::tree::{Tree, split_extension, unreadable};
+use crate::{Error, Input, check_case_count, included, languages, refuse, some_of};
 
 pub const SETTINGS: &str = "judge-relay.json";
 const SETTINGS_BYTES_MAX: usize = 4 << 20;
@@ -48,14 +48,16 @@ pub fn write_zip(
     for name in (0..definition.cases.len()).flat_map(|index| <[String; 2]>::from(case_files(index))) {
         packer.add(&name, data.reader(&name)?, &format!("cases/{name}"))?;
     }
-    for (path, program) in programs(definition) {
-        let source = sources.get(&program.source).ok_or_else(|| unreadable(&path, "it is not stored"))?;
+    let programs = programs(definition).into_iter().map(|(path, program)| (path, program.source));
+    let included = definition.included_files().map(|(path, hash)| (format!("{}{path}", included::FOLDER), hash));
+    for (path, hash) in programs.chain(included) {
+        let source = sources.get(&hash).ok_or_else(|| unreadable(&path, "it is not stored"))?;
         packer.add(&path, source.as_slice(), &path)?;
     }
     Ok(packer.finish()?.flush()?)
 }
 
-pub fn read(tree: &Tree) -> Result<Draft, Error> {
+pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
     let Settings { definition, details } = match serde_json::from_str(&tree.text(SETTINGS, SETTINGS_BYTES_MAX)?) {
         Ok(settings) => settings,
         Err(error) => refuse!("{SETTINGS} cannot be read: {:.300}", error.to_string()),
@@ -68,7 +70,8 @@ pub fn read(tree: &Tree) -> Result<Draft, Error> {
     };
     let cases: Vec<Case> = definition.cases.iter().enumerate().map(case).collect();
     let listed: BTreeSet<&str> = cases.iter().map(|case| &*case.input).collect();
-    let unlisted = some_of(tree.below("").filter(|path| path.ends_with(".in") && !listed.contains(path)));
+    let inputs = tree.below("").filter(|path| path.ends_with(".in") && !path.starts_with(included::FOLDER));
+    let unlisted = some_of(inputs.filter(|path| !listed.contains(path)));
     if !unlisted.is_empty() {
         refuse!("{SETTINGS} lacks {unlisted}; number new files on in cases/, and add names to definition.cases");
     }
@@ -97,18 +100,50 @@ pub fn read(tree: &Tree) -> Result<Draft, Error> {
             other => other.jury_program().map(|jury| jury.arguments.clone()).unwrap_or_default(),
         },
         solutions: labelled.chain(definition.skipped_solutions.iter().cloned().map(Candidate::Skipped)).collect(),
+        included: included_files(tree, &definition, options)?,
+        include_in_runs: details.include_in_runs,
+        has_samples_first: details.has_samples_first,
+        checker_points: definition.checker_points,
+        languages: definition.languages,
+        defines_eval: definition.defines_eval,
         named_files: definition.named_files,
         groups: definition.groups,
         is_open: details.is_open,
-        keeps_bytes: true,
+        is_download: true,
         omits_online_judge: !details.online_judge,
         pinned_layout: None,
     })
 }
 
+fn included_files(
+    tree: &Tree,
+    definition: &Definition,
+    options: &UploadOptions,
+) -> Result<included::ByLanguage, Error> {
+    let mut all = included::ByLanguage::new();
+    for (language, stored) in &definition.included {
+        let mut files = stored.map(|name, _| {
+            let path = format!("{}{language}/{name}", included::FOLDER);
+            tree.find(&path).unwrap_or(path)
+        });
+        if let Some((name, stem)) = files.submission.as_mut().zip(options.submission_name.as_ref()) {
+            *name = format!("{stem}.{}", split_extension(name).1);
+        }
+        all.insert(language.clone(), files);
+    }
+    let listed: BTreeSet<&str> = all.values().flat_map(|one| one.files.values()).map(String::as_str).collect();
+    let unlisted = some_of(tree.below(included::FOLDER).filter(|path| !listed.contains(path)));
+    if !unlisted.is_empty() {
+        refuse!("{SETTINGS} lacks {unlisted}; add new files to definition.included, with any hash");
+    }
+    Ok(all)
+}
+
 /// Checks what the other layouts cannot get wrong.
 fn check(definition: &Definition) -> Result<(), Error> {
     check_case_count(definition.cases.len())?;
+    languages::check_names(definition.languages.iter().map(String::as_str))?;
+    languages::check_names(definition.included.keys().map(String::as_str))?;
     if definition.cases.iter().any(|name| name.len() > NAME_BYTES_MAX || name.contains(char::is_control)) {
         refuse!("{SETTINGS}: the name of a case may have {NAME_BYTES_MAX} bytes, and no control character");
     }
@@ -136,6 +171,7 @@ fn way(definition: &Definition) -> Way {
     };
     match &definition.judging {
         Judging::HengComparison => Way::HengComparison,
+        Judging::CmsComparison => Way::CmsComparison,
         Judging::IcpcComparison { .. } => Way::IcpcComparison,
         Judging::Checker(checker) => Way::Checker(jury("checker", checker)),
         Judging::Interactor(interactor) => Way::Interactor(jury("interactor", interactor), after),
@@ -155,12 +191,6 @@ fn solution_source(index: usize, solution: &Solution) -> Source {
 }
 
 fn source(stem: &str, program: &Program) -> Source {
-    let extension = match program.language.as_str() {
-        language @ ("c" | "cpp" | "go" | "java") => language,
-        "python" | "pypy" => "py",
-        "javascript" => "js",
-        "rust" => "rs",
-        _ => "txt",
-    };
+    let extension = extension_of(&program.language);
     Source { path: format!("{stem}.{extension}"), stored: Some(program.clone()) }
 }

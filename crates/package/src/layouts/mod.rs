@@ -1,5 +1,6 @@
 //! Finds the layout of the files and the problem's folder, and calls the reader of that layout.
 
+mod cms;
 pub mod download;
 mod hydro;
 mod icpc;
@@ -10,53 +11,89 @@ mod unread;
 use std::collections::BTreeSet;
 
 use judge_relay_protocol::job::Feature;
-use judge_relay_protocol::problem::Layout;
+use judge_relay_protocol::problem::{Layout, UploadOptions};
 
 use crate::draft::Draft;
 use crate::tree::{PACKAGE_FILES, Tree, common_folder, split_folder};
-use crate::{Context, Error, refuse, some_of};
+use crate::{Context, Error, Package, complete, refuse, some_of};
 
-/// Returns the problem's own folder, and what its files say.
-pub fn read(all: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<(Tree, Draft), Error> {
+pub fn read(all: &Tree, context: Context<'_>) -> Result<Package, Error> {
     let options = context.options;
     if options.layout != Some(Layout::Pairs)
         && let Some(folder) = only(folders_with(all, |name, _| name == download::SETTINGS))?
     {
         let tree = all.within(folder);
-        return download::read(&tree).map(|draft| (tree, draft));
+        return complete(&tree, download::read(&tree, options)?, context, Vec::new());
     }
-    let plain = all.within(common_folder(all.below("")));
-    // Version 0.2.0 read such files as pairs. Whoever gave it the rules as options still gets the same definition.
-    let was_pairs = icpc_settings(all).is_empty() && !plain.is_icpc_package() && pairs::has_usual_names(&plain);
-    let states_rules = options.time_limit_ms.is_some() || options.states_judging();
-    let mut layout = options.layout.unwrap_or_else(|| detect(all));
-    let lacks_rules = layout == Layout::Icpc && context.lacks(Feature::Icpc);
-    if options.layout.is_none() && layout != Layout::Pairs && was_pairs && (states_rules || lacks_rules) {
-        let cause = if states_rules { "options state the time limit or the judging" } else { "judge lacks its rules" };
-        warnings.push(format!(
+    let layout = options.layout.unwrap_or_else(|| detect(all));
+    if options.layout.is_none() && layout != Layout::Pairs && is_also_pairs(all) {
+        return read_package_or_pairs(all, layout, context);
+    }
+    read_as(all, layout, context)
+}
+
+/// Earlier releases read such a package as pairs if options stated its rules. Uploads that rely on that keep working.
+fn read_package_or_pairs(all: &Tree, layout: Layout, context: Context<'_>) -> Result<Package, Error> {
+    let as_pairs = |cause: &str| {
+        let mut package = read_as(all, Layout::Pairs, context)?;
+        let warning = format!(
             "the files have the layout {layout}, but are read as plain pairs, because the {cause}; choose with the \
              option layout={layout} or layout=pairs"
-        ));
-        layout = Layout::Pairs;
+        );
+        package.warnings.insert(0, warning);
+        Ok(package)
+    };
+    if layout == Layout::Icpc && context.lacks(Feature::Icpc) {
+        return as_pairs("judge lacks its rules");
     }
+    if !states_rules(context.options) {
+        return read_as(all, layout, context);
+    }
+    if context.destination.has_pairs() {
+        return as_pairs("problem is stored as pairs, and options state the time limit or the judging");
+    }
+    match read_as(all, layout, context) {
+        Ok(package) if context.destination.features.missing_for(&package.definition).is_some() => {
+            as_pairs("judge lacks its rules").or(Ok(package))
+        }
+        Err(Error::Refused(why)) => as_pairs(&format!("package would be refused ({why})")).or(Err(Error::Refused(why))),
+        other => other,
+    }
+}
+
+fn is_also_pairs(all: &Tree) -> bool {
+    let plain = all.within(common_folder(all.below("")));
+    icpc_settings(all).is_empty() && !plain.is_icpc_package() && pairs::has_usual_names(&plain)
+}
+
+fn states_rules(options: &UploadOptions) -> bool {
+    options.time_limit_ms.is_some() || options.states_judging()
+}
+
+fn read_as(all: &Tree, layout: Layout, context: Context<'_>) -> Result<Package, Error> {
+    let options = context.options;
     let Some(folder) = only(folders_of(all, layout))? else {
         refuse!("the files do not have the layout {layout}; add its file of settings, or leave out the option layout")
     };
     let tree = all.within(folder);
+    let mut warnings = Vec::new();
     let mut draft = match layout {
         Layout::Pairs => {
-            let is_meant = options.layout.is_some() || (was_pairs && states_rules);
-            unread::report(unread::beside_pairs(&tree, options), is_meant, warnings)?;
-            return pairs::read(&tree, options, warnings).map(|draft| (tree, draft));
+            let is_meant = options.layout.is_some() || (is_also_pairs(all) && states_rules(options));
+            let draft = pairs::read(&tree, is_meant, context, &mut warnings)?;
+            return complete(&tree, draft, context, warnings);
         }
-        Layout::Icpc => icpc::read(&tree, context, warnings)?,
+        Layout::Icpc => icpc::read(&tree, context, &mut warnings)?,
         Layout::Polygon => polygon::read(&tree, options)?,
-        Layout::Hydro => Draft { name: hydro::title(all, folder), ..hydro::read(&tree, context, warnings)? },
+        Layout::Hydro => Draft { name: hydro::title(all, folder), ..hydro::read(&tree, context, &mut warnings)? },
+        Layout::Cms => cms::read(&tree, options, &mut warnings)?,
     };
-    let is_meant = options.states_judging() || (layout == Layout::Icpc && states_rules);
-    unread::report(unread::in_package(&tree, &draft, options), is_meant, warnings)?;
-    draft.pinned_layout = was_pairs.then_some(layout);
-    Ok((tree, draft))
+    let is_meant = options.states_judging() || (layout == Layout::Icpc && states_rules(options));
+    let findings = unread::in_package(&tree, layout, &draft, options, &mut warnings);
+    unread::report(findings, is_meant, &mut warnings)?;
+    warnings.extend(unread::cases(all, folder, layout, &draft));
+    draft.pinned_layout = is_also_pairs(all).then_some(layout);
+    complete(&tree, draft, context, warnings)
 }
 
 fn detect(all: &Tree) -> Layout {
@@ -66,7 +103,7 @@ fn detect(all: &Tree) -> Layout {
     if icpc_settings(all).iter().any(has_cases) {
         return Layout::Icpc;
     }
-    let mut layouts = [Layout::Polygon, Layout::Hydro, Layout::Icpc].into_iter();
+    let mut layouts = [Layout::Polygon, Layout::Hydro, Layout::Icpc, Layout::Cms].into_iter();
     layouts.find(|layout| !folders_of(all, *layout).is_empty()).unwrap_or(Layout::Pairs)
 }
 
@@ -77,6 +114,7 @@ fn folders_of(all: &Tree, layout: Layout) -> BTreeSet<&str> {
         Layout::Polygon => {
             folders_with(all, |name, path| name == polygon::SETTINGS && all.head(path).contains("<judging"))
         }
+        Layout::Cms => folders_with(all, |name, _| name == cms::SETTINGS),
         Layout::Hydro => folders_with(all, |name, path| hydro::is_marker(all, name, path)),
         Layout::Icpc => Some(icpc_settings(all)).filter(|found| !found.is_empty()).unwrap_or_else(|| bare_icpc(all)),
     }

@@ -6,8 +6,10 @@ use judge_relay_protocol::problem::{Policy, UploadOptions};
 
 use super::unread;
 use crate::draft::{Case, Defaults, Draft};
+use crate::judging::{Jury, Way};
+use crate::programs::Source;
 use crate::tree::{Tree, common_folder, split_extension, split_folder};
-use crate::{Error, programs, refuse, solutions, some_of};
+use crate::{Context, Error, included, programs, refuse, solutions, some_of};
 
 /// Words in the path of an input, and what stands for them in the path of its answer.
 const WORDS: [(&str, &str); 8] = [
@@ -22,7 +24,20 @@ const WORDS: [(&str, &str); 8] = [
 ];
 const ANSWER_EXTENSIONS: [&str; 4] = ["a", "ans", "out", "sol"];
 
-pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) -> Result<Draft, Error> {
+/// `is_meant` says that the uploader asks for pairs, whatever else the files have.
+pub fn read(tree: &Tree, is_meant: bool, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
+    let mut options: UploadOptions = context.options.clone();
+    let mut way = Way::default();
+    if let Some(path) = unread::lone_checker(tree, context) {
+        warnings.push(format!("{path} is used as the checker; to ignore it, give the option comparison"));
+        way = Way::Checker(Jury { source: Source::at(path), convention: None });
+        options.checker = Some(path.to_owned());
+    }
+    let options = &options;
+    if !context.destination.has_pairs() {
+        unread::check_interactor(tree, options)?;
+    }
+    unread::report(unread::beside_pairs(tree, options), is_meant, warnings)?;
     tree.check_links(|_| true)?;
     let cases = find(tree)?;
     let used: BTreeSet<&str> =
@@ -35,12 +50,26 @@ pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) ->
     if !unused.is_empty() {
         warnings.push(format!("these files are not used: {unused}; limits and a checker are given as options"));
     }
-    let defaults = Defaults { policy: Policy::All, ..Defaults::default() };
-    Ok(Draft { cases, defaults, solutions: solutions::in_folders(tree)?, ..Draft::default() })
+    if paths(tree).any(|path| path.starts_with(included::FOLDER) && !is_of_program(path)) {
+        let warning = "submissions get only the files in include/default/ and in folders such as include/python/";
+        warnings.push(warning.to_owned());
+    }
+    let mut draft = Draft {
+        cases,
+        defaults: Defaults { policy: Policy::All, ..Defaults::default() },
+        way,
+        solutions: solutions::in_folders(tree)?,
+        included: included::in_folder(tree, included::is_for_built_in_language, options, warnings)?,
+        include_in_runs: true,
+        has_samples_first: true,
+        ..Draft::default()
+    };
+    draft.sort_samples(context)?;
+    Ok(draft)
 }
 
 pub fn paths(tree: &Tree) -> impl Iterator<Item = &str> {
-    tree.below("").filter(|path| !path.starts_with(solutions::FOLDER))
+    tree.below("").filter(|path| !path.starts_with(solutions::FOLDER) && !included::is_for_built_in_language(path))
 }
 
 /// Whether there are `.in` files, and each has either its `.out` or its `.ans`.
@@ -49,13 +78,13 @@ pub fn has_usual_names(tree: &Tree) -> bool {
     inputs.peek().is_some() && inputs.all(|input| usual_answers(tree, input).len() == 1)
 }
 
-/// The cases, in natural order. Other names than the usual ones count only if no case has those.
+/// The cases, in natural order.
 pub fn find(tree: &Tree) -> Result<Vec<Case>, Error> {
     let is_usual = paths(tree).any(|path| !usual_answers(tree, path).is_empty());
     let mut cases = Vec::new();
     let mut others = Vec::new();
     for input in paths(tree) {
-        let answers = if is_usual { usual_answers(tree, input) } else { other_answers(tree, input) };
+        let answers = if is_usual { answers_beside_usual(tree, input) } else { other_answers(tree, input) };
         let name = input.strip_suffix(".in").or(input.strip_suffix(".txt")).unwrap_or(input).to_owned();
         match &answers[..] {
             [] => others.push(input),
@@ -92,6 +121,27 @@ pub fn find(tree: &Tree) -> Result<Vec<Case>, Error> {
 
 pub fn is_sample(name: &str) -> bool {
     name.to_lowercase().split('/').any(|part| part.starts_with("sample"))
+}
+
+pub fn has_answer(tree: &Tree, input: &str) -> bool {
+    !answers_beside_usual(tree, input).is_empty()
+}
+
+/// Beside cases with the usual names, others must be numbered and unmistakable. `input.txt` may be a scratch file, and
+/// `brute2` with `brute2.out` a program.
+fn answers_beside_usual(tree: &Tree, input: &str) -> Vec<String> {
+    let usual = usual_answers(tree, input);
+    let name = split_folder(input).1;
+    let is_numbered = name.contains(|c: char| c.is_ascii_digit());
+    if !usual.is_empty() || !is_numbered || ANSWER_EXTENSIONS.contains(&split_extension(name).1) {
+        return usual;
+    }
+    let is_named_as_input = with_answer_words(input) != input || name.bytes().all(|byte| byte.is_ascii_digit());
+    let is_taken = |answer: &String| usual_answers(tree, &format!("{}.in", split_extension(answer).0)).contains(answer);
+    match &other_answers(tree, input)[..] {
+        [answer] if is_named_as_input && !is_taken(answer) => vec![answer.clone()],
+        _ => Vec::new(),
+    }
 }
 
 fn usual_answers(tree: &Tree, input: &str) -> Vec<String> {

@@ -1,7 +1,7 @@
 //! Packages of Polygon, which `problem.xml` describes.
 
 use judge_relay_protocol::problem::scoring::{GroupRule, Points};
-use judge_relay_protocol::problem::{Convention, Label, NamedFiles, UploadOptions};
+use judge_relay_protocol::problem::{CheckerPoints, Convention, Label, NamedFiles, UploadOptions};
 
 use crate::draft::{Case, Draft, Stated};
 use crate::groups::{self, StatedGroup, Worth};
@@ -33,9 +33,12 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
     let way = way(tree, &problem, options)?;
     let cases = cases(tree, testset)?;
     let groups = groups::flatten(stated_groups(testset)?, &cases)?;
-    if !groups.is_empty() {
-        way.check_gives_no_points(tree, options)?;
-    }
+    let has_points =
+        !groups.is_empty() || testset.all("tests/test").iter().any(|test| test.attribute("points").is_some());
+    let checker_points = match judging.attribute("treat-points-from-checker-as-percent") {
+        Some("true") => Some(CheckerPoints::Percent),
+        _ => has_points.then_some(CheckerPoints::Points),
+    };
     let limit = |name: &str, unit: f64| {
         let number = testset.text(name).parse::<f64>().ok().map(|number| number / unit);
         Some(Stated::number(format!("{SETTINGS}: {name}, once converted,"), number))
@@ -51,6 +54,7 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
         way,
         named_files: NamedFiles { input: file("input-file", "stdin"), output: file("output-file", "stdout") },
         groups,
+        checker_points,
         solutions: problem.all("assets/solutions/solution").into_iter().filter_map(|one| solution(tree, one)).collect(),
         ..Draft::default()
     })

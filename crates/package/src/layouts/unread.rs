@@ -1,14 +1,22 @@
 //! Finds files that would change the judging and that no reader takes, so that they are not lost unnoticed.
 
-use judge_relay_protocol::problem::UploadOptions;
+use std::collections::BTreeSet;
+
+use judge_relay_protocol::job::Feature;
+use judge_relay_protocol::problem::{Convention, Layout, UploadOptions};
 
 use super::pairs;
 use crate::draft::Draft;
 use crate::tree::{Tree, split_extension, split_folder};
-use crate::{Error, programs, refuse};
+use crate::{Context, Error, included, programs, refuse, some_of};
 
 const FINDINGS_MAX: usize = 5;
 const AS_PAIRS: &str = "; to take the files as plain pairs, give the option layout=pairs, and the rules as options";
+/// How the folders begin in which a package keeps what looks like cases or checkers, but judges no submission.
+const SKIPPED_FOLDERS: &str = "additional_file/ answer_validators/ att/ attachments/ data/bad/ data/invalid_ \
+                               data/valid_ files/tests/ generators/ include/ input_format_validators/ \
+                               input_validators/ output_validators/ problem_statement/ sol/ solution statement \
+                               submissions/";
 
 /// Refuses the upload for the first finding, or only warns if the options show that the uploader means it.
 pub fn report(findings: Vec<String>, is_meant: bool, warnings: &mut Vec<String>) -> Result<(), Error> {
@@ -28,10 +36,117 @@ pub fn beside_pairs(tree: &Tree, options: &UploadOptions) -> Vec<String> {
     settings.chain(programs).take(FINDINGS_MAX).map(|finding| finding + advice).collect()
 }
 
-pub fn in_package(tree: &Tree, draft: &Draft, options: &UploadOptions) -> Vec<String> {
+/// Refuses an interactor beside an unused checker. Such an interactor often only records, and so accepts every program.
+pub fn check_interactor(tree: &Tree, options: &UploadOptions) -> Result<(), Error> {
+    let is_decided =
+        options.layout.is_some() || options.checker.is_some() || options.ignore_interactor_file == Some(true);
+    if is_decided || options.interactor.is_none() || options.convention == Some(Convention::Icpc) {
+        return Ok(());
+    }
+    match pairs::paths(tree).find(|path| is_checker(tree, path) && !is_in_options(path, options)) {
+        Some(path) => {
+            refuse!("{}; if the interactor decides alone, give the option layout=pairs", unnamed_checker(path))
+        }
+        None => Ok(()),
+    }
+}
+
+/// The only checker beside pairs, if it uses testlib, and neither options nor settings say how to judge.
+pub fn lone_checker<'a>(tree: &'a Tree, context: Context<'_>) -> Option<&'a str> {
+    let options = context.options;
+    let is_decided = options.layout.is_some() || options.checker.is_some() || options.comparison.is_some();
+    let cannot_follow = options.ignore_interactor_file == Some(true)
+        || options.convention == Some(Convention::Icpc)
+        || (options.interactor.is_some() && context.lacks(Feature::Testlib));
+    if is_decided || cannot_follow || pairs::paths(tree).any(|path| settings_format(tree, path).is_some()) {
+        return None;
+    }
+    let checkers: Vec<&str> =
+        pairs::paths(tree).filter(|path| is_checker(tree, path) && !is_in_options(path, options)).collect();
+    let [checker] = checkers[..] else { return None };
+    let head = tree.head(checker);
+    let uses_testlib = head.contains("testlib.h") && !head.contains("registerInteraction(");
+    (uses_testlib && programs::language_of(checker) == Some("cpp")).then_some(checker)
+}
+
+/// Whether a source is a checker, by its name, its folder or its use of testlib.
+fn is_checker(tree: &Tree, path: &str) -> bool {
+    let lower = path.to_lowercase();
+    let is_named_so = split_extension(&lower).0.rsplit('/').take(2).any(is_name_of_checker);
+    programs::is_source(path) && (is_named_so || tree.head(path).contains("registerTestlibCmd("))
+}
+
+fn is_name_of_checker(stem: &str) -> bool {
+    matches!(stem, "check" | "checker" | "chk" | "spj") || stem.starts_with("spj_")
+}
+
+fn is_skipped(path: &str) -> bool {
+    SKIPPED_FOLDERS.split_whitespace().any(|start| path.starts_with(start)) && path.contains('/')
+}
+
+/// A warning of the pairs that a package does not use, also of those outside its `folder`.
+pub fn cases(all: &Tree, folder: &str, layout: Layout, draft: &Draft) -> Option<String> {
+    let used: BTreeSet<&str> = draft.cases.iter().map(|case| &*case.input).collect();
+    let is_known = |path: &str| {
+        // The draft has only one of the cases that several groups repeat.
+        let is_of_icpc =
+            layout == Layout::Icpc && (path.starts_with("data/sample/") || path.starts_with("data/secret/"));
+        used.contains(path) || is_skipped(path) || (is_of_icpc && path.ends_with(".in"))
+    };
+    let others = all.below("").filter(|path| !path.strip_prefix(folder).is_some_and(is_known) && !is_skipped(path));
+    let inputs = some_of(others.filter(|path| pairs::has_answer(all, path)));
+    (!inputs.is_empty()).then(|| format!("these files look like cases, but the package does not use them: {inputs}"))
+}
+
+/// The programs in a package that is judged without any. If it has settings, its own judge ignores those in subfolders
+/// too, so they only get a warning.
+fn unused_programs(
+    tree: &Tree,
+    layout: Layout,
+    draft: &Draft,
+    options: &UploadOptions,
+    warnings: &mut Vec<String>,
+) -> Vec<String> {
+    let has_settings = layout != Layout::Icpc || tree.has("problem.yaml");
+    let included: BTreeSet<&str> =
+        draft.included.values().flat_map(|one| one.files.values()).map(String::as_str).collect();
     let mut findings = Vec::new();
+    let mut ignored = Vec::new();
+    for path in
+        tree.below("").filter(|path| !is_skipped(path) && !included.contains(path) && !is_in_options(path, options))
+    {
+        let is_shell_script = || path.ends_with(".sh") || programs::is_script(tree, path, &["sh", "bash", "zsh"]);
+        let named = unused_program(path, options);
+        if path.starts_with("executables/compare") || path.starts_with("executables/run") {
+            findings.push(format!("{path} is a program for DOMjudge; move its source to output_validator/"));
+        } else if named.is_some() || is_checker(tree, path) {
+            let is_on_top = named.is_some() && !path.contains('/');
+            if has_settings && (!is_on_top || is_shell_script()) {
+                ignored.push(path);
+            } else {
+                findings.push(named.unwrap_or_else(|| unnamed_checker(path)));
+            }
+        }
+    }
+    if !ignored.is_empty() {
+        warnings.push(format!("the settings ask for no checker, so these are not used: {}", some_of(ignored)));
+    }
+    findings
+}
+
+pub fn in_package(
+    tree: &Tree,
+    layout: Layout,
+    draft: &Draft,
+    options: &UploadOptions,
+    warnings: &mut Vec<String>,
+) -> Vec<String> {
+    let mut findings = Vec::new();
+    if layout != Layout::Icpc && tree.below(included::FOLDER).any(included::is_for_built_in_language) {
+        warnings.push("include/ is not used, because only pairs and ICPC packages have that folder".to_owned());
+    }
     if draft.way.programs().is_empty() {
-        let unused = tree.below("").filter(|path| !path.contains('/')).filter_map(|path| unused_program(path, options));
+        let unused = unused_programs(tree, layout, draft, options, warnings).into_iter();
         findings.extend(unused.map(|finding| format!("{finding}; to ignore it, give the option comparison")));
         if !tree.has("problem.yaml") && tree.has_below("output_validators/") {
             let finding = "output_validators/ needs a problem.yaml; add one with `validation: custom`, \
@@ -85,13 +200,17 @@ fn unused_program(path: &str, options: &UploadOptions) -> Option<String> {
         return None;
     }
     match stem {
-        _ if matches!(stem, "check" | "checker" | "chk" | "spj") || stem.starts_with("spj_") => {
-            Some(format!("{path} looks like a checker, but the option checker does not name it"))
-        }
+        _ if is_name_of_checker(stem) => Some(unnamed_checker(path)),
         "interactor" | "interact" => {
             Some(format!("{path} looks like an interactor, but the option interactor does not name it"))
         }
-        "grader" | "implementer" | "manager" => Some(format!("{path} looks like a grader, which is not supported")),
+        "grader" | "implementer" | "manager" => {
+            Some(format!("{path} looks like a grader; a driver belongs into a folder such as include/cpp/"))
+        }
         _ => None,
     }
+}
+
+fn unnamed_checker(path: &str) -> String {
+    format!("{path} looks like a checker, but the option checker does not name it")
 }

@@ -25,12 +25,17 @@ const ENTRIES_MAX: usize = 20_000;
 const PATH_BYTES_MAX: usize = 400;
 const HEAD_BYTES: u64 = 16 << 10;
 
+/// A path that is not listed, and reads as an empty file.
+pub const EMPTY_FILE: &str = "/dev/null";
+
 /// A folder with one of these is an ICPC package.
 pub const PACKAGE_FILES: [&str; 2] = ["problem.yaml", "domjudge-problem.ini"];
 
 pub struct Tree {
     zip: Option<Rc<ZipArchive<FileReader>>>,
     files: BTreeMap<String, Content>,
+    /// The extensions that were not in lower case, by the path with [`Tree::top`].
+    extensions: Rc<BTreeMap<String, String>>,
     /// The folders above the problem, each with its `/`.
     pub top: String,
     /// Whether options may name other files of this machine.
@@ -41,7 +46,13 @@ impl Tree {
     pub fn open(input: Input) -> Result<Tree, Error> {
         let is_local = matches!(input, Input::Local(_));
         let (zip, listed) = listing::list(input)?;
-        let mut tree = Tree { zip: zip.map(Rc::new), files: BTreeMap::new(), top: String::new(), is_local };
+        let mut tree = Tree {
+            zip: zip.map(Rc::new),
+            files: BTreeMap::new(),
+            extensions: Rc::default(),
+            top: String::new(),
+            is_local,
+        };
         let (mut files, mut links) = (BTreeMap::new(), BTreeMap::new());
         for (name, entry) in listed {
             let Some(path) = clean(&name)? else { continue };
@@ -59,7 +70,11 @@ impl Tree {
             links.insert(path, target.nfc().collect());
         }
         for (path, content) in links::resolve(files, &links)? {
-            if tree.files.insert(with_plain_extension(&path), content).is_some() {
+            let plain = with_plain_extension(&path);
+            if plain != path {
+                Rc::make_mut(&mut tree.extensions).insert(plain.clone(), split_extension(&path).1.to_owned());
+            }
+            if tree.files.insert(plain, content).is_some() {
                 refuse!("{path} is there twice, with the extension in upper and in lower case; keep one");
             }
         }
@@ -71,7 +86,21 @@ impl Tree {
         let files =
             below(&self.files, folder).map(|(path, content)| (path[folder.len()..].to_owned(), content.clone()));
         let top = format!("{}{folder}", self.top);
-        Tree { zip: self.zip.clone(), files: files.collect(), top, is_local: self.is_local }
+        Tree {
+            zip: self.zip.clone(),
+            files: files.collect(),
+            extensions: Rc::clone(&self.extensions),
+            top,
+            is_local: self.is_local,
+        }
+    }
+
+    /// The path with its extension as the uploader wrote it.
+    pub fn spelling(&self, path: &str) -> String {
+        match self.extensions.get(&format!("{}{path}", self.top)) {
+            Some(extension) => format!("{}.{extension}", split_extension(path).0),
+            None => path.to_owned(),
+        }
     }
 
     /// Refuses the broken links among the paths that matter. Such a link may stand for a whole folder.
@@ -104,9 +133,14 @@ impl Tree {
         }
     }
 
+    /// The whole of a small file.
+    pub fn exact_bytes(&self, path: &str, bytes_max: usize) -> Result<Vec<u8>, Error> {
+        self.bytes(path, self.content(path)?, bytes_max)
+    }
+
     /// The whole of a small file in UTF-8, unconverted.
     pub fn exact_text(&self, path: &str, bytes_max: usize) -> Result<String, Error> {
-        String::from_utf8(self.bytes(path, self.content(path)?, bytes_max)?).map_err(|error| unreadable(path, error))
+        String::from_utf8(self.exact_bytes(path, bytes_max)?).map_err(|error| unreadable(path, error))
     }
 
     pub fn is_icpc_package(&self) -> bool {
@@ -152,6 +186,9 @@ impl Tree {
     }
 
     pub fn reader(&self, path: &str) -> Result<Box<dyn Read + '_>, Error> {
+        if path == EMPTY_FILE {
+            return Ok(Box::new(std::io::empty()));
+        }
         self.reader_of(path, self.content(path)?)
     }
 
@@ -210,6 +247,11 @@ pub fn split_folder(path: &str) -> (&str, &str) {
 /// The path without its extension, and the extension without its dot.
 pub fn split_extension(path: &str) -> (&str, &str) {
     path.rsplit_once('.').filter(|(_, extension)| !extension.contains('/')).unwrap_or((path, ""))
+}
+
+/// The name of a file without its folder and its extension.
+pub fn stem_of(path: &str) -> &str {
+    split_extension(split_folder(path).1).0
 }
 
 /// The deepest folder that holds all these paths.

@@ -36,6 +36,7 @@ pub fn build(
     };
     let check = match &definition.judging {
         Judging::HengComparison => Check::HengComparison,
+        Judging::CmsComparison => Check::CmsComparison,
         Judging::IcpcComparison { arguments } => Check::IcpcComparison { arguments: arguments.clone() },
         Judging::Checker(checker) => Check::Checker(jury(checker, JURY_MS)),
         Judging::Interactor(_) => match &definition.after_interactor {
@@ -49,11 +50,17 @@ pub fn build(
         let is_sample = details.samples.contains(&index);
         Case { name: name.clone(), input, answer: Some(answer), is_sample, is_public: is_sample || details.is_open }
     };
+    let included = definition.included_for(&submission.language);
+    let program = Program {
+        included: included.map(|included| Box::new(included.map(|_, hash| file(*hash)))),
+        defines_eval: definition.defines_eval,
+        ..submitted_program(submission, problem::Limits { time_ms, ..definition.limits }, details.online_judge)
+    };
     Job {
         id: envelope.id,
         origin: envelope.origin,
         callbacks: envelope.callbacks,
-        program: submitted_program(submission, problem::Limits { time_ms, ..definition.limits }, details.online_judge),
+        program,
         named_files: definition.named_files.clone(),
         interactor,
         check,
@@ -62,6 +69,7 @@ pub fn build(
         cases: definition.cases.iter().enumerate().map(case).collect(),
         policy: definition.policy,
         groups: definition.groups.clone(),
+        checker_points: definition.checker_points,
         explain: Explain::Failures,
     }
 }
@@ -73,6 +81,8 @@ pub fn submitted_program(submission: &StoredRequest, limits: problem::Limits, on
         options: submission.options.clone(),
         defaults: Defaults::Contest { online_judge },
         source: File::Text(submission.source.clone()),
+        included: None,
+        defines_eval: false,
         limits: Limits {
             cpu_ms: limits.time_ms.into(),
             memory_bytes: u64::from(limits.memory_mib) * MIB,
@@ -89,6 +99,8 @@ fn jury_program(jury: &problem::JuryProgram, source: File, cpu_ms: u32) -> JuryP
         options: jury.program.options.clone(),
         defaults: Defaults::Contest { online_judge: false },
         source,
+        included: None,
+        defines_eval: false,
         limits: Limits { cpu_ms: cpu_ms.into(), memory_bytes: 2048 * MIB, output_bytes: 64 * MIB },
         compiler_limits: COMPILER_LIMITS,
         message_bytes: COMPILER_MESSAGE_BYTES,

@@ -20,6 +20,14 @@ named_enum! {
         NamedFiles = "named_files",
         /// Groups of cases with points.
         Scores = "scores",
+        /// A checker or interactor gives a part of a case's points.
+        CheckerPoints = "checker_points",
+        /// Files beside the submission.
+        IncludedFiles = "included_files",
+        /// A problem takes only some languages.
+        Languages = "languages",
+        /// The comparison, the checkers and the macro of CMS.
+        Cms = "cms",
     }
 }
 
@@ -32,6 +40,10 @@ impl Feature {
             Feature::Testlib => "testlib's rules for checkers and interactors",
             Feature::NamedFiles => "named files for input and output",
             Feature::Scores => "scores",
+            Feature::CheckerPoints => "points from a checker",
+            Feature::IncludedFiles => "files beside the submission",
+            Feature::Languages => "a choice of languages",
+            Feature::Cms => "the rules of CMS",
         }
     }
 
@@ -43,6 +55,10 @@ impl Feature {
             Feature::Testlib => convention == Convention::Testlib || definition.after_interactor.is_some(),
             Feature::NamedFiles => !definition.named_files.is_empty(),
             Feature::Scores => !definition.groups.is_empty(),
+            Feature::CheckerPoints => definition.checker_points.is_some(),
+            Feature::IncludedFiles => !definition.included.is_empty(),
+            Feature::Languages => !definition.languages.is_empty(),
+            Feature::Cms => convention == Convention::Cms || definition.defines_eval,
         }
     }
 }

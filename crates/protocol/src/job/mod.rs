@@ -17,7 +17,7 @@ pub use self::build::{Envelope, build, submitted_program};
 pub use self::features::{FEATURES_HEADER, Feature, Features};
 use crate::problem::scoring::Group;
 use crate::problem::stored::LanguageOptions;
-use crate::problem::{Convention, NamedFiles, Policy};
+use crate::problem::{CheckerPoints, Convention, Included, NamedFiles, Policy};
 
 /// The route below the judger's prefix. `POST` takes a [`Job`], signed over its raw bytes, and answers 201.
 /// `DELETE /jobs/{id}` ends a job without a finish, and answers 204, also for an unknown id.
@@ -48,6 +48,8 @@ pub struct Job {
     pub policy: Policy,
     /// Empty for a pass-fail problem.
     pub groups: Vec<Group>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checker_points: Option<CheckerPoints>,
     pub explain: Explain,
 }
 
@@ -80,6 +82,12 @@ pub struct Program {
     pub options: LanguageOptions,
     pub defaults: Defaults,
     pub source: File,
+    /// The files beside the source.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub included: Option<Box<Included<File>>>,
+    /// Whether C and C++ get the macro `EVAL`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub defines_eval: bool,
     /// For one case.
     pub limits: Limits,
     pub compiler_limits: Limits,
@@ -134,6 +142,7 @@ pub enum Check {
     IcpcComparison {
         arguments: Vec<String>,
     },
+    CmsComparison,
     Checker(JuryProgram),
 }
 

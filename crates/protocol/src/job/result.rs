@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::named::named_enum;
+use crate::problem::credit::Credit;
 use crate::problem::scoring::Score;
 
 /// The most bytes of each text in the explanation of a submission's case.
@@ -66,6 +67,15 @@ pub struct CaseResult {
     pub limit: Option<ExceededLimit>,
     #[serde(rename = "extraMessage", skip_serializing_if = "String::is_empty")]
     pub message: String,
+    /// What the case earns although it is not accepted. Its message tells that too.
+    #[serde(skip)]
+    pub part: Credit,
+}
+
+impl CaseResult {
+    pub fn credit(&self) -> Credit {
+        if self.kind == Kind::Accepted { Credit::Whole } else { self.part }
+    }
 }
 
 #[derive(Clone, Serialize)]

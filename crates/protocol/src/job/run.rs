@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::result::EXPLANATIONS_MAX;
-use super::{Case, Check, Envelope, Explain, File, Job, build, submitted_program};
+use super::{Case, Check, Envelope, Explain, File, Job, Program, build, submitted_program};
 use crate::problem::request::COMPILE_MS;
 use crate::problem::stored::{LanguageOptions, StoredRequest};
 use crate::problem::{Definition, Details, FileHash, Limits, NamedFiles, Policy, case_files};
@@ -64,7 +64,7 @@ impl StoredRun {
             Some(RunProblem { version, definition, details }) => {
                 let whole = build(envelope, &definition, &details, &request, |hash| url(version, hash));
                 Job {
-                    program: submitted_program(&request, limits, details.online_judge),
+                    program: Program { limits: submitted_program(&request, limits, true).limits, ..whole.program },
                     cases: whole.cases.into_iter().filter(|case| case.is_sample).take(CASES_MAX).collect(),
                     policy: Policy::All,
                     groups: Vec::new(),
@@ -80,6 +80,7 @@ impl StoredRun {
                 named_files: NamedFiles::default(),
                 interactor: None,
                 check: Check::HengComparison,
+                checker_points: None,
                 data: None,
                 files: BTreeMap::new(),
                 cases: Vec::new(),

@@ -21,6 +21,12 @@ pub struct Details {
     pub is_time_limit_guessed: bool,
     /// How the package's format derives a time limit, if it does.
     pub time_rule: Option<TimeRule>,
+    /// Whether runs get the included files, which they can print.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub include_in_runs: bool,
+    /// Whether uploads of pairs put the samples before the other cases. The first version of an id decides that.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_samples_first: bool,
     /// The [`UploadOptions`](super::UploadOptions) that were given, by name. `None` if they are not known.
     pub options: Option<serde_json::Map<String, serde_json::Value>>,
 }

@@ -29,6 +29,13 @@ named_enum! {
         InputFile = "input_file",
         OutputFile = "output_file",
         OnlineJudge = "online_judge",
+        Eval = "eval",
+        Languages = "languages",
+        IncludedFile = "included_file",
+        SubmissionName = "submission_name",
+        Driver = "driver",
+        IncludeInRuns = "include_in_runs",
+        CheckerPoints = "checker_points",
         Open = "open",
         GroupPoints = "group_points",
         GroupRule = "group_rule",
@@ -62,7 +69,7 @@ named_enum! {
 #[schema(as = ProblemChange)]
 pub struct Change {
     pub subject: Subject,
-    /// Which case, group, language or solution.
+    /// Which case, group, language, file or solution.
     pub name: Option<String>,
     pub kind: Kind,
     /// A summary of the old value, for people. A changed file or list can have the same summary afterwards.
@@ -117,7 +124,7 @@ pub fn between(old: Side<'_>, new: Side<'_>) -> Vec<Change> {
             _ => Kind::Changed,
         };
         let summary = |fact: Option<&Fact>| fact.map(|fact| fact.summary.clone()).filter(|text| !text.is_empty());
-        let name = name.map(str::to_owned);
+        let name = name.clone();
         changes.push(Change { subject: *subject, name, kind, before: summary(before), after: summary(after) });
     }
     changes
@@ -132,10 +139,10 @@ struct Fact {
 
 /// All that a version says, by subject and name.
 #[derive(Default)]
-struct Facts<'a>(BTreeMap<(Subject, Option<&'a str>), Fact>);
+struct Facts(BTreeMap<(Subject, Option<String>), Fact>);
 
-impl<'a> Facts<'a> {
-    fn of(side: Side<'a>, other: Side<'_>) -> Facts<'a> {
+impl Facts {
+    fn of(side: Side<'_>, other: Side<'_>) -> Facts {
         // Every field is named, so that a new one cannot be forgotten.
         let Definition {
             limits: Limits { time_ms, memory_mib, output_mib },
@@ -146,12 +153,25 @@ impl<'a> Facts<'a> {
             named_files: NamedFiles { input, output },
             solutions,
             skipped_solutions,
+            checker_points,
+            languages,
+            defines_eval,
+            included: _,
             cases: _,
             data: _,
             groups: _,
         } = side.definition;
-        let Details { name, is_open, online_judge, is_time_limit_guessed, time_rule, samples: _, options: _ } =
-            side.details;
+        let Details {
+            name,
+            is_open,
+            online_judge,
+            is_time_limit_guessed,
+            time_rule,
+            include_in_runs,
+            has_samples_first: _,
+            samples: _,
+            options: _,
+        } = side.details;
         let mut facts = Facts::default();
         facts.value(Subject::TimeLimit, time_ms);
         facts.value(Subject::TimeLimitGuessed, is_time_limit_guessed);
@@ -160,6 +180,14 @@ impl<'a> Facts<'a> {
         facts.value(Subject::Policy, policy);
         facts.value(Subject::Open, is_open);
         facts.value(Subject::OnlineJudge, online_judge);
+        facts.value(Subject::Eval, defines_eval);
+        facts.value(Subject::IncludeInRuns, include_in_runs);
+        if let Some(expected) = checker_points {
+            facts.value(Subject::CheckerPoints, expected);
+        }
+        if !languages.is_empty() {
+            facts.value(Subject::Languages, Vec::from_iter(languages.clone()).join(", "));
+        }
         for (subject, text) in [(Subject::Name, name), (Subject::InputFile, input), (Subject::OutputFile, output)] {
             if let Some(text) = text {
                 facts.value(subject, text);
@@ -179,12 +207,16 @@ impl<'a> Facts<'a> {
         }
         facts.judging(judging, after_interactor.as_ref());
         facts.groups(side.definition, other.definition);
+        facts.included(side.definition);
         facts.cases(side, other);
         facts
     }
 
-    fn add(&mut self, subject: Subject, name: Option<&'a str>, summary: impl ToString, content: impl fmt::Debug) {
-        self.0.insert((subject, name), Fact { summary: summary.to_string(), content: format!("{content:?}") });
+    fn add(&mut self, subject: Subject, name: Option<&str>, summary: impl ToString, content: impl fmt::Debug) {
+        self.0.insert(
+            (subject, name.map(str::to_owned)),
+            Fact { summary: summary.to_string(), content: format!("{content:?}") },
+        );
     }
 
     fn value(&mut self, subject: Subject, value: impl ToString) {
@@ -194,6 +226,7 @@ impl<'a> Facts<'a> {
     fn judging(&mut self, judging: &Judging, after_interactor: Option<&AfterInteractor>) {
         match judging {
             Judging::HengComparison => self.value(Subject::Comparison, "heng"),
+            Judging::CmsComparison => self.value(Subject::Comparison, "cms"),
             Judging::IcpcComparison { arguments } => {
                 self.value(Subject::Comparison, format!("icpc {}", arguments.join(" ")).trim_end());
             }
@@ -212,8 +245,23 @@ impl<'a> Facts<'a> {
         self.add(subject, None, summary.trim_end(), jury);
     }
 
+    fn included(&mut self, definition: &Definition) {
+        for (language, included) in &definition.included {
+            for (path, hash) in &included.files {
+                let content = (hash, included.compiled.contains(path));
+                self.add(Subject::IncludedFile, Some(&format!("{language}/{path}")), "", content);
+            }
+            if let Some(name) = &included.submission {
+                self.add(Subject::SubmissionName, Some(language), name, included.includes_submission);
+            }
+            if let Some(driver) = &included.driver {
+                self.add(Subject::Driver, Some(language), driver, ());
+            }
+        }
+    }
+
     /// A group that only one version has is one change, with its points.
-    fn groups(&mut self, definition: &'a Definition, other: &Definition) {
+    fn groups(&mut self, definition: &Definition, other: &Definition) {
         let others: BTreeSet<&String> = other.groups.iter().map(|group| &group.name).collect();
         let mut shared = Vec::new();
         for group in &definition.groups {
@@ -236,7 +284,7 @@ impl<'a> Facts<'a> {
     }
 
     /// Cases are matched by name, so adding one in the middle changes no other.
-    fn cases(&mut self, side: Side<'a>, other: Side<'_>) {
+    fn cases(&mut self, side: Side<'_>, other: Side<'_>) {
         let others: BTreeSet<&String> = other.definition.cases.iter().collect();
         let files = other.files.and(side.files);
         let mut shared = Vec::new();

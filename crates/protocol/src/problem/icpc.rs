@@ -10,11 +10,18 @@ pub const ARGUMENTS_OPTION: &str = "arguments";
 pub struct Comparison {
     is_case_sensitive: bool,
     is_space_sensitive: bool,
+    /// Whether the tokens must be on the same lines. Empty lines at the end do not count.
+    is_line_sensitive: bool,
     absolute_tolerance: Option<f64>,
     relative_tolerance: Option<f64>,
 }
 
 impl Comparison {
+    /// The comparison of CMS, which no arguments select.
+    pub fn of_cms() -> Comparison {
+        Comparison { is_case_sensitive: true, is_line_sensitive: true, ..Comparison::default() }
+    }
+
     /// The error is a rule, to follow the name of the field.
     pub fn parse(arguments: &[String]) -> Result<Comparison, String> {
         let (mut comparison, mut words) = (Comparison::default(), arguments.iter());
@@ -58,13 +65,19 @@ impl Comparison {
 
     /// The tokens with their offsets, and the white space around them if it counts.
     fn parts<'a>(&self, text: &'a [u8]) -> impl Iterator<Item = (usize, &'a [u8])> + use<'a> {
-        let is_space_sensitive = self.is_space_sensitive;
-        let runs = text.chunk_by(|one, next| is_space(one) == is_space(next)).scan(0, |next, run| {
+        let Comparison { is_space_sensitive, is_line_sensitive, .. } = *self;
+        let ignored_end = text.iter().rev().take_while(|byte| is_line_sensitive && is_space(byte)).count();
+        let is_break = move |byte: &u8| is_line_sensitive && *byte == b'\n';
+        let is_one_run =
+            move |one: &u8, next: &u8| is_space(one) == is_space(next) && !is_break(one) && !is_break(next);
+        let runs = text[..text.len() - ignored_end].chunk_by(is_one_run).scan(0, |next, run| {
             let offset = *next;
             *next += run.len();
             Some((offset, run))
         });
-        runs.filter(move |(_, run)| is_space_sensitive || !run.first().is_some_and(is_space))
+        runs.filter(move |(_, run)| {
+            is_space_sensitive || run.first().is_some_and(|byte| is_break(byte) || !is_space(byte))
+        })
     }
 
     fn matches(&self, given: &[u8], expected: &[u8]) -> bool {
@@ -128,6 +141,15 @@ mod tests {
             let accepts =
                 parsed(arguments).expect("valid").first_difference(output.as_bytes(), answer.as_bytes()).is_none();
             assert_eq!(accepts, is_accepted, "{arguments}: {output:?} for {answer:?}");
+        }
+    }
+
+    #[test]
+    fn cms_compares_tokens_by_line() {
+        let accepts = |output: &str| Comparison::of_cms().first_difference(output.as_bytes(), b"a b\nc\n").is_none();
+        assert!(accepts(" a \t b\r\n c") && accepts("a b\nc\n \n\n"));
+        for output in ["a b c", "A b\nc", "\na b\nc", "a b\n\nc", "ab\nc", "a b\n", ""] {
+            assert!(!accepts(output), "{output:?}");
         }
     }
 

@@ -3,10 +3,12 @@
 //! A definition is stored as JSON and must open in every later version: add only fields with a default, and leave them
 //! out of the JSON while they have it. Unknown fields are refused, so that an older replica never judges by a part of the rules.
 
+pub mod credit;
 mod details;
 pub mod difference;
 mod file_hash;
 pub mod icpc;
+pub mod included;
 mod options;
 pub mod request;
 pub mod scoring;
@@ -18,8 +20,10 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use self::credit::CheckerPoints;
 pub use self::details::{Details, TimeRule};
 pub use self::file_hash::{FileHash, NotAFileHash};
+pub use self::included::Included;
 pub use self::options::{Layout, UploadOptions};
 use crate::Verdict;
 use crate::named::named_enum;
@@ -57,9 +61,39 @@ pub struct Definition {
     /// Empty for a pass-fail problem.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<scoring::Group>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checker_points: Option<CheckerPoints>,
+    /// The languages that submissions may have, by [`canonical_language`]. Empty if they may have any.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub languages: BTreeSet<String>,
+    /// The files beside a submission, by [`canonical_language`] or [`included::DEFAULT`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub included: BTreeMap<String, Included<FileHash>>,
+    /// Whether C and C++ get the macro `EVAL`, as in CMS.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub defines_eval: bool,
 }
 
 impl Definition {
+    /// The SQL function `refusing_languages()` decides the same.
+    pub fn takes(&self, language: &str) -> bool {
+        self.languages.is_empty() || self.languages.contains(&canonical_language(language))
+    }
+
+    /// The files beside a program in this language. PyPy gets those of Python, unless it has its own.
+    pub fn included_for(&self, language: &str) -> Option<&Included<FileHash>> {
+        let language = canonical_language(language);
+        let related = if language == "pypy" { "python" } else { &language };
+        [language.as_str(), related, included::DEFAULT].into_iter().find_map(|key| self.included.get(key))
+    }
+
+    /// All included files, by paths such as `python/main.py`.
+    pub fn included_files(&self) -> impl Iterator<Item = (String, FileHash)> {
+        self.included.iter().flat_map(|(language, included)| {
+            included.files.iter().map(move |(path, hash)| (format!("{language}/{path}"), *hash))
+        })
+    }
+
     /// The time limit for a program in this language, which may have any of its names.
     pub fn time_ms(&self, language: &str) -> u32 {
         // A stored version may have a factor under a name that has since become an alias.
@@ -70,12 +104,19 @@ impl Definition {
 
     /// All files that the version needs.
     pub fn files(&self) -> BTreeSet<FileHash> {
+        self.small_files().into_iter().chain([self.data]).collect()
+    }
+
+    /// The programs and the included files.
+    pub fn small_files(&self) -> BTreeSet<FileHash> {
         let checker = match &self.after_interactor {
             Some(AfterInteractor::Checker(checker)) => Some(checker),
             Some(AfterInteractor::Comparison) | None => None,
         };
         let jury = self.judging.jury_program().into_iter().chain(checker).map(|jury| jury.program.source);
-        self.solutions.iter().map(|solution| solution.program.source).chain(jury).chain([self.data]).collect()
+        let solutions = self.solutions.iter().map(|solution| solution.program.source);
+        let included = self.included_files().map(|(_, hash)| hash);
+        solutions.chain(jury).chain(included).collect()
     }
 }
 
@@ -85,6 +126,8 @@ pub fn case_files(index: usize) -> (String, String) {
 }
 
 /// One name for all names of a built-in language; any other name in lower case.
+///
+/// The SQL function `refusing_languages()` has the same names: a change here needs a migration.
 pub fn canonical_language(name: &str) -> String {
     match name.to_ascii_lowercase().as_str() {
         "cxx" | "c++" => "cpp",
@@ -131,12 +174,13 @@ named_enum! {
 }
 
 named_enum! {
-    /// Whose rules hold for a comparison, a checker or an interactor: heng's, those of ICPC packages, or testlib's. testlib has no comparison.
+    /// Whose rules hold for a comparison, a checker or an interactor. testlib has no comparison.
     #[derive(ToSchema)]
     pub enum Convention {
         Heng = "heng",
         Icpc = "icpc",
         Testlib = "testlib",
+        Cms = "cms",
     }
 }
 
@@ -146,6 +190,7 @@ named_enum! {
 pub enum Judging {
     HengComparison,
     IcpcComparison { arguments: Vec<String> },
+    CmsComparison,
     Checker(JuryProgram),
     Interactor(JuryProgram),
 }
@@ -153,7 +198,7 @@ pub enum Judging {
 impl Judging {
     pub fn jury_program(&self) -> Option<&JuryProgram> {
         match self {
-            Judging::HengComparison | Judging::IcpcComparison { .. } => None,
+            Judging::HengComparison | Judging::IcpcComparison { .. } | Judging::CmsComparison => None,
             Judging::Checker(jury) | Judging::Interactor(jury) => Some(jury),
         }
     }
@@ -163,6 +208,7 @@ impl Judging {
         match self {
             Judging::HengComparison => Convention::Heng,
             Judging::IcpcComparison { .. } => Convention::Icpc,
+            Judging::CmsComparison => Convention::Cms,
             Judging::Checker(jury) | Judging::Interactor(jury) => jury.convention,
         }
     }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{Convention, Policy};
+use super::{CheckerPoints, Convention, Policy};
 use crate::named::named_enum;
 
 named_enum! {
@@ -14,6 +14,7 @@ named_enum! {
         Icpc = "icpc",
         Polygon = "polygon",
         Hydro = "hydro",
+        Cms = "cms",
     }
 }
 
@@ -33,7 +34,7 @@ pub struct UploadOptions {
     /// Default: `fuse` for a package, `all` for pairs.
     #[param(inline)]
     pub policy: Option<Policy>,
-    /// Compare the output by the rules `heng` or `icpc`. Default: the package's way, and `heng` for pairs.
+    /// Compare the output by the rules `heng`, `icpc` or `cms`. Default: the package's way, and `heng` for pairs.
     #[param(inline)]
     pub comparison: Option<Convention>,
     /// The path of a checker's source among the uploaded files. After an interactor it judges the interactor's file.
@@ -62,6 +63,18 @@ pub struct UploadOptions {
     /// `100` gives each case a share, `easy/*=30,hard/*=70` makes groups that count only as a whole, and `none` makes
     /// the problem pass-fail. Default: the package's.
     pub points: Option<String>,
+    /// Which numbers the checker or interactor reports. For testlib, `fraction`, `percent` or `points` is the unit of
+    /// `quitp`. Default: the package's, and `pc_only` or `icpc` for pairs with points.
+    #[param(inline)]
+    pub checker_points: Option<CheckerPoints>,
+    /// The languages that submissions may have, such as `c,cpp`, or `all`. Default: the package's. With drivers, only
+    /// their languages are possible.
+    pub languages: Option<String>,
+    /// The name of the submission's file beside included files, without extension. Default: `solution`, or the name of
+    /// a CMS task.
+    pub submission_name: Option<String>,
+    /// Runs get the included files, and can print them. Default: true for pairs, false for a package.
+    pub include_in_runs: Option<bool>,
 }
 
 impl UploadOptions {

@@ -39,7 +39,7 @@ pub fn build(
 pub fn facts(definition: &Definition) -> RequestFacts {
     let times = definition.time_percent.keys().map(|language| definition.time_ms(language));
     let (judge_type, compilers) = match definition.judging {
-        Judging::HengComparison | Judging::IcpcComparison { .. } => (JudgeType::Normal, 1),
+        Judging::HengComparison | Judging::IcpcComparison { .. } | Judging::CmsComparison => (JudgeType::Normal, 1),
         Judging::Checker(_) => (JudgeType::Special, 2),
         Judging::Interactor(_) => (JudgeType::Interactive, 2),
     };
@@ -71,7 +71,8 @@ fn request(
         executable(file(program.source), &program.language, options, limits(time_ms, 2048, 64))
     };
     let (mut judge, comparison) = match &definition.judging {
-        Judging::HengComparison => (json!({"type": "normal"}), None),
+        // A problem of CMS needs typed jobs, so its request is only measured.
+        Judging::HengComparison | Judging::CmsComparison => (json!({"type": "normal"}), None),
         Judging::IcpcComparison { arguments } => (json!({"type": "normal"}), Some(arguments)),
         Judging::Checker(checker) => (json!({"type": "special", "spj": jury(checker, JURY_MS)}), None),
         // heng's judger derives the wall limit from this time, and an interactor waits for the user's program.
@@ -135,6 +136,10 @@ mod tests {
             after_interactor: None,
             named_files: Default::default(),
             groups: Vec::new(),
+            checker_points: None,
+            languages: Default::default(),
+            included: Default::default(),
+            defines_eval: false,
         }
     }
 

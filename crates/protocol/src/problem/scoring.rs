@@ -5,6 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::credit::{CheckerPoints, Credit};
 use crate::named::named_enum;
 
 /// The most points of a group, and of a problem.
@@ -52,7 +53,7 @@ impl std::iter::Sum for Points {
 }
 
 named_enum! {
-    /// How a group earns its points: with `all` only if every case is accepted, with `each` a share for each case.
+    /// How a group earns its points: with `all` its worst case decides, and with `each` every case has a share.
     #[derive(ToSchema)]
     pub enum GroupRule {
         All = "all",
@@ -70,6 +71,41 @@ pub struct Group {
     pub cases: Vec<usize>,
     /// Indexes of earlier groups. This group earns nothing unless they, and those that they require, are wholly accepted.
     pub requires: Vec<usize>,
+}
+
+impl Group {
+    /// The number of equal shares into which the points are divided.
+    fn shares(&self) -> u64 {
+        match self.rule {
+            GroupRule::All => 1,
+            GroupRule::Each => self.cases.len().max(1) as u64,
+        }
+    }
+
+    /// The millionths that the group would earn if all its cases had this credit.
+    fn level(&self, credit: Credit, rules: Option<CheckerPoints>) -> u64 {
+        let whole = self.points.millionths;
+        let point_for_each = self.shares() * MILLION as u64;
+        let part = match credit {
+            Credit::Nothing => return 0,
+            Credit::Whole => return whole,
+            Credit::Fraction(fraction) => fraction * whole as f64,
+            Credit::Points(points) => points * point_for_each as f64,
+        };
+        let part = whole.min(part.round() as u64);
+        // Hydro rounds each case down to whole points.
+        if rules == Some(CheckerPoints::Hydro) { part - part % point_for_each } else { part }
+    }
+
+    fn earned(&self, rules: Option<CheckerPoints>, credit_of: impl Fn(usize) -> Credit) -> Points {
+        let levels = self.cases.iter().map(|case| self.level(credit_of(*case), rules));
+        let shares = u128::from(self.shares());
+        let millionths = match self.rule {
+            GroupRule::All => levels.min().unwrap_or(0),
+            GroupRule::Each => ((levels.map(u128::from).sum::<u128>() + shares / 2) / shares) as u64,
+        };
+        Points { millionths }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -109,32 +145,43 @@ pub fn max_score(groups: &[Group]) -> Points {
     groups.iter().map(|group| group.points).sum()
 }
 
-/// The score, given which cases are accepted.
-pub fn score(groups: &[Group], is_accepted: impl Fn(usize) -> bool) -> Score {
-    let group_score = |(group, can_earn): (&Group, bool)| {
-        let accepted = group.cases.iter().filter(|case| can_earn && is_accepted(**case)).count() as u128;
-        let cases = group.cases.len().max(1) as u128;
-        let millionths = ((u128::from(group.points.millionths) * accepted + cases / 2) / cases) as u64;
-        GroupScore { name: group.name.clone(), score: Points { millionths }, max_score: group.points }
+/// The most that a case is worth in any of its groups.
+pub fn worth(groups: &[Group], case: usize) -> Points {
+    let own = groups.iter().filter(|group| group.cases.contains(&case));
+    Points { millionths: own.map(|group| group.points.millionths / group.shares()).max().unwrap_or(0) }
+}
+
+pub fn score(groups: &[Group], rules: Option<CheckerPoints>, credit_of: impl Fn(usize) -> Credit) -> Score {
+    let group_score = |(group, can_earn): (&Group, bool)| GroupScore {
+        name: group.name.clone(),
+        score: if can_earn { group.earned(rules, &credit_of) } else { Points::default() },
+        max_score: group.points,
     };
-    let can_earn = can_earn(groups, |case| !is_accepted(case));
-    let scores: Vec<GroupScore> = groups.iter().zip(can_earn).map(group_score).collect();
+    let scores: Vec<GroupScore> = groups.iter().zip(can_earn(groups, rules, &credit_of)).map(group_score).collect();
     Score { score: scores.iter().map(|group| group.score).sum(), max_score: max_score(groups), groups: scores }
 }
 
-/// Whether the result of a case can still matter for the score, given which cases have failed so far.
-pub fn matters(groups: &[Group], case: usize, has_failed: impl Fn(usize) -> bool) -> bool {
-    groups.iter().zip(can_earn(groups, has_failed)).any(|(group, can_earn)| can_earn && group.cases.contains(&case))
+/// Whether the result of a case can still matter for the score. A case that has not run has the whole credit.
+pub fn matters(
+    groups: &[Group],
+    rules: Option<CheckerPoints>,
+    case: usize,
+    credit_of: impl Fn(usize) -> Credit,
+) -> bool {
+    let can_earn = can_earn(groups, rules, credit_of);
+    groups.iter().zip(can_earn).any(|(group, can_earn)| can_earn && group.cases.contains(&case))
 }
 
 /// For each group, whether its rule and its required groups still let it earn points.
-fn can_earn(groups: &[Group], has_failed: impl Fn(usize) -> bool) -> Vec<bool> {
-    let mut is_whole = Vec::new();
+fn can_earn(groups: &[Group], rules: Option<CheckerPoints>, credit_of: impl Fn(usize) -> Credit) -> Vec<bool> {
+    let does_part_pass = rules.is_some_and(CheckerPoints::is_icpc);
+    let mut has_passed = Vec::new();
     let mut can_earn = Vec::new();
     for group in groups {
-        let has_requirements = group.requires.iter().all(|required| is_whole.get(*required) == Some(&true));
-        let has_failure = group.cases.iter().any(|case| has_failed(*case));
-        is_whole.push(has_requirements && !has_failure);
+        let has_requirements = group.requires.iter().all(|required| has_passed.get(*required) == Some(&true));
+        let has_failure = group.cases.iter().any(|case| credit_of(*case) == Credit::Nothing);
+        let is_whole = group.cases.iter().all(|case| credit_of(*case) == Credit::Whole);
+        has_passed.push(has_requirements && (is_whole || (does_part_pass && !has_failure)));
         can_earn.push(has_requirements && (group.rule == GroupRule::Each || !has_failure));
     }
     can_earn
@@ -160,26 +207,48 @@ mod tests {
         ]
     }
 
+    fn only(special: usize, credit: Credit) -> impl Fn(usize) -> Credit {
+        move |case| if case == special { credit } else { Credit::Whole }
+    }
+
     #[test]
     fn one_failure_costs_its_groups() {
         for (failing, expected) in [(9, "100"), (0, "40"), (1, "0"), (3, "66.666667"), (5, "70"), (6, "60")] {
-            assert_eq!(score(&groups(), |case| case != failing).score.to_string(), expected, "case {failing}");
+            let score = score(&groups(), None, only(failing, Credit::Nothing)).score;
+            assert_eq!(score.to_string(), expected, "case {failing}");
+        }
+    }
+
+    #[test]
+    fn a_part_counts_in_each_group() {
+        for (rules, case, credit, expected) in [
+            (CheckerPoints::Fraction, 1, Credit::Fraction(0.33), "19.8"),
+            (CheckerPoints::Hydro, 1, Credit::Fraction(0.33), "19"),
+            (CheckerPoints::Icpc, 1, Credit::Fraction(0.33), "59.8"),
+            (CheckerPoints::Icpc, 1, Credit::Points(25.0), "85"),
+            (CheckerPoints::Icpc, 2, Credit::Points(1.0), "97.666667"),
+        ] {
+            let score = score(&groups(), Some(rules), only(case, credit)).score;
+            assert_eq!(score.to_string(), expected, "{rules} {credit:?}");
         }
     }
 
     #[test]
     fn skipping_changes_no_score() {
         let groups = groups();
-        for pattern in 0..1 << 7 {
-            let passes = |case: usize| pattern >> case & 1 == 1;
-            let mut results = Vec::new();
-            for case in 0..7 {
-                let is_run = matters(&groups, case, |earlier| results.get(earlier) == Some(&false));
-                results.push(is_run && passes(case));
+        let credits = [Credit::Nothing, Credit::Fraction(0.5), Credit::Whole];
+        for rules in [None, Some(CheckerPoints::Icpc)] {
+            for pattern in 0..3_usize.pow(7) {
+                let deserved = |case: usize| credits[pattern / 3_usize.pow(case as u32) % 3];
+                let mut results = [Credit::Whole; 7];
+                for case in 0..7 {
+                    let is_run = matters(&groups, rules, case, |other| results[other]);
+                    results[case] = if is_run { deserved(case) } else { Credit::Nothing };
+                }
+                assert_eq!(score(&groups, rules, |case| results[case]), score(&groups, rules, deserved), "{pattern}");
             }
-            assert_eq!(score(&groups, |case| results[case]), score(&groups, passes), "{pattern:b}");
         }
-        assert!(!matters(&groups, 5, |case| case == 0));
+        assert!(!matters(&groups, None, 5, only(0, Credit::Nothing)));
     }
 
     #[test]

@@ -46,6 +46,11 @@ impl StoredRequest {
         rest.split('"').next()
     }
 
+    /// The beginning of a stored text, which has its version and its language.
+    pub fn without_source(text: &str) -> &str {
+        text.split_once(r#","source":"#).map_or(text, |(start, _)| start)
+    }
+
     /// The same text with another version, or `None` for a text in the long form.
     pub fn with_version(text: &str, version: Uuid) -> Option<String> {
         let rest = text.strip_prefix(PREFIX)?.get(uuid::fmt::Hyphenated::LENGTH..)?;

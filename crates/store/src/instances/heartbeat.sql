@@ -5,9 +5,10 @@
 -- $2: host name
 -- $3: version
 -- $4: longest gap in seconds that does not break the series
+-- $5: features
 
-insert into instances (instance_id, hostname, version, supports_problems, supports_jobs)
-values ($1, $2, $3, true, true)
+insert into instances (instance_id, hostname, version, supports_problems, supports_jobs, features)
+values ($1, $2, $3, true, true, $5)
 on conflict (instance_id) do update
 set
     heartbeat_at = clock_timestamp(),

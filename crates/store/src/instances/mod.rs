@@ -5,8 +5,9 @@ pub mod health_checks;
 
 use chrono::{DateTime, Utc};
 use diesel::QueryDsl;
-use diesel::sql_types::{Bool, Integer, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, Bool, Integer, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::job::Features;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -31,6 +32,7 @@ pub async fn heartbeat(pool: &Pool, instance: Uuid, hostname: &str) -> StoreResu
         .bind::<Text, _>(hostname)
         .bind::<Text, _>(judge_relay_base::version::get())
         .bind::<Integer, _>(GAP_SECONDS)
+        .bind::<Array<Text>, _>(Features::all().0)
         .execute(&mut pool.get().await?)
         .await?;
     Ok(())

@@ -1,4 +1,5 @@
 -- Returns those of the submissions whose current request names an older version of their problem: id, generation and lane.
+-- A submission stays with its version if the current one does not take its language.
 --
 -- $1: submission ids
 
@@ -7,5 +8,9 @@ from submissions s
 join judge_requests r on r.submission_id = s.id and r.generation = s.generation
 where s.id = any($1)
     and r.problem_version <> (
-        select id from problem_versions where tenant = s.tenant and problem_id = s.problem_id order by number desc limit 1
+        select case when refusing_languages(languages, r.body) is null then id end
+        from problem_versions
+        where tenant = s.tenant and problem_id = s.problem_id
+        order by number desc
+        limit 1
     )

@@ -6,6 +6,7 @@
 pub mod deletion;
 pub mod downloads;
 pub mod files;
+pub mod languages;
 pub mod listing;
 pub mod trials;
 pub mod upload;

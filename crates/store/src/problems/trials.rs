@@ -1,6 +1,8 @@
 //! Submits a problem's own solutions as shadows: they are judged as usual, but are in no list, counter or event.
 
-use diesel::sql_types::{Text, Uuid as SqlUuid};
+use std::collections::HashMap;
+
+use diesel::sql_types::{Array, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::problem::Definition;
@@ -25,6 +27,15 @@ pub async fn submit(pool: &Pool, version: &Version, lane: &str, request: &Stored
         .await?;
     let missing = || StoreError::Refused(format!("lane {lane} was deleted just now"));
     added.into_iter().next().map(SubmissionId).ok_or_else(missing)
+}
+
+/// What the judge has said, for those of the trials in which the checker or interactor has failed.
+pub async fn checker_failures(pool: &Pool, trials: &[Uuid]) -> StoreResult<HashMap<Uuid, String>> {
+    let rows: Vec<(Uuid, String)> = statement::<(SqlUuid, Text)>(include_str!("checker_failures.sql"))
+        .bind::<Array<SqlUuid>, _>(trials)
+        .load(&mut pool.get().await?)
+        .await?;
+    Ok(rows.into_iter().collect())
 }
 
 /// Stores a version with other rules for trials, and returns its id. Its tenant is hidden, and is not that of the

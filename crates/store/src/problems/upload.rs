@@ -2,7 +2,7 @@
 
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::job::Feature;
+use judge_relay_protocol::job::{Feature, Features};
 use judge_relay_protocol::problem::{Definition, Details, FileHash, request};
 use serde_json::json;
 use uuid::Uuid;
@@ -34,7 +34,7 @@ pub enum Addition {
     /// The current version has this definition.
     Unchanged(Version),
     /// Nothing was added, because replicas on these hosts could not judge the problem.
-    OlderReplicas(Vec<String>),
+    OlderReplicas(Vec<String>, Option<Feature>),
     /// Nothing was added, because the version that it is based on is no longer current.
     Overtaken,
 }
@@ -45,9 +45,12 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
     connection
         .transaction(async |connection| {
             lock(connection, new.tenant).await?;
-            let hosts = older_replicas(connection, feature_of_jobs(new.definition).is_some()).await?;
+            let hosts = older_replicas(connection, false).await?;
             if !hosts.is_empty() {
-                return Ok(Addition::OlderReplicas(hosts));
+                return Ok(Addition::OlderReplicas(hosts, None));
+            }
+            if let Some((hosts, feature)) = Replicas::read(connection).await?.lacking_for(new.definition) {
+                return Ok(Addition::OlderReplicas(hosts, Some(feature)));
             }
             let number = match super::numbered(connection, new.tenant, new.problem_id, None).await? {
                 current if new.based_on.is_some() && current.as_ref().map(|one| one.id) != new.based_on => {
@@ -119,9 +122,32 @@ pub(super) async fn link_files(connection: &mut AsyncPgConnection, version: &Ver
     Ok(())
 }
 
-/// A feature of the problem that only replicas with typed jobs can read.
-pub fn feature_of_jobs(definition: &Definition) -> Option<Feature> {
-    Feature::ALL.into_iter().find(|feature| *feature != Feature::Icpc && feature.is_needed_by(definition))
+/// The host and the features of each live replica.
+#[derive(Clone, Debug)]
+pub struct Replicas(Vec<(String, Features)>);
+
+impl Replicas {
+    pub async fn read(connection: &mut AsyncPgConnection) -> StoreResult<Replicas> {
+        let sql = "select distinct hostname, case when supports_jobs then features else '{icpc}' end from instances
+                   where abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1
+                   order by hostname";
+        let rows: Vec<(String, Vec<String>)> =
+            statement::<(Text, Array<Text>)>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(connection).await?;
+        Ok(Replicas(rows.into_iter().map(|(host, names)| (host, Features(names))).collect()))
+    }
+
+    /// Those of the features that all replicas have.
+    pub fn common(&self, mut features: Features) -> Features {
+        features.0.retain(|name| self.0.iter().all(|(_, own)| own.0.contains(name)));
+        features
+    }
+
+    /// The hosts that lack a feature of this problem, and that feature.
+    pub fn lacking_for(&self, definition: &Definition) -> Option<(Vec<String>, Feature)> {
+        let feature = self.common(Features::all()).missing_for(definition)?;
+        let lacking = self.0.iter().filter(|(_, own)| !own.has(feature));
+        Some((lacking.map(|(host, _)| host.clone()).collect(), feature))
+    }
 }
 
 /// The hosts of the live replicas whose version knows no uploaded problems, or no typed jobs if those are needed.

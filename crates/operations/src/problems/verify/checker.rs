@@ -1,5 +1,7 @@
 //! Tries the checker on the jury's answer of the first case, with a program that prints that answer.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use judge_relay_protocol::problem::stored::{LanguageOptions, StoredRequest};
 use judge_relay_protocol::problem::{Definition, Judging, Label, Limits, MEMORY_MIB, NamedFiles, TIME_MS};
 
@@ -27,6 +29,8 @@ pub async fn try_on_answer(trials: &Trials<'_>) -> Outcome<Option<String>> {
         limits: Limits { time_ms: *TIME_MS.end(), memory_mib: *MEMORY_MIB.end(), ..stored.limits },
         named_files: NamedFiles::default(),
         groups: Vec::new(),
+        languages: BTreeSet::new(),
+        included: BTreeMap::new(),
         ..stored.clone()
     };
     let request = StoredRequest { version: trials.version.id, language, options: LanguageOptions::new(), source };

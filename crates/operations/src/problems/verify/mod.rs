@@ -93,7 +93,9 @@ impl<'a> Verification<'a> {
             let request = StoredRequest { version: version.id, language: language.to_owned(), options, source };
             let bytes = if has_jobs { request.source.len() } else { request.source_bytes() };
             let path = solution.path.clone();
-            if bytes > room {
+            if !version.definition.takes(language) {
+                skipped.push(SkippedSolution { path, reason: format!("the problem does not take {language}") });
+            } else if bytes > room {
                 let reason = format!("a request for this problem has room for only {room} bytes of source");
                 skipped.push(SkippedSolution { path, reason });
             } else if OPTIONAL_LANGUAGES.contains(&language) && !works(language) {

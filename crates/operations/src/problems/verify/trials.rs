@@ -1,5 +1,6 @@
 //! Judges programs as shadows, by a problem's version or by a variant of it.
 
+use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use judge_relay_protocol::heng::result::{CasesDecision, parse_finish};
@@ -60,7 +61,8 @@ pub struct Trial {
 }
 
 impl Trials<'_> {
-    /// Waits for the verdicts. Programs without one are cancelled, so that they leave no dead letters.
+    /// Waits for the verdicts, but not for the retries after a checker has failed. Programs without a verdict are
+    /// cancelled, so that they leave no dead letters.
     pub async fn judge(&self, definition: &Definition, entries: &[Entry]) -> Outcome<Vec<Trial>> {
         let Trials { session, version, options, start } = *self;
         let judged_by = if entries.is_empty() || *definition == version.definition {
@@ -73,16 +75,19 @@ impl Trials<'_> {
             let request = StoredRequest { version: judged_by, ..entry.request.clone() };
             ids.push(session.store(trials::submit(session.pool, version, options.lane, &request)).await?.0);
         }
+        let mut failures = HashMap::new();
         while start.elapsed() < options.timeout {
             let states = session.store(submissions::states(session.pool, &ids)).await?;
-            if !states.values().any(|(_, state)| matches!(state.known(), Some(State::Pending | State::Judging))) {
+            failures = session.store(trials::checker_failures(session.pool, &ids)).await?;
+            let mut awaited = states.iter().filter(|(id, _)| !failures.contains_key(*id)).map(|(_, state)| state);
+            if !awaited.any(|(_, state)| matches!(state.known(), Some(State::Pending | State::Judging))) {
                 break;
             }
             tokio::time::sleep(POLL).await;
         }
         let mut solutions = Vec::new();
         for (entry, id) in entries.iter().zip(ids) {
-            solutions.push(self.trial(definition, entry, SubmissionId(id)).await?);
+            solutions.push(self.trial(definition, entry, SubmissionId(id), failures.remove(&id)).await?);
         }
         let unjudged: Vec<_> =
             solutions.iter().filter(|one| one.verdict.is_none()).map(|one| one.submission_id).collect();
@@ -94,7 +99,13 @@ impl Trials<'_> {
         Ok(solutions)
     }
 
-    async fn trial(&self, definition: &Definition, entry: &Entry, id: SubmissionId) -> Outcome<Trial> {
+    async fn trial(
+        &self,
+        definition: &Definition,
+        entry: &Entry,
+        id: SubmissionId,
+        checker_failure: Option<String>,
+    ) -> Outcome<Trial> {
         let session = self.session;
         let Session { pool, tenant, .. } = session;
         let journey = session.store(reports::journey(pool, tenant, id.0)).await?;
@@ -108,6 +119,7 @@ impl Trials<'_> {
         let mut named_cases = definition.cases.iter().zip(cases);
         let failing = named_cases.find(|(_, case)| case.kind.as_deref() != Some("Accepted"));
         let (failing_case, message) = match (verdict, failing) {
+            (None, _) if checker_failure.is_some() => (None, checker_failure),
             (None, _) => (None, Some(format!("it was held by {}", current_status(&journey).holder))),
             (Some(verdict), _) if !verdict.is_eligible() => (None, compile_message),
             (Some(_), Some((name, case))) => (Some(name.clone()), case.extra_message),

@@ -3,10 +3,12 @@
 mod subtasks;
 
 use judge_relay_protocol::job::Feature;
-use judge_relay_protocol::problem::{Convention, NamedFiles};
+use judge_relay_protocol::problem::included::DEFAULT;
+use judge_relay_protocol::problem::{CheckerPoints, Convention, Included, NamedFiles};
 
 use self::subtasks::Subtasks;
 use crate::draft::{Draft, Stated};
+use crate::included::{ByLanguage, Files};
 use crate::judging::{After, Jury, Way};
 use crate::tree::{Tree, split_folder};
 use crate::yaml::{self, Settings, Yaml};
@@ -14,16 +16,16 @@ use crate::{Context, Error, groups, refuse, solutions, unsupported};
 
 const SETTINGS: [&str; 2] = ["config.yaml", "config.yml"];
 /// One of these tells Hydro's settings from other files of the same name.
-const MARKER_KEYS: [&str; 7] = ["time", "memory", "type", "subtasks", "cases", "checker_type", "filename"];
+const MARKER_KEYS: [&str; 8] =
+    ["time", "memory", "type", "subtasks", "cases", "checker_type", "filename", "user_extra_files"];
 
-const UNSUPPORTED_KEYS: [(&str, &str); 7] = [
+const UNSUPPORTED_KEYS: [(&str, &str); 6] = [
     ("manager", "graders"),
     ("memory_limit_rate", "memory limits by language"),
     ("multi_pass", "several passes"),
     ("redirect", "the data of another problem"),
     ("template", "code that is added to submissions"),
     ("time_limit_rate", "factors by Hydro's languages in place of the option time_factors"),
-    ("user_extra_files", "graders or files beside the submission"),
 ];
 const HARMLESS_KEYS: &str = "checker checker_type detail judge_extra_files validator";
 
@@ -78,13 +80,13 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     if options.time_factors.is_some() {
         settings.fields.remove("time_limit_rate");
     }
+    let included = extra_files(tree, &mut settings)?;
     yaml::warn_of_unknown(&settings.finish(&UNSUPPORTED_KEYS, HARMLESS_KEYS)?, warnings);
     let mut groups = groups::flatten(subtasks.groups, &subtasks.cases)?;
     if !subtasks.are_stated && context.lacks(Feature::Scores) {
         warnings.push("the judge or a replica lacks scores, so Hydro's default of 100 points is not used".to_owned());
         groups.clear();
     }
-    way.check_gives_no_points(tree, options)?;
     Ok(Draft {
         cases: subtasks.cases,
         time: Some(time),
@@ -93,9 +95,29 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         arguments,
         named_files: NamedFiles { input: file("in"), output: file("out") },
         groups,
+        checker_points: Some(CheckerPoints::Hydro),
+        included,
         solutions: solutions::in_folders(tree)?,
         ..Draft::default()
     })
+}
+
+/// These files only lie beside the submission, without their folders.
+fn extra_files(tree: &Tree, settings: &mut Settings) -> Result<ByLanguage, Error> {
+    let place = settings.place("user_extra_files");
+    let mut files = Files::new();
+    for written in settings.words("user_extra_files")?.unwrap_or_default() {
+        let path = find(tree, &place, &written)?;
+        let name = split_folder(&tree.spelling(&path)).1.to_owned();
+        if matches!(name.as_str(), "compile.sh" | "execute.sh") {
+            return Err(unsupported(&place, &format!("commands of its own ({name})")));
+        }
+        files.insert(name, path);
+    }
+    if files.is_empty() {
+        return Ok(ByLanguage::new());
+    }
+    Ok(ByLanguage::from([(DEFAULT.to_owned(), Included { files, ..Included::default() })]))
 }
 
 /// The file that a key names. Authors keep such files in `data/`.
@@ -168,8 +190,7 @@ fn one_limit(
     let first = of_cases.next().flatten();
     if value.is_none() && of_cases.any(|limit| limit != first) {
         refuse!(
-            "{place} is not the same for all cases, which is not supported; give one limit with the options \
-             layout=hydro and {option}"
+            "{place} is not the same for all cases, which is not supported; give one limit with the option {option}"
         );
     }
     Ok(Stated::number(format!("{place}, once converted,"), first))

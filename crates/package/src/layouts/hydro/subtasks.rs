@@ -7,7 +7,7 @@ use judge_relay_protocol::problem::scoring::{GroupRule, Points};
 use crate::draft::Case;
 use crate::groups::{StatedGroup, Worth};
 use crate::layouts::pairs;
-use crate::tree::{Tree, split_extension};
+use crate::tree::{EMPTY_FILE, Tree, split_extension};
 use crate::yaml::Settings;
 use crate::{Error, check_case_count, refuse, some_of, unsupported};
 
@@ -112,15 +112,17 @@ impl Subtasks {
     fn add_listed(&mut self, tree: &Tree, mut subtask: Subtask, listed: Vec<Settings>) -> Result<Subtask, Error> {
         for mut settings in listed {
             let Some(name) = settings.text("input")? else { refuse!("{} is missing; add it", settings.place("input")) };
-            let input = super::find(tree, &settings.place("input"), &name)?;
-            let answer = settings.text("output")?.filter(|name| name != "/dev/null");
+            let input = if name == EMPTY_FILE { name } else { super::find(tree, &settings.place("input"), &name)? };
+            let answer = settings.text("output")?.filter(|name| name != EMPTY_FILE);
             let answer = answer.map(|name| super::find(tree, &settings.place("output"), &name)).transpose()?;
             let known = self.cases.iter().position(|case| case.input == input && case.answer == answer);
             subtask.cases.push((known.unwrap_or(self.cases.len()), settings.points("score")?.unwrap_or_default()));
             self.limits.push(subtask.limits.overridden(&mut settings)?);
             if known.is_none() {
-                let name = match split_extension(input.strip_prefix("data/").unwrap_or(&input)) {
+                let path = answer.as_ref().filter(|_| input == EMPTY_FILE).unwrap_or(&input);
+                let name = match split_extension(path.strip_prefix("data/").unwrap_or(path)) {
                     (stem, "in" | "txt") => stem.to_owned(),
+                    (stem, _) if input == EMPTY_FILE => stem.to_owned(),
                     _ => input.clone(),
                 };
                 self.cases.push(Case { is_sample: pairs::is_sample(&name), name, input, answer });

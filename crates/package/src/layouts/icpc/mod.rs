@@ -12,17 +12,13 @@ use crate::draft::{Defaults, Draft, Stated};
 use crate::judging::{After, Jury, Way};
 use crate::tree::{Tree, split_extension, split_folder};
 use crate::yaml::{self, Settings, Yaml};
-use crate::{Context, Error, groups, programs, refuse, solutions, some_of, unsupported};
+use crate::{Context, Error, groups, included, languages, programs, refuse, solutions, some_of, unsupported};
 
 const DEFAULTS: Defaults = Defaults { policy: Policy::Fuse, memory_mib: 2048, output_mib: 8 };
 
 const INI: &str = "domjudge-problem.ini";
 
-const UNSUPPORTED_FOLDERS: [(&str, &str); 3] = [
-    ("graders/", "graders"),
-    ("include/", "code that is added to submissions"),
-    ("static_validator/", "static validation"),
-];
+const UNSUPPORTED_FOLDERS: [(&str, &str); 2] = [("graders/", "graders"), ("static_validator/", "static validation")];
 
 /// Keys of `problem.yaml`, with the feature that they ask for.
 const UNSUPPORTED_KEYS: [(&str, &str); 3] =
@@ -40,6 +36,8 @@ struct Kind {
     is_custom: bool,
     is_interactive: bool,
     is_scored: bool,
+    /// The legacy format says so with `validation: custom score`.
+    has_validator_scores: bool,
 }
 
 pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
@@ -50,9 +48,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     if let Some((folder, feature)) = UNSUPPORTED_FOLDERS.iter().find(|(folder, _)| tree.has_below(folder)) {
         return Err(unsupported(&format!("the folder {folder}"), feature));
     }
-    if settings.text("languages")?.is_some_and(|languages| languages != "all") {
-        return Err(unsupported("problem.yaml: languages", "a choice of languages"));
-    }
+    let languages = languages::with_pypy(languages::parse(&settings.text("languages")?.unwrap_or_default())?);
     let mut limits = settings.inner("limits")?;
     let mut stated = |key: &str| {
         let place = format!("problem.yaml: limits.{key}");
@@ -71,11 +67,11 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     arguments.extend(cases::arguments(tree, &cases, kind.is_scored, &mut unknown)?);
     yaml::warn_of_unknown(&unknown, warnings);
     let mut groups = Vec::new();
+    let mut checker_points = None;
     if kind.is_scored && context.options.points.is_none() {
-        if !kind.is_legacy {
-            way.check_gives_no_points(tree, context.options)?;
-        }
-        groups = groups::flatten(scoring::read(tree, &cases, kind.is_legacy)?, &cases)?;
+        let scoring = scoring::read(tree, &cases, kind)?;
+        checker_points = scoring.checker_points;
+        groups = groups::flatten(scoring.groups, &cases)?;
         cases = repeats::merge(tree, cases, &mut groups, context.bounds)?;
     }
     let solutions = solutions::in_folders(tree)?;
@@ -92,6 +88,9 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         arguments,
         groups,
         solutions,
+        checker_points,
+        languages,
+        included: included::in_folder(tree, |_| true, context.options, warnings)?,
         ..Draft::default()
     })
 }
@@ -146,7 +145,7 @@ fn kind(settings: &mut Settings) -> Result<Kind, Error> {
                 "custom" => kind.is_custom = true,
                 "interactive" => kind.is_interactive = true,
                 "scoring" => kind.is_scored = true,
-                "score" => return Err(unsupported(&place, "scoring by the validator (score)")),
+                "score" => kind.has_validator_scores = true,
                 "multi-pass" => return Err(unsupported(&place, "several passes (multi-pass)")),
                 "submit-answer" => return Err(unsupported(&place, "an output-only task (submit-answer)")),
                 other => refuse!(
@@ -155,6 +154,9 @@ fn kind(settings: &mut Settings) -> Result<Kind, Error> {
                 ),
             }
         }
+    }
+    if kind.has_validator_scores && !kind.is_scored {
+        refuse!("problem.yaml: validation asks for scoring; add `type: scoring`, or remove the word score");
     }
     Ok(kind)
 }

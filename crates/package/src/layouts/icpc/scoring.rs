@@ -1,9 +1,11 @@
 //! The groups of an ICPC package with points: `sample`, and `secret` or the folders in it.
 
+use judge_relay_protocol::problem::CheckerPoints;
 use judge_relay_protocol::problem::scoring::{GroupRule, Points};
 
+use super::Kind;
 use crate::draft::Case;
-use crate::groups::{StatedGroup, Worth};
+use crate::groups::{StatedGroup, Worth, parse_points};
 use crate::tree::{Tree, split_folder};
 use crate::yaml::Settings;
 use crate::{Error, refuse, unsupported};
@@ -25,12 +27,18 @@ pub fn check_problem_keys(problem: &mut Settings) -> Result<Vec<String>, Error> 
     Ok(unknown)
 }
 
-pub fn read(tree: &Tree, cases: &[Case], is_legacy: bool) -> Result<Vec<StatedGroup>, Error> {
+pub struct Scoring {
+    pub groups: Vec<StatedGroup>,
+    pub checker_points: Option<CheckerPoints>,
+}
+
+pub fn read(tree: &Tree, cases: &[Case], kind: Kind) -> Result<Scoring, Error> {
     // Packages in the drafts of the current format often keep the legacy keys.
     let has_legacy_keys = |path: &str| path.ends_with("/testdata.yaml") && tree.head(path).contains("grader_flags");
     let has_current_files = tree.below("data/").any(|path| path.ends_with("/test_group.yaml"));
-    if !has_current_files && (is_legacy || tree.below("data/").any(has_legacy_keys)) {
-        return legacy(tree, by_folder(cases, |_| true)?);
+    if !has_current_files && (kind.is_legacy || tree.below("data/").any(has_legacy_keys)) {
+        let groups = legacy(tree, by_folder(cases, |_| true)?, kind.has_validator_scores)?;
+        return Ok(Scoring { groups, checker_points: kind.has_validator_scores.then_some(CheckerPoints::IcpcLegacy) });
     }
     current(tree, by_folder(cases, |folder| tree.has(&current_path(tree, folder)))?)
 }
@@ -70,6 +78,8 @@ struct Grader {
     path: String,
     flags: Vec<String>,
     accept_score: Points,
+    /// The end of `range`, as it is written.
+    most: Option<String>,
     /// The folder is left at its first failure.
     breaks: bool,
 }
@@ -85,6 +95,7 @@ impl Grader {
             path,
             flags: settings.words("grader_flags")?.unwrap_or_else(|| self.flags.clone()),
             accept_score: settings.points("accept_score")?.unwrap_or(self.accept_score),
+            most: settings.words("range")?.and_then(|mut ends| ends.pop()).or_else(|| self.most.clone()),
             breaks: settings.text("on_reject")?.map_or(self.breaks, |policy| policy != "continue"),
         })
     }
@@ -118,6 +129,22 @@ impl Grader {
         }
     }
 
+    /// The same if the validator gives the points of each case. Only `range` then tells the most.
+    fn worth_by_range(&self, cases: usize) -> Result<Worth, Error> {
+        let place = format!("{}: the end of range", self.path);
+        let most = parse_points(&place, self.most.as_deref().unwrap_or("inf"))?;
+        match (self.aggregation(), self.breaks) {
+            ("sum", false) => Ok(Worth::Together(GroupRule::Each, most)),
+            (aggregation, _) if aggregation == "min" || cases == 1 || most.millionths == 0 => {
+                Ok(Worth::Together(GroupRule::All, most))
+            }
+            _ => refuse!(
+                "with points from the validator, {} must have `grader_flags: min`, or sum with `on_reject: continue`",
+                self.path
+            ),
+        }
+    }
+
     /// For a folder of several groups.
     fn check_sums(&self) -> Result<(), Error> {
         match self.aggregation() {
@@ -127,8 +154,9 @@ impl Grader {
     }
 }
 
-fn legacy(tree: &Tree, mut groups: Vec<StatedGroup>) -> Result<Vec<StatedGroup>, Error> {
-    let defaults = Grader { path: String::new(), flags: Vec::new(), accept_score: ONE_POINT, breaks: true };
+fn legacy(tree: &Tree, mut groups: Vec<StatedGroup>, has_validator_scores: bool) -> Result<Vec<StatedGroup>, Error> {
+    let worth = if has_validator_scores { Grader::worth_by_range } else { Grader::worth };
+    let defaults = Grader { path: String::new(), flags: Vec::new(), accept_score: ONE_POINT, most: None, breaks: true };
     let data = defaults.below(tree, "data")?;
     let secret = data.below(tree, "data/secret")?;
     if groups.iter().filter(|group| is_within_secret(group)).count() > 1 {
@@ -141,10 +169,10 @@ fn legacy(tree: &Tree, mut groups: Vec<StatedGroup>) -> Result<Vec<StatedGroup>,
         let parent = if is_within_secret(group) { &secret } else { &data };
         let grader = parent.below(tree, &format!("data/{}", group.name))?;
         if group.name != "sample" {
-            group.worth = grader.worth(group.cases.len())?;
+            group.worth = worth(&grader, group.cases.len())?;
         } else if !data.has("ignore_sample") {
             data.check_sums()?;
-            group.worth = grader.worth(group.cases.len())?;
+            group.worth = worth(&grader, group.cases.len())?;
         }
         group.requires.extend(required.clone());
         if parent.breaks && !grader.has("always_accept") && index + 1 < count {
@@ -154,7 +182,25 @@ fn legacy(tree: &Tree, mut groups: Vec<StatedGroup>) -> Result<Vec<StatedGroup>,
             required = Some(group.name.clone());
         }
     }
+    if has_validator_scores {
+        check_total(&groups, &data)?;
+    }
     Ok(groups)
+}
+
+/// A group that inherits the range of the whole problem is worth less than that, but nothing says how much.
+fn check_total(groups: &[StatedGroup], data: &Grader) -> Result<(), Error> {
+    let points = |group: &StatedGroup| match &group.worth {
+        Worth::Together(_, points) => *points,
+        Worth::ByCase(points) => points.iter().copied().sum(),
+    };
+    let total: Points = groups.iter().map(points).sum();
+    match data.most.as_ref().and_then(|most| most.parse::<f64>().ok()) {
+        Some(most) if most < f64::from(total) => {
+            refuse!("the ranges of the groups add up to {total}, but {} allows {most}; give each its own", data.path)
+        }
+        _ => Ok(()),
+    }
 }
 
 fn current_path(tree: &Tree, folder: &str) -> String {
@@ -167,6 +213,7 @@ struct TestGroup {
     path: String,
     max_score: Option<Points>,
     rule: GroupRule,
+    is_pass_fail: bool,
     requires: Vec<String>,
 }
 
@@ -176,7 +223,8 @@ impl TestGroup {
         let mut settings = Settings::read(tree, &path)?;
         // The drafts have the keys below `scoring`.
         let mut draft = settings.inner("scoring")?;
-        let rule = match settings.text("score_aggregation")?.or(draft.text("aggregation")?).as_deref() {
+        let aggregation = settings.text("score_aggregation")?.or(draft.text("aggregation")?);
+        let rule = match aggregation.as_deref() {
             None if folder == "secret" => GroupRule::Each,
             None | Some("pass-fail" | "min") => GroupRule::All,
             Some("sum") => GroupRule::Each,
@@ -184,11 +232,13 @@ impl TestGroup {
         };
         let max_score = settings.points("max_score")?.or(draft.points("score")?);
         let requires = settings.words("require_pass")?.or(draft.words("require_pass")?).unwrap_or_default();
-        Ok(TestGroup { path, max_score, rule, requires })
+        let is_pass_fail = rule == GroupRule::All && aggregation.as_deref() != Some("min");
+        Ok(TestGroup { path, max_score, rule, is_pass_fail, requires })
     }
 }
 
-fn current(tree: &Tree, mut groups: Vec<StatedGroup>) -> Result<Vec<StatedGroup>, Error> {
+fn current(tree: &Tree, mut groups: Vec<StatedGroup>) -> Result<Scoring, Error> {
+    let mut is_pass_fail = true;
     let secret = TestGroup::read(tree, "secret")?;
     let has_samples = groups.iter().any(|group| group.name == "sample");
     for index in usize::from(has_samples)..groups.len() {
@@ -201,13 +251,15 @@ fn current(tree: &Tree, mut groups: Vec<StatedGroup>) -> Result<Vec<StatedGroup>
             let own = TestGroup::read(tree, &group.name)?;
             let Some(points) = own.max_score else { refuse!("{}: max_score is missing; add it", own.path) };
             group.worth = Worth::Together(own.rule, points);
+            is_pass_fail &= own.is_pass_fail;
             group.requires.extend(own.requires);
         } else {
             let points = secret.max_score.unwrap_or(Points { millionths: 100 * ONE_POINT.millionths });
             group.worth = Worth::Together(secret.rule, points);
+            is_pass_fail &= secret.is_pass_fail;
         }
         group.requires.retain(|name| has_samples || name != "sample");
         crate::groups::check_count(&groups)?;
     }
-    Ok(groups)
+    Ok(Scoring { groups, checker_points: (!is_pass_fail).then_some(CheckerPoints::Icpc) })
 }

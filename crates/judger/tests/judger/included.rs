@@ -1,0 +1,51 @@
+//! Files beside the submission.
+
+use serde_json::{Value, json};
+
+use crate::harness::{Rig, Sandbox, in_both_sandboxes, with};
+use crate::typed::job;
+
+in_both_sandboxes!(a_script_with_a_driver, a_function_in_c);
+
+const SOURCE: &str = "/program/source/text";
+
+/// A job that must triple 2, twice. Its first file is the driver.
+fn exercise(language: &str, submission: &str, source: &str, files: &[(&str, &str)]) -> Value {
+    let included = json!({
+        "files": Value::from_iter(files.iter().map(|(path, text)| (*path, json!({"text": text})))),
+        "compiled": Vec::from_iter((language == "c").then_some(files[0].0)),
+        "submission": submission,
+        "includes_submission": false,
+        "driver": files[0].0,
+    });
+    with(job(language, source, &[("2", "6"); 2]), "/program/included", included)
+}
+
+fn a_script_with_a_driver(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "python", &[]);
+    let driver = "import solution\nprint(solution.triple(int(input())))\nopen('data/factor', 'a').write('0')";
+    let source = "def triple(n):\n    return n * int(open('data/factor').read())";
+    let job = exercise("python", "solution.py", source, &[("start/main.py", driver), ("data/factor", "3")]);
+    rig.expect(&job, "Accepted Accepted");
+    let finish = rig.finish(rig.submit(&with(job.clone(), SOURCE, "def triple(n):\n    return n / 0")));
+    let traceback = finish["explanations"][0]["error_output"]["text"].as_str().unwrap();
+    assert!(traceback.contains("solution.py\", line 2"), "{traceback}");
+    rig.expect_refusal(&with(job, "/program/included/submission", "../a.py"), "the name of the source");
+}
+
+fn a_function_in_c(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "c", &[]);
+    let driver = r#"#include <stdio.h>
+        #include <triple.h>
+        int main(void) { printf("%d", EVAL * triple(2)); return fopen("driver.c", "r") != NULL; }"#;
+    let with_header = |header| {
+        let files = [("driver.c", driver), ("triple.h", header)];
+        with(exercise("c", "solution.c", "int triple(int n) { return 3 * n; }", &files), "/program/defines_eval", true)
+    };
+    let job = with_header("int triple(int);");
+    rig.expect(&job, "Accepted Accepted");
+    let result = rig.expect(&with(job, SOURCE, "\nint triple(int n) { return m; }"), "CompileError CompileError");
+    assert!(result["extra"]["user"]["compileMessage"].as_str().unwrap().contains("solution.c:2:"), "{result}");
+    let pasting = with(with_header("#include \"solution.c\""), "/program/included/includes_submission", true);
+    rig.expect(&pasting, "Accepted Accepted");
+}

@@ -1,0 +1,100 @@
+//! Points from checkers and interactors, in each convention.
+
+use serde_json::{Value, json};
+
+use crate::harness::{Rig, Sandbox, in_both_sandboxes, with};
+use crate::typed::{job, jury};
+
+in_both_sandboxes!(icpc_files_give_points);
+
+/// Executes the input of the case.
+const OBEYS: &str = "import sys\n\
+                     def end(code, text=''): sys.stderr.write(text); sys.exit(code)\n\
+                     def write(name, number): print(number, file=open(name + '.txt', 'w'), flush=True)\n\
+                     exec(open(sys.argv[1]).read())";
+const FAULT: &str = "SystemRuntimeError";
+
+/// A job with one group of 10 points. An empty `unit` expects no numbers.
+fn scored(convention: &str, unit: &str, inputs: &[&str]) -> Value {
+    let cases: Vec<_> = inputs.iter().map(|input| (*input, "0.75")).collect();
+    let mut job = job("plaintext", "0.25", &cases);
+    let all = Vec::from_iter(0..inputs.len());
+    job["groups"] = json!([{"name": "g", "points": 10, "rule": "all", "cases": all, "requires": []}]);
+    job["policy"] = json!("fuse");
+    job["checker_points"] = json!((!unit.is_empty()).then_some(unit));
+    with(job, "/check", json!({"checker": jury(convention, OBEYS)}))
+}
+
+fn check(rig: &Rig, convention: &str, table: &[(&str, &str, &str, Option<f64>)]) {
+    for (unit, input, kind, score) in table {
+        let result = rig.expect(&scored(convention, unit, &[input]), kind);
+        assert_eq!(result["score"]["score"].as_f64(), *score, "{unit}: {input}");
+    }
+}
+
+#[test]
+fn testlib_gives_points() {
+    let rig = Rig::new(Sandbox::Local, "python,plaintext", &[]);
+    let table = [
+        ("points", "end(7, 'n = 1\\npoints 4 fine')", "WrongAnswer", Some(4.0)),
+        ("points", "end(7, 'points 10')", "Accepted", Some(10.0)),
+        ("points", "end(0, 'points 3 read\\nok fine')", "Accepted", Some(10.0)),
+        ("pc_only", "end(7, 'points 10')", FAULT, None),
+        ("pc_only", "end(7, 'partially correct (7) ')", "WrongAnswer", Some(0.7)),
+        ("pc_only", "end(0, 'partially correct (0) ')", "WrongAnswer", Some(0.0)),
+        ("hydro", "end(1, 'wrong answer found\\npartially correct (1)')", "WrongAnswer", Some(0.0)),
+        ("hydro", "end(0, 'points 0.59')", "WrongAnswer", Some(5.0)),
+        ("hydro", "end(0, 'ok score(3) fine')", "WrongAnswer", Some(3.0)),
+        ("hydro", "end(1, 'wrong answer score(10) is no word')", "WrongAnswer", Some(0.0)),
+        ("hydro", "end(0, 'FAIL no answer')", FAULT, None),
+        ("points", "end(7, 'points 10 read\\npoints 3')", FAULT, None),
+        ("", "end(0, 'ok score(3)')", FAULT, None),
+        ("", "end(50, 'partially correct (50) ')", "WrongAnswer", Some(0.0)),
+        ("", "end(0, 'points 0.5')", FAULT, None),
+    ];
+    check(&rig, "testlib", &table);
+}
+
+#[test]
+fn the_lesser_of_interactor_and_checker() {
+    let rig = Rig::new(Sandbox::Local, "python,plaintext", &[]);
+    let interactor = jury("testlib", "import sys; input(); sys.stderr.write('points 6'); sys.exit(7)");
+    for (check, score) in [("end(0)", 6.0), ("end(1)", 0.0), ("end(7, 'points 8')", 6.0), ("end(7, 'points 2')", 2.0)] {
+        let job = with(scored("testlib", "points", &[check]), "/interactor", interactor.clone());
+        assert_eq!(rig.expect(&job, "WrongAnswer")["score"]["score"], score, "{check}");
+    }
+}
+
+fn icpc_files_give_points(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "python,plaintext", &[]);
+    let quarter = "write('score_multiplier', 0.25); end(42)";
+    let table = [
+        ("icpc", quarter, "WrongAnswer", Some(2.5)),
+        ("", quarter, FAULT, None),
+        ("icpc", "end(42)", "Accepted", Some(10.0)),
+        ("icpc", "write('score', ''); end(42)", FAULT, None),
+        ("icpc", "write('score', 10); write('score_multiplier', 1); end(42)", FAULT, None),
+        ("icpc", "write('score', 3); end(43)", FAULT, None),
+        ("icpc_legacy", "write('score', 0); end(43)", "WrongAnswer", Some(0.0)),
+        ("icpc_legacy", "write('score', 3); end(42)", "WrongAnswer", Some(3.0)),
+        ("icpc_legacy", "end(42)", FAULT, None),
+    ];
+    check(&rig, "icpc", &table);
+    let dialogue = with(with(scored("icpc", "icpc", &[quarter]), "/check", "none"), "/interactor", jury("icpc", OBEYS));
+    assert_eq!(rig.expect(&dialogue, "WrongAnswer")["score"]["score"], 2.5);
+}
+
+#[test]
+fn cms_gives_points() {
+    let rig = Rig::new(Sandbox::Local, "python,plaintext", &[]);
+    let table = [
+        ("", "print(open(sys.argv[3]).read())", "WrongAnswer", Some(2.5)),
+        ("", "print(1.0)", "Accepted", Some(10.0)),
+        ("", "print(100)", FAULT, None),
+        ("", "print(1); end(1)", FAULT, None),
+        ("", "end(0, 'ok')", FAULT, None),
+    ];
+    check(&rig, "cms", &table);
+    let only_zero_stops = scored("cms", "", &["print(0.5)", "print(1)", "print(0)", "print(1)"]);
+    rig.expect(&only_zero_stops, "WrongAnswer Accepted WrongAnswer Unjudged");
+}

@@ -1,0 +1,91 @@
+//! Chooses which numbers a problem expects from its checker or interactor.
+//!
+//! The judger sees the numbers when the program runs. The search of its source only finds trouble earlier.
+
+use judge_relay_protocol::job::Feature;
+use judge_relay_protocol::problem::scoring::{self, Group, Points};
+use judge_relay_protocol::problem::{CheckerPoints, Convention, Details};
+
+use crate::draft::Draft;
+use crate::judging::Rules;
+use crate::{Context, Error, programs, refuse};
+
+/// The ways of giving points that a source seems to use.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub struct Signs {
+    quitp: bool,
+    /// Also Hydro's `score(N)`.
+    pc: bool,
+    score_file: bool,
+}
+
+impl Signs {
+    pub fn search(&mut self, source: &str) {
+        let has = |text| programs::code_lines(source).any(|line| line.contains(text));
+        self.quitp |= has("quitp(") || has("(_points,");
+        self.pc |= has("_pc(") || has("\"score(");
+        self.score_file |= has("score.txt") || has("score_multiplier.txt");
+    }
+}
+
+pub fn choose(
+    draft: &Draft,
+    rules: &Rules,
+    groups: &[Group],
+    details: &Details,
+    context: Context<'_>,
+    warnings: &mut Vec<String>,
+) -> Result<Option<CheckerPoints>, Error> {
+    let expected = expected(draft, rules, context)?;
+    if rules.signs.quitp && rules.has_program_of(Convention::Testlib) {
+        let is_worthless =
+            |case: &usize| !details.samples.contains(case) && scoring::worth(groups, *case) == Points::default();
+        let no_unit = "the checker or interactor gives points with quitp, which has no unit; set the option \
+                       checker_points to fraction, percent or points";
+        match (expected, (0..draft.cases.len()).find(is_worthless)) {
+            (Some(CheckerPoints::Points), Some(case)) => refuse!(
+                "the checker or interactor gives points, but the case {} is worth none; give each case its most \
+                 points, in the package or with the option points",
+                draft.cases[case].name
+            ),
+            (None | Some(CheckerPoints::PcOnly), _) if groups.is_empty() => {
+                warnings.push(no_unit.to_owned());
+            }
+            (None | Some(CheckerPoints::PcOnly), _) => refuse!("{no_unit}"),
+            _ => {}
+        }
+    }
+    let has_own_scale = rules.signs.score_file || (rules.signs.quitp && expected == Some(CheckerPoints::Points));
+    if has_own_scale && context.options.points.is_some() && !groups.is_empty() {
+        let warning = "points from the checker or interactor are not scaled, so the option points must give each case \
+                       the most that it can get from them";
+        warnings.push(warning.to_owned());
+    }
+    let is_stated = context.options.checker_points.is_some() || (draft.is_download && expected == draft.checker_points);
+    Ok(expected.filter(|expected| is_stated || is_useful(*expected, rules, groups, context)))
+}
+
+/// The option, else the package's rule. Where options bring the points or the program, its convention decides.
+fn expected(draft: &Draft, rules: &Rules, context: Context<'_>) -> Result<Option<CheckerPoints>, Error> {
+    let options = context.options;
+    let convention = |points: CheckerPoints| if points.is_icpc() { Convention::Icpc } else { Convention::Testlib };
+    let suits = |points: &CheckerPoints| rules.has_program_of(convention(*points));
+    if let Some(points) = options.checker_points.filter(|points| !suits(points)) {
+        refuse!("checker_points={points} needs a checker or interactor with the convention {}", convention(points));
+    }
+    // A Hydro program gets heng's convention if the judge lacks testlib's. It must not lose its points that way.
+    let is_lost = rules.signs != Signs::default() && !options.states_judging();
+    let of_package = draft.checker_points.filter(|points| suits(points) || is_lost);
+    let has_default = options.points.is_some() || options.states_judging();
+    let default = [CheckerPoints::PcOnly, CheckerPoints::Icpc].into_iter().find(suits).filter(|_| has_default);
+    Ok(options.checker_points.or(of_package).or(default))
+}
+
+/// A program without any sign of points is no reason to need a newer judge.
+fn is_useful(expected: CheckerPoints, rules: &Rules, groups: &[Group], context: Context<'_>) -> bool {
+    if groups.is_empty() {
+        return rules.signs.quitp && expected != CheckerPoints::PcOnly;
+    }
+    let has_signs = rules.signs != Signs::default() || expected == CheckerPoints::IcpcLegacy;
+    has_signs || !context.lacks(Feature::CheckerPoints)
+}

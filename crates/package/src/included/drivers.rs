@@ -1,0 +1,130 @@
+//! Finds out which of a language's included files are compiled, and which one starts in place of the submission.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use judge_relay_protocol::problem::Included;
+use judge_relay_protocol::problem::included::BYTES_MAX;
+
+use super::Files;
+use crate::tree::{Tree, split_folder, stem_of};
+use crate::{Error, programs, refuse, some_of};
+
+/// The text of each source and header, by its path beside the submission.
+type Texts = BTreeMap<String, String>;
+
+pub fn work_in(language: &str) -> bool {
+    matches!(language, "c" | "cpp" | "java" | "javascript" | "python" | "pypy")
+}
+
+/// `stem` is the name of the submission's file, without extension.
+pub fn find(
+    tree: &Tree,
+    language: &str,
+    files: Files,
+    stem: Option<&str>,
+    warnings: &mut Vec<String>,
+) -> Result<Included<String>, Error> {
+    super::check_size(tree, &files)?;
+    let stem = stem.unwrap_or(if language == "java" { "Solution" } else { "solution" });
+    let submission = format!("{stem}.{}", programs::extension_of(language));
+    let mut texts = Texts::new();
+    for (name, path) in files.iter().filter(|(name, _)| super::is_code(name)) {
+        texts.insert(name.clone(), tree.text(path, BYTES_MAX as usize)?);
+    }
+    let is_in_language = |name: &&String| programs::language_of(name) == programs::language_of(&submission);
+    let sources: Vec<String> = texts.keys().filter(is_in_language).cloned().collect();
+    let found = match language {
+        "c" | "cpp" => in_c(sources, &texts, &submission)?,
+        "java" => in_java(sources, &texts, stem, warnings)?,
+        _ => in_script(&sources, &texts, stem, warnings)?,
+    };
+    Ok(Included { files, submission: Some(submission), ..found })
+}
+
+/// A source that another file includes is not compiled by itself.
+fn in_c(mut compiled: Vec<String>, texts: &Texts, submission: &str) -> Result<Included<String>, Error> {
+    let directives = texts.values().flat_map(|text| text.lines()).map(programs::directive);
+    let pasted: BTreeSet<&str> =
+        directives.filter_map(programs::local_header).map(|path| split_folder(path).1).collect();
+    compiled.retain(|name| !pasted.contains(split_folder(name).1));
+    let driver = only(compiled.iter().filter(|name| defines_main(&texts[*name])))?.cloned();
+    let includes_submission = !compiled.is_empty() && pasted.contains(submission);
+    Ok(Included { compiled, includes_submission, driver, ..Included::default() })
+}
+
+/// A library's classes often have a method `main` that only tests them, so that alone makes no driver.
+fn in_java(
+    compiled: Vec<String>,
+    texts: &Texts,
+    submission: &str,
+    warnings: &mut Vec<String>,
+) -> Result<Included<String>, Error> {
+    let with_main = || compiled.iter().filter(|name| defines_main(&texts[*name]));
+    let file = match only(compiled.iter().filter(|name| is_named_main(name)))? {
+        Some(main) => Some(main),
+        None => only(with_main().filter(|name| is_named_driver(name) || texts[*name].contains(submission)))?,
+    };
+    if let Some(name) = with_main().next().filter(|_| file.is_none()) {
+        warnings.push(format!("{name} has a method main, which is not started; to make it the driver, name it Main"));
+    }
+    let driver = file.map(|name| {
+        let package = texts[name].lines().find_map(|line| line.trim().strip_prefix("package ")?.split_once(';'));
+        match package {
+            Some((package, _)) => format!("{}.{}", package.trim(), stem_of(name)),
+            None => stem_of(name).to_owned(),
+        }
+    });
+    Ok(Included { compiled, driver, ..Included::default() })
+}
+
+fn in_script(
+    sources: &[String],
+    texts: &Texts,
+    submission: &str,
+    warnings: &mut Vec<String>,
+) -> Result<Included<String>, Error> {
+    let names_submission = |name: &String| texts[name].contains(submission);
+    let driver = match only(sources.iter().filter(|name| is_named_main(name)))? {
+        Some(main) => Some(main),
+        None => only(sources.iter().filter(|name| is_named_driver(name) && names_submission(name)))?,
+    };
+    if let Some(name) = driver.or_else(|| sources.iter().find(|name| is_named_driver(name)))
+        && !sources.iter().any(names_submission)
+    {
+        warnings.push(format!(
+            "{name} does not mention the submission, which is named {submission}; if it imports another name, give \
+             that in the option submission_name"
+        ));
+    }
+    if let Some(name) = sources.iter().find(|name| driver.is_none() && names_submission(name)) {
+        warnings
+            .push(format!("{name} mentions the submission, but is not started; to make it the driver, name it main"));
+    }
+    Ok(Included { driver: driver.cloned(), ..Included::default() })
+}
+
+fn only<'a>(drivers: impl Iterator<Item = &'a String>) -> Result<Option<&'a String>, Error> {
+    let drivers: Vec<&String> = drivers.collect();
+    if drivers.len() > 1 {
+        refuse!("a language has several drivers: {}; keep one", some_of(drivers.into_iter().map(String::as_str)));
+    }
+    Ok(drivers.first().copied())
+}
+
+fn is_named_main(path: &str) -> bool {
+    matches!(stem_of(path).to_lowercase().as_str(), "main" | "__main__")
+}
+
+fn is_named_driver(path: &str) -> bool {
+    matches!(stem_of(path).to_lowercase().as_str(), "driver" | "grader")
+}
+
+fn defines_main(text: &str) -> bool {
+    programs::code_lines(text).any(|line| {
+        line.match_indices("main").any(|(at, word)| {
+            let result_type = line[..at].split_whitespace().next_back();
+            matches!(result_type, None | Some("int" | "int32_t" | "signed" | "auto" | "void"))
+                && line[at + word.len()..].trim_start().starts_with('(')
+        })
+    })
+}

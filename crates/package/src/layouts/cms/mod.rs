@@ -1,0 +1,138 @@
+//! Tasks of CMS in its Italian format: a `task.yaml` beside `input/` and `output/`.
+
+mod subtasks;
+
+use judge_relay_protocol::problem::{Convention, Label, NamedFiles, UploadOptions};
+
+use crate::draft::{Case, Draft, Stated};
+use crate::included::{self, ByLanguage, Files, drivers};
+use crate::judging::{Jury, Way};
+use crate::programs::{self, Source};
+use crate::solutions::{self, Candidate};
+use crate::tree::{Tree, split_extension, split_folder, stem_of};
+use crate::yaml::{self, Settings};
+use crate::{Error, groups, refuse, some_of, unsupported};
+
+pub const SETTINGS: &str = "task.yaml";
+
+const OUTPUT_ONLY_KEYS: [&str; 3] = ["output_only", "output_only_testcases", "output_optional_testcases"];
+/// `public_testcases` says whose results a contestant sees. It makes no samples.
+const HARMLESS_KEYS: &str = "feedback_level max_submission_number max_user_test_number min_submission_interval \
+                             min_user_test_interval primary_language public_testcases risultati score_mode \
+                             score_precision version";
+
+pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) -> Result<Draft, Error> {
+    tree.check_links(|path| matches!(path, "check" | "cor" | "gen" | "sol"))?;
+    let mut settings = Settings::read(tree, SETTINGS)?;
+    let is_on = |key: &&str| settings.fields.get(*key).is_some_and(|value| !value.is_off());
+    if let Some(key) = OUTPUT_ONLY_KEYS.into_iter().find(is_on) {
+        return Err(unsupported(&settings.place(key), "an output-only task"));
+    }
+    let way = way(tree, options)?;
+    let subtasks = subtasks::read(tree, &mut settings)?;
+    let cases = (0..subtasks.case_count).map(|number| case(tree, number)).collect::<Result<Vec<_>, _>>()?;
+    let short_name = either(&mut settings, "name", "nome_breve")?.map(|name| name.text);
+    let submission_name = options.submission_name.as_deref().or(short_name.as_deref());
+    let draft = Draft {
+        name: either(&mut settings, "title", "nome")?.map(|title| title.text),
+        groups: groups::flatten(subtasks.groups, &cases)?,
+        cases,
+        time: either(&mut settings, "time_limit", "timeout")?,
+        memory: either(&mut settings, "memory_limit", "memlimit")?,
+        way,
+        named_files: NamedFiles {
+            input: named_file(&mut settings, "infile", "input.txt")?,
+            output: named_file(&mut settings, "outfile", "output.txt")?,
+        },
+        included: graders(tree, submission_name, warnings)?,
+        solutions: solutions(tree)?,
+        defines_eval: true,
+        ..Draft::default()
+    };
+    settings.fields.retain(|key, _| !key.starts_with("token_"));
+    yaml::warn_of_unknown(&settings.finish(&[], HARMLESS_KEYS)?, warnings);
+    Ok(draft)
+}
+
+/// The value of a key that also has an older name.
+fn either(settings: &mut Settings, key: &str, older: &str) -> Result<Option<Stated>, Error> {
+    let key = if settings.fields.contains_key(key) { key } else { older };
+    Ok(settings.text(key)?.map(|text| Stated { place: settings.place(key), text }))
+}
+
+/// Only an empty value means the standard stream.
+fn named_file(settings: &mut Settings, key: &str, default: &str) -> Result<Option<String>, Error> {
+    if settings.fields.contains_key(key) { settings.text(key) } else { Ok(Some(default.to_owned())) }
+}
+
+fn case(tree: &Tree, number: usize) -> Result<Case, Error> {
+    let input = format!("input/input{number}.txt");
+    let answer = format!("output/output{number}.txt");
+    if let Some(path) = [&input, &answer].into_iter().find(|path| !tree.has(path)) {
+        refuse!("{path} is missing, and generators are not run; build the CMS task first");
+    }
+    Ok(Case { name: subtasks::case_name(number), input, answer: Some(answer), is_sample: false })
+}
+
+fn way(tree: &Tree, options: &UploadOptions) -> Result<Way, Error> {
+    let files: Vec<&str> = tree.below("check/").chain(tree.below("cor/")).collect();
+    if let Some(manager) = files.iter().find(|path| matches!(stem_of(path), "manager" | "controller")) {
+        return Err(unsupported(manager, "a communication task of CMS"));
+    }
+    let is_checker = |path: &&str| matches!(stem_of(path), "checker" | "correttore");
+    let mut checkers: Vec<&str> = files.iter().copied().filter(is_checker).collect();
+    // Beside a source, the others are its compiled copies.
+    if checkers.iter().any(|path| programs::language_of(path).is_some()) {
+        checkers.retain(|path| programs::language_of(path).is_some());
+    }
+    let has_programs = !checkers.is_empty() || files.iter().any(|path| programs::is_source(path));
+    match checkers[..] {
+        _ if !has_programs => Ok(Way::CmsComparison),
+        [path] => Ok(Way::Checker(Jury::at(path.to_owned(), Convention::Cms))),
+        _ if options.states_judging() => Ok(Way::Checker(Jury::at(files[0].to_owned(), Convention::Cms))),
+        _ => refuse!("it is not clear which of {} is the checker; name it in the option checker", some_of(files)),
+    }
+}
+
+/// Each `sol/grader.*` is the driver of its language.
+fn graders(tree: &Tree, submission_name: Option<&str>, warnings: &mut Vec<String>) -> Result<ByLanguage, Error> {
+    let is_grader = |path: &&str| stem_of(path) == "grader" && programs::is_source(path);
+    let in_folder = || tree.below("sol/").filter(|path| split_folder(path).0 == "sol/");
+    let mut included = ByLanguage::new();
+    let mut unusable = Vec::new();
+    for grader in in_folder().filter(is_grader) {
+        let Some(language) = programs::language_of(grader).filter(|language| drivers::work_in(language)) else {
+            unusable.push(grader);
+            continue;
+        };
+        let is_header =
+            |path: &&str| matches!(language, "c" | "cpp") && programs::HEADERS.contains(&split_extension(path).1);
+        let paths = in_folder().filter(is_header).chain([grader]);
+        let files: Files = paths.map(|path| (split_folder(path).1.to_owned(), path.to_owned())).collect();
+        let mut found = drivers::find(tree, language, files, submission_name, warnings)?;
+        if language != "java" {
+            found.driver = Some(split_folder(grader).1.to_owned());
+        }
+        included.insert(language.to_owned(), found);
+    }
+    included::leave_out(&unusable, &included, warnings)?;
+    if let Some(path) = tree.below("").find(is_grader).filter(|_| included.is_empty()) {
+        refuse!("{path} looks like a grader, but CMS takes only those in sol/; move it there, or remove it");
+    }
+    Ok(included)
+}
+
+/// Those in `submissions/`, and the official one in `sol/`. The format has no labels for the others.
+fn solutions(tree: &Tree) -> Result<Vec<Candidate>, Error> {
+    let mut candidates = solutions::in_folders(tree)?;
+    for path in tree.below("sol/").filter(|path| programs::is_source(path) && stem_of(path) != "grader") {
+        let name = path.to_owned();
+        candidates.push(match split_extension(path).0 {
+            "sol/solution" | "sol/soluzione" => {
+                Candidate::Labelled { name, label: Label::Accepted, source: Source::at(path), language: None }
+            }
+            _ => Candidate::skipped(name, "its verdict is not stated"),
+        });
+    }
+    Ok(candidates)
+}

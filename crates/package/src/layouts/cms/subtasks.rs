@@ -1,0 +1,135 @@
+//! The number of cases of a CMS task and their points: from `task.yaml`, or else from `gen/GEN`.
+
+use std::collections::BTreeSet;
+
+use judge_relay_protocol::problem::scoring::{GroupRule, Points};
+use regex_lite::RegexBuilder;
+
+use super::SETTINGS;
+use crate::groups::{self, StatedGroup, Worth, parse_points};
+use crate::tree::Tree;
+use crate::yaml::{Settings, Yaml};
+use crate::{Error, check_case_count, refuse, unsupported};
+
+const GEN: &str = "gen/GEN";
+const GEN_BYTES_MAX: usize = 1 << 20;
+const PARAMETERS: &str = "score_type_parameters";
+/// For the compiled form of a pattern of names.
+const PATTERN_BYTES_MAX: usize = 64 << 10;
+const DEFAULT_TOTAL: Points = Points { millionths: 100_000_000 };
+
+#[derive(Default)]
+pub struct Subtasks {
+    pub case_count: usize,
+    pub groups: Vec<StatedGroup>,
+}
+
+impl Subtasks {
+    fn add(&mut self, worth: Worth, cases: Vec<usize>) -> Result<(), Error> {
+        let name = (self.groups.len() + 1).to_string();
+        self.groups.push(StatedGroup { name, worth, cases, requires: Vec::new() });
+        groups::check_count(&self.groups)
+    }
+}
+
+pub fn case_name(number: usize) -> String {
+    format!("{number:03}")
+}
+
+pub fn read(tree: &Tree, settings: &mut Settings) -> Result<Subtasks, Error> {
+    let Ok(count) = settings.text("n_input")?.map(|text| text.parse::<usize>()).transpose() else {
+        refuse!("{} must be a whole number", settings.place("n_input"))
+    };
+    count.map(check_case_count).transpose()?;
+    let has_score_type = settings.fields.contains_key("score_type") && settings.fields.contains_key(PARAMETERS);
+    let mut subtasks = match count {
+        Some(case_count) if has_score_type => by_score_type(settings, case_count)?,
+        _ if tree.has(GEN) => by_generator_list(&tree.text(GEN, GEN_BYTES_MAX)?)?,
+        Some(case_count) => Subtasks { case_count, groups: Vec::new() },
+        None => refuse!(
+            "{SETTINGS} has no n_input, and there is no {GEN}, so this is no task that CMS reads; add one of them, or \
+             give the option layout=pairs"
+        ),
+    };
+    if let Some(count) = count.filter(|count| *count != subtasks.case_count) {
+        refuse!("{SETTINGS}: n_input is {count}, but {GEN} has {} cases; make them agree", subtasks.case_count);
+    }
+    check_case_count(subtasks.case_count)?;
+    let total = settings.points("total_value")?.unwrap_or(DEFAULT_TOTAL);
+    let grouped: BTreeSet<usize> = subtasks.groups.iter().flat_map(|group| group.cases.iter().copied()).collect();
+    let rest: Vec<usize> = (0..subtasks.case_count).filter(|case| !grouped.contains(case)).collect();
+    if !rest.is_empty() {
+        let points = if subtasks.groups.is_empty() { total } else { Points::default() };
+        subtasks.add(Worth::Together(GroupRule::Each, points), rest)?;
+    }
+    Ok(subtasks)
+}
+
+fn by_generator_list(text: &str) -> Result<Subtasks, Error> {
+    let mut subtasks = Subtasks::default();
+    for line in text.lines() {
+        let (command, comment) = line.split_once('#').unwrap_or((line, ""));
+        let is_case = !command.trim().is_empty() || comment.trim_start().starts_with("COPY:");
+        if let Some(points) = comment.trim_start().strip_prefix("ST:") {
+            if is_case || (subtasks.groups.is_empty() && subtasks.case_count > 0) {
+                refuse!("{GEN}: each case must follow a line such as `# ST: 30`, which has nothing else");
+            }
+            subtasks.add(Worth::Together(GroupRule::All, parse_points(&format!("{GEN}: ST"), points)?), Vec::new())?;
+        } else if is_case {
+            if let Some(group) = subtasks.groups.last_mut() {
+                group.cases.push(subtasks.case_count);
+            }
+            subtasks.case_count += 1;
+        }
+    }
+    Ok(subtasks)
+}
+
+fn by_score_type(settings: &mut Settings, case_count: usize) -> Result<Subtasks, Error> {
+    let place = settings.place(PARAMETERS);
+    let malformed =
+        || Error::Refused(format!("{place} must be a number for Sum, or a list such as [[30, 2], [70, 5]]"));
+    let mut subtasks = Subtasks { case_count, groups: Vec::new() };
+    match (settings.text("score_type")?.unwrap_or_default().as_str(), settings.fields.remove(PARAMETERS)) {
+        ("Sum", Some(Yaml::Text(points))) => {
+            subtasks.add(Worth::ByCase(vec![parse_points(&place, &points)?; case_count]), (0..case_count).collect())?;
+        }
+        ("GroupMin", Some(Yaml::List(listed))) => {
+            let mut remaining = 0..case_count;
+            for group in listed {
+                let Yaml::List(fields) = group else { return Err(malformed()) };
+                let [Yaml::Text(points), selector, ..] = &fields[..] else { return Err(malformed()) };
+                let Some(cases) = selected(selector, &mut remaining) else {
+                    let number = subtasks.groups.len() + 1;
+                    refuse!("{place}: group {number} must have a count, a pattern or a list of cases that exist")
+                };
+                subtasks.add(Worth::Together(GroupRule::All, parse_points(&place, points)?), cases)?;
+            }
+        }
+        ("Sum" | "GroupMin", _) => return Err(malformed()),
+        (other, _) => return Err(unsupported(&settings.place("score_type"), &format!("scoring by {other:.40}"))),
+    }
+    Ok(subtasks)
+}
+
+/// The cases of a group. A count takes the next ones of `remaining`, which ends with the last case.
+fn selected(selector: &Yaml, remaining: &mut std::ops::Range<usize>) -> Option<Vec<usize>> {
+    let all = 0..remaining.end;
+    match selector {
+        Yaml::Text(text) => match text.parse::<usize>() {
+            // With a leading zero, digits are the beginning of a name.
+            Ok(count) if count.to_string() == *text => {
+                (count <= remaining.len()).then(|| remaining.take(count).collect())
+            }
+            _ => {
+                let pattern = RegexBuilder::new(&format!("^(?:{text})")).size_limit(PATTERN_BYTES_MAX).build().ok()?;
+                Some(all.filter(|case| pattern.is_match(&case_name(*case))).collect())
+            }
+        },
+        Yaml::List(names) => {
+            let number = |name: &Yaml| if let Yaml::Text(name) = name { name.parse().ok() } else { None };
+            names.iter().map(|name| number(name).filter(|case| all.contains(case))).collect()
+        }
+        Yaml::Map(_) => None,
+    }
+}

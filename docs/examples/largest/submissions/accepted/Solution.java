@@ -1,0 +1,5 @@
+class Solution {
+    static int largest(int[] numbers) {
+        return java.util.Arrays.stream(numbers).max().getAsInt();
+    }
+}
