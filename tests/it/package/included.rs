@@ -45,6 +45,7 @@ fn refusals_name_their_cause() {
         ("@include/default/judge-relay-program", "takes a name"),
         ("@include/python/main.py", "several drivers"),
         ("@include/java/my list.java", "the name of the source my list.java"),
+        ("@include/default/12:30.txt", "without `:`"),
         (&many, "may have 100 included files"),
         (&format!("@include/default/large\n{}", "a".repeat(8 << 20)), "may have 8388608 bytes"),
     ] {

@@ -35,7 +35,9 @@ pub struct Included<Content> {
 pub enum InvalidIncluded {
     #[error("a language may have {FILES_MAX} included files; join or remove some")]
     TooMany,
-    #[error("the included file {0:.200} must have a relative path of at most {PATH_BYTES_MAX} bytes; rename it")]
+    #[error(
+        "the included file {0:.200} needs a relative path of at most {PATH_BYTES_MAX} bytes without `:`; rename it"
+    )]
     Path(String),
     #[error("the name of the source {0:.200} may have only ASCII letters, digits and ._-+/; rename it")]
     SourceName(String),
@@ -84,9 +86,10 @@ impl<Content> Included<Content> {
     }
 }
 
+/// In the zip of a download, a colon would end the name of a drive.
 fn is_relative(path: &str) -> bool {
     path.len() <= PATH_BYTES_MAX
-        && !path.contains(|character: char| character.is_control() || character == '\\')
+        && !path.contains(|character: char| character.is_control() || matches!(character, '\\' | ':'))
         && path.split('/').all(|part| !part.is_empty() && !part.starts_with('.'))
 }
 
