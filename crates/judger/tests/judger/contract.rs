@@ -59,12 +59,10 @@ impl Row {
 /// Judges the programs in these languages, apart from the exceptions for these sandboxes.
 fn check(rig: &Rig, languages: &str, sandboxes: &[String]) {
     let table: BTreeMap<String, BTreeMap<String, Row>> = toml::from_str(TABLE).unwrap();
-    let is_stack_capped = rustix::process::getrlimit(rustix::process::Resource::Stack).maximum.is_some();
     let mut jobs = Vec::new();
     for language in languages.split(',') {
         for (name, row) in &table[language] {
-            let is_excepted = row.except.iter().any(|sandbox| sandboxes.contains(sandbox));
-            if is_excepted || (is_stack_capped && name == "raises_its_stack") {
+            if row.except.iter().any(|sandbox| sandboxes.contains(sandbox)) {
                 continue;
             }
             jobs.push((format!("{language}.{name}"), row.kind(), rig.submit(&row.job(language))));
@@ -81,7 +79,11 @@ fn check(rig: &Rig, languages: &str, sandboxes: &[String]) {
 }
 
 fn check_local(rig: &Rig, languages: &str) {
-    check(rig, languages, &rig.status().sandboxes[0].protections);
+    let mut status = rig.status().sandboxes.remove(0);
+    if status.warnings.iter().any(|warning| warning.contains("ulimit -Hs")) {
+        status.protections.push("low-stack".to_owned());
+    }
+    check(rig, languages, &status.protections);
 }
 
 #[test]

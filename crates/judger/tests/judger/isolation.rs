@@ -91,7 +91,8 @@ fn a_private_toolchain_is_kept() {
 #[test]
 fn mapped_input_is_not_memory() {
     let source = "#include <stdio.h>\n#include <sys/mman.h>\n#include <unistd.h>\n\
-                  int main() { mmap(0, 7 << 20, PROT_READ, MAP_SHARED | MAP_POPULATE, 0, 0); usleep(50000); }";
+                  int main() { mmap(0, lseek(0, 0, SEEK_END), PROT_READ, MAP_SHARED | MAP_POPULATE, 0, 0);\n\
+                  usleep(50000); }";
     let maps = with(job("c", source, &[(&"1".repeat(7 << 20), "")]), "/program/limits/memory_bytes", 6 << 20);
     Rig::new(Sandbox::Local, "c", &[]).expect(&maps, "Accepted");
 }

@@ -38,7 +38,7 @@ impl LocalSandbox {
                 folder.display()
             ));
         }
-        let cgroups = Cgroups::claim().inspect_err(|why| log::debug!("programs get no cgroup: {why:#}")).ok();
+        let cgroups = Cgroups::claim().inspect_err(|why| log::info!("programs get no cgroup: {why:#}")).ok();
         let mut failures = Vec::new();
         for &isolation in isolations {
             let trial = Trial { folder, isolation, toolchains, cgroups: cgroups.as_ref() };

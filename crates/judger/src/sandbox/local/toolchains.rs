@@ -14,7 +14,7 @@ pub struct Toolchains {
     pub probes: Vec<Probe>,
 }
 
-/// A quick command that prints the same text whenever one toolchain is within reach, such as its version.
+/// A quick command that prints the same first line whenever one toolchain is within reach, such as its version.
 pub struct Probe {
     pub arguments: Vec<String>,
     /// `NAME=value`.

@@ -36,7 +36,10 @@ impl Trial<'_> {
         let versions = self.versions(&best);
         let try_with = |protections: &[Protection]| {
             let sandbox = self.sandbox_with(protections)?;
-            ensure!(self.versions(&sandbox) == versions, "a toolchain would not work");
+            for (probe, version) in &versions {
+                let is_kept = version_in(&sandbox, probe).as_ref() == Some(version);
+                ensure!(is_kept, "the toolchain of `{}` would not work", probe.arguments.join(" "));
+            }
             Ok(sandbox)
         };
         let candidates = self.candidates();
@@ -98,9 +101,14 @@ impl Trial<'_> {
         Ok(sandbox)
     }
 
-    fn versions(&self, sandbox: &LocalSandbox) -> Vec<Option<String>> {
-        self.toolchains.probes.iter().map(|probe| output_of(sandbox, probe).ok()).collect()
+    /// The toolchains that work in this sandbox.
+    fn versions(&self, sandbox: &LocalSandbox) -> Vec<(&Probe, String)> {
+        self.toolchains.probes.iter().filter_map(|probe| Some((probe, version_in(sandbox, probe)?))).collect()
     }
+}
+
+fn version_in(sandbox: &LocalSandbox, probe: &Probe) -> Option<String> {
+    Some(output_of(sandbox, probe).ok()?.lines().next().unwrap_or_default().to_owned())
 }
 
 /// `limits` is the text of `/proc/self/limits`. The limit includes the watcher.

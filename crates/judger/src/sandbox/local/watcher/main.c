@@ -137,14 +137,13 @@ static const char *own_end(void) {
     return WIFEXITED(run.status) ? "exit" : "signal";
 }
 
-/* The kernel's peak of the largest process includes short peaks between two measurements, but also mapped files. Input
- * that the command has not read may be such a file, and so may its output file. Those must not decide the verdict. */
+/* The kernel's peak of the largest process includes short peaks between two measurements, but also mapped files. The
+ * input and the output file may be among those, and must not decide the verdict. */
 static number kernel_peak(void) {
     struct rusage used;
     getrusage(RUSAGE_CHILDREN, &used);
     number peak = used.ru_maxrss * 1024LL;
-    number unread = larger(0, size_of(0) - larger(0, lseek(0, 0, SEEK_CUR)));
-    return peak < options.memory ? peak : peak - unread - kept_file().st_size;
+    return peak < options.memory ? peak : peak - size_of(0) - kept_file().st_size;
 }
 
 static void report(const char *end, number took_ms) {

@@ -83,6 +83,12 @@ static int uses_parents_memory(const struct process *child) {
     return child->virtual_bytes == parent->virtual_bytes && child->resident_bytes == parent->resident_bytes;
 }
 
+/* Shared memory looks like a deleted file in smaps. Under bubblewrap, a deleted scratch file counts with its folder. */
+static int maps_file(const char *line) {
+    if (getpid() == 1 && (strstr(line, " /w/") || strstr(line, " /tmp/") || strstr(line, " /dev/shm/"))) return 1;
+    return strchr(line, '/') && !strstr(line, "(deleted)");
+}
+
 /* The memory of a process with its part of shared pages, and without the files that it has only mapped. */
 static number proportional_bytes(const struct process *process) {
     char path[32], line[PATH_MAX + 128];
@@ -92,8 +98,8 @@ static number proportional_bytes(const struct process *process) {
     number sum_kib = 0, share_kib = 0, anonymous_kib = 0;
     int is_file = 0;
     while (fgets(line, sizeof line, file)) {
-        /* A mapping begins with its address. Shared memory looks like a deleted file there. */
-        if (!isupper(line[0])) is_file = strchr(line, '/') && !strstr(line, "(deleted)");
+        /* A mapping begins with its address. */
+        if (!isupper(line[0])) is_file = maps_file(line);
         sscanf(line, "Pss: %lld", &share_kib);
         if (sscanf(line, "Anonymous: %lld", &anonymous_kib) != 1) continue;
         sum_kib += is_file && anonymous_kib < share_kib ? anonymous_kib : share_kib;
@@ -123,7 +129,8 @@ static number exact_memory(const struct processes *list, pid_t command) {
         sum += bytes;
         largest = larger(largest, bytes);
     }
-    /* Pages whose sharers have changed meanwhile may have been counted again. */
+    /* Pages whose sharers have changed meanwhile may have been counted again: as 1/n + ... + 1/2 + 1, which is below 4
+     * for 30 processes. Such a sum must not end a correct program. */
     return is_current(list, command) ? sum : larger(largest, sum / 4);
 }
 
