@@ -7,7 +7,7 @@ use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::submissions::bulk::{self, Bulk, ChangeMany};
 use judge_relay_operations::submissions::single;
 use judge_relay_protocol::SubmissionId;
-use judge_relay_store::cancel::Withdrawn;
+use judge_relay_store::cancel::{Canceller, Withdrawn};
 use judge_relay_store::operator::Answered;
 use serde::Serialize;
 
@@ -51,7 +51,7 @@ fn cancellation((id, answer): (SubmissionId, Answered<Withdrawn>)) -> Cancellati
 pub(super) fn cancel(arguments: &Arguments) -> ExitCode {
     let dry_run = Some(arguments.dry_run);
     arguments.operation.operate(async |session| {
-        let one = async |id| single::cancel(session, id).await;
+        let one = async |id| single::cancel(session, id, Canceller::Operator).await;
         let page =
             async |selection, after| bulk::cancel(session, ChangeMany { selection, dry_run, after }.into()).await;
         let all: Vec<Cancellation> = match apply(session, &arguments.ids, &arguments.conditions, one, page).await? {

@@ -383,6 +383,11 @@ fn show(row: BatchRow) -> CommandOutput {
         let (count, first) = (row.items.overtaken, lines(&row.overtaken));
         text += &format!("\n\nSkipped, because they were rejudged or cancelled meanwhile: {count}{first}");
     }
+    if let Some(cancelled) = &row.cancelled_by_client {
+        let patch = if row.is_patched { " --patch FILE" } else { "" };
+        text += &format!("\n\nCancelled by a client, and keep their old verdict: {}", cancelled.count);
+        text += &format!("\nTo repeat these rejudges: {}{patch}", cancelled.command);
+    }
     if let Some(arrived) = row.arrived.as_ref().filter(|arrived| arrived.count > 0) {
         text += &format!(
             "\n\nArrived meanwhile, and keep the old tests: {}{}\nTo cover them, start a batch with the same patch and \

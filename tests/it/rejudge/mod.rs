@@ -3,6 +3,7 @@
 
 mod batches;
 mod cancel;
+mod client_cancel;
 mod command_line;
 mod exclusions;
 mod filters;

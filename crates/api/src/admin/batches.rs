@@ -6,6 +6,7 @@ use judge_relay_operations::creation::Created;
 use judge_relay_operations::rejudge_batches::{self as batches, CreateBatch};
 use judge_relay_protocol::states::BatchState;
 use judge_relay_store::rejudge_batches::arrivals::Arrivals;
+use judge_relay_store::rejudge_batches::cancelled::CancelledRejudges;
 use judge_relay_store::rejudge_batches::differences::ScoreChanges;
 use judge_relay_store::rejudge_batches::replacements::Replacements;
 use judge_relay_store::rejudge_batches::{BatchRow, Control};
@@ -80,6 +81,8 @@ pub struct BatchAnswer {
     pub overtaken: Vec<Uuid>,
     /// Of a comparison that can be applied, or was: the submissions that arrived meanwhile. Null in lists.
     pub arrived: Option<Arrivals>,
+    /// Its rejudges that a client has cancelled, so that the old verdict still counts. Null if none, and in lists.
+    pub cancelled_by_client: Option<CancelledRejudges>,
 }
 
 /// The number of a batch's items in each state.
@@ -167,6 +170,7 @@ impl From<BatchRow> for BatchAnswer {
             failures: row.failures.into_iter().map(failure).collect(),
             overtaken: row.overtaken,
             arrived: row.arrived,
+            cancelled_by_client: row.cancelled_by_client,
         }
     }
 }

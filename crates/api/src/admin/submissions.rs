@@ -5,16 +5,19 @@ use judge_relay_operations::rejudge::{self, Rejudge, Rejudged};
 use judge_relay_operations::submissions::single;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::submission::State;
+use judge_relay_store::cancel::Canceller;
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::id_in;
-use crate::auth::{Permission, caller};
+use crate::auth::{Caller, Permission, caller};
 use crate::body::optional_command;
 use crate::error::{ApiError, ProblemDetails};
 use crate::error_responses::{ForOperators, WithBody, WithToken};
 use crate::idempotency::{REPLAYED, optional_key};
+use crate::paging::Parameters;
+use crate::query::Query;
 use crate::{Api, reads};
 
 /// What a redrive did.
@@ -137,7 +140,8 @@ pub async fn cancel(
     request: HttpRequest,
     id: web::Path<String>,
 ) -> Result<HttpResponse, ApiError> {
-    withdraw(&api, &request, &id, Permission::Operate).await
+    let caller = caller(&api, &request, Permission::Operate).await?;
+    withdraw(&api, &caller, &id, Canceller::Operator).await
 }
 
 /// Cancels a submission of the token's tenant before its verdict.
@@ -145,6 +149,8 @@ pub async fn cancel(
     post, path = "/v1/submissions/{id}:cancel", tag = "submissions", security(("bearer" = [])),
     params(
         ("id" = Uuid, Path, description = "The submission's id"),
+        ("only_unjudged" = Option<bool>, Query,
+            description = "Refuse if it has a verdict. Recommended: otherwise an operator's rejudge is cancelled too"),
         ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
@@ -152,6 +158,8 @@ pub async fn cancel(
         (status = 403, description = "The role may not submit", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
         (status = 409, description = "It is already judged or cancelled", body = ProblemDetails, content_type = "application/problem+json"),
+        (status = 422, description = "A parameter is invalid",
+            body = ProblemDetails, content_type = "application/problem+json"),
         WithToken,
     )
 )]
@@ -160,18 +168,17 @@ pub async fn cancel_own(
     request: HttpRequest,
     id: web::Path<String>,
 ) -> Result<HttpResponse, ApiError> {
-    withdraw(&api, &request, &id, Permission::Submit).await
+    let caller = caller(&api, &request, Permission::Submit).await?;
+    let query = Query::parse(request.query_string());
+    let mut parameters = Parameters::lenient(&query);
+    let only_unjudged = parameters.flag("only_unjudged");
+    parameters.checked(()).map_err(ApiError::Invalid)?;
+    withdraw(&api, &caller, &id, Canceller::Client { only_unjudged }).await
 }
 
-async fn withdraw(
-    api: &Api,
-    request: &HttpRequest,
-    id: &str,
-    permission: Permission,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(api, request, permission).await?;
+async fn withdraw(api: &Api, caller: &Caller, id: &str, canceller: Canceller) -> Result<HttpResponse, ApiError> {
     let id = SubmissionId(id_in(id, "submission")?);
-    let withdrawn = single::cancel(api.session(&caller), id).await?;
+    let withdrawn = single::cancel(api.session(caller), id, canceller).await?;
     (api.wake)();
     Ok(HttpResponse::Ok().json(CancelAnswer {
         id: id.0,

@@ -14,6 +14,8 @@ wording! {
     UnknownLanguageAdvice "`judge-relay languages` 会列出可用的名称。请取消这些提交，或添加该语言后重新投递。"
     QuarantineWaits "Rows in quarantine: {}" "隔离区中有 {} 行"
     QuarantineAdvice "它们无法按原样发布，相关提交或聚合的后续事件在等待。请修复、跳过或直接发送。"
+    RejudgesWereCancelled "被客户端取消的重测：{} 个。重新执行：{}"
+    CancelledRejudgesAdvice "这些提交仍以旧结果为准。若重测带有补丁，请用 `--patch` 加上。请让网站在取消时使用 `only_unjudged=true`。"
     ComparisonWaits "比较“{}”已等待决定 {}"
     ComparisonAdvice "请查看差异，然后应用或放弃。在此之前仍以旧结果为准。"
     ComparisonIsUnfinished "比较“{}”已等待最后的提交 {}；未完成：{}"

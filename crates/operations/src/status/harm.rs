@@ -50,6 +50,7 @@ impl Harm {
             | T::LanguageIsBusy
             | T::SystemErrors
             | T::UpdatesAreMissing
+            | T::RejudgesWereCancelled
             | T::ComparisonWaits
             | T::ComparisonIsUnfinished => Harm::Few,
             _ if is_urgent => Harm::Many,

@@ -19,6 +19,7 @@ use judge_relay_store::dead_letters::{self, DeadLetterFilter, Group, TenantScope
 use judge_relay_store::instances::actors::{self, ActorSnapshot, InstanceActors};
 use judge_relay_store::lanes::{self, LaneReport};
 use judge_relay_store::problems::upload::older_replicas_beside_problems;
+use judge_relay_store::rejudge_batches::cancelled::{self, CancelledRejudges};
 use judge_relay_store::rejudge_batches::undecided::{self, Undecided};
 use judge_relay_store::webhooks::endpoints::{self, WebhookEndpoint};
 use judge_relay_store::{Pool, StoreResult, clock, cutover, quarantine};
@@ -57,6 +58,8 @@ pub struct Facts {
     #[serde(skip)]
     comparisons: Vec<Undecided>,
     #[serde(skip)]
+    cancelled_rejudges: Vec<CancelledRejudges>,
+    #[serde(skip)]
     live_from: Option<DateTime<Utc>>,
     /// The hosts of replicas that cannot judge the uploaded problems.
     #[serde(skip)]
@@ -87,6 +90,7 @@ impl Facts {
             now: clock::now(pool).await?,
             webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
             comparisons: undecided::list(pool, whose.tenant).await?,
+            cancelled_rejudges: cancelled::list(pool, whose.tenant, None).await?,
             live_from: cutover::rule(pool, whose.tenant).await?.live_from,
             older_replicas: older_replicas_beside_problems(pool).await?,
             lanes: lanes::report(pool).await?,
@@ -245,6 +249,11 @@ impl Facts {
             let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };
             let values = [Argument::Verbatim(format!("{}{more}", self.quarantined))];
             found.push(Problem::urgent("quarantine", T::QuarantineWaits, values, T::QuarantineAdvice).on("quarantine"));
+        }
+        for cancelled in &self.cancelled_rejudges {
+            let values = [Argument::count(cancelled.count), Argument::verbatim(&cancelled.command)];
+            let note = Problem::note("rejudge_cancelled", T::RejudgesWereCancelled, values, T::CancelledRejudgesAdvice);
+            found.push(Problem { page: cancelled.batch.map(|id| format!("rejudges/{id}")), ..note });
         }
         for batch in &self.comparisons {
             let (text, advice) = match batch.unfinished {

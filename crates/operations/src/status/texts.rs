@@ -12,6 +12,9 @@ crate::phrase::texts! {
     UnknownLanguageAdvice "`judge-relay languages` lists the names. Cancel the submissions, or add the language and redrive them."
     QuarantineWaits "{} rows are in quarantine"
     QuarantineAdvice "They cannot be published as they are, and later events of their submissions or aggregates wait. Repair, skip or send them."
+    RejudgesWereCancelled "Rejudges that a client has cancelled: {}. To repeat them: {}"
+    CancelledRejudgesAdvice "Their old verdicts still count. If the rejudge had a patch, add it with `--patch`. \
+        Let the site cancel with `only_unjudged=true`."
     ComparisonWaits "The comparison “{}” has waited {} for a decision"
     ComparisonAdvice "Review its differences, then apply or discard them. The old verdicts count until then."
     ComparisonIsUnfinished "The comparison “{}” has waited {} for its last submissions; unfinished: {}"

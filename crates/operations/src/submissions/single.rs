@@ -1,7 +1,7 @@
 //! Redrive, cancel, exclude and include of one submission. `protocol::submission::operator` decides what its state allows.
 
 use judge_relay_protocol::SubmissionId;
-use judge_relay_store::cancel::{self, Withdrawn};
+use judge_relay_store::cancel::{self, Canceller, Withdrawn};
 use judge_relay_store::exclusions::{self, ExclusionChange};
 use judge_relay_store::operator::Answered;
 use judge_relay_store::redrive::{self, Redriven};
@@ -26,8 +26,9 @@ pub async fn redrive(session: Session<'_>, id: SubmissionId) -> Outcome<Redriven
 }
 
 /// Cancels a submission or its rejudge before the verdict.
-pub async fn cancel(session: Session<'_>, id: SubmissionId) -> Outcome<Withdrawn> {
-    done(session.store(cancel::cancel(session.pool, session.tenant, id, session.by)).await?, "submission")
+pub async fn cancel(session: Session<'_>, id: SubmissionId, canceller: Canceller) -> Outcome<Withdrawn> {
+    let Session { pool, tenant, by, .. } = session;
+    done(session.store(cancel::cancel_as(canceller, pool, tenant, id, by)).await?, "submission")
 }
 
 /// Takes a judged submission out of the counters, or counts it again.

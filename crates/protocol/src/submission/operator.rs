@@ -14,6 +14,8 @@ pub enum CommandRefusal {
     NotParked(State),
     /// It is judged, so there is nothing to cancel.
     VerdictStands,
+    /// The caller wanted to cancel it only if it has no verdict.
+    HasVerdict,
     /// It was cancelled before.
     CancelledAlready,
     /// Only a judged submission can be excluded or included; it is in this state.
@@ -35,6 +37,7 @@ impl fmt::Display for CommandRefusal {
             }
             CommandRefusal::NotParked(state) => write!(f, "it is {state}, not parked: it is already being processed"),
             CommandRefusal::VerdictStands => f.write_str("it is already judged: there is nothing to cancel"),
+            CommandRefusal::HasVerdict => f.write_str("it has a verdict, so nothing was cancelled"),
             CommandRefusal::CancelledAlready => f.write_str("it is cancelled already"),
             CommandRefusal::NotJudged(State::Cancelled) => f.write_str("it is cancelled, so it is not counted anyway"),
             CommandRefusal::NotJudged(state) => {
@@ -90,4 +93,12 @@ pub fn cancel(standing: &Standing, verdict_generation: Option<Generation>) -> Re
         (_, Some(generation)) => Ok(Cancelled { state: State::Judged, generation }),
         (_, None) => Ok(Cancelled { state: State::Cancelled, generation: standing.generation }),
     }
+}
+
+/// Like [`cancel`], but a rejudge that may replace a verdict goes on.
+pub fn cancel_unjudged(
+    standing: &Standing,
+    verdict_generation: Option<Generation>,
+) -> Result<Cancelled, CommandRefusal> {
+    if verdict_generation.is_some() { Err(CommandRefusal::HasVerdict) } else { cancel(standing, None) }
 }

@@ -20,15 +20,35 @@ pub struct Withdrawn {
     pub left: Cancelled,
 }
 
+/// Who cancels a submission.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Canceller {
+    /// An operator, or the service itself.
+    Operator,
+    /// The site's back end. With `only_unjudged`, a submission that has a verdict is refused.
+    Client { only_unjudged: bool },
+}
+
 /// The maximum number of submissions that one transaction cancels.
 pub const TOGETHER_MAX: usize = 500;
 
 /// Cancels a submission of the tenant and writes the audit log.
 pub async fn cancel(pool: &Pool, tenant: &str, id: SubmissionId, by: &str) -> StoreResult<Answered<Withdrawn>> {
+    cancel_as(Canceller::Operator, pool, tenant, id, by).await
+}
+
+/// Like [`cancel`], also for a client.
+pub async fn cancel_as(
+    canceller: Canceller,
+    pool: &Pool,
+    tenant: &str,
+    id: SubmissionId,
+    by: &str,
+) -> StoreResult<Answered<Withdrawn>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let Some((found, answered)) = withdraw(connection, tenant, &[id], by).await?.remove(&id) else {
+            let Some((found, answered)) = withdraw_as(canceller, connection, tenant, &[id], by).await?.remove(&id) else {
                 return Ok(Answered::Missing);
             };
             let outcome = match &answered {
@@ -37,7 +57,7 @@ pub async fn cancel(pool: &Pool, tenant: &str, id: SubmissionId, by: &str) -> St
             };
             let details = serde_json::json!({
                 "tenant": tenant, "generation": found.standing.generation, "state_before": found.standing.state.as_str(),
-                "count": i32::from(outcome == DONE),
+                "count": i32::from(outcome == DONE), "by_client": canceller != Canceller::Operator,
             });
             let action = Action { actor: by, action: "submission.cancel", target: &id.to_string(), outcome, details };
             audit::record(connection, &action).await?;
@@ -80,10 +100,24 @@ pub async fn withdraw(
     ids: &[SubmissionId],
     by: &str,
 ) -> StoreResult<HashMap<SubmissionId, (LockedSubmission, Answered<Withdrawn>)>> {
+    withdraw_as(Canceller::Operator, connection, tenant, ids, by).await
+}
+
+async fn withdraw_as(
+    canceller: Canceller,
+    connection: &mut AsyncPgConnection,
+    tenant: &str,
+    ids: &[SubmissionId],
+    by: &str,
+) -> StoreResult<HashMap<SubmissionId, (LockedSubmission, Answered<Withdrawn>)>> {
+    let decide = match canceller {
+        Canceller::Client { only_unjudged: true } => operator::cancel_unjudged,
+        _ => operator::cancel,
+    };
     let found = super::lock(connection, tenant, ids).await?;
     let answer = |(id, row): (SubmissionId, LockedSubmission)| {
         let generation = row.standing.generation;
-        let answered = match operator::cancel(&row.standing, row.verdict_generation) {
+        let answered = match decide(&row.standing, row.verdict_generation) {
             Err(refusal) => Answered::Refused(refusal.to_string()),
             Ok(left) => Answered::Done(Withdrawn { generation, left }),
         };

@@ -5,6 +5,7 @@
 //! admits one replica at a time.
 
 pub mod arrivals;
+pub mod cancelled;
 pub mod differences;
 pub mod items;
 pub mod patch_check;
@@ -310,6 +311,8 @@ pub struct BatchRow {
     pub overtaken: Vec<Uuid>,
     /// What a comparison has missed. Not in lists.
     pub arrived: Option<arrivals::Arrivals>,
+    /// Its rejudges that a client has cancelled. Not in lists.
+    pub cancelled_by_client: Option<cancelled::CancelledRejudges>,
 }
 
 /// Up to `limit` batches of a tenant, the newest first; only those older than `before`, if it is given.
@@ -332,5 +335,7 @@ pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Bat
     let Some(text) = rows.into_iter().next() else { return Ok(None) };
     let batch: BatchRow = decoded(&text)?;
     let replaces = Some(replacements::of(pool, id).await?);
-    Ok(Some(BatchRow { arrived: arrivals::since(pool, tenant, &batch).await?, replaces, ..batch }))
+    let arrived = arrivals::since(pool, tenant, &batch).await?;
+    let cancelled_by_client = cancelled::list(pool, tenant, Some(id)).await?.pop();
+    Ok(Some(BatchRow { arrived, replaces, cancelled_by_client, ..batch }))
 }

@@ -1,0 +1,1 @@
+drop index operator_actions_cancelled_rejudges;
