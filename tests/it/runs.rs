@@ -150,6 +150,8 @@ async fn waiting_runs_are_bounded_and_expire() {
     let left = "select id from submissions union select submission_id from results
                 union select aggregate_id from outbox_events";
     assert_eq!(rows(&site.database, left).await, [submission]);
+    let status = String::from_utf8(site.service.command(&["status"]).output().unwrap().stdout).unwrap();
+    assert!(status.contains("1 committed = 1 judged") && status.contains("+ 0 removed\nruns: 101 started"), "{status}");
     let traces = "select removed, (select count(*) from archive_queue) from sweeps where kind = 'submissions'";
     assert_eq!(rows(&site.database, traces).await, ["101 0"]);
 }

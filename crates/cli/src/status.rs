@@ -7,7 +7,7 @@ use judge_relay_base::visible;
 use judge_relay_operations::status::{Facts, Problem, StoreFacts};
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::dead_letters::TenantScope;
-use judge_relay_store::reconciliation::{self, ReconciliationCounts};
+use judge_relay_store::reconciliation::{self, CountsByKind, ReconciliationCounts};
 use judge_relay_store::{Pool, StoreResult, gauges};
 use judge_relay_stream::Streams;
 use serde::Serialize;
@@ -30,7 +30,8 @@ pub struct Arguments {
 #[derive(Serialize)]
 struct Status {
     problems: Vec<Problem>,
-    submissions: ReconciliationCounts,
+    #[serde(flatten)]
+    counts: CountsByKind,
     #[serde(flatten)]
     facts: Facts,
 }
@@ -59,7 +60,7 @@ async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> 
     if let Some(streams) = streams {
         facts.stores.add_shared(streams).await;
     }
-    let status = Status { problems: facts.problems(), submissions: reconciliation::read(pool).await?, facts };
+    let status = Status { problems: facts.problems(), counts: reconciliation::read_by_kind(pool).await?, facts };
     let is_well = status.problems.iter().all(|problem| !problem.urgent);
     Ok(CommandOutput::of(&status, text(&status), is_well))
 }
@@ -95,7 +96,7 @@ fn text(status: &Status) -> String {
     let sandboxes = controller.sandboxes.as_deref().map_or_else(String::new, sandboxes_text);
     format!(
         "{problems}\n{lanes}\n\n{sandboxes}judge: {state}{judgers}\nprocesses: {processes}\n{}",
-        reconciliation_counts(&status.submissions)
+        reconciliation_counts(&status.counts.submissions) + &runs_text(&status.counts.runs)
     )
 }
 
@@ -114,7 +115,15 @@ fn sandboxes_text(sandboxes: &[SandboxStatus]) -> String {
     text + "\n\n"
 }
 
-/// Formats the reconciliation counts, which the metrics also show.
+fn runs_text(runs: &ReconciliationCounts) -> String {
+    let open = runs.waiting + runs.at_controller;
+    match runs.committed {
+        0 => String::new(),
+        started => format!("\nruns: {started} started = {} ended + {open} open", started - open),
+    }
+}
+
+/// Formats the reconciliation counts. The metrics show them together with the runs.
 fn reconciliation_counts(reconciliation_counts: &ReconciliationCounts) -> String {
     let open = if reconciliation_counts.is_cut_short {
         "many".to_owned()

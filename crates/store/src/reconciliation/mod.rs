@@ -4,14 +4,14 @@
 //! are counted independently, from the outbox and the attempts. An orphaned submission therefore shows as a difference.
 
 use diesel::sql_types::{BigInt, Bool, Integer};
-use diesel_async::RunQueryDsl;
+use diesel_async::{AsyncConnection, RunQueryDsl, SimpleAsyncConnection};
 use serde::Serialize;
 
 use super::statement::{command, statement};
 use super::{Pool, StoreResult};
 
 /// The number of submissions in each stage, from one snapshot.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, diesel::Queryable)]
 pub struct ReconciliationCounts {
     /// Waiting for a judging: in the outbox, in quarantine, or in their lane's stream.
     pub waiting: i64,
@@ -31,12 +31,42 @@ pub struct ReconciliationCounts {
     pub removed: i64,
 }
 
-/// Reads the counts.
+type Types = (BigInt, BigInt, Bool, BigInt, BigInt, BigInt, BigInt, BigInt);
+
+/// Reads the counts. They include runs.
 pub async fn read(pool: &Pool) -> StoreResult<ReconciliationCounts> {
-    type Types = (BigInt, BigInt, Bool, BigInt, BigInt, BigInt, BigInt, BigInt);
-    let (waiting, at_controller, is_cut_short, committed, judged, parked, cancelled, removed) =
-        statement::<Types>(include_str!("read.sql")).get_result(&mut pool.get().await?).await?;
-    Ok(ReconciliationCounts { waiting, at_controller, is_cut_short, committed, judged, parked, cancelled, removed })
+    Ok(statement::<Types>(include_str!("read.sql")).get_result(&mut pool.get().await?).await?)
+}
+
+/// The counts with runs apart from submissions. Every run is deleted soon, which would look like lost submissions.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct CountsByKind {
+    pub submissions: ReconciliationCounts,
+    pub runs: ReconciliationCounts,
+}
+
+pub async fn read_by_kind(pool: &Pool) -> StoreResult<CountsByKind> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            connection.batch_execute("set transaction isolation level repeatable read").await?;
+            let all: ReconciliationCounts = statement::<Types>(include_str!("read.sql")).get_result(connection).await?;
+            let runs: ReconciliationCounts =
+                statement::<Types>(include_str!("runs.sql")).get_result(connection).await?;
+            let submissions = ReconciliationCounts {
+                // An orphaned run is missing from the first two of all counts.
+                waiting: (all.waiting - runs.waiting).max(0),
+                at_controller: (all.at_controller - runs.at_controller).max(0),
+                is_cut_short: all.is_cut_short,
+                committed: all.committed - runs.committed,
+                judged: all.judged - runs.judged,
+                parked: all.parked - runs.parked,
+                cancelled: all.cancelled - runs.cancelled,
+                removed: all.removed - runs.removed,
+            };
+            Ok(CountsByKind { submissions, runs })
+        })
+        .await
 }
 
 /// Adds up to `limit` deltas to the totals, which keeps [`read`] cheap.

@@ -48,10 +48,10 @@ deleted as (
 counted as (
     update sweeps
     set removed = removed + case kind
-        when 'submissions' then (select count(*) from expired)
-        else (select count(*) from results where disposition in ('applied', 'system_error'))
+        when 'effects' then (select count(*) from results where disposition in ('applied', 'system_error'))
+        else (select count(*) from expired)
     end
-    where kind in ('submissions', 'effects') and exists (select from expired)
+    where kind in ('submissions', 'runs', 'effects') and exists (select from expired)
 )
 
 select 'submissions', count(*)
