@@ -1207,6 +1207,25 @@ begin
 end
 $function$;
 
+CREATE OR REPLACE FUNCTION public.note_problem_title()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+begin
+    if not exists (
+        select name from display_names where (tenant, kind, id) = (new.tenant, 'problem', new.problem_id)
+        except
+        select repaired_name(details ->> 'name') from problem_versions
+        where tenant in (new.tenant, '~deleted:' || new.tenant) and problem_id = new.problem_id
+    ) then
+        perform note_names(
+            array[new.tenant], array['problem'], array[new.problem_id], array[repaired_name(new.details ->> 'name')]
+        );
+    end if;
+    return null;
+end
+$function$;
+
 CREATE OR REPLACE FUNCTION public.note_submissions_added()
  RETURNS trigger
  LANGUAGE plpgsql

@@ -76,6 +76,11 @@ CREATE TRIGGER problem_versions_numbered
     FOR EACH ROW
     EXECUTE FUNCTION number_problem_version();
 
+CREATE TRIGGER problem_versions_titled
+    AFTER INSERT ON problem_versions
+    FOR EACH ROW WHEN ((new.details ->> 'name'::text) IS NOT NULL AND new.tenant !~~ '~%'::text)
+    EXECUTE FUNCTION note_problem_title();
+
 CREATE TRIGGER rejudge_items_format
     BEFORE INSERT OR UPDATE OF state ON rejudge_items
     FOR EACH ROW WHEN (current_setting('judge_relay.batch_format'::text, true) IS DISTINCT FROM '2'::text)

@@ -6,6 +6,7 @@ mod exercises;
 mod expiry;
 mod managing;
 mod route;
+mod titles;
 mod versions;
 
 use rand::rngs::StdRng;
