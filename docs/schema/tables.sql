@@ -529,6 +529,7 @@ CREATE INDEX operator_actions_by_target ON operator_actions USING btree (target,
 CREATE INDEX operator_actions_by_tenant ON operator_actions USING btree (tenant, id);
 CREATE INDEX operator_actions_by_thing ON operator_actions USING btree (split_part(action, '.'::text, 1), id);
 CREATE INDEX operator_actions_by_time ON operator_actions USING btree (at);
+CREATE INDEX operator_actions_cancelled_rejudges ON operator_actions USING btree (tenant) WHERE action = 'submission.cancel'::text AND outcome = 'done'::text AND (details ->> 'generation'::text) <> '1'::text;
 
 CREATE TABLE outbox_events (
     event_id uuid NOT NULL,
@@ -928,6 +929,7 @@ CREATE TABLE submissions (
     CONSTRAINT submissions_verdict_whole CHECK (num_nonnulls(verdict_generation, verdict, judged_at) = ANY (ARRAY[0, 3]))
 ) WITH (autovacuum_vacuum_cost_limit=2000, fillfactor=42);
 CREATE INDEX submissions_by_contest ON submissions USING btree (tenant, contest_id, id DESC) WHERE contest_id IS NOT NULL;
+CREATE INDEX submissions_by_course ON submissions USING btree (tenant, course_id, user_id) WHERE course_id IS NOT NULL;
 CREATE INDEX submissions_by_external_id ON submissions USING btree (tenant, external_id) WHERE external_id IS NOT NULL;
 CREATE INDEX submissions_by_problem ON submissions USING btree (tenant, problem_id, id DESC);
 CREATE INDEX submissions_by_tenant ON submissions USING btree (tenant, id DESC);

@@ -11,7 +11,10 @@ Work on it:                JUDGE_RELAY_DATA=DIR judge-relay status";
 /// Each heading with its commands, the everyday ones first.
 const GROUPS: [(&str, &[&str]); 8] = [
     ("Start", &["up", "demo"]),
-    ("Everyday", &["status", "problems", "submissions", "run", "rejudge", "languages", "tokens", "webhooks"]),
+    (
+        "Everyday",
+        &["status", "problems", "submissions", "results", "run", "rejudge", "languages", "tokens", "webhooks"],
+    ),
     ("Control judging", &["cancel", "exclude", "include", "lanes", "cutover"]),
     ("Inspect", &["statistics", "audit", "instances", "outbox", "streams", "readers"]),
     ("Repair", &["dead-letters", "redrive", "quarantine", "events", "actors", "data-loss", "database", "archive"]),

@@ -52,6 +52,7 @@ mod redis_is_disposable;
 mod redrive;
 mod rejudge;
 mod replicas;
+mod results;
 mod runs;
 mod schema;
 mod store;

@@ -29,6 +29,7 @@ pub mod reads;
 mod recent;
 mod refusals;
 pub mod report;
+pub mod results;
 pub mod routes;
 mod runs;
 mod spooled_body;

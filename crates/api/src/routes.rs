@@ -13,8 +13,8 @@ use utoipa::openapi::HttpMethod;
 
 use super::error::ApiError;
 use super::{
-    Api, admin, cutover, feed, languages, listing, live_status, monitoring, own_events, problem_files, reads, runs,
-    submissions, tokens,
+    Api, admin, cutover, feed, languages, listing, live_status, monitoring, own_events, problem_files, reads, results,
+    runs, submissions, tokens,
 };
 
 /// Makes [`endpoints`] and [`Documented`] from a list of `module => handler`.
@@ -39,6 +39,8 @@ routes! {
     submissions => submit,
     listing => list,
     listing => count,
+    results => list_results,
+    results => download_results,
     submissions => submit_batch,
     own_events => publish_event,
     admin::submissions => cancel_own,

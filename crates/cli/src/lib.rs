@@ -29,6 +29,7 @@ mod readers;
 mod redrive;
 mod refusal;
 mod rejudge;
+mod results;
 mod run;
 mod scores;
 mod source_file;
@@ -37,6 +38,7 @@ mod status;
 mod streams;
 mod submissions;
 mod submit;
+mod submit_folder;
 mod tokens;
 mod values;
 mod webhooks;
@@ -55,6 +57,8 @@ pub enum OperatorCommand {
     Status(status::Arguments),
     /// List, count, find, show, create and import submissions.
     Submissions(submissions::Arguments),
+    /// Show who solved what in a contest, a course or the whole tenant.
+    Results(results::Arguments),
     /// Upload, list, show and verify problems.
     Problems(problems::Arguments),
     /// Run a program on your own input or on a problem's samples, and show its output.
@@ -113,6 +117,7 @@ pub fn execute(command: &OperatorCommand) -> ExitCode {
         OperatorCommand::Migrate(arguments) => migrate::migrate(arguments),
         OperatorCommand::Status(arguments) => status::status(arguments),
         OperatorCommand::Submissions(arguments) => submissions::submissions(arguments),
+        OperatorCommand::Results(arguments) => results::results(arguments),
         OperatorCommand::Problems(arguments) => problems::problems(arguments),
         OperatorCommand::Run(arguments) => run::run(arguments),
         OperatorCommand::Languages(arguments) => languages::languages(arguments),

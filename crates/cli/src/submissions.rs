@@ -57,7 +57,8 @@ enum Verb {
         #[arg(long, value_name = "ID")]
         after: Option<Uuid>,
     },
-    /// Submit a program for an uploaded problem, or a body as POST /v1/submissions takes it. The running replicas pick it up.
+    /// Submit a program or a folder of users' programs for an uploaded problem, or a body as POST /v1/submissions
+    /// takes it. The running replicas pick it up.
     Submit(Box<super::submit::Arguments>),
     /// Import submissions that another system has judged. They count like live ones, but create no events.
     #[command(after_help = super::import::help())]
@@ -94,6 +95,11 @@ struct Show {
 
 /// Runs the subcommand.
 pub(super) fn submissions(arguments: &Arguments) -> ExitCode {
+    if let Verb::Submit(submit) = &arguments.verb
+        && let Err(error) = submit.check()
+    {
+        error.exit();
+    }
     arguments.operation.operate(async |session @ Session { pool, tenant, .. }| match &arguments.verb {
         Verb::List { conditions, limit, after } => {
             let mut conditions = conditions.selection();

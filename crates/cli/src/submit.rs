@@ -1,10 +1,11 @@
 //! `submissions submit`: creates a submission from a source file or a JSON body, and can wait for its verdict.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use clap::error::ErrorKind;
 use judge_relay_base::visible;
 use judge_relay_operations::languages::decode_source;
 use judge_relay_operations::submissions::body::read_submission;
@@ -23,32 +24,35 @@ use super::operation::{CommandOutput, again, operate_again, refused};
 use super::refusal::describe;
 use super::source_file::{self, language_of, parse_option};
 
-const POLL: Duration = Duration::from_millis(100);
+pub(super) const POLL: Duration = Duration::from_millis(100);
 /// After so long, `--wait` says once what the submission waits for.
-const EXPLAIN_AFTER: Duration = Duration::from_secs(15);
+pub(super) const EXPLAIN_AFTER: Duration = Duration::from_secs(15);
 
 #[derive(Args)]
 pub(super) struct Arguments {
     /// The source of the program, or without --problem the body that the API takes; - reads standard input.
-    file: PathBuf,
+    ///
+    /// With --problem it may be a folder with one file or subfolder for each user, named by the user's id. The command
+    /// then submits the programs that are new or changed, waits for their verdicts, and prints the results.
+    pub(super) file: PathBuf,
     /// The uploaded problem that the program is for.
-    #[arg(long, value_name = "ID", requires = "user")]
-    problem: Option<String>,
-    /// Whose program it is.
+    #[arg(long, value_name = "ID")]
+    pub(super) problem: Option<String>,
+    /// Whose program it is. Required with --problem, except for a folder.
     #[arg(long, value_name = "ID", requires = "problem")]
     user: Option<String>,
     /// The program's language. By default it follows from the file's extension.
     #[arg(long, requires = "problem")]
-    language: Option<String>,
+    pub(super) language: Option<String>,
     /// An option of the language, such as version=c++20; may be repeated. Java's className defaults to the file's name, if the source has that class.
     #[arg(long, value_name = "NAME=VALUE", requires = "problem", value_parser = parse_option)]
     option: Vec<(String, Value)>,
     /// The contest in which it counts.
     #[arg(long, value_name = "ID", requires = "problem")]
-    contest: Option<String>,
+    pub(super) contest: Option<String>,
     /// The course in which it counts.
     #[arg(long, value_name = "ID", requires = "problem")]
-    course: Option<String>,
+    pub(super) course: Option<String>,
     /// The idempotency key. The same key with the same content always returns the same submission. By default it is random.
     #[arg(long)]
     key: Option<String>,
@@ -58,9 +62,22 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
+    /// Checks the options that depend on whether the path is a folder, which clap cannot know.
+    pub(super) fn check(&self) -> Result<(), clap::Error> {
+        let rule = match self.file.is_dir() {
+            true if self.problem.is_none() => "a folder needs --problem <ID>",
+            true if self.user.is_some() || self.key.is_some() => {
+                "a folder takes no --user or --key; its files give both"
+            }
+            false if self.problem.is_some() && self.user.is_none() => "the path is no folder, so pass --user <ID>",
+            _ => return Ok(()),
+        };
+        Err(clap::Error::raw(ErrorKind::ArgumentConflict, format!("{rule}\n")))
+    }
+
     /// A file in UTF-8 stays as it is. A source in another encoding is converted, as in an upload.
-    fn text(&self) -> io::Result<String> {
-        match String::from_utf8(source_file::read(&self.file)?) {
+    fn text(&self, file: &Path) -> io::Result<String> {
+        match String::from_utf8(source_file::read(file)?) {
             Ok(text) => Ok(text),
             Err(error) if self.problem.is_some() => Ok(decode_source(error.as_bytes())),
             Err(_) => Err(io::Error::other("a body must be UTF-8; for a program, pass --problem and --user")),
@@ -68,9 +85,9 @@ impl Arguments {
     }
 
     /// The body that the API would get.
-    fn body(&self) -> Result<String, String> {
-        let (file, shown) = (&*self.file, self.file.display());
-        let text = self.text().map_err(|error| format!("{shown} cannot be read: {error}"))?;
+    pub(super) fn body(&self, file: &Path, user: Option<&str>) -> Result<String, String> {
+        let shown = file.display();
+        let text = self.text(file).map_err(|error| format!("{shown} cannot be read: {error}"))?;
         if self.problem.is_none() {
             let is_source =
                 language_of(file).is_some() && !text.trim_start_matches('\u{feff}').trim_start().starts_with('{');
@@ -81,13 +98,14 @@ impl Arguments {
         let has_scope = self.contest.is_some() || self.course.is_some();
         let scope = has_scope.then(|| json!({"contest": self.contest, "course": self.course}));
         let body = json!({
-            "problem_id": self.problem, "user_id": self.user, "language": language, "source": text, "options": options, "scope": scope,
+            "problem_id": self.problem, "user_id": user, "language": language, "source": text,
+            "options": options, "scope": scope,
         });
         Ok(body.to_string())
     }
 
     /// Names the options or the paths in the body, whichever the user has written.
-    fn refusal(&self, problems: &[InvalidField]) -> CommandOutput {
+    pub(super) fn refusal(&self, problems: &[InvalidField]) -> CommandOutput {
         let line = |InvalidField { path, rule }: &InvalidField| match path.as_str() {
             _ if self.problem.is_none() => format!("{path} {rule}"),
             "$.source" => format!("{} {rule}", self.file.display()),
@@ -103,7 +121,10 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
     if let Some(rule) = submissions::tenant_problem(session.tenant) {
         return Ok(refused(format!("--tenant {rule}")));
     }
-    let body = match arguments.body() {
+    if arguments.file.is_dir() {
+        return super::submit_folder::submit(session, arguments).await;
+    }
+    let body = match arguments.body(&arguments.file, arguments.user.as_deref()) {
         Ok(body) => body,
         Err(why) => return Ok(refused(why)),
     };

@@ -32,6 +32,7 @@ use judge_relay_protocol::problem::{CASES_MAX, Definition, Details, UploadOption
 pub use self::destination::Destination;
 use self::draft::Draft;
 pub use self::layouts::download::write_zip;
+pub use self::layouts::pairs::natural_order;
 pub use self::options::{check_options, check_scaled_times, time_percent};
 pub use self::spool::PackageFile;
 use self::spool::Spool;

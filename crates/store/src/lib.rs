@@ -96,6 +96,7 @@ pub mod new_tables;
 pub mod statistics;
 
 pub mod counters;
+pub mod result_table;
 
 pub mod reconciliation;
 

@@ -4,7 +4,7 @@ mod cms;
 pub mod download;
 mod hydro;
 mod icpc;
-mod pairs;
+pub mod pairs;
 mod polygon;
 mod unread;
 

@@ -1,0 +1,100 @@
+//! `results`: the table of users by problems.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use chrono::{DateTime, Utc};
+use clap::Args;
+use judge_relay_operations::fields::parse_id;
+use judge_relay_operations::results::{self, ResultCell, ResultFilter, ResultRow, ResultTable};
+
+use super::conditions::named;
+use super::operation::{CommandOutput, Operation, refused, table};
+use super::values;
+
+const HELP: &str = "Reads the database directly.\n\nExit codes: 0 done, 1 refused, 2 invalid command line.";
+const LEGEND: &str = "A cell has the best score, or whether the problem is solved. (2): two attempts\n\
+    before that result, without compile errors. *: a submission is still unjudged.";
+
+/// Which submissions count.
+#[derive(Args)]
+#[command(after_help = HELP)]
+pub struct Arguments {
+    /// Count only submissions in this contest.
+    #[arg(long, value_name = "ID", value_parser = parse_id, conflicts_with = "course")]
+    contest: Option<String>,
+    /// Count only submissions in this course.
+    #[arg(long, value_name = "ID", value_parser = parse_id)]
+    course: Option<String>,
+    /// Only this problem.
+    #[arg(long, value_name = "ID", value_parser = parse_id)]
+    problem: Option<String>,
+    /// Only this user.
+    #[arg(long, value_name = "ID", value_parser = parse_id)]
+    user: Option<String>,
+    /// Count only what was submitted before this time: 2030-01-31T20:00:00+08:00. A date means its beginning in UTC.
+    #[arg(long, visible_alias = "deadline", value_name = "TIME", value_parser = values::time)]
+    to: Option<DateTime<Utc>>,
+    /// Write the table to this file for spreadsheets, instead of printing it.
+    #[arg(long, value_name = "FILE")]
+    csv: Option<PathBuf>,
+    #[command(flatten)]
+    operation: Operation,
+}
+
+pub(super) fn results(arguments: &Arguments) -> ExitCode {
+    let filter = ResultFilter {
+        contest_id: arguments.contest.clone(),
+        course_id: arguments.course.clone(),
+        user_id: arguments.user.clone(),
+        problem_id: arguments.problem.clone(),
+        to: arguments.to,
+    };
+    arguments.operation.operate(async |session| {
+        let results = results::whole(session, &filter).await?;
+        let Some(file) = &arguments.csv else { return Ok(CommandOutput::of(&results, text(&results), true)) };
+        if let Err(error) = std::fs::write(file, results.to_csv()) {
+            return Ok(refused(format!("{} cannot be written: {error}", file.display())));
+        }
+        let users = results.items.len();
+        let text = format!("wrote {}; users: {users}", file.display());
+        Ok(CommandOutput::of(&serde_json::json!({ "file": file.to_string_lossy(), "users": users }), text, true))
+    })
+}
+
+pub(super) fn text(results: &ResultTable) -> String {
+    if results.items.is_empty() {
+        return "No submission counts for this table.".to_owned();
+    }
+    let has_scores = results.has_scores();
+    let problems = || results.problems.iter().map(|problem| problem.problem_id.as_str());
+    let mut head = vec!["user", "solved"];
+    head.extend(has_scores.then_some("score"));
+    head.extend(problems());
+    let line = |row: &ResultRow| {
+        let mut cells = vec![named(&row.user_id, row.user_name.as_deref()), row.solved.to_string()];
+        cells.extend(has_scores.then(|| row.score.unwrap_or_default().to_string()));
+        cells.extend(problems().map(|id| row.cells.get(id).map(cell_text).unwrap_or_default()));
+        cells
+    };
+    let lines: Vec<Vec<String>> = results.items.iter().map(line).collect();
+    let mut text = format!("{}\n\n{LEGEND}", table(&head, &lines));
+    if results.has_expired_submissions() {
+        text += "\n(?): retention has deleted submissions, so failed attempts are unknown.";
+    }
+    text
+}
+
+fn cell_text(cell: &ResultCell) -> String {
+    let result = match cell.score {
+        Some(score) => score.to_string(),
+        None if cell.solved => "yes".to_owned(),
+        None => "no".to_owned(),
+    };
+    let attempts = match cell.attempts {
+        Some(0) => String::new(),
+        Some(attempts) => format!(" ({attempts})"),
+        None => " (?)".to_owned(),
+    };
+    format!("{result}{attempts}{}", if cell.unjudged { " *" } else { "" })
+}

@@ -1,0 +1,110 @@
+//! Finds each user's program in a folder: `ann.py`, or the only program below `ann/`.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::{fmt, fs, io};
+
+use judge_relay_protocol::problem::language_of_extension;
+
+pub(super) struct Program {
+    pub user: String,
+    pub file: PathBuf,
+}
+
+/// Why a file is not submitted.
+pub(super) enum Skip {
+    Hidden,
+    NoPlainFile,
+    NoProgram,
+    EmptyFolder,
+    SeveralPrograms,
+    NameIsNotUnicode,
+    Unreadable(io::Error),
+    /// With the rule that its submission breaks.
+    Refused(String),
+}
+
+impl Skip {
+    /// Whether a user's program may have gone unjudged.
+    pub fn is_failure(&self) -> bool {
+        !matches!(self, Skip::Hidden | Skip::NoPlainFile | Skip::NoProgram | Skip::EmptyFolder)
+    }
+}
+
+impl fmt::Display for Skip {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Skip::Hidden => f.write_str("it is hidden, or a tool has made it"),
+            Skip::NoPlainFile => f.write_str("it is a link or a special file"),
+            Skip::NoProgram => f.write_str("its extension names no language"),
+            Skip::EmptyFolder => f.write_str("the folder is empty"),
+            Skip::SeveralPrograms => f.write_str("this user has several programs; keep one"),
+            Skip::NameIsNotUnicode => f.write_str("the user's name is not UTF-8; rename it"),
+            Skip::Unreadable(error) => write!(f, "it cannot be read: {error}"),
+            Skip::Refused(rule) => f.write_str(rule),
+        }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Found {
+    pub programs: Vec<Program>,
+    pub skipped: Vec<(PathBuf, Skip)>,
+}
+
+/// If the language is given and no file has a known extension, every file counts as a program.
+pub(super) fn find(folder: &Path, is_language_given: bool) -> Found {
+    let mut found = Found::default();
+    let files = plain_files(folder, &mut found.skipped);
+    let takes_all = is_language_given && !files.iter().any(|file| is_program(file));
+    let mut by_user: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
+    for file in files {
+        match user_of(folder, &file) {
+            _ if !takes_all && !is_program(&file) => found.skipped.push((file, Skip::NoProgram)),
+            Some(user) => by_user.entry(user).or_default().push(file),
+            None => found.skipped.push((file, Skip::NameIsNotUnicode)),
+        }
+    }
+    for (user, files) in by_user {
+        match <[PathBuf; 1]>::try_from(files) {
+            Ok([file]) => found.programs.push(Program { user, file }),
+            Err(files) => found.skipped.extend(files.into_iter().map(|file| (file, Skip::SeveralPrograms))),
+        }
+    }
+    found
+}
+
+fn is_program(file: &Path) -> bool {
+    file.extension().and_then(|extension| language_of_extension(extension.to_str()?)).is_some()
+}
+
+fn user_of(folder: &Path, file: &Path) -> Option<String> {
+    let mut parts = file.strip_prefix(folder).ok()?.iter();
+    let first = parts.next()?;
+    let name = if parts.next().is_some() { first } else { file.file_stem()? };
+    name.to_str().map(str::to_owned)
+}
+
+/// Links are not followed, because one could lead to another user's program.
+fn plain_files(folder: &Path, skipped: &mut Vec<(PathBuf, Skip)>) -> Vec<PathBuf> {
+    let entries = match fs::read_dir(folder).and_then(Iterator::collect::<io::Result<Vec<_>>>) {
+        Ok(entries) if !entries.is_empty() => entries,
+        other => {
+            skipped.push((folder.to_owned(), other.map_or_else(Skip::Unreadable, |_| Skip::EmptyFolder)));
+            return Vec::new();
+        }
+    };
+    let mut files = Vec::new();
+    for entry in entries {
+        let name = entry.file_name();
+        let is_hidden = name.as_encoded_bytes().starts_with(b".") || name == "__MACOSX" || name == "__pycache__";
+        match entry.file_type() {
+            _ if is_hidden => skipped.push((entry.path(), Skip::Hidden)),
+            Ok(kind) if kind.is_dir() => files.extend(plain_files(&entry.path(), skipped)),
+            Ok(kind) if kind.is_file() => files.push(entry.path()),
+            Ok(_) => skipped.push((entry.path(), Skip::NoPlainFile)),
+            Err(error) => skipped.push((entry.path(), Skip::Unreadable(error))),
+        }
+    }
+    files
+}

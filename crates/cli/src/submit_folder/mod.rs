@@ -1,0 +1,146 @@
+//! `submissions submit FOLDER`: submits each user's program, waits for the verdicts, and prints the results.
+
+mod files;
+
+use std::path::PathBuf;
+use std::time::Instant;
+
+use judge_relay_base::visible;
+use judge_relay_operations::languages::LanguageNames;
+use judge_relay_operations::results::{self, ResultFilter};
+use judge_relay_operations::submissions::body::read_submission;
+use judge_relay_operations::submissions::submit::{self, Receipt};
+use judge_relay_operations::{InvalidField, OperationError, Outcome, Session, lanes};
+use judge_relay_protocol::submission::State;
+use judge_relay_store::live_status::{self, LiveStatus};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use self::files::{Found, Program, Skip};
+use super::operation::{CommandOutput, again, operate_again, refused};
+use super::submit::{Arguments, EXPLAIN_AFTER, POLL};
+
+pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
+    let Found { programs, mut skipped } = files::find(&arguments.file, arguments.language.is_some());
+    let submitter = Submitter {
+        session,
+        arguments,
+        lanes: lanes::names(session).await?,
+        languages: LanguageNames::read(session.pool).await?,
+    };
+    let mut submitted = Vec::new();
+    for program in programs {
+        match submitter.submit(&program).await {
+            Ok(receipt) => submitted.push((program, receipt)),
+            Err(OperationError::NotNow(why)) => skipped.push((program.file, Skip::Refused(why))),
+            Err(OperationError::Invalid(fields)) => match fault_of_file(&fields) {
+                Some(rule) => skipped.push((program.file, Skip::Refused(rule))),
+                None => return Ok(arguments.refusal(&fields)),
+            },
+            Err(error) => return Err(error),
+        }
+    }
+    skipped.sort_by(|one, other| one.0.cmp(&other.0));
+    for (file, why) in &skipped {
+        err!("{}", visible::line(&format!("skipped {}: {why}", file.display())));
+    }
+    if submitted.is_empty() {
+        let folder = arguments.file.display();
+        return Ok(refused(format!("{folder} has no program to submit; it needs files such as ann.py or ann/main.py")));
+    }
+    let unjudged = wait_for_all(session, &submitted).await?;
+    report(session, arguments, &submitted, &skipped, unjudged).await
+}
+
+struct Submitter<'a> {
+    session: Session<'a>,
+    arguments: &'a Arguments,
+    lanes: Vec<String>,
+    languages: LanguageNames,
+}
+
+impl Submitter<'_> {
+    /// The key follows from the content, so an unchanged program gets its earlier submission.
+    async fn submit(&self, program: &Program) -> Outcome<Receipt> {
+        let body = self.arguments.body(&program.file, Some(&program.user)).map_err(OperationError::NotNow)?;
+        let key = format!("folder-{}", Uuid::new_v5(&Uuid::nil(), body.as_bytes()));
+        let new = read_submission(&body, &key, &self.lanes)?;
+        if let Some(warning) = self.languages.warning(&new.request) {
+            return Err(vec![InvalidField::new(warning.path, warning.message)].into());
+        }
+        operate_again(async || submit::submit(self.session, &new).await).await
+    }
+}
+
+/// `None`: an option is at fault, so every other file would be refused too.
+fn fault_of_file(fields: &[InvalidField]) -> Option<String> {
+    let describe = |InvalidField { path, rule }: &InvalidField| match path.as_str() {
+        "$.source" => Some(format!("it {rule}")),
+        "$.user_id" => Some(format!("the user's name {rule}")),
+        "$.language" => Some(format!("its language {rule}")),
+        _ => None,
+    };
+    Some(fields.iter().map(describe).collect::<Option<Vec<_>>>()?.join("; "))
+}
+
+/// Prints a line for each submission as it ends. Returns how many are parked or cancelled.
+async fn wait_for_all(session: Session<'_>, submitted: &[(Program, Receipt)]) -> Outcome<usize> {
+    let mut unjudged = 0;
+    for (index, (program, receipt)) in submitted.iter().enumerate() {
+        let status = wait(session, receipt.id.0).await?;
+        let verdict = status.verdict.as_ref().filter(|_| status.state == State::Judged);
+        unjudged += usize::from(verdict.is_none());
+        let outcome = verdict.map_or_else(|| status.state.to_string(), ToString::to_string);
+        let note = if receipt.replayed { " (unchanged)" } else { "" };
+        err!("[{}/{}] {}: {outcome}{note}", index + 1, submitted.len(), visible::line(&program.user));
+    }
+    Ok(unjudged)
+}
+
+async fn wait(session: Session<'_>, id: Uuid) -> Outcome<LiveStatus> {
+    let mut explain_at = Some(Instant::now() + EXPLAIN_AFTER);
+    loop {
+        let found = again(async || live_status::read(session.pool, id).await).await?;
+        let (_, status) = found.ok_or(OperationError::NotFound("submission"))?;
+        if status.is_final() || status.state == State::Parked {
+            return Ok(status);
+        }
+        if explain_at.take_if(|at| *at <= Instant::now()).is_some() {
+            err!("Submission {id} has no verdict yet. `judge-relay status` shows whether judging is held up.");
+        }
+        tokio::time::sleep(POLL).await;
+    }
+}
+
+async fn report(
+    session: Session<'_>,
+    arguments: &Arguments,
+    submitted: &[(Program, Receipt)],
+    skipped: &[(PathBuf, Skip)],
+    unjudged: usize,
+) -> Outcome<CommandOutput> {
+    let filter = ResultFilter {
+        contest_id: arguments.contest.clone(),
+        course_id: arguments.course.clone().filter(|_| arguments.contest.is_none()),
+        problem_id: arguments.problem.clone(),
+        ..ResultFilter::default()
+    };
+    let results = results::whole(session, &filter).await?;
+    let unchanged = submitted.iter().filter(|(_, receipt)| receipt.replayed).count();
+    let mut text =
+        format!("{} submitted, {unchanged} unchanged, {} skipped", submitted.len() - unchanged, skipped.len());
+    if unjudged > 0 {
+        text += &format!("\n{unjudged} parked or cancelled; see `judge-relay status`");
+    }
+    text += &format!("\n\n{}", super::results::text(&results));
+
+    let submission = |(Program { user, file }, receipt): &(Program, Receipt)| json!({ "file": file.to_string_lossy(), "user_id": user, "id": receipt.id, "replayed": receipt.replayed });
+    let skip = |(file, why): &(PathBuf, Skip)| json!({ "file": file.to_string_lossy(), "reason": why.to_string() });
+    let json = json!({
+        "submissions": submitted.iter().map(submission).collect::<Value>(),
+        "skipped": skipped.iter().map(skip).collect::<Value>(),
+        "results": results,
+    });
+    let is_done = unjudged == 0 && !skipped.iter().any(|(_, why)| why.is_failure());
+    Ok(CommandOutput { json, text, is_done })
+}

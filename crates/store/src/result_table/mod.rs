@@ -1,0 +1,130 @@
+//! The table of users by problems, computed from the submissions when it is read. A page is a range of user ids.
+
+pub mod activity;
+
+use chrono::{DateTime, Utc};
+use diesel::Queryable;
+use diesel::sql_types::{BigInt, Bool, Double, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
+use uuid::Uuid;
+
+use crate::sql::template;
+use crate::statement::{PushBinds, Statement, statement};
+use crate::{Pool, StoreResult};
+
+const IN_SCOPE: &str = include_str!("in_scope.sql");
+const COUNTED: &str = include_str!("counted.sql");
+/// All statements share a snapshot. Their best plans depend on which filters are set, and on the size of the scope.
+const SETTINGS: &str = "set transaction isolation level repeatable read;
+                        set local plan_cache_mode = force_custom_plan;
+                        set local enable_seqscan = on;
+                        set local work_mem = '32MB'";
+const HAS_EXPIRED: &str = "select removed > 0 from sweeps where kind = 'verdicts'";
+
+/// Which submissions count. At most one of contest and course is set.
+#[derive(Clone, Debug, Default)]
+pub struct ResultFilter {
+    pub contest_id: Option<String>,
+    pub course_id: Option<String>,
+    pub user_id: Option<String>,
+    pub problem_id: Option<String>,
+    /// The deadline: only earlier submissions count.
+    pub to: Option<DateTime<Utc>>,
+}
+
+/// What one user has reached in one problem.
+#[derive(Debug, Queryable)]
+pub struct Cell {
+    pub user_id: String,
+    pub problem_id: String,
+    pub score: Option<f64>,
+    pub max_score: Option<f64>,
+    pub solved_at: Option<DateTime<Utc>>,
+    pub submission_id: Option<Uuid>,
+    pub submitted_at: Option<DateTime<Utc>>,
+    /// Counts only stored submissions.
+    pub attempts: i64,
+    pub is_unjudged: bool,
+    pub last_submission_id: Option<Uuid>,
+    /// Whether retention has deleted the submission that earned the result.
+    pub is_expired: bool,
+}
+
+type CellTypes = (
+    Text,
+    Text,
+    Nullable<Double>,
+    Nullable<Double>,
+    Nullable<Timestamptz>,
+    Nullable<SqlUuid>,
+    Nullable<Timestamptz>,
+    BigInt,
+    Bool,
+    Nullable<SqlUuid>,
+    Bool,
+);
+
+pub struct CellPage {
+    pub cells: Vec<Cell>,
+    /// The users of whom retention has deleted verdicts in the scope, each with their number.
+    pub expired: Vec<(String, i64)>,
+    /// The user with whom the page ends, unless it is the last page.
+    pub last_user: Option<String>,
+}
+
+/// Which page of which table.
+#[derive(Clone, Copy)]
+pub struct PageQuery<'a> {
+    pub tenant: &'a str,
+    pub filter: &'a ResultFilter,
+    /// Only users after this one.
+    pub after: &'a str,
+    /// The number of users. A user of whom only the score of an expired compile error is left comes on top.
+    pub limit: u16,
+}
+
+pub async fn read(pool: &Pool, query: PageQuery<'_>) -> StoreResult<CellPage> {
+    let mut connection = pool.get().await?;
+    connection.transaction(async |connection| read_in(connection, query).await).await
+}
+
+async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> StoreResult<CellPage> {
+    connection.batch_execute(SETTINGS).await?;
+    let has_expired: bool = statement::<Bool>(HAS_EXPIRED).get_result(connection).await?;
+
+    let sql = template!("users.sql", in_scope = IN_SCOPE, counted = COUNTED);
+    let users = query.filtered::<Text>(sql, has_expired).bind::<BigInt, _>(i64::from(query.limit) + 1);
+    let users: Vec<String> = users.load(connection).await?;
+    let has_next = users.len() > query.limit.into();
+    let last_user = users.into_iter().nth_back(1).filter(|_| has_next);
+
+    let cells = query.filtered::<CellTypes>(template!("cells.sql", in_scope = IN_SCOPE), has_expired);
+    let cells = cells.bind::<Nullable<Text>, _>(last_user.as_deref()).load(connection).await?;
+
+    let mut expired = Vec::new();
+    if has_expired {
+        let counts = query.scoped::<(Text, BigInt)>(template!("expired.sql", in_scope = IN_SCOPE, counted = COUNTED));
+        expired = counts.bind::<Nullable<Text>, _>(last_user.as_deref()).load(connection).await?;
+    }
+    Ok(CellPage { cells, expired, last_user })
+}
+
+impl PageQuery<'_> {
+    /// Binds `$1` to `$5`.
+    fn scoped<Row>(self, sql: &'static str) -> Statement<Row, impl PushBinds + Send> {
+        statement(sql)
+            .bind::<Text, _>(self.tenant)
+            .bind::<Nullable<Text>, _>(self.filter.contest_id.as_deref())
+            .bind::<Nullable<Text>, _>(self.filter.course_id.as_deref())
+            .bind::<Nullable<Text>, _>(self.filter.user_id.as_deref())
+            .bind::<Text, _>(self.after)
+    }
+
+    /// Binds `$1` to `$8`.
+    fn filtered<Row>(self, sql: &'static str, has_expired: bool) -> Statement<Row, impl PushBinds + Send> {
+        self.scoped(sql)
+            .bind::<Nullable<Text>, _>(self.filter.problem_id.as_deref())
+            .bind::<Nullable<Timestamptz>, _>(self.filter.to)
+            .bind::<Bool, _>(has_expired)
+    }
+}

@@ -1,0 +1,41 @@
+//! The table of users by problems, and the grading of a folder.
+
+mod folder;
+mod recount;
+
+use judge_relay_store::submissions::NewSubmission;
+
+use crate::harness::command::run;
+use crate::harness::database::TestDatabase;
+use crate::harness::seed::new_submission;
+use crate::http::{CLIENT, Scene};
+
+#[tokio::test]
+async fn the_csv_has_plain_values() {
+    let database = TestDatabase::fresh().await;
+    let new = |key, user: &str, problem: &str| NewSubmission {
+        user_id: user.to_owned(),
+        problem_id: problem.to_owned(),
+        ..new_submission(key)
+    };
+    database.judged(new("1", "=Zoë, \"Z\"", "p10"), "WrongAnswer").await;
+    database.judged(new("2", "=Zoë, \"Z\"", "p10"), "Accepted").await;
+    database.judged(new("3", "bob", "p10"), "CompileError").await;
+    database.submit_all(&[new("4", "bob", "p2")]).await;
+    database.execute("update submissions set created_at = '2030-01-31 13:00+01'").await;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    assert!(run(&database, &["results", "--csv", file.path().to_str().unwrap()]).status.success());
+    let text = std::fs::read_to_string(file).unwrap();
+    let lines: Vec<&str> = text.strip_prefix('\u{feff}').unwrap().split("\r\n").collect();
+    assert!(lines[0].starts_with(r#""user_id","user_name","solved","score","p2","p10","unjudged","#), "{text}");
+    assert_eq!(lines[1], r#""'=Zoë, ""Z""","","1","","","1","","0","","","1","2030-01-31 12:00:00""#);
+    assert_eq!(lines[2], r#""bob","","0","","","0","p2","0","0","","0","""#);
+}
+
+#[actix::test]
+async fn bad_parameters_are_named() {
+    let scene = Scene::set().await;
+    let answer = scene.get("/v1/results?course=x&to=friday&limit=1001", CLIENT).await;
+    assert_eq!(answer.paths(), ["query course", "query to", "query limit"]);
+    assert_eq!(scene.get("/v1/results.csv?course_id=a&contest_id=b", CLIENT).await.paths(), ["query course_id"]);
+}
