@@ -34,6 +34,7 @@ const STYLES: &str = concat!(
     include_str!("assets/submissions.css"),
     include_str!("assets/explanations.css"),
     include_str!("assets/rejudges.css"),
+    include_str!("assets/results.css"),
     include_str!("assets/overview.css"),
     include_str!("assets/charts.css"),
 );

@@ -15,6 +15,7 @@ const MENU: &[(L, &[MenuLink])] = &[
         &[
             ("", L::Overview, Permission::ReadStatus),
             ("submissions", L::Submissions, Permission::ReadStatus),
+            ("results", L::Results, Permission::ReadStatus),
             ("problems", L::UploadedProblems, Permission::ReadStatus),
             ("rejudges", L::Rejudges, Permission::ReadStatus),
             ("lanes", L::Lanes, Permission::ReadStatus),
@@ -61,6 +62,7 @@ pub(super) fn icon(name: &str) -> Markup {
     let path = match name {
         "" => "M1.5 8h3l2-5 3 10 2-5h3",
         "submissions" => "M5 4.5 1.5 8 5 11.5M11 4.5 14.5 8 11 11.5M9 3 7 13",
+        "results" => "M2 2.5h12v11H2zM2 6h12M2 9.8h12M6 2.5v11",
         "problems" => "M2 5l6-3 6 3v6l-6 3-6-3zM2 5l6 3 6-3M8 8v6",
         "rejudges" => "M13.5 8a5.5 5.5 0 1 1-2-4.2M12 1.5v3H9",
         "cutover" => "M2 5h11M10 2l3 3-3 3M14 11H3M6 8l-3 3 3 3",

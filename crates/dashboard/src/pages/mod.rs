@@ -11,6 +11,7 @@ mod lanes;
 mod outbox;
 mod overview;
 mod patch_form;
+mod problem_activity;
 mod problem_case;
 mod problem_changes;
 mod problem_form;
@@ -22,6 +23,7 @@ mod rejudges;
 mod relay;
 mod replacements;
 mod replays;
+mod results;
 mod scores;
 mod settings;
 mod sign_in;
@@ -51,6 +53,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["submissions", id] => submission::page(context, id).await,
         ["submissions", id, "request"] => json::request(context, id).await,
         ["submissions", id, "report"] => json::report(context, id).await,
+        ["results"] => results::page(context).await,
         ["runs", id] => submission::run::page(context, id).await,
         ["problems"] => problems::page(context).await,
         ["problems", id] => problem_version::page(context, id).await,

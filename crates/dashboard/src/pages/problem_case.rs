@@ -6,6 +6,7 @@ use judge_relay_api::error::ApiError;
 use judge_relay_operations::problems::cases::{self, CaseFile};
 use judge_relay_operations::problems::report;
 use maud::{Markup, html};
+use uuid::Uuid;
 
 use crate::context::PageContext;
 use crate::labels::Label as L;
@@ -41,6 +42,14 @@ pub(super) async fn page(context: &PageContext, id: &str, case: &str) -> Result<
         (file(context, L::ProblemCaseAnswer, &case.answer))
     };
     Ok(Page::still(&case.name, body))
+}
+
+/// Links a text to the case with this number, if the problem was uploaded and the reader may see its data.
+pub(super) fn link(context: &PageContext, version: Option<Uuid>, number: usize, text: &Markup) -> Markup {
+    match version.filter(|_| context.may_operate()) {
+        Some(version) => html! { a href=(context.to(&format!("problems/{version}/cases/{number}"))) { (text) } },
+        None => text.clone(),
+    }
 }
 
 fn file(context: &PageContext, title: L, file: &CaseFile) -> Markup {

@@ -1,8 +1,8 @@
 //! One version of a problem, with its changes, its actions and the other versions.
 
-use judge_relay_api::admin::id_in;
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::problems::report::{self, ProblemReport, ProblemVersion};
+use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::problem::Policy;
 use judge_relay_protocol::problem::scoring::GroupRule;
 use judge_relay_store::selection::Count;
@@ -12,12 +12,23 @@ use url::form_urlencoded::Serializer;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::pages::{problem_changes, problem_form, problems, rejudge_form};
+use crate::pages::submissions::program_form;
+use crate::pages::{problem_activity, problem_case, problem_changes, problem_form, problems, rejudge_form};
 use crate::parts::{number, verbatim, with_code};
 
-/// The address has the version's id, because a problem's may hold a slash.
+/// `id` names a version, or a problem and thus its current version.
+async fn find(session: Session<'_>, id: &str) -> Outcome<ProblemReport> {
+    if let Ok(version) = id.parse() {
+        match report::show_version(session, version).await {
+            Err(OperationError::NotFound(_)) => {}
+            found => return found,
+        }
+    }
+    report::show(session, id, None).await
+}
+
 pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiError> {
-    let report = report::show_version(context.api.session(&context.caller), id_in(id, "version of a problem")?).await?;
+    let report = find(context.api.session(&context.caller), id).await?;
     let shown = &report.shown;
     let is_current = report.versions.first().is_some_and(|current| current.id == shown.id);
     let body = html! {
@@ -44,6 +55,8 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             (facts(context, shown))
             @if shown.time_limit_guessed { p { (with_code(context.label(L::ProblemGuessHelp))) } }
         }
+        (problem_activity::section(context, &report).await?)
+        @if is_current && context.may_operate() { (program_form::for_problem(context, &shown.problem_id).await?) }
         @if !shown.groups.is_empty() { (groups(context, shown)) }
         @if let Some(previous) = report.previous_version.filter(|_| !report.changes.is_empty()) {
             section.sheet #changes {
@@ -105,9 +118,7 @@ fn cases(context: &PageContext, report: &ProblemReport) -> Markup {
     html! { details.sheet #cases {
         summary { (context.label(L::Cases)) " (" (shown.case_count) ")" }
         ol { @for (number, name) in (1..).zip(&report.cases) { li {
-            @if context.may_operate() {
-                a href=(context.to(&format!("problems/{}/cases/{number}", shown.id))) { (verbatim(name)) }
-            } @else { (verbatim(name)) }
+            (problem_case::link(context, Some(shown.id), number, &verbatim(name)))
             @if shown.samples.contains(name) { " " span.badge { (context.label(L::ProblemSample)) } }
         } } }
     } }

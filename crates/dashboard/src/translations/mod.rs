@@ -31,6 +31,7 @@ mod lists;
 mod overview;
 mod problems;
 mod rejudges;
+mod results;
 mod runs;
 mod scores;
 pub(crate) mod stage;

@@ -7,6 +7,7 @@ use maud::{Markup, html};
 
 use crate::context::PageContext;
 use crate::labels::Label as L;
+use crate::pages::problem_case;
 use crate::pages::submission_parts::result_strip;
 use crate::parts::{number, verbatim};
 
@@ -30,7 +31,8 @@ pub(super) fn mebibytes(bytes: Option<i64>) -> String {
 pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Option<&Judging>) -> Markup {
     // Rounded up, like the submission's own figures.
     let whole = |value: &Option<serde_json::Number>| Some(value.as_ref()?.as_f64()?.ceil() as i64);
-    let has_messages = cases.iter().any(|case| case.extra_message.as_ref().is_some_and(|text| !text.is_empty()));
+    let has_messages = cases.iter().any(|case| message(case).is_some());
+    let version = judging.and_then(|judging| judging.problem_version_id);
     let has_wall_times = cases.iter().any(|case| case.wall_time.is_some());
     let head = |label, limit: Option<i64>, unit: fn(Option<i64>) -> String| {
         html! { th.number { (context.label(label)) @if limit.is_some() { " " small.below { (context.named(L::LimitOfCase, &unit(limit))) } } } }
@@ -53,7 +55,7 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
                     @let result = case.verdict;
                     // There can be a thousand rows, so the style sheet finds the cells by their place.
                     tr data-result=(result) {
-                        td { (at + 1) @if let Some(name) = case.name.as_ref().filter(|name| **name != (at + 1).to_string()) { " " small { (verbatim(name)) } } }
+                        td { (problem_case::link(context, version, at + 1, &number_and_name(at + 1, case))) }
                         td {
                             span.badge { (context.preferences.word(result)) }
                             @if result == "system_error" { " " code { (case.kind.as_deref().unwrap_or_default()) } }
@@ -65,12 +67,22 @@ pub(super) fn section(context: &PageContext, cases: &[ReportedCase], judging: Op
                             @let wall_time = case.wall_time.filter(|_| result != "not_run");
                             td.number { (milliseconds(wall_time.map(u64::cast_signed))) }
                         }
-                        @if has_messages { td.code { (case.extra_message.as_deref().unwrap_or_default()) } }
+                        @if has_messages { td.code { (message(case).unwrap_or_default()) } }
                     }
                 } }
             } }
         }
     }
+}
+
+fn number_and_name(number: usize, case: &ReportedCase) -> Markup {
+    let name = case.name.as_ref().filter(|name| **name != number.to_string());
+    html! { (number) @if let Some(name) = name { " " small { (verbatim(name)) } } }
+}
+
+/// The messages of the built-in comparison only abbreviate the verdict.
+fn message(case: &ReportedCase) -> Option<&str> {
+    case.extra_message.as_deref().filter(|text| !matches!(text.trim(), "" | "AC" | "WA" | "PE"))
 }
 
 /// The verdict already names any other limit.

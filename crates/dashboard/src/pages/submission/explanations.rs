@@ -4,13 +4,20 @@ use judge_relay_api::report::ReportedCase;
 use judge_relay_base::visible::is_invisible;
 use judge_relay_protocol::job::result::{Difference, Excerpt, Explanation};
 use maud::{Markup, html};
+use uuid::Uuid;
 
 use crate::context::PageContext;
 use crate::labels::Label as L;
+use crate::pages::problem_case;
 use crate::parts::{badge, verbatim};
 
-/// `cases` may lack the explained one, if the report was truncated.
-pub(super) fn section(context: &PageContext, explanation: &Explanation, cases: &[ReportedCase]) -> Markup {
+/// `cases` may lack the explained one, if the report was truncated. `version` is that of the uploaded problem.
+pub(super) fn section(
+    context: &PageContext,
+    explanation: &Explanation,
+    cases: &[ReportedCase],
+    version: Option<Uuid>,
+) -> Markup {
     let case = explanation.case.checked_sub(1).and_then(|index| cases.get(index));
     let name = case.and_then(|case| case.name.clone()).unwrap_or_else(|| explanation.case.to_string());
     let wrong_line = explanation.difference.as_ref().map(|difference| difference.line);
@@ -21,7 +28,8 @@ pub(super) fn section(context: &PageContext, explanation: &Explanation, cases: &
     html! {
         section.sheet.explanation data-key={ "explanation-" (explanation.case) } {
             h2 {
-                (context.label(L::ExplainedCase)) " " (verbatim(&name)) " "
+                (context.label(L::ExplainedCase)) " "
+                (problem_case::link(context, version, explanation.case, &verbatim(&name))) " "
                 @if let Some(case) = case { (badge(context, case.verdict)) " " }
                 small {
                     @if let Some(code) = explanation.exit_code { (context.label(L::EndedWithCode)) " " (code) }

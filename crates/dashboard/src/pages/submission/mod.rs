@@ -42,24 +42,34 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
     let source = source::section(context, &journey).await?;
     let lanes = api.lane_names().await?;
     let name = summary.external_id.clone().unwrap_or_else(|| summary.id.to_string());
+    let user = summary.user_name.as_ref().unwrap_or(&summary.user_id);
+    let problem = summary.problem_name.as_ref().unwrap_or(&summary.problem_id);
+    // During a rejudge, the cases still belong to the earlier judging and its version of the problem.
+    let judging = judgings.iter().find(|judging| Some(judging.generation) == summary.verdict_generation);
+    let version = judging.and_then(|judging| judging.problem_version_id);
     let may_act = context.may_operate() && !journey.is_shadow;
     let body = html! {
         div.lead {
             div {
                 h1 {
-                    (context.label(L::Submission)) " " (verbatim(&name)) (copy(context, &name)) " "
+                    (verbatim(user)) " · " (verbatim(problem)) " "
                     @if summary.state != State::Judged { (badge(context, &summary.state)) " " }
                     @if let Some(verdict) = &summary.verdict { (badge(context, verdict)) }
                     (scores::points(context, summary.score, summary.max_score))
                     @if summary.excluded_at.is_some() { " " (badge(context, "excluded")) }
                 }
                 @if let Some(progress) = answer.progress { (progress_bar(context, progress)) }
-                @if summary.external_id.is_some() { p.quiet { (copyable(context, &summary.id.to_string())) } }
+                p.quiet {
+                    (context.label(L::Submission)) " "
+                    @if let Some(id) = &summary.external_id { (verbatim(id)) (copy(context, id)) " " }
+                    (copyable(context, &summary.id.to_string()))
+                }
                 @if journey.is_shadow { p { span.badge.warn { (context.label(L::OnlyCompares)) } " " (context.label(L::IsShadow)) } }
                 @if !outline.has_request { p.quiet { (context.label(L::HasNoRequest)) } }
             }
             @if may_act { (buttons(context, &answer, &name, outline.has_request)) }
         }
+        (compiler_message(context, answer.compile_message.as_deref()))
         @if !answer.warnings.is_empty() { (warnings(context, &answer)) }
         @if summary.state != State::Judged {
             section.sheet.where data-key="status" {
@@ -69,12 +79,11 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
         }
         section.sheet data-key="facts" { (facts(context, &answer, &outline, journey.problem.as_ref())) }
         @if let Some(groups) = &summary.groups { (scores::groups(context, groups)) }
-        @for one in &answer.explanations { (explanations::section(context, one, &answer.cases)) }
+        @for one in &answer.explanations { (explanations::section(context, one, &answer.cases, version)) }
         (judgings::section(context, &judgings))
         (source)
         @if answer.report_truncated { (super::json::truncation_notice(context, &whole_report(context, &answer))) }
-        @if !answer.cases.is_empty() { (cases::section(context, &answer.cases, judgings.iter().find(|judging| Some(judging.generation) == summary.verdict_generation))) }
-        (compiler_message(context, answer.compile_message.as_deref()))
+        @if !answer.cases.is_empty() { (cases::section(context, &answer.cases, judging)) }
         section.sheet #history data-key="history" { h2 { (context.label(L::SubmissionHistory)) } (history::in_short(context, &answer.timeline, &judgings)) }
         details.sheet.records data-key="records" {
             summary { (context.label(L::SubmissionRecords)) }
@@ -84,7 +93,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
         }
         @if may_act && outline.has_request { section.sheet data-key="rejudge" { (with_changes(context, &answer, &lanes)) } }
     };
-    Ok(Page::live(name, body))
+    Ok(Page::live(format!("{user} · {problem}"), body))
 }
 
 fn progress_bar(context: &PageContext, cases: CaseProgress) -> Markup {

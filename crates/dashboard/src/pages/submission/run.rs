@@ -32,7 +32,7 @@ fn result(context: &PageContext, Run { failure, details, .. }: &Run) -> Markup {
                 }
             }
             (compiler_message(context, details.compile_message.as_deref()))
-            @for one in &details.explanations { (explanations::section(context, one, &details.cases)) }
+            @for one in &details.explanations { (explanations::section(context, one, &details.cases, None)) }
             @if !details.cases.is_empty() { (cases::section(context, &details.cases, None)) }
         }
     }

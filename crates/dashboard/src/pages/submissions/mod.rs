@@ -2,7 +2,7 @@
 
 mod actions;
 mod filters;
-mod program_form;
+pub(super) mod program_form;
 
 use std::collections::HashMap;
 

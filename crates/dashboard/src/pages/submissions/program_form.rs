@@ -14,18 +14,31 @@ pub(super) async fn section(context: &PageContext, lanes: &[String]) -> Result<M
     Ok(html! {
         details.sheet {
             summary { (context.label(L::SubmitOne)) }
-            (short_form(context, lanes, &languages))
+            (short_form(context, &common_fields(context, lanes), &languages))
             details #long-form { summary { (context.label(L::SubmitLongForm)) } (long_form(context, lanes)) }
         }
         div #run-result aria-live="polite" {}
     })
 }
 
-fn short_form(context: &PageContext, lanes: &[String], languages: &[Language]) -> Markup {
+/// The form on a problem's own page.
+pub(crate) async fn for_problem(context: &PageContext, problem_id: &str) -> Result<Markup, ApiError> {
+    let languages = context.api.store(languages::list(&context.api.pool)).await?.items;
+    let fields = html! {
+        input type="hidden" name="problem_id" value=(problem_id) data-kind="verbatim";
+        (chooser::new_or_known(context, "user_id", NameKind::User))
+    };
+    Ok(html! {
+        details.sheet #try { summary { (context.label(L::SubmitOne)) } (short_form(context, &fields, &languages)) }
+        div #run-result aria-live="polite" {}
+    })
+}
+
+fn short_form(context: &PageContext, fields: &Markup, languages: &[Language]) -> Markup {
     html! {
         form.act.stack #program data-url=(context.api("submissions")) data-then=(context.to("submissions/")) {
             div.grid {
-                (common_fields(context, lanes))
+                (fields)
                 label { span { (context.label(L::ProgramLanguage)) } (language_field(languages)) }
             }
             label {

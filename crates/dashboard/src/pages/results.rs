@@ -1,0 +1,137 @@
+//! The table of users by problems. A cell links to its submission.
+
+use judge_relay_api::error::ApiError;
+use judge_relay_api::results::{self, FILTERS};
+use judge_relay_operations::results::{ResultCell, ResultProblem, ResultRow, ResultTable};
+use judge_relay_store::names::NameKind;
+use maud::{Markup, html};
+use url::form_urlencoded::Serializer;
+
+use crate::chooser;
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::layout::Page;
+use crate::parts::{condition, empty, number, pager_with_labels, tenant_field, time_input, verbatim};
+
+/// A whole tenant can have thousands of problems.
+const COLUMNS_MAX: usize = 60;
+
+pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
+    let results = results::page(&context.api, &context.caller, &context.query).await?;
+    let download = context.api(&format!("results.csv?{}", query_with(context, &[])));
+    let body = html! {
+        div.lead {
+            div { h1 { (context.label(L::Results)) } p.quiet { (context.label(L::ResultsHelp)) } }
+            @if !results.items.is_empty() { a.csv href=(download) { (context.label(L::DownloadCsv)) } }
+        }
+        (filters(context))
+        section.sheet.bare {
+            @if results.items.is_empty() { (empty(context, L::NoResults)) } @else { (table(context, &results)) }
+            @if results.has_expired_submissions() { p.table-notice { (context.label(L::ResultsHaveExpired)) } }
+            @if results.problems.len() > COLUMNS_MAX {
+                p.table-notice { (context.named(L::ResultsAreCut, &COLUMNS_MAX.to_string())) }
+            }
+            (pager_with_labels(context, results.next.as_deref(), L::FirstPage, L::NextPage))
+        }
+    };
+    Ok(Page::still(context.label(L::Results), body))
+}
+
+fn filters(context: &PageContext) -> Markup {
+    html! { form.sheet.bar method="get" role="search" aria-label=(context.label(L::Results)) {
+        (condition(context, "course_id", L::Course))
+        (chooser::field(context, "contest_id", NameKind::Contest))
+        (chooser::field(context, "problem_id", NameKind::Problem))
+        (chooser::field(context, "user_id", NameKind::User))
+        (time_input(context, "to", L::SubmittedBefore))
+        input type="hidden" name="zone" value=(context.preferences.zone.name());
+        (tenant_field(context))
+        button { (context.label(L::ShowResults)) }
+    } }
+}
+
+/// The filters of this page with some more. The download and the list of submissions take the same ones.
+fn query_with(context: &PageContext, more: &[(&str, &str)]) -> String {
+    let kept = FILTERS.iter().filter(|name| more.iter().all(|(other, _)| other != *name));
+    let given = kept.map(|name| (name, context.given(name))).filter(|(_, value)| !value.is_empty());
+    Serializer::new(String::new()).extend_pairs(given).extend_pairs(more).finish()
+}
+
+/// The name of a user or problem, as a link to the submissions behind its row or column.
+fn heading(context: &PageContext, filter: &str, id: &str, name: Option<&str>) -> Markup {
+    let list = context.to(&format!("submissions?{}", query_with(context, &[(filter, id)])));
+    html! {
+        a.clip.name href=(list) title=(name.unwrap_or(id)) translate="no" { (verbatim(name.unwrap_or(id))) }
+        @if name.is_some() { small.below { span.clip { (verbatim(id)) } } }
+    }
+}
+
+fn table(context: &PageContext, results: &ResultTable) -> Markup {
+    let problems = &results.problems[..results.problems.len().min(COLUMNS_MAX)];
+    let has_scores = results.has_scores();
+    html! { div.scroll { table.results {
+        thead { tr {
+            th { (context.label(L::User)) }
+            th.number { (context.label(L::ResultSolved)) }
+            @if has_scores { th.number { (context.label(L::ScorePoints)) } }
+            @for problem in problems {
+                th { (heading(context, "problem_id", &problem.problem_id, problem.problem_name.as_deref())) }
+            }
+        } }
+        tbody { @for row in &results.items { (line(context, row, problems, has_scores)) } }
+    } } }
+}
+
+fn line(context: &PageContext, row: &ResultRow, problems: &[ResultProblem], has_scores: bool) -> Markup {
+    html! { tr data-key=(row.user_id) {
+        th scope="row" {
+            (heading(context, "user_id", &row.user_id, row.user_name.as_deref()))
+            @if row.expired_submissions > 0 {
+                small.below { (context.named(L::ExpiredOfUser, &number(row.expired_submissions))) }
+            }
+        }
+        td.number { b { (row.solved) } }
+        @if has_scores { td.number { b { (row.score.unwrap_or_default()) } } }
+        @for problem in problems {
+            td { @if let Some(own) = row.cells.get(&problem.problem_id) { (cell(context, own)) } @else { "–" } }
+        }
+    } }
+}
+
+fn cell(context: &PageContext, cell: &ResultCell) -> Markup {
+    let submission = cell.submission_id.or(cell.last_submission_id).filter(|_| !cell.expired);
+    let attempts_label = if cell.submitted_at.is_some() { L::AttemptsBefore } else { L::AttemptsInAll };
+    html! {
+        @if let Some(id) = submission {
+            a href=(context.to(&format!("submissions/{id}"))) { (badges(context, cell)) }
+        } @else {
+            (badges(context, cell))
+        }
+        @if let Some(at) = cell.submitted_at {
+            small.below title=(context.preferences.time(at)) { (context.preferences.time_as(at, "%m-%d %H:%M")) }
+        }
+        @match cell.attempts {
+            Some(0) => {}
+            Some(attempts) => { small.below { (context.named(attempts_label, &number(attempts))) } }
+            None => { small.below { (context.label(L::AttemptsUnknown)) } }
+        }
+    }
+}
+
+fn badges(context: &PageContext, cell: &ResultCell) -> Markup {
+    let colour = match cell.score {
+        _ if cell.solved => "good",
+        Some(score) if score.millionths > 0 => "warn",
+        _ => "bad",
+    };
+    html! {
+        @if let Some((score, max_score)) = cell.score.zip(cell.max_score) {
+            span.badge.(colour) { (score) " / " (max_score) }
+        } @else if cell.solved {
+            span.badge.good { (context.label(L::ResultSolved)) }
+        } @else if !cell.unjudged {
+            span.badge.bad { (context.label(L::ResultUnsolved)) }
+        }
+        @if cell.unjudged { " " span.badge { (context.label(L::ResultUnjudged)) } }
+    }
+}

@@ -1,0 +1,25 @@
+//! Labels of the results, and of a problem's activity.
+
+labels! {
+    Results "Results" "成绩"
+    ResultsHelp "Each user's best result in each problem. Attempts do not include compile errors."
+        "每位用户在各题的最好成绩。尝试次数不含编译错误。"
+    ShowResults "Show" "显示"
+    NoResults "No submission counts for this table." "没有可计入此表的提交。"
+    ResultSolved "Solved" "已通过"
+    ResultUnsolved "Not solved" "未通过"
+    ResultUnjudged "Unjudged" "待评测"
+    AttemptsBefore "attempts before: {}" "此前尝试：{}"
+    AttemptsInAll "attempts: {}" "尝试：{}"
+    AttemptsUnknown "attempts unknown" "尝试次数未知"
+    ExpiredOfUser "expired: {}" "已过期：{}"
+    ResultsHaveExpired "Retention has deleted submissions of some users, so their failed attempts are unknown."
+        "部分用户的提交已过保留期并被删除，其未通过的尝试已无法统计。"
+    ResultsAreCut "Only the first {} problems are shown. The totals and the download cover all."
+        "仅显示前 {} 道题。总计和下载包含全部题目。"
+    UsersWhoTried "Users who tried" "尝试人数"
+    UsersWhoSolved "Users who solved it" "通过人数"
+    MostFailedCases "Cases that fail most" "失败最多的测试点"
+    AmongRecent "Among the recent submissions that this version has judged: {}" "统计范围为此版本最近评测的提交：{} 个"
+    FailedSubmissions "Failed" "未通过数"
+}
