@@ -87,7 +87,7 @@ impl CaseRun<'_> {
     }
 
     /// With named files, the program may still use its standard input and output instead.
-    fn user_command<'a>(&'a self, input: &'a File) -> Command<'a> {
+    pub fn user_command<'a>(&'a self, input: &'a File) -> Command<'a> {
         let named = &self.job.spec.named_files;
         let mut command =
             self.user.command(vec![Read(input), Output, ErrorOutput(ERROR_OUTPUT_BYTES)], self.extra_time);

@@ -59,6 +59,26 @@ impl<'p> Executable<'p> {
         Executable { program, compiled }
     }
 
+    /// The interpreter's message if the source has a syntax error. The submitter may see it, because the check gets
+    /// no file but the source. A check that fails in itself costs only the message.
+    pub async fn syntax_error(&self, runner: &Runner) -> Option<CompilerResult> {
+        let recipe = &self.compiled.recipe;
+        if recipe.syntax_check.is_empty() || !recipe.compile.is_empty() {
+            return None;
+        }
+        let spec = &self.program.spec;
+        let message = Descriptor::Message(MESSAGE_BYTES_MAX);
+        let descriptors = vec![Descriptor::Empty, message, message];
+        let command = Command {
+            environment: &recipe.environment,
+            files: vec![(&recipe.source, &self.compiled.file)],
+            ..Command::new(recipe.syntax_check.clone(), descriptors, spec.compiler_limits.into())
+        };
+        let [outcome] = runner.run([command]).await.ok()?;
+        let message = cut(&outcome.messages.concat(), spec.message_bytes.min(MESSAGE_BYTES_MAX)).to_owned();
+        matches!(outcome.end, End::Exited(1..)).then(|| CompilerResult { time: outcome.milliseconds(), message })
+    }
+
     pub fn command<'a>(&'a self, descriptors: Vec<Descriptor<'a>>, extra_time: ExtraTime) -> Command<'a> {
         let recipe = &self.compiled.recipe;
         let name = if recipe.compile.is_empty() { &recipe.source } else { PROGRAM };

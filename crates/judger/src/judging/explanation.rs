@@ -5,7 +5,7 @@ use judge_relay_protocol::job::result::{EXCERPT_BYTES, Excerpt, Explanation, RUN
 
 use super::cases::{CaseOutcome, CaseRun};
 use super::cut;
-use crate::sandbox::{End, SandboxError};
+use crate::sandbox::{Command, End, SandboxError};
 
 /// Beyond an excerpt, this many bytes are read. They complete its last character, and show that the file goes on.
 const LOOKAHEAD: usize = 4;
@@ -31,12 +31,39 @@ impl CaseRun<'_> {
             let beginning = self.runner.sandbox.get(output, (output_bytes + LOOKAHEAD) as u64).await?;
             explanation.output = Some(readable(&beginning.bytes, output_bytes));
         }
+        if let Some(output) = explanation.output.as_mut().filter(|output| !output.truncated)
+            && self.has_lost_output(outcome)
+            && let Some(whole) = self.unbuffered_output().await
+            // A program that prints something else each time keeps the output of the run that was judged.
+            && whole.text.starts_with(&output.text)
+        {
+            *output = whole;
+        }
         match outcome.run.end {
             End::Exited(code) => explanation.exit_code = Some(code),
             End::Signalled(number) => explanation.signal = Some(signal_name(number)),
             _ => {}
         }
         Ok(explanation)
+    }
+
+    /// Whether this is a user's run that a limit has ended, with output that may still have been in its buffer.
+    fn has_lost_output(&self, outcome: &CaseOutcome) -> bool {
+        self.job.spec.explain == Explain::Every
+            && self.interactor.is_none()
+            && !self.user.program.recipe.unbuffered.is_empty()
+            && matches!(outcome.run.end, End::CpuLimit | End::WallLimit | End::MemoryLimit)
+    }
+
+    /// Runs the program again without its buffer. The judged run keeps that, so it is as fast as a submission.
+    async fn unbuffered_output(&self) -> Option<Excerpt> {
+        let input = self.runner.upload(&self.input).await.ok()?;
+        let command = self.user_command(&input);
+        let environment = [command.environment, &self.user.program.recipe.unbuffered].concat();
+        let [run] = self.runner.run([Command { environment: &environment, ..command }]).await.ok()?;
+        let output = run.kept_file.or(run.output)?;
+        let beginning = self.runner.sandbox.get(&output, (RUN_EXCERPT_BYTES + LOOKAHEAD) as u64).await.ok()?;
+        Some(readable(&beginning.bytes, RUN_EXCERPT_BYTES))
     }
 }
 

@@ -11,6 +11,7 @@ mod comparison;
 mod compiler;
 mod confirmation;
 mod dialogue;
+mod explained_cases;
 mod explanation;
 mod headers;
 mod icpc;
@@ -208,7 +209,7 @@ impl Judging {
         }
         // In another sandbox, the program is compiled and confirmed anew.
         self.repeated.retain(|earlier| earlier.step != run.step);
-        self.progress.add_compilation(role, &compilation);
+        self.progress.add_compiler_result(role, compilation.report);
         let job = &self.job.spec;
         let sandbox = &run.sandbox;
         match compilation.result {
@@ -244,6 +245,7 @@ impl Judging {
             if !self.confirm(&case.run) {
                 return None;
             }
+            self.progress.add_compiler_result(Role::User, case.syntax_error);
             self.progress.add_case(&job.spec, case.result, case.explanation);
             self.failures = 0;
             self.conditions.is_alone = false;

@@ -1,13 +1,12 @@
 //! What a job has achieved so far, which case comes next, and the finish that results from it.
 
-use judge_relay_protocol::job::result::{CaseResult, EXPLANATIONS_MAX, Explanation, Finish, Kind};
+use judge_relay_protocol::job::result::{CaseResult, CompilerResult, EXPLANATIONS_MAX, Explanation, Finish, Kind};
 use judge_relay_protocol::job::{Explain, Job};
 use judge_relay_protocol::problem::credit::{Credit, Scale};
 use judge_relay_protocol::problem::{Policy, scoring};
 
-use super::compiler::Compilation;
-use super::cut;
 use super::rulings::is_judge_failure;
+use super::{cut, explained_cases};
 use crate::job::Role;
 
 /// The messages of all cases together, so that a result stays far below the 10 MiB that the service takes.
@@ -53,9 +52,9 @@ impl Progress {
         self.finish.result.cases.len()
     }
 
-    pub(super) fn add_compilation(&mut self, role: Role, compilation: &Compilation) {
-        if let Some(report) = &compilation.report {
-            self.finish.result.extra.insert(role.field(), report.clone());
+    pub(super) fn add_compiler_result(&mut self, role: Role, report: Option<CompilerResult>) {
+        if let Some(report) = report {
+            self.finish.result.extra.insert(role.field(), report);
         }
     }
 
@@ -67,6 +66,7 @@ impl Progress {
         }
         self.finish.result.cases.push(CaseResult { name, message, ..case });
         self.finish.explanations.extend(explanation);
+        explained_cases::drop_surplus(job, &mut self.finish);
     }
 
     /// Skips the cases that the policy leaves out, and returns the index of the next one to run.
@@ -86,17 +86,17 @@ impl Progress {
     }
 
     pub(super) fn context(&self, job: &Job, case: usize) -> CaseContext {
-        let explain = if self.finish.explanations.len() < EXPLANATIONS_MAX { job.explain } else { Explain::Nothing };
-        let explains_failure = match explain {
+        let has_room = self.finish.explanations.len() < EXPLANATIONS_MAX;
+        let explains_failure = match job.explain {
             Explain::Nothing => false,
-            Explain::Failures => !self.has_failure() || job.cases[case].is_sample,
-            Explain::Every => true,
+            Explain::Failures => has_room || explained_cases::displaces_another(job, &self.finish, case),
+            Explain::Every => has_room,
         };
         CaseContext {
             scale: Scale { expected: job.checker_points, worth: scoring::worth(&job.groups, case) },
             earlier_kinds: self.kinds.clone(),
             matters_for_score: self.matters_for_score(job, case),
-            explains_success: explain == Explain::Every,
+            explains_success: has_room && job.explain == Explain::Every,
             explains_failure,
         }
     }

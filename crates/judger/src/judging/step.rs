@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use anyhow::{Context, anyhow};
-use judge_relay_protocol::job::result::{CaseResult, Explanation, Kind};
+use judge_relay_protocol::job::result::{CaseResult, CompilerResult, Explanation, Kind};
 
 use super::Runner;
 use super::cases::{CaseRun, ERROR_OUTPUT_BYTES};
@@ -55,6 +55,7 @@ pub enum Output {
 pub struct JudgedCase {
     pub(super) result: CaseResult,
     pub(super) explanation: Option<Explanation>,
+    pub(super) syntax_error: Option<CompilerResult>,
     pub(super) run: Run,
     /// How the user's program ended, if it started.
     end: Option<End>,
@@ -175,7 +176,10 @@ impl Task {
         run.is_time_out = matches!(kind, Kind::TimeLimitExceeded | Kind::SystemTimeLimitExceed);
         let explanation =
             if self.context.is_explained(kind) { Some(case_run.explain(index, &outcome).await?) } else { None };
-        Ok(JudgedCase { result: outcome.result(), explanation, run, end: Some(outcome.run.end) })
+        // A syntax error already fails the first case.
+        let may_be_syntax = index == 0 && kind != Kind::Accepted && matches!(outcome.run.end, End::Exited(_));
+        let syntax_error = if may_be_syntax { case_run.user.syntax_error(&self.runner).await } else { None };
+        Ok(JudgedCase { result: outcome.result(), explanation, syntax_error, run, end: Some(outcome.run.end) })
     }
 
     /// The sandbox does not say which of the case's programs it could not execute, so the user's is started by itself.
@@ -185,7 +189,7 @@ impl Task {
         match self.runner.run([user.command(vec![Empty, Discard, Discard], self.conditions.extra_time)]).await {
             Err(error) if is_not_executable(&error) => {
                 let result = CaseResult { kind, message: NOT_EXECUTABLE.to_owned(), ..CaseResult::default() };
-                Ok(JudgedCase { result, explanation: None, run, end: None })
+                Ok(JudgedCase { result, explanation: None, syntax_error: None, run, end: None })
             }
             Err(error) => Err(error.into()),
             Ok(_) => Err(StepError::Job(anyhow!("for the checker or interactor, {NOT_EXECUTABLE}"))),

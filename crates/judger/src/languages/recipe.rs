@@ -40,6 +40,10 @@ pub struct Recipe {
     pub run: Vec<String>,
     /// `NAME=value`, for both commands.
     pub environment: Vec<String>,
+    /// A command that reports a syntax error without running the source. May be empty.
+    pub syntax_check: Vec<String>,
+    /// Further `NAME=value`, with which the run writes its output at once. May be empty.
+    pub unbuffered: Vec<String>,
     pub testlib: Option<Content>,
     /// The stack of the run.
     pub stack_bytes: u64,
@@ -116,6 +120,8 @@ impl<'a> Request<'a> {
             can_use_header: self.included.is_none() && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
             run,
             environment,
+            syntax_check: placeholders.fill_all(&table.syntax_check),
+            unbuffered: table.unbuffered.clone(),
             testlib: self.testlib.cloned(),
             stack_bytes: self.stack_bytes(),
             extra_memory: u64::from(table.extra_memory_mib) * MIB,

@@ -25,6 +25,10 @@ pub struct Table {
     #[serde(default)]
     pub environment: Vec<String>,
     #[serde(default)]
+    pub syntax_check: Vec<String>,
+    #[serde(default)]
+    pub unbuffered: Vec<String>,
+    #[serde(default)]
     pub options: BTreeMap<String, OptionDefault>,
     #[serde(default)]
     pub extra_memory_mib: u16,
@@ -124,6 +128,10 @@ fn combine(built_in: Option<&Value>, changes: Option<&Value>) -> anyhow::Result<
     if changed.get("run").is_some() {
         take(&mut base, "extra_memory_mib");
         take(&mut base_contest, "extra_memory_mib");
+    }
+    // Another interpreter may have another syntax.
+    if changed.get("run").or(changed_contest.get("run")).is_some() {
+        take(&mut base, "syntax_check");
     }
     let toolchain = if base.get("compile").is_some() { "compile" } else { "run" };
     if changed.get(toolchain).is_some_and(|command| command[0] != base[toolchain][0]) {

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::harness::{Rig, Sandbox, in_both_sandboxes, kinds_of, program, sum, with};
 use crate::typed::{job, obeying};
 
-in_both_sandboxes!(crashes, any_bytes, runs);
+in_both_sandboxes!(crashes, any_bytes, runs, syntax_errors, prints_before_a_limit);
 
 #[track_caller]
 fn explained(rig: &Rig, job: &Value, kinds: &str) -> Vec<Explanation> {
@@ -16,14 +16,25 @@ fn explained(rig: &Rig, job: &Value, kinds: &str) -> Vec<Explanation> {
 }
 
 #[test]
-fn only_the_first_failure_and_samples() {
+fn only_failures() {
     let rig = Rig::new(Sandbox::Local, "plaintext", &[]);
     let job = job("plaintext", "3", &["3", "4", "5", "6"].map(|answer| ("", answer)));
     let job = with(with(job, "/cases/3/is_sample", true), "/cases/3/is_public", true);
     let all = explained(&rig, &job, "Accepted WrongAnswer WrongAnswer WrongAnswer");
-    assert_eq!(all.iter().map(|one| (one.case, one.public)).collect::<Vec<_>>(), [(2, false), (4, true)]);
+    assert_eq!(all.iter().map(|one| (one.case, one.public)).collect::<Vec<_>>(), [(2, false), (3, false), (4, true)]);
     // An older service would not hide them.
     assert_eq!(explained(&rig, &sum(program("plaintext", "4")), "WrongAnswer"), []);
+}
+
+#[test]
+fn each_failed_group_is_explained() {
+    let rig = Rig::new(Sandbox::Local, "plaintext", &[]);
+    let group =
+        |name, cases: Vec<usize>| json!({"name": name, "points": 1, "rule": "each", "cases": cases, "requires": []});
+    let groups = json!([group("many", (0..13).collect()), group("late", vec![13, 14])]);
+    let job = with(with(job("plaintext", "3", &[("", "4"); 15]), "/groups", groups), "/cases/11/is_sample", true);
+    let all = explained(&rig, &job, &["WrongAnswer"; 15].join(" "));
+    assert_eq!(all.iter().map(|one| one.case).collect::<Vec<_>>(), [1, 2, 3, 4, 5, 6, 7, 8, 12, 14]);
 }
 
 #[test]
@@ -82,4 +93,27 @@ fn runs(sandbox: Sandbox) {
     let explanation = explained(&rig, &with(job, "/explain", "every"), "Accepted").remove(0);
     assert_eq!(explanation.output.unwrap().text, "x".repeat(RUN_EXCERPT_BYTES));
     assert_eq!(explanation.expected, None);
+}
+
+fn syntax_errors(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "python,javascript", &[]);
+    let message = |language, source| {
+        rig.expect(&job(language, source, &[("a secret", "3")]), "RuntimeError")["extra"]["user"]["compileMessage"]
+            .clone()
+    };
+    for (language, source) in [("python", "if answer\n    pass"), ("javascript", "if (answer {")] {
+        let text = message(language, source).to_string();
+        assert!(text.contains("SyntaxError") && text.contains("answer"), "{text}");
+    }
+    // This error would quote the input.
+    assert_eq!(message("python", "eval(input())"), Value::Null);
+}
+
+fn prints_before_a_limit(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "python", &[]);
+    let job = with(job("python", "print('here')\nwhile True: pass", &[("", "")]), "/program/limits/cpu_ms", 300);
+    for (explain, printed) in [("every", "here\n"), ("failures", "")] {
+        let explanation = explained(&rig, &with(job.clone(), "/explain", explain), "TimeLimitExceeded").remove(0);
+        assert_eq!(explanation.output.unwrap().text, printed);
+    }
 }

@@ -173,7 +173,7 @@ pub struct Case {
 #[serde(rename_all = "snake_case")]
 pub enum Explain {
     Nothing,
-    /// The first failing case, and failing samples.
+    /// Up to ten failing cases. The first of each group is preferred, and then samples.
     Failures,
     /// Every case, with longer texts. This is for runs.
     Every,
