@@ -63,6 +63,38 @@ async fn one_request_returns_everything() {
 }
 
 #[actix::test]
+async fn line_ends_are_those_of_an_upload() {
+    let site = Site::start("python").await;
+    upload_echo(&site.service.stores.database_url, json!({"keep_bytes": true})).await;
+    for (mut fields, bytes) in
+        [(json!({}), "2\n"), (json!({"keep_bytes": true}), "6\n"), (json!({"problem_id": "echo"}), "6\n")]
+    {
+        fields["cases"] = json!([{"input": "\u{feff}a\r\n"}]);
+        let ended = run(&site, python("print(len(open(0, 'rb').read()))", fields)).await;
+        assert_eq!(ended["cases"][0]["output"]["text"], bytes);
+    }
+}
+
+#[actix::test]
+async fn a_client_gets_only_public_cases() {
+    let site = Site::start("python").await;
+    let chosen = |number| python("print(input())", json!({"problem_id": "echo", "case_numbers": [number]}));
+    let problem = site.read("client", "/v1/problems/echo").await;
+    assert_eq!(problem["cases"][0]["answer"]["text"], "hello hello\n");
+    assert_eq!(problem["languages"], json!([{"name": "python", "time_limit_ms": problem["time_limit_ms"]}]));
+    assert!(!problem.to_string().contains(SECRET));
+    site.post("client", "/v1/runs", &chosen(2), 422).await;
+
+    upload_echo(&site.service.stores.database_url, json!({"open": true})).await;
+    let input = format!("{SECRET}\n");
+    assert_eq!(site.read("client", "/v1/problems/echo?after=1").await["cases"][0]["input"]["text"], input);
+    assert_eq!(run(&site, chosen(2)).await["cases"][0]["output"]["text"], input);
+    for missing in [0, 3] {
+        site.post("client", "/v1/runs", &chosen(missing), 422).await;
+    }
+}
+
+#[actix::test]
 async fn a_problem_gives_samples_and_limits() {
     let site = Site::start("python").await;
     upload_echo(&site.service.stores.database_url, json!({"memory_limit_mib": 64, "points": "100"})).await;

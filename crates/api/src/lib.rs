@@ -24,6 +24,7 @@ mod openapi_events;
 mod own_events;
 pub mod paging;
 mod problem_files;
+mod problems;
 pub mod query;
 pub mod reads;
 mod recent;

@@ -13,8 +13,8 @@ use utoipa::openapi::HttpMethod;
 
 use super::error::ApiError;
 use super::{
-    Api, admin, cutover, feed, languages, listing, live_status, monitoring, own_events, problem_files, reads, results,
-    runs, submissions, tokens,
+    Api, admin, cutover, feed, languages, listing, live_status, monitoring, own_events, problem_files, problems, reads,
+    results, runs, submissions, tokens,
 };
 
 /// Makes [`endpoints`] and [`Documented`] from a list of `module => handler`.
@@ -51,6 +51,7 @@ routes! {
     live_status => preflight,
     feed => list_events,
     languages => list_languages,
+    problems => read_problem,
     runs => start_run,
     runs => cancel_run,
     runs => read_run,

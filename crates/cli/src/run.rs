@@ -35,6 +35,12 @@ pub struct Arguments {
     /// An uploaded problem, for its limits, and without --input for its samples.
     #[arg(long, value_name = "ID")]
     problem: Option<String>,
+    /// The number of a sample, or of any case of an open problem. May be given up to 10 times.
+    #[arg(long, value_name = "NUMBER", requires = "problem", conflicts_with = "input")]
+    case: Vec<usize>,
+    /// Keep the line ends and the byte order mark of the inputs. By default they are converted as in an upload.
+    #[arg(long)]
+    keep_bytes: bool,
     /// The program's language. By default it follows from the file's extension.
     #[arg(long)]
     language: Option<String>,
@@ -75,6 +81,8 @@ impl Arguments {
             options: serde_json::value::to_raw_value(&options).ok(),
             cases: (!cases.is_empty()).then_some(cases),
             problem_id: self.problem.clone(),
+            case_numbers: (!self.case.is_empty()).then(|| self.case.clone()),
+            keep_bytes: self.keep_bytes.then_some(true),
             user_id: None,
             time_limit_ms: self.time_limit_ms,
             memory_limit_mib: self.memory_limit_mib,
@@ -107,6 +115,7 @@ fn by_option(problem: InvalidField) -> InvalidField {
     let option = match problem.path.as_str() {
         "$.source" => "the program",
         "$.cases" => "the inputs",
+        "$.case_numbers" => "--case",
         "$.options" => "--option",
         "$.problem_id" => "--problem",
         _ => return problem,

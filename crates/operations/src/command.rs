@@ -238,6 +238,7 @@ values! {
     bool: "must be true or false",
     i32: "must be a whole number below 2147483648",
     Uuid: "must be an id",
+    Vec<usize>: "must be a list of positive whole numbers",
     Vec<Uuid>: "must be a list of ids",
     Vec<String>: "must be a list of strings",
 }

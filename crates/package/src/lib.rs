@@ -36,7 +36,7 @@ pub use self::layouts::pairs::natural_order;
 pub use self::options::{check_options, check_scaled_times, time_percent};
 pub use self::spool::PackageFile;
 use self::spool::Spool;
-pub use self::text::decode as decode_source;
+pub use self::text::{as_test_data, decode as decode_source};
 use self::tree::Tree;
 
 /// Where the problem is.

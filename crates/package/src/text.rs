@@ -31,6 +31,12 @@ fn looks_western(bytes: &[u8]) -> bool {
     2 * accents.sum::<usize>() > bytes.iter().filter(|byte| !byte.is_ascii()).count()
 }
 
+/// A text as an upload would store it in a case.
+pub fn as_test_data(text: String) -> String {
+    let Some(mut converter) = DataConverter::for_file(text.as_bytes()) else { return text };
+    String::from_utf8_lossy(&converter.convert(text.as_bytes(), true)).into_owned()
+}
+
 /// Converts one file of test data, chunk by chunk: CRLF becomes LF, and text with a byte order mark becomes UTF-8.
 pub struct DataConverter {
     /// The length of a byte order mark that is still to be dropped.

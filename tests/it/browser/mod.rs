@@ -15,6 +15,7 @@ mod polling;
 mod problems;
 mod proxy;
 mod reader;
+mod results;
 mod safety;
 mod webhooks;
 mod why_wrong;

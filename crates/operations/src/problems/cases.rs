@@ -42,10 +42,20 @@ pub struct CaseFile {
 
 /// The case with this number, from 1.
 pub async fn read(session: Session<'_>, version: &Version, number: usize) -> Outcome<ProblemCase> {
+    let mut data = TestData::open(session, version).await?.ok_or(OperationError::NotFound("case"))?;
+    read_in(session, version, &mut data, number).await
+}
+
+/// The same, if the version's test data is open already.
+pub(super) async fn read_in(
+    session: Session<'_>,
+    version: &Version,
+    data: &mut TestData,
+    number: usize,
+) -> Outcome<ProblemCase> {
     let missing = || OperationError::NotFound("case");
     let index = number.checked_sub(1).ok_or_else(missing)?;
     let name = version.definition.cases.get(index).ok_or_else(missing)?.clone();
-    let mut data = TestData::open(session, version).await?.ok_or_else(missing)?;
     let [input, answer] = *data.zip.cases.get(index).ok_or_else(missing)?;
     Ok(ProblemCase {
         version: version.number,

@@ -5,6 +5,7 @@ pub(crate) mod difference;
 pub mod download;
 pub mod manage;
 pub mod previous_options;
+pub mod public;
 pub mod report;
 pub mod support;
 pub mod upload;

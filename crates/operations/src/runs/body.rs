@@ -33,6 +33,12 @@ command! {
         pub problem_id: Option<String>,
         /// Who has asked for it. Users take turns, and each may have 10 unfinished runs.
         pub user_id: Option<String>,
+        /// Instead of `cases`: the numbers of public cases of the problem, from 1. They run in the problem's order.
+        #[schema(min_items = 1, max_items = 10)]
+        pub case_numbers: Option<Vec<usize>>,
+        /// Keep `cases` byte for byte. Otherwise they lose a byte order mark, and CRLF becomes LF, as in an upload.
+        /// By default the option of the problem's upload, or false.
+        pub keep_bytes: Option<bool>,
         /// The CPU time for each case. By default the problem's, or 2000.
         #[schema(minimum = 200, maximum = 10_000)]
         pub time_limit_ms: Option<i32>,
@@ -58,9 +64,10 @@ impl FieldValue for Vec<RunInput> {
     }
 }
 
-impl From<RunInput> for OwnInput {
-    fn from(RunInput { input, expected_output }: RunInput) -> OwnInput {
-        OwnInput { input, expected_output }
+impl RunInput {
+    pub(super) fn into_stored(self, keeps_bytes: bool) -> OwnInput {
+        let stored = |text| if keeps_bytes { text } else { judge_relay_package::as_test_data(text) };
+        OwnInput { input: stored(self.input), expected_output: self.expected_output.map(stored) }
     }
 }
 
@@ -77,6 +84,10 @@ impl StartRun {
         if texts.map(String::len).sum::<usize>() > CASES_BYTES_MAX {
             validation
                 .report("$.cases", "must have at most 256 KiB together; upload larger ones as a problem's samples");
+        }
+        validation.count("$.case_numbers", self.case_numbers.as_deref(), CASES_MAX);
+        if self.case_numbers.is_some() && (self.cases.is_some() || self.problem_id.is_none()) {
+            validation.report("$.case_numbers", "must be given with a problem, and without inputs of your own");
         }
         validation.id("$.problem_id", self.problem_id.as_deref());
         validation.id("$.user_id", self.user_id.as_deref());

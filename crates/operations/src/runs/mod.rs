@@ -3,9 +3,11 @@
 mod answer;
 mod body;
 
+use std::collections::BTreeSet;
+
 use judge_relay_protocol::job::Feature;
-use judge_relay_protocol::job::run::{OwnInput, RunProblem, StoredRun};
-use judge_relay_protocol::problem::Limits;
+use judge_relay_protocol::job::run::{CASES_MAX, OwnInput, RunProblem, StoredRun};
+use judge_relay_protocol::problem::{Details, Limits};
 use judge_relay_store::problems::{self, Version, upload};
 use judge_relay_store::submissions::tenant_problem;
 use judge_relay_store::{controller, runs};
@@ -33,8 +35,9 @@ pub async fn start(session: Session<'_>, input: Input<StartRun>, languages: &Lan
     require_support(session).await?;
     let problem = problem_of(session, &command).await?;
     let limits = limits_of(&command, problem.as_ref());
+    let keeps_bytes = command.keep_bytes.unwrap_or_else(|| problem.as_ref().is_some_and(has_kept_bytes));
     let inputs = match command.cases {
-        Some(cases) => cases.into_iter().map(OwnInput::from).collect(),
+        Some(cases) => cases.into_iter().map(|case| case.into_stored(keeps_bytes)).collect(),
         None if problem.is_some() => Vec::new(),
         None => vec![OwnInput::default()],
     };
@@ -69,7 +72,8 @@ async fn require_support(session: Session<'_>) -> Outcome<()> {
 async fn problem_of(session: Session<'_>, command: &StartRun) -> Outcome<Option<RunProblem>> {
     let Some(problem_id) = &command.problem_id else { return Ok(None) };
     let current = async { problems::numbered(&mut *session.pool.get().await?, session.tenant, problem_id, None).await };
-    let Version { id, definition, details, .. } = session.store(current).await?.ok_or_else(|| vec![no_problem("$")])?;
+    let Version { id, definition, mut details, .. } =
+        session.store(current).await?.ok_or_else(|| vec![no_problem("$")])?;
     if !definition.takes(&command.language) {
         return Err(vec![other_language("$", &Vec::from_iter(definition.languages).join(", "))].into());
     }
@@ -78,6 +82,7 @@ async fn problem_of(session: Session<'_>, command: &StartRun) -> Outcome<Option<
                     problem with the option include_in_runs";
         return Err(vec![InvalidField::new("$.problem_id", rule)].into());
     }
+    details.samples = chosen_cases(command, &details, definition.cases.len())?;
     if command.cases.is_none() && details.samples.is_empty() {
         let rule = "must name a problem with samples; upload it with the option samples, or give your own input";
         return Err(vec![InvalidField::new("$.problem_id", rule)].into());
@@ -88,6 +93,25 @@ async fn problem_of(session: Session<'_>, command: &StartRun) -> Outcome<Option<
         return Err(vec![InvalidField::new("$.cases", rule)].into());
     }
     Ok(Some(RunProblem { version: id, definition, details }))
+}
+
+/// The indexes of the problem's cases that run unless the caller gives inputs. All of them are public.
+fn chosen_cases(command: &StartRun, details: &Details, case_count: usize) -> Outcome<BTreeSet<usize>> {
+    let index_of = |number: &usize| {
+        let index = number.checked_sub(1).filter(|index| *index < case_count && details.is_public(*index));
+        let rule = format!("must name samples, or cases of an open problem; {number} is neither");
+        index.ok_or_else(|| vec![InvalidField::new("$.case_numbers", rule)].into())
+    };
+    match &command.case_numbers {
+        Some(numbers) => numbers.iter().map(index_of).collect(),
+        None if details.is_open && details.samples.is_empty() => Ok((0..case_count).take(CASES_MAX).collect()),
+        None => Ok(details.samples.clone()),
+    }
+}
+
+fn has_kept_bytes(problem: &RunProblem) -> bool {
+    let option = problem.details.options.as_ref().and_then(|options| options.get("keep_bytes"));
+    option.is_some_and(|value| value == true)
 }
 
 fn limits_of(command: &StartRun, problem: Option<&RunProblem>) -> Limits {

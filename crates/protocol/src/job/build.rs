@@ -48,7 +48,7 @@ pub fn build(
     let case = |(index, name): (usize, &String)| {
         let (input, answer) = case_files(index);
         let is_sample = details.samples.contains(&index);
-        Case { name: name.clone(), input, answer: Some(answer), is_sample, is_public: is_sample || details.is_open }
+        Case { name: name.clone(), input, answer: Some(answer), is_sample, is_public: details.is_public(index) }
     };
     let included = definition.included_for(&submission.language);
     let program = Program {

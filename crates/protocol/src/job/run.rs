@@ -42,6 +42,7 @@ pub struct OwnInput {
 pub struct RunProblem {
     pub version: Uuid,
     pub definition: Definition,
+    /// Its samples are the public cases that the run has chosen.
     pub details: Details,
 }
 

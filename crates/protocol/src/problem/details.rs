@@ -31,6 +31,13 @@ pub struct Details {
     pub options: Option<serde_json::Map<String, serde_json::Value>>,
 }
 
+impl Details {
+    /// Whether submitters may see the data of the case with this index.
+    pub fn is_public(&self, case: usize) -> bool {
+        self.is_open || self.samples.contains(&case)
+    }
+}
+
 /// How a time limit follows from the slowest accepted solution.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TimeRule {

@@ -1,0 +1,81 @@
+//! What submitters may know of a problem: its limits, its languages and its public cases.
+
+use judge_relay_protocol::problem::scoring;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::cases::{self, ProblemCase, TestData};
+use super::report;
+use crate::{OperationError, Outcome, Session, languages};
+
+const CASES_PER_PAGE: usize = 10;
+
+/// The current version of a problem, without anything secret.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct PublicProblem {
+    pub problem_id: String,
+    pub version: i32,
+    /// The problem's title, if it has one.
+    pub name: Option<String>,
+    /// Processor time for one case, before the factor of a language.
+    pub time_limit_ms: u32,
+    pub memory_limit_mib: u32,
+    pub output_limit_mib: u32,
+    /// The file that a program may read instead of standard input.
+    pub input_file: Option<String>,
+    /// The file that a program may write instead of standard output.
+    pub output_file: Option<String>,
+    /// Null for a pass-fail problem.
+    pub max_score: Option<f64>,
+    /// The languages that the problem takes and that work now. Empty if the judge does not tell.
+    pub languages: Vec<ProblemLanguage>,
+    /// The number of all cases, also the secret ones.
+    pub case_count: usize,
+    /// Whether all cases are public. Otherwise only the samples are.
+    pub open: bool,
+    /// Up to 10 public cases.
+    pub cases: Vec<ProblemCase>,
+    /// The value of `after` for more public cases; null if there are none.
+    pub next: Option<usize>,
+}
+
+/// A language in which a problem can be solved.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ProblemLanguage {
+    pub name: String,
+    /// Processor time for one case in this language.
+    pub time_limit_ms: u32,
+}
+
+/// The problem with those public cases whose number follows `after`.
+pub async fn read(session: Session<'_>, problem_id: &str, after: usize) -> Outcome<PublicProblem> {
+    let version = report::find(session, problem_id, None).await?;
+    let definition = &version.definition;
+
+    let mut data = TestData::open(session, &version).await?.ok_or(OperationError::NotFound("problem"))?;
+    let mut public = (after..definition.cases.len()).filter(|index| version.details.is_public(*index));
+    let mut cases = Vec::new();
+    for index in public.by_ref().take(CASES_PER_PAGE) {
+        cases.push(cases::read_in(session, &version, &mut data, index + 1).await?);
+    }
+    let next = public.next().and(cases.last()).map(|last| last.number);
+
+    let working = session.store(languages::list(session.pool)).await?.items;
+    let names = working.into_iter().map(|language| language.name);
+    Ok(PublicProblem {
+        problem_id: version.problem_id.clone(),
+        version: version.number,
+        name: version.details.name.clone(),
+        time_limit_ms: definition.limits.time_ms,
+        memory_limit_mib: definition.limits.memory_mib,
+        output_limit_mib: definition.limits.output_mib,
+        input_file: definition.named_files.input.clone(),
+        output_file: definition.named_files.output.clone(),
+        max_score: (!definition.groups.is_empty()).then(|| scoring::max_score(&definition.groups).into()),
+        languages: names.map(|name| ProblemLanguage { time_limit_ms: definition.time_ms(&name), name }).collect(),
+        case_count: definition.cases.len(),
+        open: version.details.is_open,
+        cases,
+        next,
+    })
+}
