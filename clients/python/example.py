@@ -42,10 +42,16 @@ for event in relay.events(cursor, save=lambda new: db.execute("update feed set c
         continue
     values = {"state": STATES[event["type"]], "message": None, "verdict": None, "standing_verdict": None}
     values |= event["data"]
+    parameters = {**values, "at": datetime.fromisoformat(event["timestamp"]).timestamp()}
+    # An event with a higher sequence but an earlier time may be from before a data loss. Ask what holds now.
+    in_doubt = "select id from solutions where id = :external_id and sequence < :sequence and at > :at"
+    if (found := db.execute(in_doubt, parameters).fetchone()) and (current := relay.find(found[0])):
+        correction = [current["state"], current["verdict"], found[0]]
+        db.execute("update solutions set state = ?, verdict = ? where id = ?", correction)
     db.execute("begin")
     if db.execute("insert or ignore into applied values (?)", [event["id"]]).rowcount:
         update = """update solutions set state = :state, message = :message, sequence = :sequence, at = :at,
                         verdict = coalesce(:verdict, :standing_verdict), judgings = judgings + (:verdict is not null)
-                    where id = :external_id and (sequence < :sequence or at < :at)"""
-        db.execute(update, {**values, "at": datetime.fromisoformat(event["timestamp"]).timestamp()})
+                    where id = :external_id and (at, sequence) < (:at, :sequence)"""
+        db.execute(update, parameters)
     db.execute("commit")

@@ -42,11 +42,19 @@ const { cursor } = (await db.query("select cursor from feed")).rows[0];
 for await (const event of relay.events(cursor, (next) => db.query("update feed set cursor = $1", [next]))) {
   if (!states.has(event.type)) continue;
   const { external_id, state = states.get(event.type), message, verdict, standing_verdict } = event.data;
+  // An event with a higher sequence but an earlier time may be from before a data loss. Ask what holds now.
+  const inDoubt = "select id from solutions where id = $1 and sequence < $2 and at > $3";
+  const [found] = (await db.query(inDoubt, [external_id, event.sequence, event.timestamp])).rows;
+  const current = found && (await relay.find(found.id));
+  if (current) {
+    const correction = [current.state, current.verdict, found.id];
+    await db.query("update solutions set state = $1, verdict = $2 where id = $3", correction);
+  }
   await db.query(
     `with unseen as (insert into applied values ($1) on conflict do nothing returning 1)
      update solutions set state = $3, message = $4, sequence = $7, at = $8,
        verdict = coalesce($5::text, $6), judgings = judgings + ($5 is not null)::int
-     from unseen where id = $2 and (sequence < $7 or at < $8)`,
+     from unseen where id = $2 and (at, sequence) < ($8, $7)`,
     [event.id, external_id, state, message, verdict, standing_verdict, event.sequence, event.timestamp],
   );
 }

@@ -5,7 +5,7 @@ def references: [.. | ."$ref"? // empty | split("/")[-1]];
 | def closure: (. + ([$all[.[]]] | references) | unique) as $more | if $more == . then . else $more | closure end;
   "/v1/admin/problems/{problem_id}" as $problem
 | .paths[$problem].put as $upload
-| .paths |= with_entries(select(.key | test("^/v1/(submissions|events|runs|languages)") and (endswith("/live") | not)))
+| .paths |= with_entries(select(.key | test("^/v1/(submissions|events|runs|languages|problems|results$)") and (endswith("/live") | not)))
 | .paths[$problem].put = $upload
 | del(.webhooks)
 | .components.schemas = (.paths | references | closure | map({key: ., value: $all[.]}) | from_entries)

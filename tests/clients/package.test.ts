@@ -23,7 +23,8 @@ test("an unprocessed event comes again", { timeout: 120_000 }, async ({ signal }
 });
 
 test("a refusal, a bad argument and an abort are not repeated", { timeout: 50_000 }, async () => {
-  await assert.rejects(relay.events("nonsense", assert.fail).next(), { status: 422 });
+  const message = /^judge-relay answered 422: query after must [^{]+$/;
+  await assert.rejects(relay.events("nonsense", assert.fail).next(), { status: 422, message });
   await assert.rejects(relay.submit("键", body), TypeError);
   const stop = new AbortController();
   const next = relay.events("now", assert.fail, { signal: stop.signal }).next();

@@ -15,6 +15,7 @@ test("pairs are uploaded and run", async () => {
   await relay.uploadProblem("typescript/判", [[Buffer.from("14"), "42"]], { samples: "1" });
   const { verdict, cases } = await relay.run({ ...program, problem_id: "typescript/判" });
   assert.deepEqual([verdict, cases[0].output.text], ["accepted", "42\n"]);
+  assert.equal((await relay.problem("typescript/判")).cases[0].input.text, "14");
 });
 
 test("a folder is uploaded with its links", async () => {
@@ -28,4 +29,24 @@ test("a folder is uploaded with its links", async () => {
   await writeFile(`${folder}/2.in`, "0");
   await symlink("../openapi.json", `${folder}/2.out`);
   await assert.rejects(relay.uploadProblem("typescript", folder), /link/);
+});
+
+test("verdicts are awaited and appear in the results", async () => {
+  const problem_id = "typescript-graded";
+  await relay.uploadProblem(problem_id, [["14", "42"]]);
+  for (const user_id of ["ann", "bob"]) {
+    const { id } = await relay.submit(`typescript-${user_id}`, { ...program, problem_id, user_id });
+    assert.equal((await relay.waitForVerdict(id)).verdict, "accepted");
+    await assert.rejects(relay.cancel(id), /has a verdict/);
+  }
+  const rows = [];
+  for await (const row of relay.results({ problem_id, limit: 1 })) rows.push(`${row.user_id} ${row.solved}`);
+  assert.deepEqual(rows, ["ann 1", "bob 1"]);
+});
+
+test("a run is cancelled", async () => {
+  const source = "import time; time.sleep(99)";
+  const run = await relay.startRun({ ...program, source, time_limit_ms: 10_000, user_id: "ann" });
+  await relay.cancelRun(run.id);
+  assert.equal((await relay.waitForRun(run)).failure?.cause, "cancelled");
 });

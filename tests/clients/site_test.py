@@ -31,3 +31,25 @@ class Site(unittest.TestCase):
         (folder / "2.in").write_text("0")
         (folder / "2.out").symlink_to(__file__)
         self.assertRaisesRegex(RelayError, "link", RELAY.upload_problem, "python", folder)
+
+    def test_results(self) -> None:
+        RELAY.upload_problem("python-graded", [("14", "42")])
+        for user in "ann", "bob":
+            made = RELAY.submit(f"python-{user}", PROGRAM | {"problem_id": "python-graded", "user_id": user})["id"]
+            self.assertEqual(RELAY.wait_for_verdict(made)["verdict"], "accepted")
+            self.assertRaisesRegex(RelayError, "has a verdict", RELAY.cancel, made)
+        rows = RELAY.results(problem_id="python-graded", limit=1)
+        self.assertEqual([(row["user_id"], row["solved"]) for row in rows], [("ann", 1), ("bob", 1)])
+
+    def test_open_problem(self) -> None:
+        RELAY.upload_problem("python/open", [(str(n), str(3 * n)) for n in range(11)], open=True)
+        rest = RELAY.problem("python/open", after=RELAY.problem("python/open")["next"])
+        self.assertEqual([case["answer"]["text"] for case in rest["cases"]], ["30"])
+        self.assertIsNone(rest["next"])
+        self.assertEqual(len(RELAY.run(PROGRAM | {"problem_id": "python/open"})["cases"]), 10)
+
+    def test_cancel_run(self) -> None:
+        endless = {"source": "import time; time.sleep(99)", "time_limit_ms": 10_000, "user_id": "ann"}
+        run = RELAY.start_run(PROGRAM | endless)
+        RELAY.cancel_run(run["id"])
+        self.assertEqual(RELAY.wait_for_run(run)["failure"]["cause"], "cancelled")

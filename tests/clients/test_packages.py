@@ -39,6 +39,7 @@ class Proxy(BaseHTTPRequestHandler):
             answer = RELAY.http.request(self.command, self.path, content=body, headers=dict(self.headers), timeout=60)
             self.send_response(answer.status_code)
             self.send_header("content-length", len(answer.content))
+            self.send_header("content-type", answer.headers["content-type"])
             self.end_headers()
             self.wfile.write(answer.content if self.command in self.server.seen else answer.content[:5])
             self.server.seen.add(self.command)
@@ -88,11 +89,11 @@ class Examples(unittest.TestCase):
 
         def cancel_the_waiting_one() -> Any:
             for (key,) in database.execute("select id from solutions where state = 'waiting'").fetchall():
-                for item in RELAY.http.get("/v1/submissions", params={"external_id": key}).json()["items"]:
-                    RELAY.http.post(f"/v1/submissions/{item['id']}:cancel")
+                if (found := RELAY.find(key)) and found["state"] != "cancelled":
+                    RELAY.cancel(found["id"])
             return has("cancelled")()
 
-        self.assertLess(len((ROOT / source).read_text().splitlines()), 55)
+        self.assertLess(len((ROOT / source).read_text().splitlines()), 65)
         # Between the commit and the request.
         self.kill_when(solving("sum", "accepted"), lambda: self.proxy.refused >= 2)
         self.proxy.is_down = False
@@ -109,6 +110,14 @@ class Examples(unittest.TestCase):
         self.assertEqual([row[1:] for row in rows], [("accepted", 1)] * 3)
         submitted = RELAY.http.get("/v1/submissions", params={"external_id": [row[0] for row in rows]})
         self.assertEqual(len(submitted.json()["items"]), 3)
+        # As if the events were from before a data loss: their sequence is higher, but their time is earlier. The
+        # verdicts are then looked up, and the events are not applied.
+        database.execute("delete from applied")
+        later = "at + 1" if isinstance(database, sqlite3.Connection) else "at + interval '1 second'"
+        database.execute(f"update solutions set sequence = 1, at = {later}, verdict = null")
+        database.execute("update feed set cursor = ''")
+        self.kill_when(solving("sum", "accepted"), lambda: value("select count(verdict) from solutions") == 4)
+        self.assertEqual(database.execute("select verdict, judgings from solutions").fetchall(), [("accepted", 1)] * 4)
         # A refusal stops neither this run nor the next ones.
         self.kill_when(solving("unknown", "accepted"), has("refused"))
         self.kill_when(solving("sum", "never"), cancel_the_waiting_one)
@@ -146,6 +155,15 @@ class Package(unittest.TestCase):
         with self.assertRaises(RelayError) as raised:
             next(RELAY.events("nonsense", print))
         self.assertEqual(raised.exception.problem["problems"][0]["path"], "query after")
+        self.assertRegex(str(raised.exception), r"^judge-relay answered 422: query after must [^{]+$")
+
+    def test_a_wait_ends(self) -> None:
+        body = {"problem_id": "waits", "user_id": "ann", "language": "python", "source": "# verdict: never"}
+        RELAY.upload_problem("waits", [("1", "1")])
+        made = RELAY.submit("python-waits", body)["id"]
+        self.assertRaises(TimeoutError, RELAY.wait_for_verdict, made, timeout=0.1)
+        RELAY.cancel(made)
+        self.assertEqual(RELAY.wait_for_verdict(made)["state"], "cancelled")
 
     def test_only_authentic_and_recent_webhooks_pass(self) -> None:
         secret, body, now = "whsec_" + "A" * 32, '{"id": "判"}'.encode(), datetime.now(UTC)

@@ -14,15 +14,20 @@ from standardwebhooks import Webhook, WebhookVerificationError
 from ._problem_zip import ProblemFiles, problem_zip
 from .schema import (
     AcceptedSubmission,
+    CancelAnswer,
     Event,
     EventPage,
     Language,
     LiveUrl,
+    PublicProblem,
+    ResultRow,
+    ResultTable,
     Run,
     RunBody,
     SourceSubmissionBody,
     SubmissionAnswer,
     SubmissionBody,
+    SubmissionSummary,
     UploadedProblem,
     VerdictDetails,
 )
@@ -38,10 +43,12 @@ class RelayError(Exception):
     """An error answer. `problem` is its problem document, or empty if a proxy answered."""
 
     def __init__(self, response: httpx.Response) -> None:
-        super().__init__(f"judge-relay answered {response.status_code}: {response.text[:2000]}")
         self.status = response.status_code
         is_problem = response.headers.get("content-type") == "application/problem+json"
         self.problem: dict[str, Any] = response.json() if is_problem else {}
+        rules = "; ".join(f"{field['path']} {field['rule']}" for field in self.problem.get("problems", []))
+        reason = rules or self.problem.get("detail") or response.reason_phrase
+        super().__init__(f"judge-relay answered {self.status}: {reason}")
 
     @property
     def is_refusal(self) -> bool:
@@ -69,11 +76,28 @@ class Relay:
 
     def run(self, program: RunBody) -> Run:
         """Runs a program on your inputs or a problem's samples, and returns once it has finished or failed."""
-        request = self.http.build_request("POST", "/v1/runs", json=program, params={"wait": 30}, timeout=45)
-        run: Run = self._send(request, self.retry_seconds)
+        return self.wait_for_run(self.start_run(program, wait=30))
+
+    def start_run(self, program: RunBody, *, wait: int = 0) -> Run:
+        """Starts a run, and returns it as it is after at most `wait` seconds."""
+        request = self.http.build_request("POST", "/v1/runs", json=program, params={"wait": wait}, timeout=15 + wait)
+        return cast(Run, self._send(request, self.retry_seconds))
+
+    def wait_for_run(self, run: Run) -> Run:
+        """Returns a started run once it has finished or failed."""
         while run["state"] in {"pending", "running"}:
             run = self._send(self._get(f"/v1/runs/{run['id']}", wait=30), self.retry_seconds)
         return run
+
+    def cancel_run(self, run_id: str) -> Run:
+        """Stops a run, unless it has ended."""
+        request = self.http.build_request("POST", f"/v1/runs/{quote(run_id, safe='')}:cancel")
+        return cast(Run, self._send(request, self.retry_seconds))
+
+    def problem(self, problem_id: str, *, after: int | None = None) -> PublicProblem:
+        """A problem's limits, languages and ten public cases. For more cases, pass its `next` as `after`."""
+        request = self._get(f"/v1/problems/{quote(problem_id, safe='')}", after=after)
+        return cast(PublicProblem, self._send(request, self.retry_seconds))
 
     def languages(self) -> list[Language]:
         """The languages that work now. It is empty if the judge does not tell."""
@@ -89,6 +113,38 @@ class Relay:
         """Reads a submission; with `wait`, as soon as it changes or no longer has `version`."""
         request = self._get(f"/v1/submissions/{quote(submission_id, safe='')}", wait=wait, version=version)
         return cast(SubmissionAnswer, self._send(request, self.retry_seconds))
+
+    def wait_for_verdict(self, submission_id: str, *, timeout: float = math.inf) -> SubmissionAnswer:
+        """Returns the submission once it is judged, parked or cancelled. Raises TimeoutError after `timeout` s."""
+        deadline = time.monotonic() + timeout
+        submission = self.submission(submission_id)
+        while submission["state"] in {"pending", "judging"}:
+            left = deadline - time.monotonic()
+            if left <= 0:
+                raise TimeoutError(f"submission {submission_id} has no verdict after {timeout} s")
+            submission = self.submission(submission_id, wait=math.ceil(min(left, 30)), version=submission["version"])
+        return submission
+
+    def find(self, external_id: str) -> SubmissionSummary | None:
+        """The newest submission with this id of yours."""
+        page = self._send(self._get("/v1/submissions", external_id=external_id), self.retry_seconds)
+        return next(iter(page["items"]), None)
+
+    def cancel(self, submission_id: str) -> CancelAnswer:
+        """Withdraws a submission, but never a rejudge. The status is 409 if it has a verdict or is cancelled."""
+        path = f"/v1/submissions/{quote(submission_id, safe='')}:cancel"
+        request = self.http.build_request("POST", path, params={"only_unjudged": True})
+        return cast(CancelAnswer, self._send(request, self.retry_seconds))
+
+    def results(self, **filters: str | int) -> Iterator[ResultRow]:
+        """Yields each user's results. Filters: contest_id, course_id, problem_id, user_id and the deadline `to`."""
+        query = {"limit": 1000, **filters}
+        while True:
+            page: ResultTable = self._send(self._get("/v1/results", **query), self.retry_seconds)
+            yield from page["items"]
+            if (after := page.get("next")) is None:
+                return
+            query["after"] = after
 
     def live_url(self, submission_id: str) -> LiveUrl:
         """A signed path under which a browser can follow the submission."""

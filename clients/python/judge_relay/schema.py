@@ -18,6 +18,12 @@ class CancelAnswer(TypedDict):
     status_url: str
 
 
+class CaseFile(TypedDict):
+    bytes: int
+    text: str
+    truncated: bool
+
+
 CasePolicy: TypeAlias = Literal["all", "fuse"]
 
 
@@ -149,6 +155,15 @@ class OwnEventBody(TypedDict):
     schema_version: NotRequired[int | None]
 
 
+class ProblemCase(TypedDict):
+    answer: CaseFile
+    input: CaseFile
+    name: str
+    number: int
+    sample: bool
+    version: int
+
+
 ProblemChangeKind: TypeAlias = Literal["added", "removed", "changed"]
 
 
@@ -211,6 +226,11 @@ class ProblemGroup(TypedDict):
     rule: GroupRule
 
 
+class ProblemLanguage(TypedDict):
+    name: str
+    time_limit_ms: int
+
+
 class ProblemVersion(TypedDict):
     after_interactor: NotRequired[str | None]
     arguments: list[str]
@@ -244,6 +264,23 @@ class ProblemVersion(TypedDict):
     version: int
 
 
+class PublicProblem(TypedDict):
+    case_count: int
+    cases: list[ProblemCase]
+    input_file: NotRequired[str | None]
+    languages: list[ProblemLanguage]
+    max_score: NotRequired[float | None]
+    memory_limit_mib: int
+    name: NotRequired[str | None]
+    next: NotRequired[int | None]
+    open: bool
+    output_file: NotRequired[str | None]
+    output_limit_mib: int
+    problem_id: str
+    time_limit_ms: int
+    version: int
+
+
 class ReportedCase(TypedDict):
     extraMessage: NotRequired[str | None]
     kind: NotRequired[str | None]
@@ -258,6 +295,43 @@ class ReportedCase(TypedDict):
 class RequestWarning(TypedDict):
     message: str
     path: str
+
+
+class ResultCell(TypedDict):
+    attempts: NotRequired[int | None]
+    expired: bool
+    last_submission_id: NotRequired[str | None]
+    max_score: NotRequired[float | None]
+    score: NotRequired[float | None]
+    solved: bool
+    solved_at: NotRequired[str | None]
+    submission_id: NotRequired[str | None]
+    submitted_at: NotRequired[str | None]
+    unjudged: bool
+
+
+class ResultProblem(TypedDict):
+    problem_id: str
+    problem_name: NotRequired[str | None]
+
+
+class ResultRow(TypedDict):
+    cells: dict[str, ResultCell]
+    expired_submissions: int
+    score: NotRequired[float | None]
+    solved: int
+    unjudged: bool
+    user_id: str
+    user_name: NotRequired[str | None]
+
+
+class ResultTable(TypedDict):
+    items: list[ResultRow]
+    next: NotRequired[str | None]
+    problems: list[ResultProblem]
+
+
+CaseNumber: TypeAlias = int
 
 
 class RunCase(TypedDict):
@@ -413,7 +487,9 @@ class Run(TypedDict):
 
 
 class RunBody(TypedDict):
+    case_numbers: NotRequired[list[CaseNumber] | None]
     cases: NotRequired[list[RunInput] | None]
+    keep_bytes: NotRequired[bool | None]
     language: str
     memory_limit_mib: NotRequired[int | None]
     options: NotRequired[dict[str, Any] | None]

@@ -1,4 +1,5 @@
 // Client for judge-relay: submit programs and receive verdicts. The types come from its OpenAPI document.
+import { STATUS_CODES } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import createClient, { type Client } from "openapi-fetch";
 import { Webhook } from "standardwebhooks";
@@ -10,6 +11,7 @@ export type { ProblemFiles } from "./problem-zip.js";
 export type Schemas = components["schemas"];
 export type Event = Schemas["Event"];
 export type UploadOptions = paths["/v1/admin/problems/{problem_id}"]["put"]["parameters"]["query"];
+export type ResultFilters = paths["/v1/results"]["get"]["parameters"]["query"];
 
 export interface RelayOptions {
   /** How long a request is repeated after temporary failures; 60 by default. The feed never gives up. */
@@ -38,7 +40,7 @@ export class RelayError extends Error {
     readonly status: number,
     body: unknown,
   ) {
-    super(`judge-relay answered ${status}: ${JSON.stringify(body ?? "").slice(0, 2000)}`);
+    super(`judge-relay answered ${status}: ${reasonIn(body) ?? STATUS_CODES[status] ?? "no reason was given"}`);
     if (body instanceof Object) this.problem = body as Schemas["ProblemDetails"];
   }
 
@@ -70,13 +72,34 @@ export class Relay {
 
   /** Runs a program on your inputs or a problem's samples, and returns once it has finished or failed. */
   async run(body: Schemas["RunBody"]): Promise<Schemas["Run"]> {
+    return this.waitForRun(await this.startRun(body, { wait: 30 }));
+  }
+
+  /** Starts a run, and returns it as it is after at most `wait` seconds. */
+  startRun(body: Schemas["RunBody"], query: { wait?: number } = {}): Promise<Schemas["Run"]> {
+    return this.send((signal) => this.api.POST("/v1/runs", { params: { query }, body, signal }), query.wait);
+  }
+
+  /** Returns a started run once it has finished or failed. */
+  async waitForRun(started: Schemas["Run"]): Promise<Schemas["Run"]> {
+    let run = started;
     const query = { wait: 30 };
-    let run = await this.send((signal) => this.api.POST("/v1/runs", { params: { query }, body, signal }), query.wait);
     const params = { path: { id: run.id }, query };
     while (run.state === "pending" || run.state === "running") {
       run = await this.send((signal) => this.api.GET("/v1/runs/{id}", { params, signal }), query.wait);
     }
     return run;
+  }
+
+  /** Stops a run, unless it has ended. */
+  cancelRun(id: string): Promise<Schemas["Run"]> {
+    return this.send((signal) => this.api.POST("/v1/runs/{id}:cancel", { params: { path: { id } }, signal }));
+  }
+
+  /** A problem's limits, languages and ten public cases. For more cases, pass its `next` as `after`. */
+  problem(id: string, query: { after?: number } = {}) {
+    const params = { path: { problem_id: id }, query };
+    return this.send((signal) => this.api.GET("/v1/problems/{problem_id}", { params, signal }));
   }
 
   /** The languages that work now. It is empty if the judge does not tell. */
@@ -102,6 +125,40 @@ export class Relay {
   submission(id: string, query: { wait?: number; version?: string } = {}) {
     const params = { path: { id }, query };
     return this.send((signal) => this.api.GET("/v1/submissions/{id}", { params, signal }), query.wait);
+  }
+
+  /** Returns the submission once it is judged, parked or cancelled. `signal` ends the wait with an error. */
+  async waitForVerdict(id: string, { signal: stop }: { signal?: AbortSignal } = {}) {
+    let query: { wait?: number; version?: string } = {};
+    for (;;) {
+      const params = { path: { id }, query };
+      const read = (signal: AbortSignal) => this.api.GET("/v1/submissions/{id}", { params, signal });
+      const submission: Schemas["SubmissionAnswer"] = await this.send(read, query.wait, undefined, stop);
+      if (submission.state !== "pending" && submission.state !== "judging") return submission;
+      query = { wait: 30, version: submission.version };
+    }
+  }
+
+  /** The newest submission with this id of yours. */
+  async find(externalId: string): Promise<Schemas["SubmissionSummary"] | undefined> {
+    const params = { query: { external_id: externalId } };
+    return (await this.send((signal) => this.api.GET("/v1/submissions", { params, signal }))).items[0];
+  }
+
+  /** Withdraws a submission, but never a rejudge. The status is 409 if it has a verdict or is cancelled. */
+  cancel(id: string) {
+    const params = { path: { id }, query: { only_unjudged: true } };
+    return this.send((signal) => this.api.POST("/v1/submissions/{id}:cancel", { params, signal }));
+  }
+
+  /** Yields each user's results, from all pages. */
+  async *results(filters: ResultFilters = {}): AsyncGenerator<Schemas["ResultRow"], void> {
+    const query = { limit: 1000, ...filters };
+    do {
+      const page = await this.send((signal) => this.api.GET("/v1/results", { params: { query }, signal }));
+      yield* page.items;
+      query.after = page.next ?? undefined;
+    } while (query.after);
   }
 
   /** A signed path under which a browser can follow the submission. */
@@ -167,6 +224,12 @@ export class Relay {
       await sleep(delay, undefined, { signal: stop });
     }
   }
+}
+
+/** The broken rules of a problem document, or else its explanation. */
+function reasonIn(body: unknown): string | undefined {
+  const { problems, detail } = (body ?? {}) as Partial<Schemas["ProblemDetails"]>;
+  return problems?.map(({ path, rule }) => `${path} ${rule}`).join("; ") || detail;
 }
 
 /** fetch reports a network error as a TypeError with a cause, and a bad argument as one without. */

@@ -36,6 +36,38 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/problems/{problem_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get: operations["get_problem"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/results": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get: operations["list_results"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/runs": {
         parameters: {
             query?: never;
@@ -259,6 +291,12 @@ export interface components {
             state: string;
             status_url: string;
         };
+        CaseFile: {
+            /** Format: int64 */
+            bytes: number;
+            text: string;
+            truncated: boolean;
+        };
         /** @enum {string} */
         CasePolicy: "all" | "fuse";
         CaseProgress: {
@@ -438,6 +476,15 @@ export interface components {
             /** Format: int32 */
             schema_version?: number | null;
         };
+        ProblemCase: {
+            answer: components["schemas"]["CaseFile"];
+            input: components["schemas"]["CaseFile"];
+            name: string;
+            number: number;
+            sample: boolean;
+            /** Format: int32 */
+            version: number;
+        };
         ProblemChange: {
             after?: string | null;
             before?: string | null;
@@ -468,6 +515,11 @@ export interface components {
             points: number;
             requires: string[];
             rule: components["schemas"]["GroupRule"];
+        };
+        ProblemLanguage: {
+            name: string;
+            /** Format: int32 */
+            time_limit_ms: number;
         };
         ProblemVersion: {
             after_interactor?: string | null;
@@ -512,6 +564,27 @@ export interface components {
             /** Format: int32 */
             version: number;
         };
+        PublicProblem: {
+            case_count: number;
+            cases: components["schemas"]["ProblemCase"][];
+            input_file?: string | null;
+            languages: components["schemas"]["ProblemLanguage"][];
+            /** Format: double */
+            max_score?: number | null;
+            /** Format: int32 */
+            memory_limit_mib: number;
+            name?: string | null;
+            next?: number | null;
+            open: boolean;
+            output_file?: string | null;
+            /** Format: int32 */
+            output_limit_mib: number;
+            problem_id: string;
+            /** Format: int32 */
+            time_limit_ms: number;
+            /** Format: int32 */
+            version: number;
+        };
         ReportedCase: {
             extraMessage?: string | null;
             kind?: string | null;
@@ -529,6 +602,47 @@ export interface components {
             message: string;
             path: string;
         };
+        ResultCell: {
+            /** Format: int64 */
+            attempts?: number | null;
+            expired: boolean;
+            /** Format: uuid */
+            last_submission_id?: string | null;
+            /** Format: double */
+            max_score?: number | null;
+            /** Format: double */
+            score?: number | null;
+            solved: boolean;
+            /** Format: date-time */
+            solved_at?: string | null;
+            /** Format: uuid */
+            submission_id?: string | null;
+            /** Format: date-time */
+            submitted_at?: string | null;
+            unjudged: boolean;
+        };
+        ResultProblem: {
+            problem_id: string;
+            problem_name?: string | null;
+        };
+        ResultRow: {
+            cells: {
+                [key: string]: components["schemas"]["ResultCell"];
+            };
+            /** Format: int64 */
+            expired_submissions: number;
+            /** Format: double */
+            score?: number | null;
+            solved: number;
+            unjudged: boolean;
+            user_id: string;
+            user_name?: string | null;
+        };
+        ResultTable: {
+            items: components["schemas"]["ResultRow"][];
+            next?: string | null;
+            problems: components["schemas"]["ResultProblem"][];
+        };
         Run: {
             cases: components["schemas"]["RunCase"][];
             compile_message: string | null;
@@ -541,7 +655,9 @@ export interface components {
             verdict: string | null;
         };
         RunBody: {
+            case_numbers?: number[] | null;
             cases?: components["schemas"]["RunInput"][] | null;
+            keep_bytes?: boolean | null;
             language: string;
             /** Format: int32 */
             memory_limit_mib?: number | null;
@@ -913,6 +1029,130 @@ export interface operations {
                 };
             };
             401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    get_problem: {
+        parameters: {
+            query?: {
+                after?: number;
+                tenant?: string;
+            };
+            header?: never;
+            path: {
+                problem_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PublicProblem"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    list_results: {
+        parameters: {
+            query?: {
+                contest_id?: string;
+                course_id?: string;
+                problem_id?: string;
+                user_id?: string;
+                to?: string;
+                tenant?: string;
+                limit?: number;
+                after?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ResultTable"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -1515,6 +1755,7 @@ export interface operations {
     cancel_submission: {
         parameters: {
             query?: {
+                only_unjudged?: boolean;
                 tenant?: string;
             };
             header?: never;
@@ -1558,6 +1799,14 @@ export interface operations {
                 };
             };
             409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
                 headers: {
                     [name: string]: unknown;
                 };
