@@ -65,7 +65,7 @@ async fn one_request_returns_everything() {
 #[actix::test]
 async fn line_ends_are_those_of_an_upload() {
     let site = Site::start("python").await;
-    upload_echo(&site.service.stores.database_url, json!({"keep_bytes": true})).await;
+    upload_echo(&site.service.stores.database_url, json!({"keep_bytes": true, "memory_limit_mib": 64})).await;
     for (mut fields, bytes) in
         [(json!({}), "2\n"), (json!({"keep_bytes": true}), "6\n"), (json!({"problem_id": "echo"}), "6\n")]
     {

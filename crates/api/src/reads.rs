@@ -63,7 +63,7 @@ pub struct SubmissionAnswer {
     pub warnings: Vec<Warning>,
     /// The cases of the current verdict; without the judge's messages for viewers.
     pub cases: Vec<ReportedCase>,
-    /// What the program did in the first failing case and in failing samples. Operators get all, clients those that
+    /// What the program did in up to ten failing cases. Operators get all, clients those that
     /// are `public`, and viewers none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub explanations: Vec<Explanation>,

@@ -47,7 +47,7 @@ fn a_teacher_sees_why() {
         browser.until_it_says("First difference, in line 1").await;
         let missing_blank = submit(&dashboard).await;
         let marks = "return [...document.querySelectorAll('.explanation mark')].map((mark) => mark.textContent)";
-        assert_eq!(browser.run(marks).await, json!([" ", "", "hellohello\n"]));
+        assert_eq!(browser.run(marks).await, json!([" ", "", "hellohello\n", " ", "", "swordfishswordfish\n"]));
 
         let source = "\nword = input()\nprint(word, {'hello': word}[word])";
         fill_form(&dashboard, &[("problem_id", "echo"), ("source", source)]).await;

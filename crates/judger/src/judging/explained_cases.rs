@@ -6,6 +6,8 @@ use judge_relay_protocol::job::result::{EXPLANATIONS_MAX, Finish, Kind};
 /// The most useful first. Within a priority, earlier cases win.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Priority {
+    /// The submitter may see no other explanation.
+    FirstSample,
     /// The first failure of the job, or of a group.
     First,
     Sample,
@@ -17,9 +19,12 @@ fn priority(job: &Job, finish: &Finish, case: usize) -> Priority {
     let kind = |index: usize| finish.result.cases.get(index).map_or(Kind::Unjudged, |result| result.kind);
     let failed_before = |other: usize| other < case && !matches!(kind(other), Kind::Accepted | Kind::Unjudged);
     let mut groups = job.groups.iter().filter(|group| group.cases.contains(&case));
-    if !(0..case).any(failed_before) || groups.any(|group| !group.cases.iter().copied().any(failed_before)) {
+    let is_sample = |index: &usize| job.cases[*index].is_sample;
+    if is_sample(&case) && !(0..case).filter(is_sample).any(failed_before) {
+        Priority::FirstSample
+    } else if !(0..case).any(failed_before) || groups.any(|group| !group.cases.iter().copied().any(failed_before)) {
         Priority::First
-    } else if job.cases[case].is_sample {
+    } else if is_sample(&case) {
         Priority::Sample
     } else {
         Priority::Other

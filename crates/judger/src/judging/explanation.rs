@@ -50,6 +50,8 @@ impl CaseRun<'_> {
     /// Whether this is a user's run that a limit has ended, with output that may still have been in its buffer.
     fn has_lost_output(&self, outcome: &CaseOutcome) -> bool {
         self.job.spec.explain == Explain::Every
+            // An endless loop must not take twice the time in each of ten cases.
+            && !self.context.has_occurred(outcome.ruling.kind)
             && self.interactor.is_none()
             && !self.user.program.recipe.unbuffered.is_empty()
             && matches!(outcome.run.end, End::CpuLimit | End::WallLimit | End::MemoryLimit)

@@ -101,7 +101,9 @@ fn syntax_errors(sandbox: Sandbox) {
         rig.expect(&job(language, source, &[("a secret", "3")]), "RuntimeError")["extra"]["user"]["compileMessage"]
             .clone()
     };
-    for (language, source) in [("python", "if answer\n    pass"), ("javascript", "if (answer {")] {
+    for (language, source) in
+        [("python", "if answer\n    pass"), ("javascript", "if (answer {"), ("javascript", "import answer from;")]
+    {
         let text = message(language, source).to_string();
         assert!(text.contains("SyntaxError") && text.contains("answer"), "{text}");
     }

@@ -16,7 +16,7 @@ pub struct Details {
     pub cases: Vec<ReportedCase>,
     /// The compiler's output for the user's program; null for viewers.
     pub compile_message: Option<String>,
-    /// What the program did in the first failing case and in failing samples. Secret cases are left out.
+    /// What the program did in up to ten failing cases. Secret cases are left out.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub explanations: Vec<Explanation>,
     /// The sandbox that judged it. Only operators get it, in a read of the submission.
