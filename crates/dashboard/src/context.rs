@@ -7,11 +7,12 @@ use judge_relay_api::auth::{Caller, Permission, caller};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::query::Query;
 use judge_relay_store::clock;
-use maud::Markup;
+use maud::{Markup, html};
 use url::form_urlencoded::{Serializer, parse};
 
 use super::labels::{Label, fill};
-use super::parts::with_code;
+use super::messages::message_of_judge;
+use super::parts::{verbatim, with_code};
 use super::preferences::{Preferences, zone_of};
 use super::zone::parse_local;
 use super::{Api, Panels, session};
@@ -73,7 +74,10 @@ impl PageContext {
 
     /// A message of the service in the reader's language.
     pub(super) fn message(&self, text: &str) -> Markup {
-        with_code(&self.preferences.message(text))
+        match message_of_judge(text) {
+            Some(message) => html! { (self.label(Label::JudgeRefusedBecause)) " " (verbatim(&message)) },
+            None => with_code(&self.preferences.message(text)),
+        }
     }
 
     /// Whether the reader is an operator. Others see no buttons, sources or payloads.

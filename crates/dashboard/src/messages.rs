@@ -12,7 +12,7 @@ use std::sync::LazyLock;
 use actix_web::{HttpRequest, HttpResponse, web};
 use serde_json::Value;
 
-use super::labels::{Label, Language, fill, state_label};
+use super::labels::{Label, Language, state_label};
 use super::preferences::Preferences;
 
 const CATALOGUES: &[&str] = &[
@@ -100,7 +100,7 @@ fn translated(text: &str, language: Language, depth: usize) -> Option<String> {
 }
 
 /// The message in the judge's answer to a refused job. That is stored as it came: JSON, perhaps after its status.
-fn message_of_judge(text: &str) -> Option<String> {
+pub(super) fn message_of_judge(text: &str) -> Option<String> {
     let with_status = text.split_once(": ").filter(|(status, _)| status.parse::<u16>().is_ok());
     let body: Value = serde_json::from_str(with_status.map_or(text, |(_, body)| body)).ok()?;
     match body.get("message")? {
@@ -113,8 +113,7 @@ impl Preferences {
     /// A message of the service in the reader's language.
     pub(super) fn message(self, text: &str) -> String {
         if let Some(message) = message_of_judge(text) {
-            let message = translated(&message, self.language, 0).unwrap_or(message);
-            return fill(self.label(Label::JudgeRefusedBecause), &[&message]);
+            return format!("{} {message}", self.label(Label::JudgeRefusedBecause));
         }
         translated(text, self.language, 0).unwrap_or_else(|| text.to_owned())
     }

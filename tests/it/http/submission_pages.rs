@@ -118,7 +118,7 @@ async fn cases_and_compiler_message_precede_a_history_with_folded_attempts() {
 
     let text = page(scene, &format!("submissions/{}", tracked.id)).await;
     assert!(
-        ["source", "cases", "compiler", "history"].map(|id| text.find(&format!("id=\"{id}\"")).unwrap()).is_sorted()
+        ["compiler", "source", "cases", "history"].map(|id| text.find(&format!("id=\"{id}\"")).unwrap()).is_sorted()
     );
     let cases = text_between(&text, "id=\"cases\"", "</section>", &[]);
     assert!(cases.contains("Time limit 1\u{202f}000 ms") && cases.contains("2Wrong answer7 ms0.1 MiB"), "{cases}");

@@ -1,8 +1,8 @@
 //! Labels of a rejudge batch's page, and of the fields of a patch.
 
 labels! {
-    CancelledByClient "Cancelled by a client, so that the old verdict still counts: {}" "被客户端取消、仍以旧结果为准的重测：{} 个"
-    RepeatRejudges "To repeat these rejudges:" "重新执行这些重测："
+    CancelledByClient "Cancelled by a client, so that the old verdict still counts: {}" "被客户端取消、仍以旧结果为准的重判：{} 个"
+    RepeatRejudges "To repeat these rejudges:" "重新执行这些重判："
     // The patch.
     PatchHelp "Empty fields change nothing. An uploaded problem is not changed here: upload a new version of it." "留空的字段保持不变。已上传的题目不在这里修改，请上传新版本。"
     JuryProgramHelp "With new source code, empty fields take the values in grey. A limit can also be changed alone." "填写新的源代码时，留空的字段取灰色显示的值。也可以只修改限制。"

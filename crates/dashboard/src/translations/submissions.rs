@@ -1,7 +1,7 @@
 //! Labels of the pages of submissions and rejudges.
 
 labels! {
-    JudgeRefusedBecause "The judge refused it: {}" "评测后端拒绝了该提交：{}"
+    JudgeRefusedBecause "The judge refused it:" "评测后端拒绝了该提交："
     // The list.
     SearchSubmissions "User, problem, contest or id" "用户、题目、比赛或编号"
     ProgramLanguage "Language" "语言"

@@ -45,6 +45,7 @@ where ctid = any(array(
     where not case given.kind
         when 'user' then exists (select from submissions where tenant = $1 and user_id = given.id offset 0)
         when 'problem' then exists (select from submissions where tenant = $1 and problem_id = given.id offset 0)
+            or exists (select from problem_versions where tenant = $1 and problem_id = given.id offset 0)
         else exists (select from submissions where tenant = $1 and contest_id = given.id offset 0)
     end
 ))

@@ -17,6 +17,8 @@ unused (tenant, kind, id) as (
     select tenant, 'problem', problem_id
     from removed r
     where not exists (select from submissions s where s.tenant = r.tenant and s.problem_id = r.problem_id offset 0)
+        -- The name may be the title of an upload.
+        and not exists (select from problem_versions where (tenant, problem_id) = (r.tenant, r.problem_id) offset 0)
     union
     select tenant, 'contest', contest_id
     from removed r
