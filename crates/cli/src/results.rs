@@ -77,10 +77,11 @@ pub(super) fn text(results: &ResultTable) -> String {
         cells.extend(problems().map(|id| row.cells.get(id).map(cell_text).unwrap_or_default()));
         cells
     };
-    let lines: Vec<Vec<String>> = results.items.iter().map(line).collect();
+    let lines: Vec<Vec<String>> = results.items.iter().filter(|row| !row.cells.is_empty()).map(line).collect();
     let mut text = format!("{}\n\n{LEGEND}", table(&head, &lines));
     if results.has_expired_submissions() {
-        text += "\n(?): retention has deleted submissions, so failed attempts are unknown.";
+        text += "\n(?): retention has deleted submissions, so failed attempts are unknown.\n\
+                 Users of whom nothing else is left are not listed.";
     }
     text
 }

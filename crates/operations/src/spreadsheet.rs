@@ -9,8 +9,8 @@ pub fn line(cells: &[impl AsRef<str>]) -> String {
     cells.iter().map(|text| cell(text.as_ref())).collect::<Vec<_>>().join(",") + "\r\n"
 }
 
-/// Quotes a text, and puts an apostrophe before what a spreadsheet would run. That includes the text after a semicolon, a
-/// tab or a line break, where a spreadsheet with another separator begins a cell.
+/// Quotes a text, and puts an apostrophe before what a spreadsheet would run. That includes the text after a
+/// semicolon, a tab or a line break, where a spreadsheet with another separator begins a cell.
 fn cell(text: &str) -> String {
     let mut safe = String::new();
     for part in text.split_inclusive([';', '\t', '\r', '\n']) {

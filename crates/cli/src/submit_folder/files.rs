@@ -16,6 +16,8 @@ pub(super) enum Skip {
     Hidden,
     NoPlainFile,
     NoProgram,
+    /// No other file of its user is a program either.
+    NoProgramOfUser,
     EmptyFolder,
     SeveralPrograms,
     NameIsNotUnicode,
@@ -37,6 +39,7 @@ impl fmt::Display for Skip {
             Skip::Hidden => f.write_str("it is hidden, or a tool has made it"),
             Skip::NoPlainFile => f.write_str("it is a link or a special file"),
             Skip::NoProgram => f.write_str("its extension names no language"),
+            Skip::NoProgramOfUser => f.write_str("its extension names no language, and this user has no program"),
             Skip::EmptyFolder => f.write_str("the folder is empty"),
             Skip::SeveralPrograms => f.write_str("this user has several programs; keep one"),
             Skip::NameIsNotUnicode => f.write_str("the user's name is not UTF-8; rename it"),
@@ -60,13 +63,18 @@ pub(super) fn find(folder: &Path, is_language_given: bool) -> Found {
     let mut by_user: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
     for file in files {
         match user_of(folder, &file) {
-            _ if !takes_all && !is_program(&file) => found.skipped.push((file, Skip::NoProgram)),
             Some(user) => by_user.entry(user).or_default().push(file),
             None => found.skipped.push((file, Skip::NameIsNotUnicode)),
         }
     }
     for (user, files) in by_user {
-        match <[PathBuf; 1]>::try_from(files) {
+        let (programs, others): (Vec<_>, Vec<_>) = files.into_iter().partition(|file| takes_all || is_program(file));
+        for file in others {
+            // A loose file may be the teacher's own.
+            let is_missed = programs.is_empty() && (is_language_given || file.parent() != Some(folder));
+            found.skipped.push((file, if is_missed { Skip::NoProgramOfUser } else { Skip::NoProgram }));
+        }
+        match <[PathBuf; 1]>::try_from(programs) {
             Ok([file]) => found.programs.push(Program { user, file }),
             Err(files) => found.skipped.extend(files.into_iter().map(|file| (file, Skip::SeveralPrograms))),
         }

@@ -134,7 +134,10 @@ async fn report(
     }
     text += &format!("\n\n{}", super::results::text(&results));
 
-    let submission = |(Program { user, file }, receipt): &(Program, Receipt)| json!({ "file": file.to_string_lossy(), "user_id": user, "id": receipt.id, "replayed": receipt.replayed });
+    let submission = |(program, receipt): &(Program, Receipt)| {
+        let file = program.file.to_string_lossy();
+        json!({ "file": file, "user_id": program.user, "id": receipt.id, "replayed": receipt.replayed })
+    };
     let skip = |(file, why): &(PathBuf, Skip)| json!({ "file": file.to_string_lossy(), "reason": why.to_string() });
     let json = json!({
         "submissions": submitted.iter().map(submission).collect::<Value>(),

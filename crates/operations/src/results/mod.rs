@@ -23,6 +23,7 @@ pub async fn page(session: Session<'_>, filter: &ResultFilter, after: &str, limi
         let rule = "must not be given together with a contest; choose one of them";
         return Err(vec![InvalidField::new("query course_id", rule)].into());
     }
+    let session = Session { store_limit: session.store_limit.max(result_table::READ_LIMIT), ..session };
     let query = PageQuery { tenant: session.tenant, filter, after, limit };
     let mut table = table_of(session.store(result_table::read(session.pool, query)).await?, limit.into());
     add_names(session, &mut table).await?;

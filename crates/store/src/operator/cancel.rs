@@ -48,7 +48,8 @@ pub async fn cancel_as(
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let Some((found, answered)) = withdraw_as(canceller, connection, tenant, &[id], by).await?.remove(&id) else {
+            let mut answers = withdraw_as(canceller, connection, tenant, &[id], by).await?;
+let Some((found, answered)) = answers.remove(&id) else {
                 return Ok(Answered::Missing);
             };
             let outcome = match &answered {

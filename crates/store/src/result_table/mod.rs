@@ -2,6 +2,8 @@
 
 pub mod activity;
 
+use std::time::Duration;
+
 use chrono::{DateTime, Utc};
 use diesel::Queryable;
 use diesel::sql_types::{BigInt, Bool, Double, Nullable, Text, Timestamptz, Uuid as SqlUuid};
@@ -12,12 +14,16 @@ use crate::sql::template;
 use crate::statement::{PushBinds, Statement, statement};
 use crate::{Pool, StoreResult};
 
+/// The timeout of a page, as in [`SETTINGS`]. A page reads far more rows than any other request.
+pub const READ_LIMIT: Duration = Duration::from_secs(10);
+
 const IN_SCOPE: &str = include_str!("in_scope.sql");
 const COUNTED: &str = include_str!("counted.sql");
 /// All statements share a snapshot. Their best plans depend on which filters are set, and on the size of the scope.
 const SETTINGS: &str = "set transaction isolation level repeatable read;
                         set local plan_cache_mode = force_custom_plan;
                         set local enable_seqscan = on;
+                        set local statement_timeout = '10s';
                         set local work_mem = '32MB'";
 const HAS_EXPIRED: &str = "select removed > 0 from sweeps where kind = 'verdicts'";
 

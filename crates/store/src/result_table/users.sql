@@ -1,4 +1,5 @@
--- Lists the first users of the scope, to find where a page ends.
+-- Lists the first users of the scope, to find where a page ends. Those with only cancelled or excluded submissions
+-- are among them, so that the index of a course is enough.
 --
 -- in_scope.sql describes $1 to $5.
 --
@@ -8,12 +9,11 @@
 -- $9: maximum number of users
 
 (
-    select distinct user_id
+    -- The concatenation keeps the planner from reading the whole tenant in the order of its users.
+    select distinct case when coalesce($2::text, $6::text) is null then user_id else user_id || '' end as user_id
     from submissions
     where ($6::text is null or problem_id = $6)
         and ($7::timestamptz is null or created_at < $7)
-        and state <> 'cancelled'
-        and excluded_at is null
         and {in_scope}
     order by user_id
     limit $9
