@@ -61,7 +61,7 @@ pub async fn read(session: Session<'_>, problem_id: &str, after: usize) -> Outco
     let next = public.next().and(cases.last()).map(|last| last.number);
 
     let working = session.store(languages::list(session.pool)).await?.items;
-    let names = working.into_iter().map(|language| language.name);
+    let names = working.into_iter().map(|language| language.name).filter(|name| definition.takes(name));
     Ok(PublicProblem {
         problem_id: version.problem_id.clone(),
         version: version.number,
