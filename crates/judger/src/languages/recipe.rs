@@ -111,16 +111,19 @@ impl<'a> Request<'a> {
         run.extend(placeholders.fill_all(&table.run));
         // Interpreters skip a byte order mark themselves, and in plain text it is a part of the output.
         let without_mark = self.text.strip_prefix('\u{feff}').filter(|_| !table.compile.is_empty());
+        let source = self.source_name(&placeholders);
+        // Here the placeholder is the submission, even if a driver starts it.
+        let syntax_check: Vec<String> = table.syntax_check.iter().map(|part| part.replace(SOURCE, &source)).collect();
         let mut recipe = Recipe {
             language: Arc::clone(self.language),
-            source: self.source_name(&placeholders),
+            source,
             text: without_mark.map(str::to_owned),
             compile: placeholders.fill_all(&table.compile),
             // A header is kept for one command, and the names of a problem's sources would be a part of that.
             can_use_header: self.included.is_none() && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
             run,
             environment,
-            syntax_check: placeholders.fill_all(&table.syntax_check),
+            syntax_check: placeholders.fill_all(&syntax_check),
             unbuffered: table.unbuffered.clone(),
             testlib: self.testlib.cloned(),
             stack_bytes: self.stack_bytes(),

@@ -30,6 +30,9 @@ fn a_script_with_a_driver(sandbox: Sandbox) {
     let finish = rig.finish(rig.submit(&with(job.clone(), SOURCE, "def triple(n):\n    return n / 0")));
     let traceback = finish["explanations"][0]["error_output"]["text"].as_str().unwrap();
     assert!(traceback.contains("solution.py\", line 2"), "{traceback}");
+    assert_eq!(finish["result"]["extra"], Value::Null);
+    let broken = rig.expect(&with(job.clone(), SOURCE, "def triple(n)"), "RuntimeError RuntimeError");
+    assert!(broken["extra"]["user"]["compileMessage"].as_str().unwrap().contains("SyntaxError"), "{broken}");
     rig.expect_refusal(&with(job, "/program/included/submission", "../a.py"), "the name of the source");
 }
 
