@@ -21,7 +21,7 @@ use serde_json::Value;
 const LIMIT: Duration = Duration::from_secs(240);
 
 /// The pages whose examples need real judging. The others choose verdicts and delays with comments, as the fake controller reads them.
-const REALLY_JUDGED: [&str; 7] = [
+const REALLY_JUDGED: [&str; 8] = [
     "README.md",
     "docs/exercises.md",
     "docs/explanations.md",
@@ -29,6 +29,7 @@ const REALLY_JUDGED: [&str; 7] = [
     "docs/languages.md",
     "docs/problems.md",
     "docs/request.md",
+    "docs/results.md",
 ];
 
 /// The pages that start `judge-relay up` themselves, and so need no demo.
