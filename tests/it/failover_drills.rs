@@ -1,8 +1,14 @@
 //! The short forms of the failover drills, with real standbys and Sentinels. A server that hangs never continues.
 
+use std::sync::{Mutex, PoisonError};
+
 use crate::drill::clean;
 
+/// Each drill starts up to nine servers, and `cargo test` would run them all at once. nextest has a group for that.
+static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
+
 fn short(drill: &str, variant: &str) {
+    let _turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
     let (_, faults) = clean(&[drill, "--short", "--variant", variant, "--count", "30", "--duration", "6"]);
     assert_eq!(faults.len(), 1, "{faults:?}");
 }

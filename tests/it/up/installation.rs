@@ -10,6 +10,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
 use crate::demo::{children_of, runs};
+use crate::harness::process::GENEROUS_TIMEOUTS;
 use crate::harness::wait::eventually;
 
 /// Relative, and with characters that URLs, shells and Redis's configuration treat specially.
@@ -53,7 +54,7 @@ impl Installation {
     /// The command `up`. Only the first start is given an address.
     pub fn up(&self) -> Command {
         let mut up = self.command(env!("CARGO_BIN_EXE_judge-relay"));
-        up.arg("up").env("JUDGE_RELAY_DATA", DATA);
+        up.arg("up").env("JUDGE_RELAY_DATA", DATA).envs([GENEROUS_TIMEOUTS]);
         up.env("JUDGER_ONLY_LANGUAGES", "python").env("JUDGER_ISOLATION", "bubblewrap,landlock,none");
         if !self.path("settings.env").exists() {
             up.env("JUDGE_RELAY_LISTEN", format!("127.0.0.1:{}", free_port().unwrap()));
