@@ -434,6 +434,7 @@ async fn never_called_back(relay: &Relay) -> ToSend {
         definition: None,
         details: None,
         tenant: String::new(),
+        user_id: String::new(),
         is_rescue: false,
     }
 }

@@ -97,7 +97,7 @@ async fn obsolete_jobs_free_their_slot() {
     let site = Site::start().await;
     let id = site.submit("default", SLOW).await;
     site.until_running(&id).await;
-    // A job never yields within its lane.
+    // A job does not yield to its user's next one.
     site.post(&format!("/v1/admin/submissions/{id}:rejudge"), json!({"lane": "default"})).await;
     site.until_running(&id).await;
     site.post(&format!("/v1/admin/submissions/{id}:cancel"), json!({})).await;
@@ -115,6 +115,28 @@ async fn a_contest_passes_long_jobs() {
     site.judges("contest", WRONG).await;
     let attempts = format!("select state from judge_attempts where submission_id = '{running}'");
     assert_eq!(rows(&site.database, &attempts).await, ["accepted"]);
+}
+
+#[actix::test]
+async fn a_user_passes_anothers_backlog() {
+    let site = Site::start().await;
+    let running = site.submit("default", SLOW).await;
+    site.until_running(&running).await;
+    for _ in 0..30 {
+        site.submit("default", SLOW).await;
+    }
+    let jobs =
+        |condition| format!("select {condition} from judge_attempts a join submissions s on s.id = a.submission_id");
+    let body = json!({"problem_id": "p", "user_id": "ann", "language": "python", "source": WRONG});
+    site.post("/v1/submissions", body).await;
+    until(&site.database, &jobs("bool_or(user_id = 'ann' and a.state = 'accepted')"), "t").await;
+    // The stream runs empty, although the backlog goes on.
+    let published = "count(*) = (select count(published_at) from outbox_events where destination = 'judge:default')";
+    until(&site.database, &jobs(published), "t").await;
+    assert_eq!(rows(&site.database, &jobs("count(*) < 16")).await, ["t"]);
+
+    site.post(&format!("/v1/admin/submissions/{running}:cancel"), json!({})).await;
+    until(&site.database, "select verdict from submissions where user_id = 'ann'", "wrong_answer").await;
 }
 
 #[actix::test]

@@ -64,6 +64,21 @@ pub const QUICK: [Program; 7] = [
 /// It holds its slot until the wall limit of each case.
 pub const SLEEPER: Program = program("sleeps", "python", Verdict::TimeLimitExceeded, "import time\ntime.sleep(60)");
 
+/// Ordinary mistakes that look like faults of a sandbox, or take long.
+pub const MISTAKES: [Program; 5] = [
+    SLEEPER,
+    program("exits with 137", "python", Verdict::RuntimeError, "exit(137)"),
+    program("prints nothing", "python", Verdict::WrongAnswer, "input()"),
+    program("loops for ever", "python", Verdict::TimeLimitExceeded, "while True: pass"),
+    program("starts 200 threads", "python", Verdict::RuntimeError, MANY_THREADS),
+];
+
+const MANY_THREADS: &str = "\
+import _thread, time
+for _ in range(200):
+    _thread.start_new_thread(time.sleep, (60,))
+time.sleep(60)";
+
 const HEAVY_HEADER: &str =
     "#include <regex>\nint main() { return std::regex_match(\"1 2\", std::regex(\"[0-9 ]+\")); }";
 

@@ -42,6 +42,7 @@ async fn at_controller(relay: &Relay) -> ToSend {
         definition: None,
         details: None,
         tenant: String::new(),
+        user_id: String::new(),
         is_rescue: false,
     }
 }

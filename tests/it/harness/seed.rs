@@ -264,6 +264,7 @@ pub fn unknown_attempt(submission: SubmissionId, generation: i32) -> ToSend {
         definition: None,
         details: None,
         tenant: String::new(),
+        user_id: String::new(),
         is_rescue: false,
     }
 }

@@ -51,6 +51,7 @@ pub struct ToSend {
     pub generation: Generation,
     /// The tenant as it is stored, which is a hidden one for a shadow.
     pub tenant: String,
+    pub user_id: String,
     /// The canonical request text, without callback URLs; or the short form, if there is a definition.
     pub body: String,
     /// The definition of the problem's version as JSON, for the short form.
@@ -82,12 +83,13 @@ pub(super) const LOCK: &str = "select s.id from submissions s where s.id = any($
 #[derive(Default, Queryable)]
 struct Texts {
     tenant: String,
+    user_id: String,
     body: Option<String>,
     definition: Option<String>,
     details: Option<String>,
 }
 
-type TextsTypes = (Text, Nullable<Text>, Nullable<Text>, Nullable<Text>);
+type TextsTypes = (Text, Text, Nullable<Text>, Nullable<Text>, Nullable<Text>);
 
 type ReadTypes = (
     SqlUuid,
@@ -204,12 +206,13 @@ async fn begin_fast(
         .await?;
     let mut bodies: HashMap<Uuid, Texts> = bodies.into_iter().collect();
     let to_send = |(request, judge_id): (&JudgingRequest, Uuid)| {
-        let Texts { tenant, body, definition, details } = bodies.remove(&judge_id)?;
+        let Texts { tenant, user_id, body, definition, details } = bodies.remove(&judge_id)?;
         Some(ToSend {
             judge_id: JudgeId(judge_id),
             submission: request.submission,
             generation: request.generation,
             tenant,
+            user_id,
             body: body?,
             definition,
             details,
@@ -302,7 +305,7 @@ fn plan(
 ) -> Result<Planned, String> {
     let missing = || "the request's text is missing".to_owned();
     let row = submission.ok_or_else(missing)?;
-    let Texts { tenant, body, definition, details } = std::mem::take(&mut row.texts);
+    let Texts { tenant, user_id, body, definition, details } = std::mem::take(&mut row.texts);
     let mut body = body.ok_or_else(missing)?;
     let (cases, cpu_time_ms, compile_time_ms) = match row.facts.take() {
         Some(facts) => facts,
@@ -318,6 +321,7 @@ fn plan(
         submission: request.submission,
         generation: request.generation,
         tenant,
+        user_id,
         body,
         definition,
         details,

@@ -23,7 +23,7 @@ with requested as materialized (
 ),
 
 pending as materialized (
-    select s.id, s.generation, s.tenant
+    select s.id, s.generation, s.tenant, s.user_id
     from submissions s
     where s.id = any($2)
         and s.state = 'pending'
@@ -45,7 +45,7 @@ pending as materialized (
 
 ready as materialized (
     select
-        requested.*, pending.tenant, r.body, r.problem_version,
+        requested.*, pending.tenant, pending.user_id, r.body, r.problem_version,
         greatest(r.case_count, 1)::float8 * r.cpu_time_ms * $7 + r.compile_time_ms as running_ms
     from requested
     join pending on pending.id = requested.submission_id and pending.generation = requested.generation
@@ -87,6 +87,6 @@ judging as (
     where s.id = any(array(select submission_id from begun))
 )
 
-select judge_id, begun.tenant, body, v.definition::text, v.details::text
+select judge_id, begun.tenant, begun.user_id, body, v.definition::text, v.details::text
 from begun
 left join lateral (select definition, details from problem_versions where id = begun.problem_version offset 0) v on true

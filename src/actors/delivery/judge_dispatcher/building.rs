@@ -9,6 +9,7 @@ use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::problem::{Definition, Details, FileHash, request};
 use judge_relay_store::attempts::ToSend;
 use judge_relay_store::rejudge_batches::shadows::tenant_of_shadows;
+use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use super::DispatcherState;
@@ -82,7 +83,8 @@ impl DispatcherState {
         let origin = Origin {
             // A hidden submission, such as a shadow or a run, shares the cached downloads of its owner.
             tenant: attempt.tenant.trim_start_matches(&tenant_of_shadows("")).to_owned(),
-            user: String::new(),
+            // A user id may be a name, which has no place in a URL that proxies log.
+            user: hex::encode(&Sha256::digest(&attempt.user_id)[..16]),
             lane: lane.map(|lane| lane.name.clone()).unwrap_or_default(),
             weight: lane.map_or(1, |lane| lane.weight.unsigned_abs()),
         };

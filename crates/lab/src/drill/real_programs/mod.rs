@@ -1,6 +1,7 @@
 //! The drill `real-programs`: `judge-relay judger` compiles and runs programs in two sandboxes, while it, a sandbox and a replica are
 //! killed, and a sandbox is impaired. Each sandbox offers go-judge's API on top of the local sandbox.
 
+mod class;
 mod impairments;
 mod sleepers;
 
@@ -30,7 +31,8 @@ pub(super) const DRILL: Drill = Drill {
     name: "real-programs",
     boundary: "the judger and its sandboxes",
     what: "Real programs are judged while the judger, a sandbox and a replica are killed, and while a sandbox \
-           is faulty. A contest submission must overtake a backlog and programs that sleep.",
+           is faulty. A contest submission must overtake a backlog and programs that sleep, and a class must not \
+           wait for the mistakes of three users.",
     size: Size { count: 400, replicas: 2, seconds: 60.0 },
     dies_at_points: false,
     kind: Kind::RealPrograms,
@@ -85,6 +87,7 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     stages.until_working_sandboxes(2).await?;
     stages.overtake().await?;
     stages.pass_sleepers().await?;
+    stages.judge_class().await?;
     stages.kill_sandbox(&mut second).await?;
     stages.kill_judger(&mut judger).await?;
     stages.kill_replica().await?;
@@ -188,9 +191,11 @@ impl Stages<'_> {
         })
         .await?;
         let duplicates_of_judging = self.repeated().await? as u64;
+        let cancelled = "select count(*) from submissions where state = 'cancelled' and user_id ~ 'sleeper|careless'";
+        let cancelled = self.number(cancelled).await? as u64;
         let DrillReport { faults, figures, mut violations, .. } = self.report;
         violations.extend([environment.anomalies().await, self.client.heard().anomalies].concat());
-        if findings.judged + sleepers::COUNT != findings.submissions {
+        if findings.judged + cancelled != findings.submissions {
             violations.push(format!("only {} of {} submissions have a verdict", findings.judged, findings.submissions));
         }
         let mut report =

@@ -9,7 +9,7 @@ use crate::drill::client::Submission;
 use crate::programs::SLEEPER;
 
 /// They are cancelled, and so get no verdict.
-pub(super) const COUNT: u64 = 6;
+const COUNT: u64 = 6;
 const CASES: usize = 200;
 
 impl Stages<'_> {
@@ -24,7 +24,6 @@ impl Stages<'_> {
         for id in ids {
             self.client.send(&format!("/v1/admin/submissions/{id}:cancel"), None, &json!({}), 200).await?;
         }
-        // No job yields within its lane, so only the cancel can free a slot for this one.
         let seconds = self.time_to_verdict("default").await?;
         self.within("verdict of a practice submission after their cancel", seconds, 5.0);
         self.note("the sleeping jobs are cancelled").await?;
