@@ -251,6 +251,10 @@ impl Route {
             rows(database, "update controller_state set features = '{jobs}'").await;
             rows(database, "update instances set supports_problems = true, supports_jobs = true").await;
         }
+        if self.path == "/v1/runs/{id}:cancel" {
+            let run = SubmissionId::of_run(id);
+            rows(database, &format!("update submissions set state = 'pending' where id = '{run}'")).await;
+        }
         if self.path == "/v1/old-verdicts" {
             let shadow = format!(
                 "update submissions set tenant = '~shadow:judge' where id = '{id}';
@@ -350,7 +354,7 @@ async fn versions(database: &Client, id: Uuid) -> Vec<String> {
     let rest = format!(
         "select xmin from outbox_events where aggregate_id = '{id}'; select xmin from api_tokens where name = '{DATA}-{id}';
          select count(*) from operator_actions where tenant = 'judge'; select count(*) from submissions where tenant = 'judge';
-         select count(*) from submissions where tenant = '~shadow:~shadow:judge';
+         select count(*), max(updated_at) from submissions where tenant = '~shadow:~shadow:judge';
          select count(*) from own_events where tenant = 'judge'; select count(old_verdict) from submission_keys"
     );
     rows(database, &(by_id.concat() + &rest)).await
