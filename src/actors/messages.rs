@@ -7,6 +7,7 @@ use bytes::Bytes;
 use judge_relay_protocol::callback_url::AuthenticCallback;
 use judge_relay_protocol::controller::answer::RequestFault;
 use judge_relay_protocol::controller::limit::News;
+use judge_relay_protocol::controller::waiting_jobs::FurtherJob;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::outbox::{Heads, Leased};
 use judge_relay_store::results::Incoming;
@@ -159,8 +160,8 @@ pub struct DispatcherStatus {
     pub is_blocked: bool,
     /// The limit on unstarted jobs.
     pub limit: usize,
-    /// The submissions that wait in the judger behind another job of their user. Those users get no further place.
-    pub deferred: Vec<uuid::Uuid>,
+    /// The jobs that wait in the judger behind another job of their user. Those users get no further place.
+    pub deferred: Vec<FurtherJob>,
     /// Jobs of any replica were in flight at the last count.
     pub has_jobs: bool,
 }

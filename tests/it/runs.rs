@@ -198,7 +198,7 @@ async fn a_cancel_makes_room_for_its_user() {
     site.print(&["lanes", "pause", "run"]);
     let click =
         async |user, status| site.post("client", "/v1/runs", &python("", json!({"user_id": user})), status).await;
-    let clicks = join_all([(); 10].map(|()| click("bob", 202))).await;
+    let clicks = join_all([(); 5].map(|()| click("bob", 202))).await;
     click("bob", 429).await;
     click("ann", 202).await;
     let cancelled = cancel(&clicks[0]).await;

@@ -16,13 +16,13 @@ use std::time::Duration;
 use actix::Addr;
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_config::Config;
+use judge_relay_protocol::controller::waiting_jobs::FurtherJob;
 use judge_relay_protocol::outgoing::EVENTS;
 use judge_relay_protocol::shares::{Claimant, share};
 use judge_relay_store::StoreResult;
 use judge_relay_store::outbox::{Head, Heads, Leased};
 use judge_relay_supervision::Progress;
 use tokio::time::Instant;
-use uuid::Uuid;
 
 use crate::actors::delivery::stream_publisher::StreamPublisher;
 use crate::actors::periodic::{Periodic, Schedule};
@@ -58,7 +58,7 @@ pub struct OutboxPoller {
     /// The dispatcher's limit on unstarted jobs.
     limit: Cell<usize>,
     /// See [`DispatcherStatus::deferred`].
-    deferred: RefCell<Vec<Uuid>>,
+    deferred: RefCell<Vec<FurtherJob>>,
     /// Counts the claims, to rotate the lane that goes first when a batch is too small for all.
     turn: Cell<usize>,
     last_batch: Cell<LastBatch>,

@@ -98,17 +98,20 @@ impl Judging {
                 able.retain(is_wanted);
             }
         }
-        let is_open = |run: &&Run| match run.step {
-            Step::Case(index) => index == self.cases_done(),
-            _ => true,
-        };
-        let avoided = self.repeated.last().filter(is_open).filter(|run| run.prefers_other_sandbox());
+        let avoided = self.run_being_repeated().filter(|run| run.prefers_other_sandbox());
         let preference = |name: &str| match avoided {
             Some(run) if run.sandbox == name => Preference::Avoided,
             _ if self.programs.contains_key(name) => Preference::HasProgram,
             _ => Preference::Neutral,
         };
         able.into_iter().map(|name| (name, preference(name))).collect()
+    }
+
+    fn run_being_repeated(&self) -> Option<&Run> {
+        self.repeated.last().filter(|run| match run.step {
+            Step::Case(index) => index == self.cases_done(),
+            _ => true,
+        })
     }
 
     pub fn neighbours(&self) -> Neighbours {
@@ -135,8 +138,10 @@ impl Judging {
 
     /// The cases that may run beside the [next step](Self::next_step).
     pub fn further_cases(&self, sandbox: &str, is_running: impl Fn(Step) -> bool) -> impl Iterator<Item = Step> {
-        // A case that ran ahead may be what made a sandbox fail.
-        let may_run_ahead = matches!(self.next_step(sandbox), Step::Case(_)) && self.failures == 0;
+        // A case that ran ahead may be what made a sandbox or a run fail.
+        let may_run_ahead = matches!(self.next_step(sandbox), Step::Case(_))
+            && self.failures == 0
+            && self.run_being_repeated().is_none();
         let ahead = (self.cases_done() + 1..self.job.spec.cases.len()).take(CASES_AHEAD_MAX);
         // A failure may make the cases after it needless.
         let failure =
@@ -266,6 +271,9 @@ impl Judging {
             Decision::Repeat(conditions) => {
                 self.conditions = conditions;
                 self.repeated.push(run.clone());
+                // The same fault may have hit the cases that ran ahead. The accepted ones go too, so that a program
+                // that guesses gains nothing.
+                self.ended.clear();
                 return false;
             }
         }

@@ -62,7 +62,7 @@ fn other_failures_get_no_second_chance() {
 
 #[test]
 fn empty_outputs_get_two_second_chances() {
-    let rig = two_slots(Sandbox::Local, &[]);
+    let rig = two_slots(Sandbox::Local, &["--parallel-cases", "false"]);
     let group = json!({"name": "all", "points": 100, "rule": "each", "cases": [0, 1, 2, 3], "requires": []});
     let scored = with(obeying(&[("", "3"); 4]), "/groups", json!([group]));
     assert_eq!(starts_in(&rig, scored, ["pass"; 4], &["WrongAnswer"; 4].join(" ")), [2, 2, 1, 1]);

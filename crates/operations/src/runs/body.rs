@@ -31,7 +31,7 @@ command! {
         pub cases: Option<Vec<RunInput>>,
         /// An uploaded problem, whose current version gives the samples, limits and comparison.
         pub problem_id: Option<String>,
-        /// Who has asked for it. Users take turns, and each may have 10 unfinished runs.
+        /// Who has asked for it. Users take turns, and each may have 5 unfinished runs.
         pub user_id: Option<String>,
         /// Instead of `cases`: the numbers of public cases of the problem, from 1. They run in the problem's order.
         #[schema(min_items = 1, max_items = 10)]

@@ -9,6 +9,7 @@ use std::time::Duration;
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::controller::waiting_jobs::FurtherJob;
 use judge_relay_protocol::outgoing::EVENTS;
 use uuid::Uuid;
 
@@ -18,6 +19,8 @@ use crate::{Pool, StoreResult};
 
 /// The smallest head. If more rows than fit arrive in front of a head, the published rows between them and it are read once.
 const SIZE_MIN: usize = 100;
+/// Bounds the search behind the backlog of a skipped user. A new user's intent is near the front anyway.
+const SKIPPED_MAX: usize = 500;
 
 /// The first unpublished rows of one destination, due or not.
 #[derive(Debug)]
@@ -42,7 +45,7 @@ pub struct Heads {
     /// The `pg_snapshot` in which they were read.
     snapshot: Option<String>,
     all: Vec<Head>,
-    skipped_users_of: Vec<Uuid>,
+    deferred: Vec<FurtherJob>,
 }
 
 type HeadTypes = (Text, Text, Integer, Array<SqlUuid>, Nullable<BigInt>);
@@ -81,9 +84,9 @@ impl Heads {
         *self = other;
     }
 
-    /// Until the next refresh, claims skip the intents that have the lane and the user of one of these submissions.
-    pub fn skip_users_of(&mut self, submissions: Vec<Uuid>) {
-        self.skipped_users_of = submissions;
+    /// Until the next refresh, claims skip the intents that have the lane and the user of one of these jobs.
+    pub fn skip_users_of(&mut self, deferred: Vec<FurtherJob>) {
+        self.deferred = deferred;
     }
 
     /// The rows of all heads, except those of paused lanes.
@@ -135,7 +138,7 @@ impl Heads {
             .bind::<Array<Integer>, _>(asked.iter().map(|(head, _)| integer(head.ids.len())).collect::<Vec<_>>())
             .bind::<Array<SqlUuid>, _>(asked.iter().flat_map(|(head, _)| &head.ids).collect::<Vec<_>>())
             .bind::<BigInt, _>(BEHIND / 2)
-            .bind::<Array<SqlUuid>, _>(&self.skipped_users_of)
+            .bind::<Array<SqlUuid>, _>(self.deferred.iter().map(|job| job.submission_id).collect::<Vec<_>>())
             .load(&mut pool.get().await?)
             .await?;
         METRICS.outbox_lease_expired_total.inc_by(rows.iter().filter(|(_, had_expired)| *had_expired).count() as u64);
@@ -143,6 +146,11 @@ impl Heads {
         for (head, limit) in asked {
             let own = rows.iter().filter(|row| row.destination == head.destination);
             head.note_claim(&own.map(|row| row.event_id).collect::<Vec<_>>(), limit);
+            let lane = head.destination.strip_prefix("judge:");
+            if head.skipped > SKIPPED_MAX && self.deferred.iter().any(|job| lane == Some(&job.lane)) {
+                head.skipped = SKIPPED_MAX;
+                head.fell_short = false;
+            }
         }
         Ok(rows)
     }

@@ -17,8 +17,8 @@ use crate::{OrUnknown, Pool, StoreError, StoreResult, cancel};
 
 /// The most unfinished runs of a tenant.
 pub const OPEN_MAX: i64 = 100;
-/// The most unfinished runs with one `user_id`, so that no user takes those of the whole tenant.
-pub const OPEN_OF_USER_MAX: i64 = 10;
+/// The most unfinished runs with one `user_id`, so that no user fills the default cap of the lane.
+pub const OPEN_OF_USER_MAX: i64 = 5;
 /// A run fails if it has not ended after this time, and is deleted so long after its end.
 pub const LIFETIME_MINUTES: i32 = 10;
 

@@ -55,7 +55,7 @@ impl DispatcherState {
             own_fault: faults.own.clone(),
             is_blocked: faults.blocking().is_some(),
             limit: capacity.limit,
-            deferred: capacity.deferred.iter().map(|job| job.submission_id).collect(),
+            deferred: capacity.deferred.clone(),
             has_jobs: capacity.has_jobs(),
         });
     }

@@ -113,7 +113,7 @@ impl JobScheduler {
         let capacity: Capacity<'_> = working().map(|state| (&*state.name, self.settings.slots)).collect();
         let borrowed_max = if self.settings.options.parallel_cases { self.settings.slots - 1 } else { 0 };
         let mut demands = Demands::new();
-        for (number, open) in self.jobs.iter().filter(|(_, open)| !self.is_draining || open.sandbox.is_some()) {
+        for (number, open) in self.jobs.iter().filter(|(_, open)| !self.is_draining || open.updates.has_started()) {
             let able = working().filter(|state| state.can_judge(open.job())).map(|state| &*state.name);
             demands.insert(*number, open.demand(able.collect(), borrowed_max));
         }
