@@ -44,7 +44,7 @@ fn the_first_failing_case_decides(sandbox: Sandbox) {
 
     let finish = rig.finish(rig.submit(&obeying(&[slow_and_wrong, ("1 / 0", "3")])));
     let explained: Vec<_> = finish["explanations"].as_array().unwrap().iter().map(|one| &one["case"]).collect();
-    assert_eq!(explained, [1]);
+    assert_eq!(explained, [1, 2]);
 }
 
 #[test]
