@@ -115,14 +115,15 @@ fn a_case_that_does_not_fit_fails_only_its_job() {
 fn real_failures_count_at_a_bounded_cost() {
     let sandbox = GoJudge::start();
     let rig = judger(&[&sandbox], "python", &[]).ready();
-    // The last number counts the repetitions, the runs of the known good program, and one syntax check after an exit.
+    // The last number counts the repetitions, the runs of the known good program, and a syntax check each time that the
+    // first case exits and fails.
     for (code, kind, further_runs) in [
         ("print(3)", "Accepted", 0),
         ("print(4)", "WrongAnswer", 1),
         ("1 / 0", "RuntimeError", 2),
         ("os.kill(os.getpid(), 9)", "RuntimeError", 2),
-        ("sys.exit(137)", "RuntimeError", 4),
-        ("", "WrongAnswer", 4),
+        ("sys.exit(137)", "RuntimeError", 5),
+        ("", "WrongAnswer", 5),
     ] {
         let before = sandbox.server.runs_of("src.py");
         rig.expect(&obeying(&[(code, "3"); 4]), &[kind; 4].join(" "));
