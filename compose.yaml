@@ -2,10 +2,16 @@
 # The secrets come from the file .env. Use letters and digits only, because the passwords are put into URLs.
 name: judge-relay
 
+# Docker's default keeps a container's log until the disk is full.
+x-logging: &logging
+  driver: json-file
+  options: { max-size: 20m, max-file: "5" }
+
 x-judge-relay: &judge-relay
   image: judge-relay:0.3.0
   pull_policy: never
   restart: unless-stopped
+  logging: *logging
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -32,7 +38,7 @@ services:
       default: { aliases: [relay.internal] }
       stores: {}
     volumes: ["uploads:/tmp"]
-    depends_on: [postgres, redis, judger]
+    depends_on: [postgres, redis]
 
   judger:
     <<: *judge-relay
@@ -45,21 +51,24 @@ services:
       test: [CMD, judge-relay, health, --url, "http://127.0.0.1:8180/readyz"]
     networks: [default, sandbox]
     volumes: ["judger:/tmp"]
-    depends_on: [sandbox]
+    # Compose stops the judger before these two, so it can finish its jobs and deliver their results.
+    depends_on: [relay, sandbox]
 
   sandbox:
     image: judge-relay-sandbox:0.3.0
     pull_policy: never
     build: deploy/go-judge
     restart: unless-stopped
+    logging: *logging
     # It makes namespaces and cgroups for the programs.
     privileged: true
     # Under cgroup v2, go-judge divides the cgroup that it runs in. A private cgroup namespace hides its name.
     cgroup: host
     # Its file cache, which takes only the memory that it uses. This holds the largest cases in four slots: docs/sandbox.md.
     shm_size: ${SANDBOX_CACHE:-5g}
+    # The judger limits the jobs. -parallelism only has to allow its slots, at most 256, and two tasks of its own.
     # -silent keeps the token out of the log with any image. Our image still logs warnings and errors.
-    command: [-http-addr, ":5050", -parallelism, "${SLOTS:-2}", -file-timeout, 24h, -container-cred-start, "40000",
+    command: [-http-addr, ":5050", -parallelism, "258", -file-timeout, 24h, -container-cred-start, "40000",
               -no-fallback, -silent]
     environment:
       ES_AUTH_TOKEN: ${JUDGER_SANDBOX_TOKEN:?set it in .env}
@@ -68,6 +77,7 @@ services:
   postgres:
     image: postgres:17-bookworm
     restart: unless-stopped
+    logging: *logging
     command: [postgres, -c, min_wal_size=1GB]
     shm_size: 256m
     environment:
@@ -80,6 +90,7 @@ services:
   redis:
     image: redis:7.4-bookworm
     restart: unless-stopped
+    logging: *logging
     command: [redis-server, --save, ""]
     networks: [stores]
 

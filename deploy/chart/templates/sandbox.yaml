@@ -39,8 +39,9 @@ spec:
           # go-judge makes namespaces and cgroups for the programs. A privileged container also gets the host's
           # cgroup namespace, which go-judge needs under cgroup v2.
           securityContext: { privileged: true }
-          args: [-http-addr, ":5050", -parallelism, {{ quote $sandbox.slots }}, -file-timeout, 24h, -no-fallback,
-                 -container-cred-start, "40000"]
+          # The judger tests languages and precompiles a header beside its slots.
+          args: [-http-addr, ":5050", -parallelism, {{ add $sandbox.slots 2 | quote }}, -file-timeout, 24h,
+                 -no-fallback, -container-cred-start, "40000"]
           env:
             - name: ES_AUTH_TOKEN
               valueFrom: { secretKeyRef: {{ include "judge-relay.secretKey" (dict "root" . "variable" "JUDGER_SANDBOX_TOKEN") }} }
