@@ -34,12 +34,12 @@ pub struct Slot {
     pub growth: Option<f64>,
 }
 
-/// The estimated use of the disk.
+/// The estimated or measured use of the disk.
 #[derive(Clone, Copy, Debug, Deserialize)]
 pub struct Disk {
     /// Bytes in use.
     pub bytes: f64,
-    /// Its configured size.
+    /// Its size.
     pub capacity: f64,
     growth: Option<f64>,
 }
@@ -88,6 +88,17 @@ pub async fn sample(pool: &Pool, disk_bytes: i64) -> StoreResult<()> {
             break;
         }
     }
+    Ok(())
+}
+
+/// Records the disk as its file system reports it. It gets no growth, because one large file of another program would
+/// predict a full disk.
+pub async fn record_disk(pool: &Pool, used_bytes: i64, capacity: i64) -> StoreResult<()> {
+    let sql = "
+        insert into storage_samples (slot, bytes, capacity) values ('', $1, $2)
+        on conflict (slot) do update set bytes = $1, capacity = $2, growth = null, sampled_at = clock_timestamp()";
+    let mut connection = pool.get().await?;
+    command(sql).bind::<BigInt, _>(used_bytes).bind::<BigInt, _>(capacity).execute(&mut connection).await?;
     Ok(())
 }
 
