@@ -2,7 +2,12 @@
 # so sums over the table stay correct. Source this file in bash, with DATABASE_URL, REDIS_URL, RELAY and TOKEN set.
 
 STREAM='{judge-relay}:events'
-redis() { redis-cli -u "$REDIS_URL" --no-auth-warning -2 --json "$@"; }
+# redis-cli takes no URL of a socket, which is what `judge-relay up` has.
+case $REDIS_URL in
+  redis+unix://*) SERVER=(-s "$JUDGE_RELAY_DATA/redis/redis.sock") ;;
+  *) SERVER=(-u "$REDIS_URL") ;;
+esac
+redis() { redis-cli "${SERVER[@]}" --no-auth-warning -2 --json "$@"; }
 redis XGROUP CREATE "$STREAM" my-backend 0
 psql "$DATABASE_URL" -c 'create table my_events (event_id uuid primary key)' \
   -c 'create table my_verdicts (submission_id uuid primary key, sequence bigint, occurred_ms bigint, verdict text)' \
