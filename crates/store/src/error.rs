@@ -2,7 +2,6 @@
 
 use diesel::result::{DatabaseErrorKind, Error};
 
-use super::connect::sqlstate;
 use super::pool;
 
 /// What a store function returns.
@@ -87,12 +86,23 @@ impl From<Error> for StoreError {
         if matches!(kind, DatabaseErrorKind::ReadOnlyTransaction) {
             pool::NO_WRITES.note();
         }
-        let message = details.message().to_owned();
+        let Some(sqlstate) = details.sqlstate() else {
+            return StoreError::Unavailable(details.message().to_owned());
+        };
+        let sqlstate = sqlstate.to_string();
+        let message = with_sqlstate(details.message(), &sqlstate);
         // Class 08 is a lost connection, as a pooler reports it.
-        match sqlstate::of_message(details.message()).filter(|code| !code.starts_with("08")) {
-            None => StoreError::Unavailable(message),
-            Some(code) if is_about_the_data(code, details.table_name().is_some()) => StoreError::Refused(message),
-            Some(code) => StoreError::Temporary { sqlstate: code.to_owned(), message },
+        if sqlstate.starts_with("08") {
+            StoreError::Unavailable(message)
+        } else if is_about_the_data(&sqlstate, details.table_name().is_some()) {
+            StoreError::Refused(message)
+        } else {
+            StoreError::Temporary { sqlstate, message }
         }
     }
+}
+
+/// Appends the code to a message of the server. Unlike the message, it does not depend on the server's language.
+pub(crate) fn with_sqlstate(message: &str, sqlstate: &str) -> String {
+    format!("{message} (SQLSTATE {sqlstate})")
 }

@@ -63,7 +63,7 @@ impl<Row, Binds: PushBinds> QueryFragment<Pg> for Statement<Row, Binds> {
     }
 }
 
-impl<Row, Binds, Conn> diesel::RunQueryDsl<Conn> for Statement<Row, Binds> {}
+impl<Row, Binds> diesel::query_dsl::RunQueryDslSupport for Statement<Row, Binds> {}
 
 /// Hands the values over in the order of their `$n`.
 pub trait PushBinds {

@@ -5,6 +5,7 @@ use std::process::Command;
 use diesel_async::SimpleAsyncConnection;
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis};
+use judge_relay_store::StoreError;
 use judge_relay_store::connect::{ConnectCause, Connector};
 use tempfile::TempDir;
 
@@ -90,7 +91,7 @@ async fn every_sslmode_verifies_what_it_should_and_errors_name_the_fix() {
             format!("{}?sslmode={mode}&sslrootcert={file}&connect_timeout=60", server.url().replace("127.0.0.1", host));
         match (Connector::new(&url).unwrap().single().await, refusal) {
             (Ok(mut session), None) => {
-                let error = session.batch_execute("select 1 / 0").await.unwrap_err().to_string();
+                let error = StoreError::from(session.batch_execute("select 1 / 0").await.unwrap_err()).to_string();
                 assert!(error.ends_with("(SQLSTATE 22012)"), "{url}: {error}");
             }
             (Err(error), Some(words)) if error.cause == ConnectCause::Rejected && error.text.contains(words) => {}

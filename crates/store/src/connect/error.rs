@@ -3,6 +3,8 @@
 use judge_relay_base::tls::certificate_fault;
 use tokio_postgres::error::SqlState;
 
+use crate::error::with_sqlstate;
+
 /// The class of a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ConnectCause {
@@ -58,7 +60,10 @@ impl ConnectError {
 impl From<tokio_postgres::Error> for ConnectError {
     fn from(error: tokio_postgres::Error) -> ConnectError {
         let code = error.code().cloned();
-        let text = format!("{:#}", anyhow::Error::new(error));
+        let mut text = format!("{:#}", anyhow::Error::new(error));
+        if let Some(code) = &code {
+            text = with_sqlstate(&text, code.code());
+        }
         if let Some(fault) = certificate_fault(&text) {
             return ConnectError::new(ConnectCause::Rejected, format!("{text}; {fault}"));
         }

@@ -11,7 +11,6 @@ mod requirements;
 mod scarcity;
 mod session;
 mod socket;
-pub mod sqlstate;
 mod target;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};

@@ -1,19 +1,18 @@
-//! Opens the socket to one server and logs in, with [`WithSqlstate`] between tokio-postgres and the socket or its TLS layer.
+//! Opens the socket to one server and logs in.
 
 use std::io;
 
+use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use futures_util::{FutureExt, TryFutureExt};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, UnixStream};
 use tokio_postgres::config::{Host, SslMode};
-use tokio_postgres::tls::{ChannelBinding, MakeTlsConnect, TlsConnect, TlsStream};
+use tokio_postgres::tls::MakeTlsConnect;
 use tokio_postgres::{Client, Config, NoTls};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
 use super::link::Server;
-use super::sqlstate::WithSqlstate;
 use super::target::Target;
 use super::{ConnectCause, ConnectError};
 
@@ -52,8 +51,7 @@ async fn connect(target: &Target, server: Server, application_name: &str) -> Res
     // Required with sslnegotiation=direct.
     tls.alpn_protocols = vec![b"postgresql".to_vec()];
     let Ok(tls) = MakeTlsConnect::<TcpStream>::make_tls_connect(&mut MakeRustlsConnect::new(tls), name);
-    // The server first says with one byte whether it offers TLS.
-    let (client, socket) = config.connect_raw(WithSqlstate::new(stream, 1), TlsBelowAdapter(tls)).await?;
+    let (client, socket) = config.connect_raw(stream, tls).await?;
     Ok((client, socket.boxed()))
 }
 
@@ -61,7 +59,7 @@ async fn unencrypted(
     mut config: Config,
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
 ) -> Result<Opened, ConnectError> {
-    let (client, socket) = config.ssl_mode(SslMode::Disable).connect_raw(WithSqlstate::new(stream, 0), NoTls).await?;
+    let (client, socket) = config.ssl_mode(SslMode::Disable).connect_raw(stream, NoTls).await?;
     Ok((client, socket.boxed()))
 }
 
@@ -80,26 +78,4 @@ fn configured(stream: TcpStream, config: &Config) -> io::Result<TcpStream> {
         )?;
     }
     Ok(stream)
-}
-
-/// Starts TLS on the bare socket, and puts a new adapter on top. Nothing that arrived unencrypted is carried over.
-struct TlsBelowAdapter<T>(T);
-
-impl<T> TlsConnect<WithSqlstate<TcpStream>> for TlsBelowAdapter<T>
-where
-    T: TlsConnect<TcpStream, Future: Send + 'static> + 'static,
-{
-    type Stream = WithSqlstate<T::Stream>;
-    type Error = T::Error;
-    type Future = BoxFuture<'static, Result<Self::Stream, T::Error>>;
-
-    fn connect(self, adapter: WithSqlstate<TcpStream>) -> Self::Future {
-        self.0.connect(adapter.stream).map_ok(|stream| WithSqlstate::new(stream, 0)).boxed()
-    }
-}
-
-impl<S: TlsStream + Unpin> TlsStream for WithSqlstate<S> {
-    fn channel_binding(&self) -> ChannelBinding {
-        self.stream.channel_binding()
-    }
 }
