@@ -159,6 +159,19 @@ async fn leases_and_due_times_further_off_than_any_of_ours_count_as_due() {
 }
 
 #[tokio::test]
+async fn rows_are_due_after_the_clock_is_set_back() {
+    let database = TestDatabase::fresh().await;
+    database.submit(3).await;
+    database.claim(ONE, 1).await;
+    let ahead = ["occurred_at", "available_at", "claimed_at", "claim_until"]
+        .map(|column| format!("{column} = {column} + interval '30 minutes'"));
+    database.execute(&format!("update outbox_events set {}", ahead.join(", "))).await;
+
+    assert_eq!(database.claim(OTHER, 9).await.len(), 3);
+    assert_eq!(database.claim(ONE, 9).await.len(), 0, "the new leases hold");
+}
+
+#[tokio::test]
 async fn two_claimers_never_get_the_same_row() {
     let database = TestDatabase::fresh().await;
     database.submit_all(&(0..200).map(|n| of_user(&format!("user {}", n % 7), n)).collect::<Vec<_>>()).await;

@@ -43,12 +43,17 @@ claimed as (
                 and e.destination = head.destination
                 and coalesce(e.published_at, e.superseded_at, e.quarantined_at) is null
                 and not exists (select from lanes where name = substr(head.destination, 7) and paused)
-                -- A time further off than any that the service sets counts as due: the clock may have jumped in a
-                -- failover.
-                and (e.available_at <= clock_timestamp() or e.available_at > clock_timestamp() + interval '1 day')
+                -- The clock may have been set back, or have jumped in a failover. So a due time or a lease also counts
+                -- as over if it was set in the future, or is further off than any that the service sets.
+                and (
+                    e.available_at <= clock_timestamp()
+                    or greatest(e.occurred_at, e.claimed_at) > clock_timestamp()
+                    or e.available_at > clock_timestamp() + interval '1 day'
+                )
                 and (
                     e.claim_until is null
                     or e.claim_until <= clock_timestamp()
+                    or e.claimed_at > clock_timestamp()
                     or e.claim_until > clock_timestamp() + interval '1 hour'
                 )
                 and (e.destination not in (select 'judge:' || lane from skipped_user) or not exists (

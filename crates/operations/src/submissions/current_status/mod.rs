@@ -184,6 +184,10 @@ fn pending(journey: &Journey) -> CurrentStatus {
         return quarantine(intent, quarantined);
     }
     let now = journey.now;
+    let was_clock_set_back = intent.claimed_at.unwrap_or(intent.occurred_at) > now;
+    if was_clock_set_back {
+        return waiting(journey, intent);
+    }
     let lease = intent.claim_until.filter(|end| *end > now && *end <= now + Duration::hours(LEASE_HOURS_MAX));
     if let Some(end) = lease {
         return CurrentStatus {
