@@ -1,5 +1,6 @@
 //! How the applier drains the `results` stream, which buffers finishes while PostgreSQL is unavailable.
 
+use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
 use judge_relay_base::kill_point::KillPoint;
@@ -13,8 +14,38 @@ use tokio::time::Instant;
 
 use super::{ApplyQueue, NAME};
 
+/// The polling interval of the results stream.
+pub(super) const BUFFER_POLL: Duration = Duration::from_millis(500);
+
+/// When, where and how much the applier reads next.
+pub(super) struct BufferReader {
+    polled_at: Cell<Option<Instant>>,
+    next_read: RefCell<NextRead>,
+    /// Whether buffered entries were read but not applied. If so, the pending list must be reread after the new
+    /// entries.
+    has_unapplied: Cell<bool>,
+    /// The number of entries per read. It halves after each failure, down to one: Redis cannot return 200 bodies of 10
+    /// MiB in time, so that read would fail for ever.
+    read_count: Cell<usize>,
+}
+
+impl BufferReader {
+    pub(super) fn new(batch: usize) -> BufferReader {
+        BufferReader {
+            polled_at: Cell::default(),
+            next_read: RefCell::new(NextRead::all_pending()),
+            has_unapplied: Cell::default(),
+            read_count: Cell::new(batch),
+        }
+    }
+
+    pub(super) fn is_due(&self) -> bool {
+        self.polled_at.get().is_none_or(|at| at.elapsed() >= BUFFER_POLL)
+    }
+}
+
 /// Which entries of the stream the applier reads next.
-pub(super) enum NextRead {
+enum NextRead {
     /// Entries that Redis delivered to this replica before, and that are not acknowledged, after this id.
     Pending { after: String },
     /// Entries that no replica has read.
@@ -22,7 +53,7 @@ pub(super) enum NextRead {
 }
 
 impl NextRead {
-    pub(super) fn all_pending() -> NextRead {
+    fn all_pending() -> NextRead {
         NextRead::Pending { after: "0".to_owned() }
     }
 }
@@ -43,17 +74,17 @@ enum Round {
 impl ApplyQueue {
     /// Applies finishes that were buffered in Redis.
     pub(super) async fn apply_buffered(&self) -> anyhow::Result<Progress> {
-        let count = self.read_count.get();
+        let count = self.buffer.read_count.get();
         // Halve in advance, so that the next read is smaller after an error, timeout or panic.
-        self.read_count.set((count / 2).max(1));
+        self.buffer.read_count.set((count / 2).max(1));
         let round = self.apply_next(count).await?;
         if matches!(round, Round::Applied | Round::Drained) {
-            self.read_count.set((count * 2).min(self.engine.config.pace.batch));
+            self.buffer.read_count.set((count * 2).min(self.engine.config.pace.batch));
         }
         match round {
             Round::Applied | Round::PartlyApplied => Ok(Progress::More),
             Round::Drained | Round::ReadFailed => {
-                self.buffer_polled_at.replace(Some(Instant::now()));
+                self.buffer.polled_at.set(Some(Instant::now()));
                 Ok(Progress::Idle)
             }
         }
@@ -65,7 +96,7 @@ impl ApplyQueue {
         let patient = (count == 1).then(|| self.engine.streams.patient());
         let streams = patient.as_ref().unwrap_or(&self.engine.streams);
         // Until this pass succeeds, assume that its entries remain in the pending list.
-        let source = self.next_read.replace(NextRead::all_pending());
+        let source = self.buffer.next_read.replace(NextRead::all_pending());
         let read = match &source {
             NextRead::Pending { after } => streams.read_own(&self.engine.consumer(), "results", after, count).await,
             NextRead::New => streams.read_new(&self.engine.consumer(), &[("results".to_owned(), count)]).await,
@@ -81,15 +112,15 @@ impl ApplyQueue {
             }
         };
         if entries.is_empty() && matches!(source, NextRead::New) {
-            let must_reread = self.has_unapplied.replace(false);
-            self.next_read.replace(if must_reread { NextRead::all_pending() } else { NextRead::New });
+            let must_reread = self.buffer.has_unapplied.replace(false);
+            self.buffer.next_read.replace(if must_reread { NextRead::all_pending() } else { NextRead::New });
             return Ok(Round::Drained);
         }
         let round = self.apply_entries(&entries).await?;
         if round == Round::PartlyApplied {
-            self.has_unapplied.set(true);
+            self.buffer.has_unapplied.set(true);
         }
-        self.next_read.replace(match (source, entries.last()) {
+        self.buffer.next_read.replace(match (source, entries.last()) {
             // The reread moves on, so that an entry that is left for a newer version does not hold up later ones.
             (NextRead::Pending { .. }, Some(last)) => NextRead::Pending { after: last.id.clone() },
             _ => NextRead::New,

@@ -8,10 +8,10 @@
 //! dead letter.
 
 mod buffered;
-mod gather;
+mod pace;
 mod transaction;
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -27,19 +27,13 @@ use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, 
 use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 
-use self::buffered::NextRead;
 pub(in crate::actors) use self::buffered::from_stream;
-use self::gather::{Ended, gather};
+use self::buffered::{BUFFER_POLL, BufferReader};
+use self::pace::{Ended, GroupCommit};
 use crate::actors::{ApplyResult, Effect, Engine, NotApplied, policy};
 
 /// The actor's name.
 pub const NAME: &str = "ResultApplier";
-/// The number of concurrent transactions.
-const TRANSACTIONS_MAX: usize = 2;
-/// A pass that has run for this long begins no further transaction.
-const PASS_DURATION: Duration = Duration::from_secs(1);
-/// The polling interval of the results stream.
-const BUFFER_POLL: Duration = Duration::from_millis(500);
 /// The most bytes of bodies in one transaction; a single body may be bigger.
 const BATCH_BYTES_MAX: usize = 16 * 1024 * 1024;
 
@@ -74,41 +68,34 @@ pub struct ApplyQueue {
     waiting: RefCell<VecDeque<Waiting>>,
     /// Notified when a finish is queued.
     queued: Notify,
-    buffer_polled_at: RefCell<Option<Instant>>,
-    next_read: RefCell<NextRead>,
-    /// Whether buffered entries were read but not applied. If so, the pending list must be reread after the new
-    /// entries.
-    has_unapplied: Cell<bool>,
-    /// The number of entries per read. It halves after each failure, down to one: Redis cannot return 200 bodies of 10
-    /// MiB in time, so that read would fail for ever.
-    read_count: Cell<usize>,
+    buffer: BufferReader,
 }
 
 impl ApplyQueue {
     /// Creates an empty queue.
     pub fn new(engine: Arc<Engine>) -> ApplyQueue {
         ApplyQueue {
-            read_count: Cell::new(engine.config.pace.batch),
+            buffer: BufferReader::new(engine.config.pace.batch),
             engine,
             waiting: RefCell::default(),
             queued: Notify::new(),
-            buffer_polled_at: RefCell::default(),
-            next_read: RefCell::new(NextRead::all_pending()),
-            has_unapplied: Cell::default(),
         }
     }
 
-    /// One pass: applies the queued finishes, then polls the results stream. New finishes do not wait for Redis, which
-    /// may hang for seconds.
+    /// One pass: applies the queued finishes, then those that were buffered in Redis.
     pub async fn pass(&self) -> anyhow::Result<Progress> {
         self.apply_queued().await?;
         if !self.waiting.borrow().is_empty() {
             return Ok(Progress::More);
         }
-        let is_due = self.buffer_polled_at.borrow().is_none_or(|at| at.elapsed() >= BUFFER_POLL);
-        if !is_due {
+        if !self.buffer.is_due() {
             return Ok(Progress::Idle);
         }
+        self.apply_buffered_and_queued().await
+    }
+
+    /// Polls the results stream. New finishes are applied meanwhile, because Redis may hang for seconds.
+    async fn apply_buffered_and_queued(&self) -> anyhow::Result<Progress> {
         let poll_ended = Notify::new();
         let poll_buffer = async {
             let progress = self.apply_buffered().await;
@@ -127,25 +114,22 @@ impl ApplyQueue {
         served.and(progress)
     }
 
-    /// Applies queued finishes, including those that arrive meanwhile. A second transaction may run while one waits for
-    /// the disk, but only for many finishes, because a small batch costs as much as a large one.
+    /// Applies queued finishes, including those that arrive meanwhile.
     async fn apply_queued(&self) -> anyhow::Result<()> {
-        let until = Instant::now() + PASS_DURATION;
+        let pace = GroupCommit::new(self.engine.config.pace.batch);
         let mut running = FuturesUnordered::new();
         let mut failure = None;
-        let many = self.engine.config.pace.batch / 2;
         let waiting = || self.waiting.borrow().len();
         loop {
-            let is_worth_it = running.is_empty() || waiting() >= many;
-            if failure.is_none() && is_worth_it && running.len() < TRANSACTIONS_MAX && Instant::now() < until {
-                let waiting = self.take();
-                if !waiting.is_empty() {
-                    running.push(self.apply_and_answer(waiting));
+            if failure.is_none() && pace.may_begin(running.len(), waiting()) {
+                let batch = self.take();
+                if !batch.is_empty() {
+                    running.push(self.apply_and_answer(batch));
                 }
             }
             tokio::select! {
                 ended = running.next() => match ended {
-                    Some(Ok(last)) if running.is_empty() => gather(last, many, waiting, &self.queued).await,
+                    Some(Ok(last)) if running.is_empty() => pace.gather(last, waiting, &self.queued).await,
                     Some(ended) => failure = failure.or(ended.err()),
                     None => return failure.map_or(Ok(()), Err),
                 },

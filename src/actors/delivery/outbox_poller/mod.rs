@@ -8,6 +8,8 @@
 //!
 //! A lane's *window* is the number of entries that its stream may hold. Further rows wait in PostgreSQL.
 
+mod pace;
+
 use std::cell::{Cell, RefCell};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -24,27 +26,19 @@ use judge_relay_store::outbox::{Head, Heads, Leased};
 use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
+use self::pace::{Claimed, POLL_INTERVAL_MAX, Throttle};
 use crate::actors::delivery::stream_publisher::StreamPublisher;
 use crate::actors::periodic::{Periodic, Schedule};
 use crate::actors::{Backlog, DispatcherStatus, Engine, OutboxScanned, PublishBatch, Receives};
 
 /// The actor's name.
 pub const NAME: &str = "OutboxPoller";
-/// The longest wait between two polls. Rows that wake no poller, such as those of `enqueue()`, must leave within a
-/// second.
-const POLL_INTERVAL_MAX: Duration = Duration::from_millis(700);
 /// A window holds at most this many entries for each job of the in-flight limit. It is small because the order of a
 /// stream is fixed: a new user's submission cannot overtake the entries in it.
 const WINDOW_PER_JOB: usize = 4;
 /// The smallest window that a lane's weight can give it, so that a lane of little weight does not need a round trip per
 /// entry.
 const WINDOW_MIN: usize = 16;
-/// The longest pause that lets rows accumulate after a small batch.
-const GATHER_MAX: Duration = Duration::from_millis(50);
-/// The shortest pause when rows wait but none can be claimed.
-const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(10);
-/// The pause after a batch of which nothing was published, for example because its stream is missing.
-const NOTHING_PUBLISHED_PAUSE: Duration = Duration::from_millis(250);
 /// The time limit for the publisher's answer.
 const PUBLISH_LIMIT: Duration = Duration::from_secs(8);
 
@@ -62,9 +56,7 @@ pub struct OutboxPoller {
     /// Counts the claims, to rotate the lane that goes first when a batch is too small for all.
     turn: Cell<usize>,
     last_batch: Cell<LastBatch>,
-    /// The earliest start of the next pass, if rows wait but none could be claimed. Every acknowledgement wakes the
-    /// poller, and one pass is enough for many.
-    not_before: Option<Instant>,
+    throttle: Throttle,
 }
 
 /// How the publishing of the last batch ended.
@@ -83,14 +75,9 @@ impl Periodic for OutboxPoller {
     }
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
-        if let Some(instant) = self.not_before.take().filter(|instant| Instant::now() < *instant) {
-            tokio::time::sleep_until(instant).await;
-        }
-        let began = Instant::now();
+        let began = self.throttle.wait().await;
         let progress = self.publish_due().await?;
-        // A pass is slow if thousands of rows are not due. The pause grows with it, to limit the load on PostgreSQL.
-        let pause = (3 * began.elapsed()).clamp(BLOCKED_PAUSE_MIN, POLL_INTERVAL_MAX);
-        self.not_before = (progress == Progress::Done).then(|| Instant::now() + pause);
+        self.throttle.record(progress, began);
         Ok(progress)
     }
 }
@@ -121,7 +108,7 @@ impl OutboxPoller {
             deferred: RefCell::default(),
             turn: Cell::new(0),
             last_batch: Cell::new(LastBatch::Succeeded),
-            not_before: None,
+            throttle: Throttle::default(),
         }
     }
 
@@ -146,25 +133,10 @@ impl OutboxPoller {
         // A lane's broken stream must not stop the events, so this error is returned last.
         let rooms = self.rooms(&heads).await;
         let rows = self.claim(&mut heads, rooms.as_deref().unwrap_or_default()).await?;
-        let has_more = rows.len() >= batch || heads.may_hide_due_rows();
-        let is_alone = rows.len() == 1 && heads.len() == 1;
+        let claimed = Claimed::of(rows.len(), batch, &heads);
         self.heads.set(heads);
-        let has_rows = !rows.is_empty();
-        let published = if has_rows { self.publish(rows, claimed_at).await? } else { 0 };
-        let progress = if has_rows && published == 0 {
-            Progress::Little(NOTHING_PUBLISHED_PAUSE)
-        } else if has_more {
-            Progress::More
-        } else if is_alone {
-            // Nothing else waits, so a pause would only delay the next row.
-            Progress::Idle
-        } else if has_rows {
-            // A small batch costs the stores nearly as much as a large one.
-            Progress::Little(claimed_at.elapsed().min(GATHER_MAX))
-        } else {
-            Progress::Done
-        };
-        rooms.map(|_| progress)
+        let published = self.publish(rows, claimed_at).await?;
+        rooms.map(|_| pace::after_batch(claimed, published, claimed_at.elapsed()))
     }
 
     /// How many rows each lane with waiting rows may claim: the free part of its window. The backlog stays in
@@ -226,6 +198,9 @@ impl OutboxPoller {
 
     /// Hands the rows to StreamPublisher. Returns how many it has published or quarantined.
     async fn publish(&self, rows: Vec<Leased>, claimed_at: Instant) -> anyhow::Result<usize> {
+        if rows.is_empty() {
+            return Ok(0);
+        }
         let batch = PublishBatch { rows, claimed_at, lease: self.engine.config.pace.lease };
         let report = self.publisher.send(batch).timeout(PUBLISH_LIMIT).await?;
         if let Some(why) = report.outage {

@@ -1,4 +1,5 @@
-//! Group commit for finishes. The fixed cost of a transaction equals the cost of applying ten finishes.
+//! When ResultApplier begins a transaction. It commits finishes in groups, because the fixed cost of a transaction
+//! equals the cost of applying ten finishes. No guarantee depends on these pauses.
 //!
 //! A sender waits for its answer before it sends again. Without a pause, the senders therefore split into two halves
 //! that take turns, and every transaction is half as large as it could be.
@@ -6,7 +7,12 @@
 use std::time::Duration;
 
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
+/// The number of concurrent transactions.
+const TRANSACTIONS_MAX: usize = 2;
+/// A pass that has run for this long begins no further transaction.
+const PASS_DURATION: Duration = Duration::from_secs(1);
 /// With fewer senders than this, the applier never pauses. A process of heng-controller sends one callback at a time,
 /// so a pause would slow it down.
 const SENDERS_MIN: usize = 8;
@@ -20,27 +26,47 @@ pub(super) struct Ended {
     pub(super) took: Duration,
 }
 
-/// Pauses until three quarters of all senders are waiting, or until `enough` senders are. The pause is no longer than
-/// the last transaction took. The caller must notify `queued` whenever `waiting` grows.
-pub(super) async fn gather(last: Ended, enough: usize, waiting: impl Fn() -> usize, queued: &Notify) {
-    let senders = last.senders + waiting();
-    if senders < SENDERS_MIN {
-        return;
+/// The pace of one pass.
+pub(super) struct GroupCommit {
+    /// So many finishes are worth a transaction at any time.
+    enough: usize,
+    until: Instant,
+}
+
+impl GroupCommit {
+    /// `batch` is the most finishes in one transaction.
+    pub(super) fn new(batch: usize) -> GroupCommit {
+        GroupCommit { enough: batch / 2, until: Instant::now() + PASS_DURATION }
     }
-    let target = enough.min(senders * 3 / 4);
-    let filled = async {
-        while waiting() < target {
-            queued.notified().await;
+
+    /// A second transaction may begin while one waits for the disk, but only for many finishes.
+    pub(super) fn may_begin(&self, running: usize, waiting: usize) -> bool {
+        let is_worth_it = running == 0 || waiting >= self.enough;
+        is_worth_it && running < TRANSACTIONS_MAX && Instant::now() < self.until
+    }
+
+    /// Pauses until three quarters of all senders are waiting, or until enough are. The pause is no longer than the
+    /// last transaction took. The caller must notify `queued` whenever `waiting` grows.
+    pub(super) async fn gather(&self, last: Ended, waiting: impl Fn() -> usize, queued: &Notify) {
+        let senders = last.senders + waiting();
+        if senders < SENDERS_MIN {
+            return;
         }
-    };
-    tokio::time::timeout(last.took.min(PAUSE_MAX), filled).await.unwrap_or_default();
+        let target = self.enough.min(senders * 3 / 4);
+        let filled = async {
+            while waiting() < target {
+                queued.notified().await;
+            }
+        };
+        tokio::time::timeout(last.took.min(PAUSE_MAX), filled).await.unwrap_or_default();
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use std::cell::Cell;
 
-    use tokio::time::{Instant, sleep};
+    use tokio::time::sleep;
 
     use super::*;
 
@@ -58,8 +84,9 @@ mod tests {
             std::future::pending().await
         };
         let last = Ended { senders: answered, took: Duration::from_millis(took_ms) };
+        let pace = GroupCommit::new(200);
         tokio::select! {
-            () = gather(last, 100, || waiting.get(), &queued) => began.elapsed().as_millis(),
+            () = pace.gather(last, || waiting.get(), &queued) => began.elapsed().as_millis(),
             () = send => unreachable!(),
         }
     }

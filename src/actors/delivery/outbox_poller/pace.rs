@@ -1,0 +1,90 @@
+//! When OutboxPoller makes its next pass. These pauses save the stores work; no guarantee depends on them.
+
+use std::time::Duration;
+
+use judge_relay_store::outbox::Heads;
+use judge_relay_supervision::Progress;
+use tokio::time::Instant;
+
+/// The longest wait between two polls. Rows that wake no poller, such as those of `enqueue()`, must leave within a
+/// second.
+pub(super) const POLL_INTERVAL_MAX: Duration = Duration::from_millis(700);
+/// The longest pause that lets rows accumulate after a small batch.
+const GATHER_MAX: Duration = Duration::from_millis(50);
+/// The shortest pause when rows wait but none can be claimed.
+const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(10);
+/// The pause after a batch of which nothing was published, for example because its stream is missing.
+const NOTHING_PUBLISHED_PAUSE: Duration = Duration::from_millis(250);
+
+/// What a claim has got, and what it has left.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Claimed {
+    rows: usize,
+    /// The rows that it chose from.
+    waiting: usize,
+    /// Further rows may be due.
+    has_more: bool,
+}
+
+impl Claimed {
+    pub(super) fn of(rows: usize, batch: usize, heads: &Heads) -> Claimed {
+        Claimed { rows, waiting: heads.len(), has_more: rows >= batch || heads.may_hide_due_rows() }
+    }
+}
+
+/// Chooses the pause after a claim. `took` is the time for claiming and publishing.
+pub(super) fn after_batch(claimed: Claimed, published: usize, took: Duration) -> Progress {
+    match claimed {
+        Claimed { rows: 1.., .. } if published == 0 => Progress::Little(NOTHING_PUBLISHED_PAUSE),
+        Claimed { has_more: true, .. } => Progress::More,
+        Claimed { rows: 0, .. } => Progress::Done,
+        // Nothing else waits, so a pause would only delay the next row.
+        Claimed { rows: 1, waiting: 1, .. } => Progress::Idle,
+        // A small batch costs the stores nearly as much as a large one.
+        Claimed { .. } => Progress::Little(took.min(GATHER_MAX)),
+    }
+}
+
+/// Delays the next pass while rows wait but none can be claimed. Every acknowledgement wakes the poller, and one pass
+/// is enough for many.
+#[derive(Default)]
+pub(super) struct Throttle {
+    not_before: Option<Instant>,
+}
+
+impl Throttle {
+    /// Waits until a pass may begin, and returns that time.
+    pub(super) async fn wait(&mut self) -> Instant {
+        if let Some(instant) = self.not_before.take().filter(|instant| Instant::now() < *instant) {
+            tokio::time::sleep_until(instant).await;
+        }
+        Instant::now()
+    }
+
+    /// Records how a pass has ended.
+    pub(super) fn record(&mut self, progress: Progress, began: Instant) {
+        // A pass is slow if thousands of rows are not due. The pause grows with it, to limit the load on PostgreSQL.
+        let pause = (3 * began.elapsed()).clamp(BLOCKED_PAUSE_MIN, POLL_INTERVAL_MAX);
+        self.not_before = (progress == Progress::Done).then(|| Instant::now() + pause);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pause_after_a_batch() {
+        for (rows, waiting, has_more, published, expected) in [
+            (200, 300, true, 200, Progress::More),
+            (0, 100, true, 0, Progress::More),
+            (200, 300, true, 0, Progress::Little(NOTHING_PUBLISHED_PAUSE)),
+            (0, 5, false, 0, Progress::Done),
+            (1, 1, false, 1, Progress::Idle),
+            (1, 5, false, 1, Progress::Little(GATHER_MAX)),
+        ] {
+            let claimed = Claimed { rows, waiting, has_more };
+            assert_eq!(after_batch(claimed, published, Duration::from_secs(1)), expected, "{claimed:?}");
+        }
+    }
+}
