@@ -8,7 +8,7 @@ use judge_relay_protocol::heng::request::{
 };
 use judge_relay_protocol::heng::result::{CasesDecision, FinishOutcome, parse_finish, parse_update};
 use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials, received_canonical, sign};
-use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId, connection_string};
+use judge_relay_protocol::{CallbackKind, Destination, Generation, JudgeId, SubmissionId, connection_string};
 use judge_relay_stream::{BufferedFinish, Entry, EventOut, JudgeRequested, Undecodable};
 use serde_json::Value as Theirs;
 use uuid::Uuid;
@@ -213,7 +213,7 @@ pub fn stream_entry(data: &[u8]) {
         BufferedFinish { submission: SubmissionId(id), generation, judge_id: JudgeId(id), body: data.to_vec().into() };
     assert_eq!(BufferedFinish::read(&entry(finish.fields())), Ok(finish));
     let event = EventOut {
-        destination: "judge:default".to_owned(),
+        destination: Destination::of_lane("default"),
         event_id: id,
         replay: 0,
         aggregate_id: id,

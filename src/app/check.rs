@@ -10,6 +10,7 @@ use judge_relay_controller::Controller;
 use judge_relay_operations::archive::files;
 use judge_relay_operations::self_test::SelfTest;
 use judge_relay_operations::{known_timeline, watermark_feed};
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::connect::{ConnectCause, ReadyConnection};
 use judge_relay_store::copies::{decision, schemas};
@@ -127,7 +128,7 @@ async fn redis(streams: &Streams) -> anyhow::Result<String> {
     if let Some(why) = streams.unsupported().await? {
         bail!(why);
     }
-    let tried = async { streams.takes_writes().await.and(streams.lengths(&["events".to_owned()]).await) };
+    let tried = async { streams.takes_writes().await.and(streams.lengths(&[Destination::EVENTS]).await) };
     let advice = "REDIS_URL must lead to a primary with free memory, whose ACL allows the keys of JUDGE_RELAY_REDIS_PREFIX and the \
                   commands in docs/stores.md";
     tried.await.map(|_| "it takes writes".to_owned()).map_err(|error| anyhow!("{error}; {advice}"))

@@ -19,6 +19,7 @@ use anyhow::Context as _;
 use judge_relay_api::{Api, ApiOptions};
 use judge_relay_base::environment::hostname;
 use judge_relay_config::Config;
+use judge_relay_protocol::Destination;
 use judge_relay_store::{Pool, instances, lanes, outbox};
 use judge_relay_stream::{StreamError, StreamOptions, Streams};
 use judge_relay_supervision::{Registry, Watchdog, exit_process_hook, exit_stuck_process};
@@ -241,11 +242,8 @@ async fn give_back_and_leave(engine: &Engine) {
     if let Err(error) = outbox::release_all(&engine.pool, engine.instance).await {
         log::debug!("cannot release the leases, so they will expire: {error}");
     }
-    let mut destinations: Vec<String> = lanes::list(&engine.pool)
-        .await
-        .map(|lanes| lanes.into_iter().map(|lane| format!("judge:{}", lane.name)).collect())
-        .unwrap_or_default();
-    destinations.push("results".to_owned());
+    let mut destinations = lanes::destinations(&engine.pool).await.unwrap_or_default();
+    destinations.push(Destination::RESULTS);
     let giving_up = async {
         for destination in destinations {
             if let Err(error) = engine.streams.give_up(&destination, &engine.consumer()).await {

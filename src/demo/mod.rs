@@ -18,7 +18,7 @@ use judge_relay_fake_controller::{
 use judge_relay_lab::sql::totals::{self, RunProgress};
 use judge_relay_lab::stack::{PrivateStack, Variables};
 use judge_relay_lab::workload;
-use judge_relay_protocol::outgoing;
+use judge_relay_protocol::Destination;
 use judge_relay_store::pool::PoolOptions;
 use judge_relay_store::{Pool, lanes};
 use judge_relay_stream::{StreamOptions, Streams};
@@ -197,16 +197,16 @@ impl<'a> Observer<'a> {
     }
 
     async fn observe(&self, count: usize, answers: Answers, gave_up: Option<String>) -> anyhow::Result<Observed> {
-        let mut work_in_streams = self.streams.depth("results").await?.length;
+        let mut work_in_streams = self.streams.depth(&Destination::RESULTS).await?.length;
         for lane in lanes::list(&self.pool).await? {
-            work_in_streams += self.streams.depth(&format!("judge:{}", lane.name)).await?.length;
+            work_in_streams += self.streams.depth(&lane.destination()).await?.length;
         }
         Ok(Observed {
             count,
             answers,
             totals: totals::read(&self.pool).await?,
             standings: totals::standings(&self.pool).await?,
-            events_in_stream: self.streams.depth(outgoing::EVENTS).await?.length,
+            events_in_stream: self.streams.depth(&Destination::EVENTS).await?.length,
             work_in_streams,
             journal: self.controller.journal(),
             gave_up,

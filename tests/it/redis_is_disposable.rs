@@ -1,7 +1,7 @@
 //! Redis may be flushed, or come back older than it was, at any moment: it costs time, never a submission, an event or a verdict.
 
 use judge_relay_fake_controller::Restart;
-use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_store::outbox::{self, Published};
 use redis::aio::MultiplexedConnection;
 use redis::streams::StreamRangeReply;
@@ -33,7 +33,7 @@ fn field(entry: &redis::streams::StreamId, name: &str) -> String {
 
 /// Event id, submission and sequence of every entry of the stream `events`, in its order.
 async fn stream_of_events(relay: &Relay) -> Vec<(String, String, i64)> {
-    let key = relay.engine().streams.key("events");
+    let key = relay.engine().streams.key(&Destination::EVENTS);
     let mut redis = relay.raw_redis().await;
     let all: StreamRangeReply = redis::cmd("XRANGE").arg(key).arg("-").arg("+").query_async(&mut redis).await.unwrap();
     let read = |entry: &redis::streams::StreamId| {
@@ -92,7 +92,7 @@ async fn bring_to(relay: &Relay, stage: Stage) -> SubmissionId {
     match stage {
         Stage::Submitted | Stage::Published => return id,
         Stage::Read => {
-            let lane = [("judge:default".to_owned(), 10)];
+            let lane = [(Destination::of_lane("default"), 10)];
             let consumer = relay.engine().consumer();
             assert_eq!(relay.engine().streams.read_new(&consumer, &lane).await.unwrap().len(), 1);
             return id;
@@ -180,8 +180,11 @@ fn deduplication_keys_that_survive_do_not_swallow_an_event_that_is_sent_again() 
         relay.run_until_settled().await;
         for _ in 0..2 {
             let mut redis = relay.raw_redis().await;
-            let _: i64 =
-                redis::cmd("DEL").arg(relay.engine().streams.key("events")).query_async(&mut redis).await.unwrap();
+            let _: i64 = redis::cmd("DEL")
+                .arg(relay.engine().streams.key(&Destination::EVENTS))
+                .query_async(&mut redis)
+                .await
+                .unwrap();
             relay.reconcile().await;
             relay.run_until_settled().await;
             consumers_find_every_event(relay).await;
@@ -261,7 +264,7 @@ fn a_redis_that_comes_back_as_an_older_copy_gets_its_lost_events_and_no_others()
     on_relay(Options::default(), async |relay| {
         relay.reconcile().await;
         let mut redis = relay.raw_redis().await;
-        let key = relay.engine().streams.key("events");
+        let key = relay.engine().streams.key(&Destination::EVENTS);
         let kept = relay.send("// verdict: ac").await;
         is_judged(relay, kept).await;
         relay.run_until_settled().await;
@@ -319,7 +322,7 @@ fn an_entry_that_is_gone_from_a_stream_that_is_there_is_due_again_once_it_cannot
         let lost = relay.submit("// verdict: ac").await;
         let kept = relay.submit("// verdict: wa").await;
         relay.publish().await;
-        let key = relay.engine().streams.key("judge:default");
+        let key = relay.engine().streams.key(&Destination::of_lane("default"));
         let gone =
             relay.database.row(&format!("select stream_id from outbox_events where aggregate_id = '{}'", lost.0)).await;
         let mut redis = relay.raw_redis().await;
@@ -343,13 +346,13 @@ fn entries_that_were_acked_and_are_there_again_are_acked_as_needless() {
     on_relay(Options::default(), async |relay| {
         hold_judging(relay);
         let mut redis = relay.raw_redis().await;
-        let key = relay.engine().streams.key("judge:default");
+        let key = relay.engine().streams.key(&Destination::of_lane("default"));
         for _ in 0..3 {
             relay.submit("// verdict: ac").await;
         }
         relay.publish().await;
         let unread = dump(&mut redis, &key).await;
-        let lane = [("judge:default".to_owned(), 1)];
+        let lane = [(Destination::of_lane("default"), 1)];
         relay.engine().streams.read_new("a reader of then", &lane).await.unwrap();
         let half_read = dump(&mut redis, &key).await;
         restore(&mut redis, &key, &unread).await;
@@ -361,7 +364,7 @@ fn entries_that_were_acked_and_are_there_again_are_acked_as_needless() {
             relay.reconcile().await;
             relay.process.reaper.reap_all().await.unwrap();
             relay.dispatch().await;
-            let depth = relay.engine().streams.depth("judge:default").await.unwrap();
+            let depth = relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap();
             assert_eq!((depth.length, depth.pending), (0, 0));
             let_judging_begin(relay).await;
             relay.run_until_settled().await;
@@ -382,7 +385,7 @@ fn finishes_that_waited_in_redis_and_are_gone_are_judged_again_after_their_deadl
             // PostgreSQL is silent; the finish goes to Redis and is answered 2xx.
             relay.postgresql.cut();
             let_judging_begin(relay).await;
-            let buffered = async || Some(relay.engine().streams.depth("results").await.ok()?.length);
+            let buffered = async || Some(relay.engine().streams.depth(&Destination::RESULTS).await.ok()?.length);
             until_equal("finishes in Redis", Some(1), buffered).await;
             relay.flush_redis().await;
             relay.postgresql.restore();

@@ -6,7 +6,7 @@ use judge_relay_fake_controller::{OddBody, When};
 use judge_relay_operations::status::Facts;
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::submission::Applied;
-use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_protocol::{Destination, Generation, JudgeId, SubmissionId};
 use judge_relay_store::attempts::ToSend;
 use judge_relay_store::dead_letters::TenantScope;
 use judge_relay_store::results::{self, Incoming};
@@ -186,7 +186,7 @@ async fn the_first_retry_keeps_its_place_and_later_ones_wait_behind_first_attemp
     }
     let fresh = database.submit(2).await;
     database.execute("update outbox_events set available_at = clock_timestamp()").await;
-    let (lease, rooms) = (std::time::Duration::from_secs(60), [("judge:default".to_owned(), 9)]);
+    let (lease, rooms) = (std::time::Duration::from_secs(60), [(Destination::of_lane("default"), 9)]);
     let claimed = outbox::claim_lanes(&database.pool, uuid::Uuid::nil(), lease, &rooms).await.unwrap();
     let order: Vec<_> = claimed.iter().map(|row| SubmissionId(row.aggregate_id)).collect();
     assert_eq!(order, [ids[1], fresh[0], fresh[1], ids[0]]);

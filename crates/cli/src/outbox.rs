@@ -7,6 +7,7 @@ use clap::{Args, Subcommand};
 use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::outbox::{self, OutboxFilter};
 use judge_relay_operations::submissions::selection::resolve_all;
+use judge_relay_protocol::Destination;
 use judge_relay_store::outbox_reads as store;
 use judge_relay_store::outbox_reads::{OutboxPage, OutboxRow, WAITING, Waiting};
 use uuid::Uuid;
@@ -61,7 +62,7 @@ pub(super) fn outbox(arguments: &Arguments) -> ExitCode {
             let text = summary_table(&rows);
             Ok(CommandOutput::of(&rows, text, true))
         }
-        Verb::List { destination: Some(name), .. } if name == judge_relay_protocol::outgoing::OWN_EVENTS => {
+        Verb::List { destination: Some(name), .. } if name == Destination::OWN_EVENTS.as_str() => {
             Ok(refused("own events are in the table own_events; see `outbox summary` and `quarantine list`".to_owned()))
         }
         Verb::List { destination, state, submission, limit, after } => {

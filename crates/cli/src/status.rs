@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use judge_relay_base::visible;
 use judge_relay_operations::status::{Facts, Problem, StoreFacts};
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::dead_letters::TenantScope;
 use judge_relay_store::reconciliation::{self, CountsByKind, ReconciliationCounts};
@@ -55,7 +56,8 @@ async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> 
     }
     let whose = TenantScope { tenant: &operation.tenant, include_unowned: true };
     let backlog = gauges::backlog(pool).await?;
-    let ages = backlog.iter().filter(|row| row.destination.starts_with("judge:")).map(|row| row.oldest_seconds);
+    let ages =
+        backlog.iter().filter(|row| Destination::named(&row.destination).is_lane()).map(|row| row.oldest_seconds);
     let mut facts = Facts::read(pool, whose, Some(ages.fold(0.0, f64::max))).await?;
     if let Some(streams) = streams {
         facts.stores.add_shared(streams).await;

@@ -31,6 +31,7 @@ pub mod heng;
 
 pub mod connection_string;
 pub mod consumer_lag;
+mod destination;
 pub mod health;
 pub mod job;
 pub mod judger_status;
@@ -44,6 +45,7 @@ pub mod token;
 use std::fmt;
 use std::str::FromStr;
 
+pub use destination::Destination;
 use named::named_enum;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;

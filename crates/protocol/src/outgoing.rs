@@ -3,19 +3,16 @@
 use serde_json::Value;
 
 use super::heng::json::{Problem, push_field};
-use super::{Generation, SubmissionId, Verdict};
+use super::{Destination, Generation, SubmissionId, Verdict};
 
-/// The destination of events for the judge's own consumers.
-pub const EVENTS: &str = "events";
-/// The stream of own events, and their destination in lists and metrics.
-pub const OWN_EVENTS: &str = "own-events";
 /// A bigger payload is a mistake: it holds ids and verdicts, never a source.
 pub const PAYLOAD_BYTES_MAX: usize = 64 * 1024;
 
 /// Why rows of this destination can never be published, whatever they hold.
-pub fn unknown_destination(destination: &str) -> Option<String> {
-    let is_known = destination == EVENTS || destination.starts_with("judge:");
-    (!is_known).then(|| format!("there is no stream for the destination {destination:?}"))
+pub fn unknown_destination(name: &str) -> Option<String> {
+    let destination = Destination::named(name);
+    let is_known = destination == Destination::EVENTS || destination.is_lane();
+    (!is_known).then(|| format!("there is no stream for the destination {name:?}"))
 }
 
 /// Why a row can never be published as it is.
@@ -53,7 +50,7 @@ pub fn problems(row: &RowFacts, payload: &Value) -> Vec<Problem> {
         return problems;
     }
     unstorable(payload, "$", &mut problems);
-    if row.destination != EVENTS {
+    if row.destination != Destination::EVENTS.as_str() {
         return problems;
     }
     let mut must_be = |name: &str, expected: Value| {
@@ -129,7 +126,7 @@ mod tests {
 
     fn row(event_type: &str) -> RowFacts {
         RowFacts {
-            destination: EVENTS.to_owned(),
+            destination: Destination::EVENTS.to_string(),
             event_type: event_type.to_owned(),
             tenant: "t".to_owned(),
             submission: SubmissionId(Uuid::from_u128(7)),

@@ -1,8 +1,7 @@
 //! Encodes and decodes stream entries. A missing or unreadable field is reported, never guessed. This module does not
 //! depend on Redis, so the fuzz targets can use it.
 
-use judge_relay_protocol::outgoing::EVENTS;
-use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_protocol::{Destination, Generation, JudgeId, SubmissionId};
 use uuid::Uuid;
 
 use super::Bytes;
@@ -68,7 +67,7 @@ impl Entry {
 #[derive(Clone, Debug, PartialEq)]
 pub struct EventOut {
     /// `judge:<lane>` or `events`.
-    pub destination: String,
+    pub destination: Destination,
     /// The outbox row.
     pub event_id: Uuid,
     /// The replay number.
@@ -103,7 +102,7 @@ impl EventOut {
             ("occurred_ms", self.occurred_ms.to_string()),
         ];
         // Only consumers need it: a repeated judging is a new intent.
-        if self.destination == EVENTS {
+        if self.destination == Destination::EVENTS {
             fields.push(("replay", self.replay.to_string()));
         }
         if self.payload != "{}" {

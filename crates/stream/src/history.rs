@@ -1,11 +1,12 @@
 //! Reads Redis's replication history and checks what its streams contain. A restart or failover starts a new history
 //! and may lose the newest entries. The callers decide how to react.
 
+use judge_relay_protocol::Destination;
 use uuid::Uuid;
 
 use super::diagnosis::{field, report};
 use super::error::classify;
-use super::{Connection, EVENTS, StreamError, StreamResult, Streams, scripts};
+use super::{Connection, StreamError, StreamResult, Streams, scripts};
 
 /// The replication id of the server behind this connection. Errors: also if it is a replica, which has its master's id but may lag.
 async fn history_of(connection: &mut Connection<'_>) -> StreamResult<Option<String>> {
@@ -33,7 +34,7 @@ impl Streams {
     /// masters give the same ids to different entries. Errors: also if a `history` is given and the server has another one.
     pub async fn present(
         &self,
-        destination: &str,
+        destination: &Destination,
         rows: &[(&str, Uuid)],
         history: Option<&str>,
     ) -> StreamResult<Vec<bool>> {
@@ -57,14 +58,14 @@ impl Streams {
 
     /// Does the events stream still have every entry that was added to it? Then an event that is not there was never in this stream.
     pub async fn events_are_untrimmed(&self) -> StreamResult<bool> {
-        let key = self.key(EVENTS);
+        let key = self.key(&Destination::EVENTS);
         let mut connection = self.connection().await?;
         scripts::UNTRIMMED.key(&key).invoke_async(&mut **connection).await.map_err(|error| classify(error, &key))
     }
 
     /// Errors: Redis takes no new data, for example because it is full.
     pub async fn takes_writes(&self) -> StreamResult<()> {
-        let key = self.key("probe");
+        let key = self.prefixed("probe");
         let mut connection = self.connection().await?;
         let mut set = redis::cmd("SET");
         set.arg(&key).arg(1).arg("EX").arg(1).exec_async(&mut **connection).await.map_err(|error| classify(error, &key))

@@ -24,7 +24,7 @@ use bytes::Bytes;
 pub use entry::{BufferedFinish, Entry, EventOut, JudgeRequested, Undecodable};
 pub use error::{StreamError, StreamResult};
 use judge_relay_base::per_thread::PerThread;
-use judge_relay_protocol::outgoing::{EVENTS, OWN_EVENTS};
+use judge_relay_protocol::Destination;
 pub use notes::{Position, StoredPosition};
 pub use own_events::OwnEventOut;
 use redis::streams::{StreamPendingCountReply, StreamReadOptions, StreamReadReply};
@@ -101,25 +101,29 @@ impl Streams {
         Ok(connection)
     }
 
-    /// The key of a destination's stream: `judge:<lane>` or `events`.
-    pub fn key(&self, destination: &str) -> String {
-        format!("{}:{destination}", self.prefix)
+    /// The key of a destination's stream.
+    pub fn key(&self, destination: &Destination) -> String {
+        self.prefixed(destination.as_str())
+    }
+
+    fn prefixed(&self, name: &str) -> String {
+        format!("{}:{name}", self.prefix)
     }
 
     /// The key of the stream that buffers finishes while PostgreSQL is unavailable.
     pub fn results_key(&self) -> String {
-        self.key("results")
+        self.key(&Destination::RESULTS)
     }
 
     /// What of a stream is missing: the stream, its group, or nothing. `events` needs no group of ours.
-    pub async fn missing(&self, destination: &str) -> StreamResult<Option<&'static str>> {
+    pub async fn missing(&self, destination: &Destination) -> StreamResult<Option<&'static str>> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         let exists: bool = connection.exists(&key).await.map_err(|error| classify(error, &key))?;
         if !exists {
             return Ok(Some("stream"));
         }
-        if destination == EVENTS {
+        if *destination == Destination::EVENTS {
             return Ok(None);
         }
         let groups: redis::streams::StreamInfoGroupsReply =
@@ -128,7 +132,7 @@ impl Streams {
     }
 
     /// Creates a stream and its group, which then reads from the very beginning. Only recovery calls this.
-    pub async fn create(&self, destination: &str) -> StreamResult<()> {
+    pub async fn create(&self, destination: &Destination) -> StreamResult<()> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         let created: Result<(), RedisError> = connection.xgroup_create_mkstream(&key, GROUP, "0").await;
@@ -136,7 +140,7 @@ impl Streams {
             Err(error) if error.code() != Some("BUSYGROUP") => return Err(classify(error, &key)),
             _ => {}
         }
-        if destination == EVENTS {
+        if *destination == Destination::EVENTS {
             // Only consumers read this stream. The group was needed just to create an empty stream.
             let destroyed: Result<bool, RedisError> = connection.xgroup_destroy(&key, GROUP).await;
             destroyed.map_err(|error| classify(error, &key))?;
@@ -145,7 +149,7 @@ impl Streams {
     }
 
     /// How many entries each destination's stream holds.
-    pub async fn lengths(&self, destinations: &[String]) -> StreamResult<Vec<usize>> {
+    pub async fn lengths(&self, destinations: &[Destination]) -> StreamResult<Vec<usize>> {
         // The client refuses an empty pipeline.
         if destinations.is_empty() {
             return Ok(Vec::new());
@@ -191,7 +195,7 @@ impl Streams {
     }
 
     /// Reads up to `count` new entries of each lane's stream for this consumer, in the order given.
-    pub async fn read_new(&self, consumer: &str, destinations: &[(String, usize)]) -> StreamResult<Vec<Entry>> {
+    pub async fn read_new(&self, consumer: &str, destinations: &[(Destination, usize)]) -> StreamResult<Vec<Entry>> {
         let mut connection = self.connection().await?;
         let mut pipeline = redis::pipe();
         for (destination, count) in destinations {
@@ -207,7 +211,7 @@ impl Streams {
     pub async fn read_own(
         &self,
         consumer: &str,
-        destination: &str,
+        destination: &Destination,
         after: &str,
         count: usize,
     ) -> StreamResult<Vec<Entry>> {
@@ -243,7 +247,12 @@ impl Streams {
     }
 
     /// The next `count` pending entries of a stream after the id `after` ("-" from the start).
-    pub async fn pending(&self, destination: &str, after: &str, count: usize) -> StreamResult<Vec<PendingEntry>> {
+    pub async fn pending(
+        &self,
+        destination: &Destination,
+        after: &str,
+        count: usize,
+    ) -> StreamResult<Vec<PendingEntry>> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         let start = if after == "-" { "-".to_owned() } else { format!("({after}") };
@@ -259,7 +268,7 @@ impl Streams {
     }
 
     /// Reads one entry without claiming it, to inspect one that has exceeded its takeover limit.
-    pub async fn look(&self, destination: &str, id: &str) -> StreamResult<Option<Entry>> {
+    pub async fn look(&self, destination: &Destination, id: &str) -> StreamResult<Option<Entry>> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         let reply: redis::streams::StreamRangeReply =
@@ -268,7 +277,7 @@ impl Streams {
     }
 
     /// Makes everything that this consumer holds claimable at once, for a process that is about to end.
-    pub async fn give_up(&self, destination: &str, consumer: &str) -> StreamResult<()> {
+    pub async fn give_up(&self, destination: &Destination, consumer: &str) -> StreamResult<()> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         scripts::GIVE_UP
@@ -281,7 +290,12 @@ impl Streams {
     }
 
     /// Atomically deletes consumers that are idle, have no pending entries, and are not live.
-    pub async fn delete_consumers(&self, destination: &str, idle: Duration, live: &[Uuid]) -> StreamResult<usize> {
+    pub async fn delete_consumers(
+        &self,
+        destination: &Destination,
+        idle: Duration,
+        live: &[Uuid],
+    ) -> StreamResult<usize> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         let mut invocation = scripts::DELETE_CONSUMERS.prepare_invoke();
@@ -320,14 +334,14 @@ impl Streams {
     }
 
     /// The size of a stream, for metrics.
-    pub async fn depth(&self, destination: &str) -> StreamResult<Depth> {
+    pub async fn depth(&self, destination: &Destination) -> StreamResult<Depth> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         let length: u64 = connection.xlen(&key).await.map_err(|error| classify(error, &key))?;
         let first: redis::streams::StreamRangeReply =
             connection.xrange_count(&key, "-", "+", 1).await.map_err(|error| classify(error, &key))?;
         let oldest_ms = first.ids.first().and_then(|id| id.id.split('-').next()?.parse().ok());
-        let pending = if [EVENTS, OWN_EVENTS].contains(&destination) {
+        let pending = if [Destination::EVENTS, Destination::OWN_EVENTS].contains(destination) {
             0
         } else {
             let reply: redis::streams::StreamPendingReply =
@@ -339,11 +353,11 @@ impl Streams {
 
     /// Deletes the entries of both event streams that were appended longer ago than `age`.
     pub async fn trim_events(&self, age: Duration) -> StreamResult<()> {
-        let key = self.key(EVENTS);
+        let key = self.key(&Destination::EVENTS);
         let mut connection = self.connection().await?;
         scripts::TRIM
             .key(&key)
-            .key(self.key(OWN_EVENTS))
+            .key(self.key(&Destination::OWN_EVENTS))
             .arg(u64::try_from(age.as_millis()).unwrap_or(u64::MAX))
             .invoke_async(&mut **connection)
             .await

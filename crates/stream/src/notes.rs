@@ -1,5 +1,6 @@
 //! What replicas store in Redis about PostgreSQL: its last known position, its rivals, and why it refuses submissions.
 
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::health::HealthReport;
 use judge_relay_protocol::position::{Timeline, Watermark};
 use judge_relay_protocol::rivals::Rivals;
@@ -47,7 +48,7 @@ impl StoredPosition {
 
 impl Streams {
     async fn note(&self, name: &str) -> StreamResult<Vec<u8>> {
-        let key = self.key(name);
+        let key = self.prefixed(name);
         let mut connection = self.connection().await?;
         let value: Option<Vec<u8>> = connection.get(&key).await.map_err(|error| classify(error, &key))?;
         Ok(value.unwrap_or_default())
@@ -81,7 +82,7 @@ impl Streams {
     }
 
     async fn replace_note(&self, name: &str, old: &[u8], new: serde_json::Value) -> StreamResult<bool> {
-        let key = self.key(name);
+        let key = self.prefixed(name);
         let mut connection = self.connection().await?;
         let mut invocation = scripts::REPLACE.key(&key);
         invocation.arg(old).arg(new.to_string());
@@ -95,7 +96,7 @@ impl Streams {
 
     /// Stores the report of this process, or withdraws it.
     pub async fn share_report(&self, instance: Uuid, report: Option<&HealthReport>) -> StreamResult<()> {
-        let key = self.key("refusal");
+        let key = self.prefixed("refusal");
         let command = match report {
             Some(report) => redis::Cmd::set_ex(&key, serde_json::json!([instance, report]).to_string(), REPORT_SECONDS),
             None if self.shared_report().await?.is_some_and(|(author, _)| author == instance) => redis::Cmd::del(&key),
@@ -105,7 +106,12 @@ impl Streams {
     }
 
     /// Up to `count` entries of a stream after the id `after`. No group sees this.
-    pub async fn entries_after(&self, destination: &str, after: &str, count: usize) -> StreamResult<Vec<Entry>> {
+    pub async fn entries_after(
+        &self,
+        destination: &Destination,
+        after: &str,
+        count: usize,
+    ) -> StreamResult<Vec<Entry>> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         let reply: StreamRangeReply = connection

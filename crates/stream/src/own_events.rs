@@ -1,7 +1,7 @@
 //! The stream of own events, and the cursor that says how much of the event log it holds.
 
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::cursor::Cursor;
-use judge_relay_protocol::outgoing::OWN_EVENTS;
 use uuid::Uuid;
 
 use super::error::classify;
@@ -32,7 +32,7 @@ impl Streams {
 
     /// The memory of the stream. Every node is counted, because payloads differ too much for a sample.
     pub async fn own_bytes(&self) -> StreamResult<u64> {
-        let key = self.key(OWN_EVENTS);
+        let key = self.key(&Destination::OWN_EVENTS);
         let mut connection = self.connection().await?;
         let bytes: Option<u64> = redis::cmd("MEMORY")
             .arg("USAGE")
@@ -51,7 +51,7 @@ impl Streams {
     }
 
     async fn call_append_own(&self, expected: &str, events: &[OwnEventOut<'_>]) -> StreamResult<String> {
-        let key = self.key(OWN_EVENTS);
+        let key = self.key(&Destination::OWN_EVENTS);
         let mut call = scripts::APPEND_OWN.prepare_invoke();
         call.key(&key).key(format!("{key}:cursor"));
         if let Some(last) = events.last() {

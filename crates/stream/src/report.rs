@@ -1,5 +1,6 @@
 //! Read-only reports on the streams: length, consumers and lag.
 
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::consumer_lag::ConsumerLag;
 use redis::AsyncCommands;
 use redis::streams::{
@@ -12,7 +13,7 @@ use super::error::classify;
 use super::{Connection, StreamResult, Streams};
 
 /// The streams that users read.
-const EVENT_STREAMS: &[&str] = &["events", judge_relay_protocol::outgoing::OWN_EVENTS];
+const EVENT_STREAMS: &[Destination] = &[Destination::EVENTS, Destination::OWN_EVENTS];
 
 /// One stream.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
@@ -96,11 +97,11 @@ impl Streams {
     }
 
     /// Reports on a stream and its consumers.
-    pub async fn report(&self, destination: &str) -> StreamResult<StreamReport> {
+    pub async fn report(&self, destination: &Destination) -> StreamResult<StreamReport> {
         let key = self.key(destination);
         let now_ms = self.now_ms().await?;
         let mut connection = self.connection().await?;
-        let name = destination.to_owned();
+        let name = destination.to_string();
         let exists: bool = connection.exists(&key).await.map_err(|error| classify(error, &key))?;
         if !exists {
             return Ok(StreamReport { name, key, exists, length: 0, oldest_seconds: None, groups: Vec::new() });

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use judge_relay_protocol::Destination;
 use redis::AsyncCommands;
 use redis::streams::StreamClaimReply;
 
@@ -15,13 +16,13 @@ use super::{Entry, GROUP, PendingEntry, StreamResult, Streams, entry_of, scripts
 const REMEMBERED: Duration = Duration::from_secs(24 * 3600);
 
 impl Streams {
-    fn takeovers_key(&self, destination: &str, id: &str) -> String {
+    fn takeovers_key(&self, destination: &Destination, id: &str) -> String {
         format!("{}:taken:{destination}:{id}", self.prefix)
     }
 
     /// Finds up to `limit` entries orphaned by a manual `XGROUP DELCONSUMER`, `XGROUP SETID` or `XACK`, and makes them
     /// pending under a dead consumer. Returns their number.
-    pub async fn adopt_orphans(&self, destination: &str, limit: usize) -> StreamResult<usize> {
+    pub async fn adopt_orphans(&self, destination: &Destination, limit: usize) -> StreamResult<usize> {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         let mut invocation = scripts::ADOPT.key(&key);
@@ -34,7 +35,7 @@ impl Streams {
     /// list).
     pub async fn take_over(
         &self,
-        destination: &str,
+        destination: &Destination,
         seen: &PendingEntry,
         consumer: &str,
     ) -> StreamResult<Option<Entry>> {
@@ -57,7 +58,7 @@ impl Streams {
     }
 
     /// How often an entry was taken over since a reader last survived it.
-    pub async fn takeovers(&self, destination: &str, id: &str) -> StreamResult<usize> {
+    pub async fn takeovers(&self, destination: &Destination, id: &str) -> StreamResult<usize> {
         let mut connection = self.connection().await?;
         let key = self.takeovers_key(destination, id);
         let count: Option<usize> = connection.get(&key).await.map_err(|error| classify(error, &key))?;
@@ -65,7 +66,7 @@ impl Streams {
     }
 
     /// Resets the counter. A reader handled the entry and is alive, so the entry did not cause the earlier crashes.
-    pub async fn survived(&self, destination: &str, id: &str) -> StreamResult<()> {
+    pub async fn survived(&self, destination: &Destination, id: &str) -> StreamResult<()> {
         let mut connection = self.connection().await?;
         let key = self.takeovers_key(destination, id);
         connection.del(&key).await.map_err(|error| classify(error, &key))

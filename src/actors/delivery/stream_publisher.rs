@@ -13,7 +13,7 @@ use std::time::Duration;
 use actix::{Actor, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_base::telemetry::{METRICS, destination_kind};
-use judge_relay_protocol::outgoing;
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::outgoing::unpublishable;
 use judge_relay_store::outbox::{self, Leased, Published, Unpublished};
 use judge_relay_store::recovery::redis_history;
@@ -76,7 +76,7 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
     let mut rows = Vec::with_capacity(batch.rows.len());
     let mut unpublished = Vec::new();
     for row in batch.rows {
-        match unpublishable(&row.destination, &row.payload) {
+        match unpublishable(row.destination.as_str(), &row.payload) {
             Some(why) => unpublished.push(to_quarantine(&row, why)),
             None => rows.push(row),
         }
@@ -92,7 +92,7 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
         }
     };
     KillPoint::Appended.pass();
-    if rows.iter().any(|row| row.destination != outgoing::EVENTS) {
+    if rows.iter().any(|row| row.destination != Destination::EVENTS) {
         // The dispatcher need not wait until the rows are marked as published.
         engine.addresses.dispatcher.wake();
     }

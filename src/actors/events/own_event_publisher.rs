@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_base::telemetry::METRICS;
-use judge_relay_protocol::outgoing::OWN_EVENTS;
+use judge_relay_protocol::Destination;
 use judge_relay_store::event_log::LoggedEvent;
 use judge_relay_store::own_events::{self};
 use judge_relay_stream::OwnEventOut;
@@ -63,7 +63,7 @@ pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
         return Ok(Progress::Idle);
     }
     KillPoint::OwnAppended.pass();
-    METRICS.outbox_published_total.with_label_values(&[OWN_EVENTS]).inc_by(events.len() as u64);
+    METRICS.outbox_published_total.with_label_values(&[Destination::OWN_EVENTS.as_str()]).inc_by(events.len() as u64);
     Ok(Progress::More)
 }
 

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay_base::telemetry::{METRICS, Metrics};
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::{Availability, elapsed};
 use judge_relay_store::controller::status::{self, ControllerStatus};
 use judge_relay_store::open_transactions::OpenTransactions;
@@ -246,20 +247,15 @@ async fn consumer_lags(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()>
 
 async fn streams(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let mut reading = Reading { metrics, source: "streams", clear: clear_streams, is_shown: false };
-    let lanes = judge_relay_store::lanes::list(&engine.pool).await?;
-    let mut destinations: Vec<String> = lanes.iter().map(|lane| format!("judge:{}", lane.name)).collect();
-    destinations.extend([
-        "results".to_owned(),
-        "events".to_owned(),
-        judge_relay_protocol::outgoing::OWN_EVENTS.to_owned(),
-    ]);
+    let mut destinations = judge_relay_store::lanes::destinations(&engine.pool).await?;
+    destinations.extend([Destination::RESULTS, Destination::EVENTS, Destination::OWN_EVENTS]);
     let mut depths = Vec::with_capacity(destinations.len());
     for destination in &destinations {
         depths.push(engine.streams.depth(destination).await?);
     }
     let now_ms = engine.streams.now_ms().await?;
     clear_streams(metrics);
-    for (destination, depth) in destinations.iter().zip(depths) {
+    for (destination, depth) in destinations.iter().map(Destination::as_str).zip(depths) {
         metrics.stream_length.with_label_values(&[destination]).set(i64::try_from(depth.length).unwrap_or(i64::MAX));
         metrics.stream_pending.with_label_values(&[destination]).set(i64::try_from(depth.pending).unwrap_or(i64::MAX));
         let oldest = depth.oldest_ms.map_or(0, |at| now_ms.saturating_sub(at));

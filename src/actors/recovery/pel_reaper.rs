@@ -18,6 +18,7 @@ use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::iter;
 use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::Destination;
 use judge_relay_store::dead_letters::{self, DeadEntry};
 use judge_relay_store::{attempts, instances, lanes};
 use judge_relay_stream::{BufferedFinish, Entry, JudgeRequested, PendingEntry, Undecodable};
@@ -50,8 +51,6 @@ const HANDLE_LIMIT: Duration = Duration::from_secs(9);
 const MARGIN: Duration = Duration::from_secs(30);
 /// An empty consumer that is idle for this long is deleted.
 const CONSUMER_IDLE: Duration = Duration::from_secs(60);
-/// The stream that buffers finishes.
-const RESULTS: &str = "results";
 
 /// The actor.
 pub struct PelReaper {
@@ -66,7 +65,7 @@ pub struct PelReaper {
 
 /// The scan of one stream in one pass.
 struct Scan<'a> {
-    destination: &'a str,
+    destination: &'a Destination,
     alive: &'a HashSet<String>,
     /// No entry is started after this instant.
     until: Instant,
@@ -86,8 +85,9 @@ impl Periodic for PelReaper {
         }
         // An acknowledgement deletes its entry, so with empty streams only old consumers are left to delete.
         if self.reaped_at.is_some_and(|at| at.elapsed() < self.consumer_idle) {
-            let lanes = lanes::list(&self.engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name));
-            let lengths = self.engine.streams.lengths(&lanes.chain([RESULTS.to_owned()]).collect::<Vec<_>>()).await;
+            let mut destinations = lanes::destinations(&self.engine.pool).await?;
+            destinations.push(Destination::RESULTS);
+            let lengths = self.engine.streams.lengths(&destinations).await;
             if lengths.is_ok_and(|lengths| lengths.iter().all(|length| *length == 0)) {
                 return Ok(Progress::Idle);
             }
@@ -133,10 +133,10 @@ impl PelReaper {
         if !instances::may_declare_others_dead(&self.engine.pool, self.engine.instance).await? {
             return Ok(Progress::Done);
         }
-        let mut destinations = vec![RESULTS.to_owned()];
+        let mut destinations = vec![Destination::RESULTS];
         // The reaper skips a lane whose jobs cannot be sent: the judge takes no requests, or the lane is paused.
         if !self.is_blocked.get() {
-            destinations.extend(lanes.iter().filter(|lane| !lane.paused).map(|lane| format!("judge:{}", lane.name)));
+            destinations.extend(lanes.iter().filter(|lane| !lane.paused).map(|lane| lane.destination()));
         }
         let alive: HashSet<String> = live.iter().map(ToString::to_string).collect();
         let streams = destinations.iter().map(async |destination| {
@@ -184,13 +184,13 @@ impl PelReaper {
     }
 
     /// Inspects an entry before claiming it. One from a newer version is never claimed, whatever its delivery count.
-    async fn inspect_and_take(&self, destination: &str, pending: &PendingEntry) -> anyhow::Result<()> {
+    async fn inspect_and_take(&self, destination: &Destination, pending: &PendingEntry) -> anyhow::Result<()> {
         let streams = &self.engine.streams;
         let Some(entry) = streams.look(destination, &pending.id).await? else {
             // The entry was deleted from the stream. Only its id is left in the pending list.
             return Ok(streams.ack(&streams.key(destination), std::slice::from_ref(&pending.id)).await?);
         };
-        if destination == RESULTS {
+        if *destination == Destination::RESULTS {
             return match BufferedFinish::read(&entry) {
                 // The entry is the only copy of the finish, so it is applied however many readers have died. It becomes
                 // a dead letter only if PostgreSQL refuses it.
@@ -207,7 +207,7 @@ impl PelReaper {
     }
 
     /// Claims the entry for this replica. Returns `None` if another replica claimed it first.
-    async fn take_over(&self, destination: &str, pending: &PendingEntry) -> anyhow::Result<Option<Entry>> {
+    async fn take_over(&self, destination: &Destination, pending: &PendingEntry) -> anyhow::Result<Option<Entry>> {
         let taken = self.engine.streams.take_over(destination, pending, &self.engine.consumer()).await?;
         let outcome = if taken.is_some() { "taken_over" } else { "lost" };
         METRICS.stream_reclaimed_total.with_label_values(&[outcome]).inc();
@@ -215,19 +215,19 @@ impl PelReaper {
     }
 
     async fn send_to_applier(&self, pending: &PendingEntry, finish: BufferedFinish) -> anyhow::Result<()> {
-        let Some(entry) = self.take_over(RESULTS, pending).await? else { return Ok(()) };
+        let Some(entry) = self.take_over(&Destination::RESULTS, pending).await? else { return Ok(()) };
         let now_ms = self.engine.streams.now_ms().await?;
         let incoming = crate::actors::delivery::result_applier::from_stream(finish, &entry, now_ms).await;
         let apply = ApplyResult { incoming, limit: HANDLE_LIMIT };
         self.applier.send(apply).await??;
         // The finish is committed now, so its entry can be acknowledged.
         self.engine.streams.ack_entries(std::iter::once(&entry)).await?;
-        Ok(self.engine.streams.survived(RESULTS, &entry.id).await?)
+        Ok(self.engine.streams.survived(&Destination::RESULTS, &entry.id).await?)
     }
 
     async fn send_to_dispatcher(
         &self,
-        destination: &str,
+        destination: &Destination,
         pending: &PendingEntry,
         entry: Entry,
         requested: JudgeRequested,
@@ -237,7 +237,7 @@ impl PelReaper {
             return self.give_up(entry, requested, deaths).await;
         }
         // An operator may have paused the lane since this pass began.
-        if lanes::is_paused(&self.engine.pool, destination).await? {
+        if lanes::is_paused(&self.engine.pool, destination.as_str()).await? {
             return Ok(());
         }
         let Some(entry) = self.take_over(destination, pending).await? else { return Ok(()) };

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay_base::telemetry::Metrics;
+use judge_relay_protocol::Destination;
 use judge_relay_store::reconciliation;
 
 use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_short};
@@ -44,7 +45,7 @@ fn a_submission_is_counted_once_wherever_it_waits() {
         relay.time_passes().await;
         relay.reconcile().await;
         assert_eq!(open(relay).await, [2, 0], "still there");
-        let lane = [("judge:default".to_owned(), 1)];
+        let lane = [(Destination::of_lane("default"), 1)];
         let read = relay.engine().streams.read_new(&relay.engine().consumer(), &lane).await.unwrap();
         assert_eq!((read.len(), open(relay).await), (1, [2, 0]), "in somebody's hand");
         relay.dispatch().await;

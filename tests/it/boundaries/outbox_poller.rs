@@ -2,7 +2,7 @@
 
 use judge_relay::actors::delivery::stream_publisher::publish;
 use judge_relay::actors::{Engine, PublishBatch, PublishReport};
-use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_protocol::Destination;
 use judge_relay_store::outbox::{self};
 use judge_relay_supervision::Progress;
 use tokio::time::Instant;
@@ -22,7 +22,7 @@ async fn submit_to(relay: &Relay, lane: &str, user: &str) {
 }
 
 async fn lengths(relay: &Relay) -> Vec<usize> {
-    let lanes = ["judge:contest", "judge:default", "judge:rejudge"].map(str::to_owned);
+    let lanes = ["contest", "default", "rejudge"].map(Destination::of_lane);
     relay.engine().streams.lengths(&lanes).await.unwrap()
 }
 
@@ -159,7 +159,7 @@ fn with_postgresql_cut_a_pass_is_an_error_and_nothing_is_lost_or_counted() {
 fn a_dead_process_s_lease_runs_out_and_its_late_mark_changes_nothing() {
     on_relay(Options::default(), async |relay| {
         submit_to(relay, "default", "user").await;
-        let lane = [("judge:default".to_owned(), 10)];
+        let lane = [(Destination::of_lane("default"), 10)];
         let lease = relay.engine().config.pace.lease;
         let old = outbox::claim_lanes(&relay.engine().pool, relay.engine().instance, lease, &lane).await.unwrap();
         relay.die().await;
@@ -178,7 +178,7 @@ fn a_dead_process_s_lease_runs_out_and_its_late_mark_changes_nothing() {
 /// A pass of poller and publisher as one future, so that both can be cut.
 async fn claim_and_publish(engine: &Engine) -> PublishReport {
     let (lease, claimed_at) = (engine.config.pace.lease, Instant::now());
-    let lanes = [("judge:default".to_owned(), 10)];
+    let lanes = [(Destination::of_lane("default"), 10)];
     let mut rows = outbox::claim_lanes(&engine.pool, engine.instance, lease, &lanes).await.unwrap();
     rows.extend(outbox::claim_events(&engine.pool, engine.instance, lease, 10).await.unwrap());
     publish(engine, PublishBatch { rows, claimed_at, lease }).await
@@ -224,7 +224,7 @@ fn a_crash_at_any_await_of_the_poller_alone_loses_nothing() {
             }
         }
         assert!(relay.jobs() > 1, "no pass was cut");
-        let events = relay.engine().streams.depth(EVENTS).await.unwrap().length;
+        let events = relay.engine().streams.depth(&Destination::EVENTS).await.unwrap().length;
         assert_eq!(events, relay.jobs(), "each verdict has one event");
     });
 }

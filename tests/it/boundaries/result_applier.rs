@@ -1,7 +1,7 @@
 //! ResultApplier: every finish takes effect once, despite bad neighbours and outages. Refused finishes are dead-lettered.
 
 use judge_relay::actors::{ApplyResult, Effect};
-use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
+use judge_relay_protocol::{CallbackKind, Destination, Generation, JudgeId, SubmissionId};
 use judge_relay_store::attempts::ToSend;
 use judge_relay_stream::BufferedFinish;
 use judge_relay_supervision::Progress;
@@ -60,7 +60,7 @@ async fn buffer_finish(relay: &Relay, attempt: &ToSend, kind: &str) {
 
 /// Entries in the stream, and how many of them somebody holds.
 async fn waiting(relay: &Relay) -> (u64, u64) {
-    let depth = relay.engine().streams.depth("results").await.unwrap();
+    let depth = relay.engine().streams.depth(&Destination::RESULTS).await.unwrap();
     (depth.length, depth.pending)
 }
 
@@ -382,9 +382,9 @@ fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another
             // Also while it is what was read before that is applied.
             if polls % 3 == 0 {
                 let consumer = relay.engine().consumer();
-                relay.engine().streams.read_new(&consumer, &[("results".to_owned(), 10)]).await.unwrap();
+                relay.engine().streams.read_new(&consumer, &[(Destination::RESULTS, 10)]).await.unwrap();
                 // By this reading, or by one that the pass before left behind at Redis.
-                let delivered = relay.engine().streams.pending("results", "-", 10).await.unwrap();
+                let delivered = relay.engine().streams.pending(&Destination::RESULTS, "-", 10).await.unwrap();
                 assert_eq!(delivered.len(), 2);
                 relay.restart_actors().await;
             }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use judge_relay::actors::upkeep::retention_sweeper::pass;
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_supervision::Progress;
 
@@ -134,7 +135,7 @@ fn old_events_leave_their_stream_and_young_ones_and_work_of_any_age_stay() {
         for (stream, seconds, count) in
             [("events", 120, 300), ("events", 30, 5), ("judge:default", 86_400, 3), ("results", 86_400, 3)]
         {
-            let key = relay.engine().streams.key(stream);
+            let key = relay.engine().streams.key(&Destination::named(stream));
             for number in 0..count {
                 let id = format!("{}-{}", (now.0 - seconds) * 1000, number + 1);
                 let _: String = redis::cmd("XADD")
@@ -148,10 +149,10 @@ fn old_events_leave_their_stream_and_young_ones_and_work_of_any_age_stay() {
             }
         }
         pass(relay.engine()).await.unwrap();
-        let length = async |stream| relay.engine().streams.depth(stream).await.unwrap().length;
+        let length = async |stream| relay.engine().streams.depth(&Destination::named(stream)).await.unwrap().length;
         assert!((5..105).contains(&length("events").await), "{}", length("events").await);
         assert_eq!((length("judge:default").await, length("results").await), (3, 3));
-        let key = relay.engine().streams.key("events");
+        let key = relay.engine().streams.key(&Destination::EVENTS);
         let newest: redis::streams::StreamRangeReply = redis::cmd("XREVRANGE")
             .arg(key)
             .arg("+")

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use judge_relay::actors::delivery::stream_publisher::publish;
 use judge_relay::actors::{PublishBatch, PublishReport};
+use judge_relay_protocol::Destination;
 use judge_relay_store::outbox::{self, Leased};
 use judge_relay_stream::{Appended, EventOut};
 use tokio::time::Instant;
@@ -13,7 +14,7 @@ use crate::harness::process::Timer;
 
 async fn claim(relay: &Relay) -> Vec<Leased> {
     let engine = relay.engine();
-    let lanes = [("judge:default".to_owned(), 100)];
+    let lanes = [(Destination::of_lane("default"), 100)];
     outbox::claim_lanes(&engine.pool, engine.instance, engine.config.pace.lease, &lanes).await.unwrap()
 }
 
@@ -23,7 +24,7 @@ async fn publish_rows(relay: &Relay, rows: Vec<Leased>) -> PublishReport {
 }
 
 async fn length(relay: &Relay) -> usize {
-    relay.engine().streams.lengths(&["judge:default".to_owned()]).await.unwrap()[0]
+    relay.engine().streams.lengths(&[Destination::of_lane("default")]).await.unwrap()[0]
 }
 
 #[test]
@@ -184,7 +185,7 @@ fn a_missing_stream_is_not_created_here_and_its_rows_are_due_again() {
         relay.flush_redis().await;
         let rows = claim(relay).await;
         assert_eq!(publish_rows(relay, rows).await, PublishReport::default());
-        assert_eq!(relay.engine().streams.missing("judge:default").await.unwrap(), Some("stream"));
+        assert_eq!(relay.engine().streams.missing(&Destination::of_lane("default")).await.unwrap(), Some("stream"));
         let row = "select last_error, claimed_by, quarantined_at from outbox_events";
         assert_eq!(relay.database.row(row).await, "its stream is missing ∅ ∅");
         relay.run_until_settled().await;

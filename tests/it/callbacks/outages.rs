@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use judge_relay::actors::delivery::callback_verifier::answer_limit;
-use judge_relay_protocol::CallbackKind;
+use judge_relay_protocol::{CallbackKind, Destination};
 
 use super::{accepted, at_controller, deliver, post};
 use crate::harness::engine::{Options, on_relay, on_relay_with_outages, on_relay_with_short};
@@ -35,7 +35,7 @@ fn with_postgresql_away_a_finish_waits_in_redis_and_is_applied_when_it_is_back()
                 relay.postgresql.cut()
             }
             assert_eq!(post(&url, accepted()).await.0, 200);
-            assert_eq!(relay.engine().streams.depth("results").await.unwrap().length, 1);
+            assert_eq!(relay.engine().streams.depth(&Destination::RESULTS).await.unwrap().length, 1);
             assert_eq!(relay.standing(id).await, "judging 1 ∅");
             relay.postgresql.restore();
             // Only the applier's own loop applies it: a second reader of the same pending list would repeat work in flight.

@@ -2,6 +2,8 @@
 
 use std::collections::{HashMap, HashSet};
 
+use judge_relay_protocol::Destination;
+
 use super::entries;
 use crate::harness::engine::{Options, Relay, on_relay};
 
@@ -30,7 +32,7 @@ fn applied(events: &[Event]) -> Vec<String> {
 async fn published_again(relay: &Relay) {
     let mut redis = relay.raw_redis().await;
     let keys: Vec<String> = redis::cmd("KEYS")
-        .arg(format!("{}*", relay.engine().streams.key("dedup")))
+        .arg(format!("{}*", relay.engine().streams.key(&Destination::named("dedup"))))
         .query_async(&mut redis)
         .await
         .unwrap();

@@ -3,6 +3,7 @@
 
 use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay_base::telemetry::Metrics;
+use judge_relay_protocol::Destination;
 use uuid::Uuid;
 
 use crate::harness::engine::{Options, Relay, STREAMS, on_relay};
@@ -36,7 +37,7 @@ fn every_stream_and_every_destination_is_shown_and_a_new_lane_is_too() {
 
 #[test]
 fn an_age_is_that_of_the_oldest_and_reading_it_again_makes_nothing_younger() {
-    const LANE: &str = "judge:default";
+    const LANE: &Destination = &Destination::from_static("judge:default");
     const HOUR: f64 = 3_600.0;
     on_relay(Options::default(), async |relay| {
         relay.submit("// verdict: ac").await;
@@ -44,7 +45,7 @@ fn an_age_is_that_of_the_oldest_and_reading_it_again_makes_nothing_younger() {
         let older = "update outbox_events set occurred_at = occurred_at - interval '1 hour'
                      where event_id = (select event_id from outbox_events limit 1)";
         relay.database.execute(older).await;
-        let waiting = shown(relay).await.outbox_oldest_seconds.with_label_values(&[LANE]).get();
+        let waiting = shown(relay).await.outbox_oldest_seconds.with_label_values(&[LANE.as_str()]).get();
         assert!(waiting >= HOUR, "{waiting}");
         let mut redis = relay.raw_redis().await;
         let an_hour_ago = judge_relay_base::clock::now().timestamp_millis() - 3_600_000;
@@ -53,11 +54,11 @@ fn an_age_is_that_of_the_oldest_and_reading_it_again_makes_nothing_younger() {
         let _: String = redis::cmd("XADD").arg(&add).query_async(&mut redis).await.unwrap();
         relay.publish().await;
         let (streams, consumer) = (&relay.engine().streams, relay.engine().consumer());
-        let read = streams.read_new(&consumer, &[(LANE.to_owned(), 10)]).await.unwrap();
+        let read = streams.read_new(&consumer, &[(LANE.clone(), 10)]).await.unwrap();
         assert_eq!(read.len(), 3);
         for _ in 0..3 {
             streams.read_own(&consumer, LANE, "0", 10).await.unwrap();
-            let age = shown(relay).await.stream_oldest_seconds.with_label_values(&[LANE]).get();
+            let age = shown(relay).await.stream_oldest_seconds.with_label_values(&[LANE.as_str()]).get();
             assert!(age >= HOUR, "{age}");
         }
     });

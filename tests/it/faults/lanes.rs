@@ -1,6 +1,7 @@
 //! Busy lanes: fairness does not depend on the size of the backlog.
 
 use judge_relay::actors::Engine;
+use judge_relay_protocol::Destination;
 use judge_relay_store::outbox::claim_lanes;
 
 use super::waiting;
@@ -22,7 +23,7 @@ fn one_job_of_another_user_leaves_with_the_next_claim_however_many_wait_before_i
         item.user_id = "another".to_owned();
         let id = relay.submit_item(item).await;
         let claimed = async |engine: &Engine| {
-            let lane = [("judge:default".to_owned(), 60)];
+            let lane = [(Destination::of_lane("default"), 60)];
             claim_lanes(&engine.pool, engine.instance, engine.config.pace.lease, &lane).await.unwrap()
         };
         let rows = claimed(relay.engine()).await;

@@ -20,7 +20,7 @@ mod texts;
 mod transactions;
 mod versions;
 
-use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::{Destination, SubmissionId};
 use uuid::Uuid;
 
 use crate::harness::database::{TestDatabase, until};
@@ -59,7 +59,7 @@ async fn waiting(database: &TestDatabase) -> String {
 /// Field names and values of every entry of a destination's stream.
 async fn entries(relay: &Relay, destination: &str) -> Vec<Vec<(String, String)>> {
     let mut redis = relay.raw_redis().await;
-    let key = relay.engine().streams.key(destination);
+    let key = relay.engine().streams.key(&Destination::named(destination));
     let entries: Vec<(String, Vec<(String, String)>)> =
         redis::cmd("XRANGE").arg(key).arg("-").arg("+").query_async(&mut redis).await.unwrap();
     entries.into_iter().map(|(_, fields)| fields).collect()

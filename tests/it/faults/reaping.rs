@@ -1,10 +1,11 @@
 //! What other reapers got wrong: one entry at a time, one entry as several dead letters.
 
+use judge_relay_protocol::Destination;
 use judge_relay_stream::GROUP;
 
 use crate::harness::engine::{Options, Relay, on_relay};
 
-const LANE: &str = "judge:default";
+const LANE: &Destination = &Destination::from_static("judge:default");
 const DEAD: &str = "somebody who died";
 
 /// Unreadable entries that are pending under a dead consumer.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use judge_relay::actors::delivery::judge_dispatcher::DispatcherState;
 use judge_relay::actors::delivery::stream_publisher::publish;
 use judge_relay::actors::{Engine, PublishBatch};
+use judge_relay_protocol::Destination;
 use judge_relay_store::outbox;
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -49,7 +50,7 @@ fn two_processes_read_one_stream_and_post_each_submission_once() {
 
 async fn claim(engine: &Engine) -> PublishBatch {
     let claimed_at = Instant::now();
-    let lane = [("judge:default".to_owned(), 100)];
+    let lane = [(Destination::of_lane("default"), 100)];
     let lease = engine.config.pace.lease;
     let rows = outbox::claim_lanes(&engine.pool, engine.instance, lease, &lane).await.unwrap();
     PublishBatch { rows, claimed_at, lease }

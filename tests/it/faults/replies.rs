@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use judge_relay_protocol::Destination;
 use judge_relay_stream::{StreamOptions, Streams};
 
 use crate::harness::engine::{Options, on_relay};
@@ -24,19 +25,20 @@ fn after_a_command_that_was_dropped_the_next_one_gets_its_own_answer() {
         }
         relay.publish().await;
         let entries = super::entries(relay, "judge:default").await.len();
-        let (lane, empty) = (["judge:default".to_owned()], ["judge:contest".to_owned()]);
+        let (lane, empty) = ([Destination::of_lane("default")], [Destination::of_lane("contest")]);
         let mut dropped = 0;
         for round in 0..300 {
             // Different commands with different answers, dropped after the first, second or third wait.
             let polls = round % 4 + 1;
             dropped += usize::from(match round % 3 {
                 0 => polled(streams.lengths(&lane), polls).await.is_none(),
-                1 => polled(streams.missing("events"), polls).await.is_none(),
-                _ => polled(streams.pending("judge:default", "-", 10), polls).await.is_none(),
+                1 => polled(streams.missing(&Destination::EVENTS), polls).await.is_none(),
+                _ => polled(streams.pending(&Destination::of_lane("default"), "-", 10), polls).await.is_none(),
             });
             assert_eq!(streams.lengths(&empty).await.unwrap(), [0], "round {round}");
             assert_eq!(streams.lengths(&lane).await.unwrap(), [entries], "round {round}");
-            let absent = streams.present("judge:default", &[("1-1", uuid::Uuid::nil())], None).await.unwrap();
+            let absent =
+                streams.present(&Destination::of_lane("default"), &[("1-1", uuid::Uuid::nil())], None).await.unwrap();
             assert_eq!(absent, [false], "round {round}");
         }
         assert!(dropped > 50, "only {dropped} were dropped under way");

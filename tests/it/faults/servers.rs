@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{Listen, PrivateRedis, StoreOptions};
+use judge_relay_protocol::Destination;
 use judge_relay_stream::{StreamError, StreamOptions, Streams};
 
 use super::service::Service;
@@ -48,7 +49,7 @@ async fn a_server_that_still_reads_its_data_is_unavailable_and_nothing_of_it_is_
         response_limit: Duration::from_secs(10),
     };
     let streams = Streams::new(&server.url(), &options).unwrap();
-    streams.create("judge:default").await.unwrap();
+    streams.create(&Destination::of_lane("default")).await.unwrap();
     let mut commands = redis::pipe();
     for number in 0..10_000 {
         commands.set(number, "").ignore();
@@ -65,7 +66,7 @@ async fn a_server_that_still_reads_its_data_is_unavailable_and_nothing_of_it_is_
             let answer: redis::RedisResult<()> = redis::cmd("EXISTS").arg("key").query_async(&mut simple).await;
             says_so |= answer.is_err_and(|error| error.to_string().contains("loading"));
         }
-        match streams.missing("judge:default").await {
+        match streams.missing(&Destination::of_lane("default")).await {
             Ok(missing) => assert_eq!(missing, None),
             Err(StreamError::Unavailable(_)) => is_unavailable |= says_so,
             Err(other) => panic!("{other}"),
@@ -74,5 +75,5 @@ async fn a_server_that_still_reads_its_data_is_unavailable_and_nothing_of_it_is_
     }
     assert!(is_unavailable, "it was never asked while it was reading; said: {says_so}");
     let _server = starting.join().unwrap().unwrap();
-    assert_eq!(until_ok(async || streams.missing("judge:default").await).await, None);
+    assert_eq!(until_ok(async || streams.missing(&Destination::of_lane("default")).await).await, None);
 }

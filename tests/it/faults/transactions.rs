@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use judge_relay::actors::PublishBatch;
 use judge_relay::actors::delivery::stream_publisher::publish;
-use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_store::attempts::JudgingRequest;
 use judge_relay_store::statement::statement;
 use judge_relay_store::submissions::{self, Submitted};
@@ -34,7 +34,7 @@ fn while_redis_is_silent_no_transaction_is_open_and_submissions_are_taken() {
         relay.submit("// verdict: ac").await;
         let engine = relay.engine();
         let (lease, claimed_at) = (engine.config.pace.lease, Instant::now());
-        let lane = [("judge:default".to_owned(), 10)];
+        let lane = [(Destination::of_lane("default"), 10)];
         let rows = outbox::claim_lanes(&engine.pool, engine.instance, lease, &lane).await.unwrap();
         relay.redis.hang();
         for _ in 0..10 {

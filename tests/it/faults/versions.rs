@@ -1,6 +1,6 @@
 //! An old process beside a newer one: what the newer one wrote is left to it.
 
-use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::{Destination, SubmissionId};
 
 use super::entries;
 use crate::harness::engine::{Options, Relay, on_relay};
@@ -43,7 +43,7 @@ fn a_newer_intent_is_carried_unread_and_left_to_a_newer_process() {
             relay.database.row("select count(*) from outbox_events where quarantined_at is not null").await,
             "0"
         );
-        assert_eq!(relay.engine().streams.depth("judge:default").await.unwrap().length, 1);
+        assert_eq!(relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap().length, 1);
     });
 }
 
@@ -90,7 +90,7 @@ fn tables_that_a_newer_process_has_extended_serve_an_old_one_in_the_middle_of_it
             relay.database.execute(&added).await;
         }
         relay.database.execute("insert into lanes (name, weight, position) values ('newer', 3, 9)").await;
-        relay.engine().streams.create("judge:newer").await.unwrap();
+        relay.engine().streams.create(&Destination::of_lane("newer")).await.unwrap();
         relay.process.dispatcher_state = relay.process.fresh_dispatcher_state();
         let mut item = crate::harness::engine::with_source("// verdict: wa");
         item.lane = "newer".to_owned();

@@ -14,8 +14,8 @@ use judge_relay::actors::recovery::reconciler;
 use judge_relay::actors::upkeep::counter_keeper;
 use judge_relay_fake_controller::{Config as FakeConfig, FakeController};
 use judge_relay_lab::variables::variables_for;
-use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::controller::Model;
+use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_store::controller::status::{self, ControllerStatus};
 use judge_relay_store::instances;
 use judge_relay_store::submissions::NewSubmission;
@@ -123,7 +123,7 @@ impl Relay {
             until_ok(async || try_join_all((0..4).map(|_| engine.pool.get())).await.map(drop)).await;
         }
         for stream in STREAMS {
-            until_ok(async || engine.streams.create(stream).await).await;
+            until_ok(async || engine.streams.create(&Destination::named(stream)).await).await;
         }
         let silent = Registry::new(|name, why| panic!("{name}: {why}"));
         silent.drain();

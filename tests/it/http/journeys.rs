@@ -7,7 +7,7 @@ use judge_relay_protocol::deadline::DeadlinePolicy;
 use judge_relay_protocol::heng::result::parse_finish;
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::Budget;
-use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_protocol::{Destination, Generation, JudgeId, SubmissionId};
 use judge_relay_store::attempts::{self, AttemptProgress, Begun, JudgingRequest, SendOutcome, Sent};
 use judge_relay_store::outbox::{self, Leased, Published};
 use judge_relay_store::results::{self, Incoming, Via};
@@ -59,7 +59,7 @@ impl Tracked {
     }
 
     async fn claim(&self) -> Leased {
-        let rooms = [("judge:default".to_owned(), 10)];
+        let rooms = [(Destination::of_lane("default"), 10)];
         let mut leased = outbox::claim_lanes(&self.scene.pool, self.instance, LEASE, &rooms).await.expect("leases");
         leased.pop().expect("a due row")
     }

@@ -10,6 +10,7 @@ use judge_relay_controller::Controller;
 use judge_relay_fake_controller::{Config as FakeConfig, FakeController, Switches, When};
 use judge_relay_lab::drill::oracle::{self, Job, Observations};
 use judge_relay_lab::variables::variables_for;
+use judge_relay_protocol::Destination;
 use judge_relay_store::instances;
 use redis::AsyncConnectionConfig;
 use redis::aio::MultiplexedConnection;
@@ -105,7 +106,10 @@ impl World {
         awake(self.database.execute(&format!("{}; select setval('story.clock', {since})", self.reset_tables))).await;
         self.forget().await;
         for stream in STREAMS {
-            self.wire.during(self.engines[0].streams.create(stream)).await.expect("Redis is there");
+            self.wire
+                .during(self.engines[0].streams.create(&Destination::named(stream)))
+                .await
+                .expect("Redis is there");
         }
         self.calm();
     }
@@ -157,7 +161,7 @@ impl World {
     /// Ages the pending entries, which follow Redis's own clock. A live process keeps an entry until it is old, so the number of
     /// rounds would otherwise depend on the speed of the machine.
     pub async fn age_pending_entries(&mut self, seconds: u32) {
-        for key in STREAMS.map(|stream| self.engines[0].streams.key(stream)) {
+        for key in STREAMS.map(|stream| self.engines[0].streams.key(&Destination::named(stream))) {
             let mut list = redis::cmd("XPENDING");
             list.arg((&key, "judge-relay", "-", "+", 1_000));
             let pending: StreamPendingCountReply = match awake(list.query_async(&mut self.redis)).await {

@@ -7,7 +7,7 @@ use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::StoreOptions;
 use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
-use judge_relay_protocol::{Fence, Generation};
+use judge_relay_protocol::{Destination, Fence, Generation};
 use judge_relay_store::outbox::{self, Published};
 use judge_relay_store::submissions::{self, NewSubmission, Submitted};
 use judge_relay_stream::{Appended, EventOut};
@@ -39,7 +39,7 @@ async fn publish_whatever_is_paused(engine: &Engine, client: &Client) {
     let row = rows(client, waits).await.join("; ");
     let (event_id, aggregate_id) = row.split_once(' ').expect("an intent");
     let entry = EventOut {
-        destination: "judge:default".to_owned(),
+        destination: Destination::of_lane("default"),
         event_id: event_id.parse().unwrap(),
         replay: 0,
         aggregate_id: aggregate_id.parse().unwrap(),

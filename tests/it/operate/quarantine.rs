@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_store::operator::Answered;
 use judge_relay_store::outbox::{self, Leased, Published, Unpublished};
 use judge_relay_store::quarantine::{self, Repair, Skip};
@@ -39,7 +39,7 @@ async fn broken(relay: &Relay) -> SubmissionId {
 
 /// Sequence and payload of what consumers got, in the order of the stream.
 async fn reported(relay: &Relay) -> Vec<(i64, Value)> {
-    let key = relay.engine().streams.key("events");
+    let key = relay.engine().streams.key(&Destination::EVENTS);
     let mut redis = relay.raw_redis().await;
     let range: redis::streams::StreamRangeReply =
         redis::cmd("XRANGE").arg(key).arg("-").arg("+").query_async(&mut redis).await.unwrap();
@@ -138,7 +138,7 @@ fn after_a_redrive_a_row_that_is_whole_by_then_goes_out_in_its_place() {
 }
 
 async fn claimed(database: &TestDatabase) -> Leased {
-    let rooms = [("judge:default".to_owned(), 1)];
+    let rooms = [(Destination::of_lane("default"), 1)];
     outbox::claim_lanes(&database.pool, Uuid::from_u128(1), LEASE, &rooms).await.unwrap().remove(0)
 }
 

@@ -2,6 +2,7 @@
 
 use judge_relay::actors::events::{event_log_writer, own_event_publisher};
 use judge_relay::actors::upkeep::retention_sweeper;
+use judge_relay_protocol::Destination;
 use judge_relay_store::own_events;
 use redis::AsyncCommands;
 
@@ -47,7 +48,7 @@ fn replicas_deliver_each_event_once_and_in_order_also_after_a_late_commit() {
 #[test]
 fn what_redis_loses_returns_in_order_and_what_is_trimmed_does_not() {
     on_relay(Options::default(), async |relay| {
-        let (mut redis, key) = (relay.raw_redis().await, relay.engine().streams.key("own-events"));
+        let (mut redis, key) = (relay.raw_redis().await, relay.engine().streams.key(&Destination::OWN_EVENTS));
         let keys = [key.clone(), format!("{key}:cursor")];
         relay.database.execute(&events("a", 1)).await;
         deliver(relay).await;
@@ -99,7 +100,7 @@ fn events_wait_in_the_log_while_the_stream_is_full() {
             .await;
         let error = own_event_publisher::pass(relay.engine()).await.unwrap_err();
         assert!(error.to_string().contains("JUDGE_RELAY_OWN_STREAM_BYTES"));
-        let (mut redis, key) = (relay.raw_redis().await, relay.engine().streams.key("own-events"));
+        let (mut redis, key) = (relay.raw_redis().await, relay.engine().streams.key(&Destination::OWN_EVENTS));
         redis::cmd("XTRIM").arg(&key).arg(("MAXLEN", 0)).exec_async(&mut redis).await.unwrap();
         assert_eq!(delivered(relay).await, "a1 a2");
     });

@@ -10,6 +10,7 @@ mod storage;
 use judge_relay::actors::events::{event_log_writer, own_event_forwarder, own_event_publisher};
 use judge_relay::actors::operator::rejudge_runner;
 use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
+use judge_relay_protocol::Destination;
 use judge_relay_store::migrations;
 use judge_relay_supervision::Progress;
 use redis::AsyncCommands;
@@ -34,7 +35,8 @@ async fn deliver(relay: &Relay) {
 
 /// These fields of each entry of a stream, concatenated.
 async fn entries(relay: &Relay, stream: &str, fields: &[&str]) -> Vec<String> {
-    let all: StreamRangeReply = relay.raw_redis().await.xrange_all(relay.engine().streams.key(stream)).await.unwrap();
+    let all: StreamRangeReply =
+        relay.raw_redis().await.xrange_all(relay.engine().streams.key(&Destination::named(stream))).await.unwrap();
     all.ids.iter().map(|entry| fields.iter().map(|field| entry.get::<String>(field).unwrap()).collect()).collect()
 }
 

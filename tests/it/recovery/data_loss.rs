@@ -7,7 +7,7 @@ use judge_relay::actors::Engine;
 use judge_relay::actors::periodic::Periodic;
 use judge_relay::actors::recovery::loss_detector::{Evidence, LossDetector};
 use judge_relay_protocol::position::Watermark;
-use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
+use judge_relay_protocol::{CallbackKind, Destination, Generation, JudgeId, SubmissionId};
 use judge_relay_store::recovery::data_losses::{self, MissingSubmission};
 use judge_relay_store::recovery::lost_results::Confirmed;
 use judge_relay_store::recovery::watermarks;
@@ -262,7 +262,7 @@ fn an_entry_that_was_dropped_on_the_old_primary_is_due_again_at_once() {
         detect(engine).await;
         relay.submit("// verdict: ac").await;
         relay.publish().await;
-        let taken = engine.streams.read_new("straggler", &[("judge:default".to_owned(), 1)]).await.unwrap();
+        let taken = engine.streams.read_new("straggler", &[(Destination::of_lane("default"), 1)]).await.unwrap();
         engine.streams.ack_entries(taken.iter()).await.unwrap();
         relay.database.execute("update watermarks set timeline = timeline - 1").await;
         rise_to(relay, engine, 2).await;

@@ -1,6 +1,7 @@
 //! What people and their consumers do to Redis.
 
 use judge_relay_lab::stores::{PrivateRedis, StoreOptions};
+use judge_relay_protocol::Destination;
 
 use super::{events_in_stream, events_in_table, publish_events, redis_command};
 use crate::harness::engine::{Options, on_relay};
@@ -10,7 +11,7 @@ use crate::harness::seed::new_submission;
 fn events_come_back_although_a_consumer_has_recreated_their_stream() {
     on_relay(Options::default(), async |relay| {
         let (engine, database) = (relay.engine(), &relay.database);
-        let key = engine.streams.key("events");
+        let key = engine.streams.key(&Destination::EVENTS);
         database.judged(new_submission("first"), "Accepted").await;
         publish_events(database, engine).await;
         for is_flush in [false, true] {
@@ -42,7 +43,7 @@ fn events_that_were_trimmed_on_purpose_stay_away() {
         let (engine, database) = (relay.engine(), &relay.database);
         database.judged(new_submission("first"), "Accepted").await;
         assert_eq!(publish_events(database, engine).await, 1);
-        redis_command::<()>(engine, &format!("XTRIM {} MAXLEN 0", engine.streams.key("events"))).await;
+        redis_command::<()>(engine, &format!("XTRIM {} MAXLEN 0", engine.streams.key(&Destination::EVENTS))).await;
         relay.reconcile().await;
         assert_eq!(publish_events(database, engine).await, 0);
     });
@@ -59,9 +60,10 @@ fn entries_that_lost_their_consumer_are_taken_over_by_the_next_pass_and_no_other
             relay.publish().await;
             // A live replica holds the second entry, and the last one is unread.
             for reader in ["other", &engine.consumer(), "other"] {
-                engine.streams.read_new(reader, &[("judge:default".to_owned(), 1)]).await.unwrap();
+                engine.streams.read_new(reader, &[(Destination::of_lane("default"), 1)]).await.unwrap();
             }
-            redis_command::<()>(engine, &command.replace("KEY", &engine.streams.key("judge:default"))).await;
+            redis_command::<()>(engine, &command.replace("KEY", &engine.streams.key(&Destination::of_lane("default"))))
+                .await;
             relay.database.execute("update instances set heartbeat_at = clock_timestamp()").await;
             relay.process.reaper.reap_all().await.unwrap();
             assert_eq!(relay.jobs(), orphans, "{command}");

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use judge_relay::actors::delivery::stream_publisher;
 use judge_relay::actors::{Engine, PublishBatch};
 use judge_relay_lab::variables::variables_for;
+use judge_relay_protocol::Destination;
 use judge_relay_store::outbox;
 use redis::FromRedisValue;
 use redis::streams::StreamRangeReply;
@@ -38,7 +39,8 @@ async fn redis_command<T: FromRedisValue>(engine: &Engine, command: &str) -> T {
 
 /// The event ids in the stream, sorted, with repetitions.
 async fn events_in_stream(engine: &Engine) -> Vec<String> {
-    let all: StreamRangeReply = redis_command(engine, &format!("XRANGE {} - +", engine.streams.key("events"))).await;
+    let all: StreamRangeReply =
+        redis_command(engine, &format!("XRANGE {} - +", engine.streams.key(&Destination::EVENTS))).await;
     let mut ids: Vec<String> = all.ids.iter().map(|entry| entry.get("event_id").unwrap()).collect();
     ids.sort();
     ids

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use judge_relay::actors::Engine;
 use judge_relay::actors::recovery::reconciler;
 use judge_relay_lab::stores::{PrivateRedis, StoreOptions};
+use judge_relay_protocol::Destination;
 
 use super::{events_in_stream, events_in_table, publish_events, redis_command, replica};
 use crate::harness::database::TestDatabase;
@@ -16,7 +17,8 @@ async fn masters(database: &TestDatabase) -> ([PrivateRedis; 2], [Arc<Engine>; 2
     let engines = servers.each_ref().map(|server| replica(&database.stores.database_url, &server.url()));
     for engine in &engines {
         reconciler::pass(engine).await.unwrap();
-        redis_command::<()>(engine, &format!("XSETID {} 9000000000000-0", engine.streams.key("events"))).await;
+        redis_command::<()>(engine, &format!("XSETID {} 9000000000000-0", engine.streams.key(&Destination::EVENTS)))
+            .await;
     }
     (servers, engines)
 }

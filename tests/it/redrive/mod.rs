@@ -2,8 +2,8 @@
 
 mod dead_letters;
 
-use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::Applied;
+use judge_relay_protocol::{Destination, Verdict};
 use judge_relay_store::attempts::SendOutcome;
 use judge_relay_store::operator::Answered;
 use judge_relay_store::outbox::{self, Published};
@@ -105,7 +105,7 @@ async fn a_publisher_that_still_holds_an_old_intent_cannot_mark_it_after_a_redri
     let first = database.accepted(submission).await;
     database.apply(&[finish(&first, "SystemError")]).await;
     database.execute("update outbox_events set available_at = clock_timestamp()").await;
-    let rooms = [("judge:default".to_owned(), 10)];
+    let rooms = [(Destination::of_lane("default"), 10)];
     let lease = std::time::Duration::from_secs(10);
     let held = outbox::claim_lanes(&database.pool, Uuid::new_v4(), lease, &rooms).await.unwrap().remove(0);
     // Parked while its second intent is on its way to Redis.

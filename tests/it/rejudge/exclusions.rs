@@ -1,6 +1,6 @@
 //! Exclusion: counters follow, history stays, consumers are told in a way that older ones can ignore.
 
-use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_store::counters;
 use judge_relay_store::exclusions::{self, ExclusionChange, ExclusionOrder};
 use judge_relay_store::operator::Answered;
@@ -52,7 +52,7 @@ fn consumers_are_notified_without_a_new_event_type_or_a_second_verdict() {
         relay.run_until_settled().await;
         change(&relay.database, id, ExclusionChange::Include).await;
         relay.run_until_settled().await;
-        let (key, mut redis) = (relay.engine().streams.key("events"), relay.raw_redis().await);
+        let (key, mut redis) = (relay.engine().streams.key(&Destination::EVENTS), relay.raw_redis().await);
         let range: redis::streams::StreamRangeReply =
             redis::cmd("XRANGE").arg(key).arg("-").arg("+").query_async(&mut redis).await.unwrap();
         let event = |entry: &redis::streams::StreamId| {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use diesel::sql_types::BigInt;
 use diesel_async::SimpleAsyncConnection;
-use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_protocol::Destination;
 use judge_relay_store::Pool;
 use judge_relay_store::outbox::{Heads, Leased};
 use judge_relay_store::statement::statement;
@@ -29,7 +29,15 @@ fn insert(destination: &str, count: u32, tag: &str) -> String {
 
 async fn claim(pool: &Pool, heads: &mut Heads) -> Vec<Leased> {
     heads.refresh(pool, 10).await.unwrap();
-    heads.claim(pool, Uuid::nil(), Duration::from_secs(600), &[(LANE, 10), (EVENTS, 10)]).await.unwrap()
+    heads
+        .claim(
+            pool,
+            Uuid::nil(),
+            Duration::from_secs(600),
+            &[(&Destination::named(LANE), 10), (&Destination::EVENTS, 10)],
+        )
+        .await
+        .unwrap()
 }
 
 /// A claim, and how many rows and index entries of the outbox it read, dead ones too. The pool must have one connection.
@@ -53,7 +61,7 @@ async fn a_claim_reads_only_its_heads_whatever_the_history_and_the_backlog_hold(
     // The plans are made while the table is nearly empty.
     database.execute(&insert(LANE, 1, "0")).await;
     claim(&single, &mut Heads::default()).await;
-    let both = insert(LANE, 10_000, "n") + &insert(EVENTS, 10_000, "n");
+    let both = insert(LANE, 10_000, "n") + &insert("events", 10_000, "n");
     database
         .execute(
             &both
@@ -78,7 +86,7 @@ async fn beside_an_open_snapshot_the_next_claim_finds_a_late_commit_without_read
     judge.batch_execute("begin isolation level repeatable read").await.unwrap();
     let late = rows(&judge, &format!("select enqueue($${}$$, 'user', 'problem', 'key')", request_text(1))).await;
     let mut heads = Heads::default();
-    database.execute(&(insert(LANE, 10_000, "n + 5") + &insert(EVENTS, 10_000, "0"))).await;
+    database.execute(&(insert(LANE, 10_000, "n + 5") + &insert("events", 10_000, "0"))).await;
     database.execute(PUBLISH).await;
     let dump = connect(&database.stores.database_url).await;
     dump.batch_execute("begin isolation level repeatable read; select 1").await.unwrap();
@@ -118,7 +126,7 @@ async fn a_head_is_what_a_scan_from_the_start_finds_whatever_was_written_in_betw
             _ => database.execute(&format!("{PUBLISH} where fair_tag <= {tag}")).await,
         }
         heads.refresh(&database.pool, 100).await.unwrap();
-        let head = heads.lanes().find(|head| head.destination == LANE).unwrap();
+        let head = heads.lanes().find(|head| head.destination.as_str() == LANE).unwrap();
         assert_eq!(head.ids.iter().map(Uuid::to_string).collect::<Vec<_>>(), database.rows(scan).await, "step {step}");
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use judge_relay_protocol::Destination;
 use judge_relay_store::instances::{alive, heartbeat, leave, may_declare_others_dead};
 use judge_relay_store::outbox::claim_lanes;
 use judge_relay_store::recovery::lost_intents::{requeue, settle_until, unsettled};
@@ -56,7 +57,7 @@ async fn what_was_published_and_not_begun_is_due_again_as_a_new_intent() {
     assert_eq!(database.row("select last_sequence, state from submissions").await, "2 pending");
 
     assert_eq!(recovered(&database, Some(LANE)).await, 0, "an intent of it waits already");
-    let room = [(LANE.to_owned(), 5)];
+    let room = [(Destination::named(LANE), 5)];
     assert_eq!(claim_lanes(&database.pool, Uuid::nil(), Duration::from_secs(9), &room).await.unwrap().len(), 1);
     assert_eq!(recovered(&database, Some(LANE)).await, 0, "and still does while it is leased");
     let attempt = database.accepted(lost).await;

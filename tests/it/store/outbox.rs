@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use diesel::sql_types::Text;
 use diesel_async::SimpleAsyncConnection;
-use judge_relay_protocol::Fence;
+use judge_relay_protocol::{Destination, Fence};
 use judge_relay_store::outbox::{
     Leased, Published, Unpublished, claim_events, claim_lanes, mark_published, release, release_all,
 };
@@ -22,7 +22,7 @@ const OTHER: Uuid = Uuid::from_u128(2);
 
 impl TestDatabase {
     async fn claim(&self, owner: Uuid, room: i32) -> Vec<Leased> {
-        claim_lanes(&self.pool, owner, LEASE, &[("judge:default".to_owned(), room)]).await.unwrap()
+        claim_lanes(&self.pool, owner, LEASE, &[(Destination::of_lane("default"), room)]).await.unwrap()
     }
 
     async fn claim_events(&self, limit: i32) -> Vec<Leased> {
@@ -99,9 +99,13 @@ async fn a_claim_takes_no_more_than_each_lanes_room() {
     database.submit(3).await;
     let contest = |n: usize| NewSubmission { lane: "contest".to_owned(), ..new_submission(&n.to_string()) };
     database.submit_all(&[contest(0), contest(1)]).await;
-    let rooms = [("judge:default".to_owned(), 2), ("judge:contest".to_owned(), 0), ("judge:rejudge".to_owned(), 5)];
+    let rooms = [
+        (Destination::of_lane("default"), 2),
+        (Destination::of_lane("contest"), 0),
+        (Destination::of_lane("rejudge"), 5),
+    ];
     let claimed = claim_lanes(&database.pool, ONE, LEASE, &rooms).await.unwrap();
-    assert_eq!(claimed.iter().map(|row| &*row.destination).collect::<Vec<_>>(), ["judge:default"; 2]);
+    assert_eq!(claimed.iter().map(|row| row.destination.as_str()).collect::<Vec<_>>(), ["judge:default"; 2]);
 }
 
 #[tokio::test]

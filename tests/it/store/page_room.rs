@@ -1,5 +1,6 @@
 //! A batch that updates whole pages finds room on them, so that it writes to no index.
 
+use judge_relay_protocol::Destination;
 use judge_relay_store::attempts::{self, SendOutcome};
 use judge_relay_store::outbox::Heads;
 use uuid::Uuid;
@@ -23,7 +24,10 @@ async fn claimed_rows_stay_on_their_pages() {
     let before = pages(&database, "outbox_events", "event_id").await;
     let mut heads = Heads::default();
     heads.refresh(&database.pool, ROWS).await.unwrap();
-    let claimed = heads.claim(&database.pool, Uuid::new_v4(), PATIENCE, &[("judge:default", ROWS)]).await.unwrap();
+    let claimed = heads
+        .claim(&database.pool, Uuid::new_v4(), PATIENCE, &[(&Destination::of_lane("default"), ROWS)])
+        .await
+        .unwrap();
     assert_eq!(claimed.len(), ROWS);
     assert_eq!(pages(&database, "outbox_events", "event_id").await, before);
 }

@@ -1,6 +1,6 @@
 //! The content of entries: buffered finishes, and unreadable entries.
 
-use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_protocol::{Destination, Generation, JudgeId, SubmissionId};
 use judge_relay_stream::{BufferedFinish, JudgeRequested, StreamError, Undecodable};
 use uuid::Uuid;
 
@@ -21,13 +21,13 @@ async fn a_finish_waits_in_the_results_stream_while_it_is_there_and_has_room() {
     let body = b"\0\xFF{\"not\": utf8";
     let missing = test.streams.buffer_finish(&finish(body), 2).await;
     assert!(matches!(missing, Err(StreamError::Missing(_))), "{missing:?}");
-    test.streams.create("results").await.unwrap();
+    test.streams.create(&Destination::RESULTS).await.unwrap();
     test.streams.buffer_finish(&finish(body), 2).await.unwrap();
     test.streams.buffer_finish(&finish(b""), 2).await.unwrap();
     let full = test.streams.buffer_finish(&finish(body), 2).await;
     assert!(matches!(full, Err(StreamError::Full(_))), "{full:?}");
 
-    let entries = test.streams.read_new(ONE, &[("results".to_owned(), 9)]).await.unwrap();
+    let entries = test.streams.read_new(ONE, &[(Destination::RESULTS, 9)]).await.unwrap();
     let read: Vec<_> = entries.iter().map(BufferedFinish::read).collect();
     assert_eq!(read, [Ok(finish(body)), Ok(finish(b""))]);
 }

@@ -9,7 +9,7 @@ mod sentinel;
 
 use std::time::Duration;
 
-use judge_relay_protocol::{Generation, SubmissionId};
+use judge_relay_protocol::{Destination, Generation, SubmissionId};
 use judge_relay_stream::{
     Appended, Depth, Entry, EventOut, GROUP, JudgeRequested, PendingEntry, StreamError, StreamOptions, Streams,
 };
@@ -19,7 +19,7 @@ use uuid::Uuid;
 use crate::harness::SCHEMA;
 use crate::harness::stores::{TestStores, connect_redis};
 
-const LANE: &str = "judge:default";
+const LANE: &Destination = &Destination::from_static("judge:default");
 const MINUTE: Duration = Duration::from_secs(60);
 const ONE: &str = "00000000-0000-0000-0000-000000000001";
 const OTHER: &str = "00000000-0000-0000-0000-000000000002";
@@ -61,7 +61,7 @@ impl Test {
     }
 
     async fn read(&self, consumer: &str) -> Vec<Entry> {
-        self.streams.read_new(consumer, &[(LANE.to_owned(), 100)]).await.unwrap()
+        self.streams.read_new(consumer, &[(LANE.clone(), 100)]).await.unwrap()
     }
 
     async fn pending(&self) -> Vec<PendingEntry> {
@@ -79,7 +79,7 @@ impl Test {
 
 fn event(number: u128) -> EventOut {
     EventOut {
-        destination: LANE.to_owned(),
+        destination: LANE.clone(),
         event_id: Uuid::from_u128(number),
         replay: 0,
         aggregate_id: Uuid::from_u128(1_000 + number),
@@ -121,7 +121,7 @@ async fn an_event_is_appended_once_and_again_only_on_purpose() {
     assert!(is_now(&first[2]));
     assert_eq!(test.append(&[event(1)]).await, [Appended::Before(id.clone())]);
     assert!(is_now(&test.append(&[EventOut { replay: 1, ..event(1) }]).await[0]));
-    assert_eq!(test.streams.lengths(&[LANE.to_owned()]).await.unwrap(), [3]);
+    assert_eq!(test.streams.lengths(std::slice::from_ref(LANE)).await.unwrap(), [3]);
 }
 
 #[tokio::test]
@@ -129,7 +129,7 @@ async fn a_missing_stream_is_said_and_not_created() {
     let mut test = Test::empty().await;
     assert_eq!(test.append(&[event(1), event(2)]).await, [Appended::StreamMissing, Appended::StreamMissing]);
     assert_eq!(test.streams.missing(LANE).await.unwrap(), Some("stream"));
-    let read = test.streams.read_new(ONE, &[(LANE.to_owned(), 1)]).await;
+    let read = test.streams.read_new(ONE, &[(LANE.clone(), 1)]).await;
     assert!(matches!(read, Err(StreamError::Missing(_))), "{read:?}");
     let read = test.streams.read_own(ONE, LANE, "0", 1).await;
     assert!(matches!(read, Err(StreamError::Missing(_))), "{read:?}");
@@ -152,7 +152,7 @@ async fn a_missing_group_is_said_and_a_new_one_reads_from_the_beginning() {
     let key = test.key.clone();
     test.run::<u8>(&["XGROUP", "DESTROY", &key, GROUP]).await;
     assert_eq!(test.streams.missing(LANE).await.unwrap(), Some("group"));
-    let read = test.streams.read_new(ONE, &[(LANE.to_owned(), 1)]).await;
+    let read = test.streams.read_new(ONE, &[(LANE.clone(), 1)]).await;
     assert!(matches!(read, Err(StreamError::Missing(_))), "{read:?}");
     test.streams.create(LANE).await.unwrap();
     assert_eq!(test.read(OTHER).await.len(), 2);
@@ -161,23 +161,23 @@ async fn a_missing_group_is_said_and_a_new_one_reads_from_the_beginning() {
 #[tokio::test]
 async fn events_need_no_group_of_ours() {
     let test = Test::empty().await;
-    assert_eq!(test.streams.missing("events").await.unwrap(), Some("stream"));
-    test.streams.create("events").await.unwrap();
-    assert_eq!(test.streams.missing("events").await.unwrap(), None);
+    assert_eq!(test.streams.missing(&Destination::EVENTS).await.unwrap(), Some("stream"));
+    test.streams.create(&Destination::EVENTS).await.unwrap();
+    assert_eq!(test.streams.missing(&Destination::EVENTS).await.unwrap(), None);
 }
 
 #[tokio::test]
 async fn one_refused_among_good_ones_leaves_no_trace() {
     let mut test = Test::with_lane().await;
-    let key = test.streams.key("judge:broken");
+    let key = test.streams.key(&Destination::of_lane("broken"));
     test.run::<String>(&["SET", &key, "no stream"]).await;
-    let broken = EventOut { destination: "judge:broken".to_owned(), ..event(2) };
+    let broken = EventOut { destination: Destination::of_lane("broken"), ..event(2) };
     let appended = test.append(&[event(1), broken.clone(), event(3)]).await;
     assert!(is_now(&appended[0]) && is_now(&appended[2]), "{appended:?}");
     let Appended::Refused(why) = &appended[1] else { panic!("{appended:?}") };
     assert!(why.contains("WRONGTYPE"), "{why}");
     test.run::<u8>(&["DEL", &key]).await;
-    test.streams.create("judge:broken").await.unwrap();
+    test.streams.create(&Destination::of_lane("broken")).await.unwrap();
     assert!(is_now(&test.append(&[broken]).await[0]), "no deduplication key swallows the next try");
 }
 
@@ -200,12 +200,12 @@ async fn acked_entries_are_gone_from_the_stream_and_the_pending_list() {
 #[tokio::test]
 async fn lanes_are_read_in_the_order_given_and_no_further_than_asked() {
     let test = Test::with_lane().await;
-    test.streams.create("judge:contest").await.unwrap();
+    test.streams.create(&Destination::of_lane("contest")).await.unwrap();
     test.append(&(0..5).map(event).collect::<Vec<_>>()).await;
-    test.append(&[EventOut { destination: "judge:contest".to_owned(), ..event(9) }]).await;
-    let lanes = [("judge:contest".to_owned(), 3), (LANE.to_owned(), 2)];
+    test.append(&[EventOut { destination: Destination::of_lane("contest"), ..event(9) }]).await;
+    let lanes = [(Destination::of_lane("contest"), 3), (LANE.clone(), 2)];
     let entries = test.streams.read_new(ONE, &lanes).await.unwrap();
-    let contest = test.streams.key("judge:contest");
+    let contest = test.streams.key(&Destination::of_lane("contest"));
     assert_eq!(entries.iter().map(|entry| &entry.key).collect::<Vec<_>>(), [&contest, &test.key, &test.key]);
 }
 
@@ -213,7 +213,7 @@ async fn lanes_are_read_in_the_order_given_and_no_further_than_asked() {
 async fn what_was_handed_out_before_a_failed_read_is_found_in_the_own_list() {
     let test = Test::with_lane().await;
     test.append(&[event(1), event(2), event(3)]).await;
-    let lanes = [(LANE.to_owned(), 5), ("judge:missing".to_owned(), 5)];
+    let lanes = [(LANE.clone(), 5), (Destination::of_lane("missing"), 5)];
     assert!(matches!(test.streams.read_new(ONE, &lanes).await, Err(StreamError::Missing(_))));
     let own = test.streams.read_own(ONE, LANE, "0", 2).await.unwrap();
     assert_eq!(own.len(), 2);
@@ -225,17 +225,17 @@ async fn what_was_handed_out_before_a_failed_read_is_found_in_the_own_list() {
 #[tokio::test]
 async fn old_events_are_trimmed_by_age_and_young_ones_kept() {
     let mut test = Test::empty().await;
-    let key = test.streams.key("events");
+    let key = test.streams.key(&Destination::EVENTS);
     for n in 1..=500 {
         test.run::<String>(&["XADD", &key, &format!("{n}-1"), "field", "value"]).await;
     }
-    test.append(&[EventOut { destination: "events".to_owned(), ..event(1) }]).await;
+    test.append(&[EventOut { destination: Destination::EVENTS, ..event(1) }]).await;
     test.streams.trim_events(MINUTE).await.unwrap();
-    let left = test.streams.depth("events").await.unwrap();
+    let left = test.streams.depth(&Destination::EVENTS).await.unwrap();
     // Redis trims whole nodes of 100 entries.
     assert!((1..=101).contains(&left.length), "{left:?}");
     test.streams.trim_events(MINUTE * 1_000_000).await.unwrap();
-    assert_eq!(test.streams.depth("events").await.unwrap().length, left.length);
+    assert_eq!(test.streams.depth(&Destination::EVENTS).await.unwrap().length, left.length);
 }
 
 #[tokio::test]

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use judge_relay_protocol::Destination;
 use judge_relay_stream::{Entry, GROUP, JudgeRequested, PendingEntry, Undecodable};
 use uuid::Uuid;
 
@@ -78,7 +79,7 @@ async fn a_process_that_ends_makes_its_entries_claimable_at_once_without_countin
     let others = pending.iter().find(|row| row.consumer == OTHER).unwrap();
     assert!(others.idle < MINUTE * 10 && others.deliveries == 1, "{pending:?}");
     assert!(test.streams.take_over(LANE, given_up[0], OTHER).await.unwrap().is_some());
-    test.streams.give_up("judge:missing", ONE).await.unwrap();
+    test.streams.give_up(&Destination::of_lane("missing"), ONE).await.unwrap();
 }
 
 #[tokio::test]
@@ -98,5 +99,5 @@ async fn only_consumers_that_are_idle_and_empty_and_dead_are_deleted() {
     names.sort_unstable();
     assert_eq!(names, [ONE, "holds one"]);
     assert_eq!(test.pending().await.len(), 1, "nothing pending was lost");
-    assert_eq!(test.streams.delete_consumers("judge:missing", Duration::ZERO, &[]).await.unwrap(), 0);
+    assert_eq!(test.streams.delete_consumers(&Destination::of_lane("missing"), Duration::ZERO, &[]).await.unwrap(), 0);
 }

@@ -1,11 +1,13 @@
 //! What people see of a stream: who reads it, and who is behind.
 
+use judge_relay_protocol::Destination;
+
 use super::{LANE, Test, event};
 
 #[tokio::test]
 async fn a_report_tells_what_a_group_has_read_what_it_holds_and_what_it_has_not_seen() {
     let mut test = Test::with_lane().await;
-    let missing = test.streams.report("events").await.unwrap();
+    let missing = test.streams.report(&Destination::EVENTS).await.unwrap();
     assert_eq!((missing.exists, missing.length, missing.groups.len()), (false, 0, 0));
     test.held_by("one", 2).await;
     test.append(&(2..5).map(event).collect::<Vec<_>>()).await;

@@ -4,6 +4,7 @@ pub mod logging;
 
 use std::sync::LazyLock;
 
+use judge_relay_protocol::Destination;
 use prometheus::{
     Encoder, Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
     Registry, TextEncoder,
@@ -288,8 +289,8 @@ pub fn by_label(gauges: &impl prometheus::core::Collector) -> Vec<(String, f64)>
 }
 
 /// Maps all `judge:<lane>` destinations to one label value.
-pub fn destination_kind(destination: &str) -> &'static str {
-    if destination == judge_relay_protocol::outgoing::EVENTS { "events" } else { "judge" }
+pub fn destination_kind(destination: &Destination) -> &'static str {
+    if *destination == Destination::EVENTS { "events" } else { "judge" }
 }
 
 #[cfg(test)]

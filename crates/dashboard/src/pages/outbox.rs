@@ -4,6 +4,7 @@ use judge_relay_api::admin::outbox::{asked_for, whole};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::cursor_of;
 use judge_relay_api::query::Query;
+use judge_relay_protocol::Destination;
 use judge_relay_store::outbox_reads::{OutboxRow, WAITING};
 use maud::{Markup, html};
 
@@ -17,9 +18,9 @@ use crate::parts::{badge, choice, empty, maybe_time, one_of, pager, tenant_field
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let lanes = context.api.lane_names().await?;
-    let destinations: Vec<String> =
-        lanes.iter().map(|lane| format!("judge:{lane}")).chain(["events".to_owned()]).collect();
-    let destinations: Vec<&str> = destinations.iter().map(String::as_str).collect();
+    let destinations: Vec<Destination> =
+        lanes.iter().map(|lane| Destination::of_lane(lane)).chain([Destination::EVENTS]).collect();
+    let destinations: Vec<&str> = destinations.iter().map(Destination::as_str).collect();
     // The list needs one of these; the form shows the first.
     let says_which = ["destination", "submission_id"].iter().any(|name| !context.given(name).is_empty());
     let first = destinations.first().copied().unwrap_or_default();

@@ -3,6 +3,7 @@
 use chrono::TimeDelta;
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::streams::stream_reports;
+use judge_relay_protocol::Destination;
 use judge_relay_store::instances::{self, InstanceReport};
 use judge_relay_store::outbox_reads::{self, Waiting};
 use judge_relay_stream::StreamReport;
@@ -43,7 +44,7 @@ fn outbox(context: &PageContext, waiting: &[Waiting]) -> Markup {
             tbody { @for one in waiting {
                 tr data-key=(one.destination) {
                     td {
-                        @if one.destination == judge_relay_protocol::outgoing::OWN_EVENTS { (verbatim(&one.destination)) }
+                        @if one.destination == Destination::OWN_EVENTS.as_str() { (verbatim(&one.destination)) }
                         @else { a href=(context.to(&format!("relay/outbox?destination={}", one.destination))) { (verbatim(&one.destination)) } }
                         @if one.paused { " " (badge(context, "paused")) }
                     }

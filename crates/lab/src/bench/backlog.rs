@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
+use judge_relay_protocol::Destination;
 use judge_relay_store::outbox::{self, Published};
 use judge_relay_store::{Pool, migrations};
 use uuid::Uuid;
@@ -146,7 +147,7 @@ pub(super) async fn claim(pool: &Pool, count: usize) -> anyhow::Result<Vec<f64>>
     while seen.len() < count {
         let began = Instant::now();
         let room = CLAIM.min(i32::try_from(count - seen.len())?);
-        let rows = outbox::claim_lanes(pool, owner, LEASE, &[(LANE.to_owned(), room)]).await?;
+        let rows = outbox::claim_lanes(pool, owner, LEASE, &[(Destination::named(LANE), room)]).await?;
         ensure!(!rows.is_empty(), "{} rows were claimed, and then no more", seen.len());
         let published: Vec<Published> = rows
             .iter()

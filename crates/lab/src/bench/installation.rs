@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, anyhow, bail};
 use judge_relay_config::Config;
 use judge_relay_fake_controller::{Config as FakeConfig, FakeController, FakeThread, JournalDetail, Switches, Timing};
-use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_protocol::Destination;
 use judge_relay_store::pool::PoolOptions;
 use judge_relay_store::{Pool, lanes, migrations};
 use judge_relay_stream::{StreamOptions, Streams};
@@ -106,7 +106,8 @@ impl Installation {
     pub(super) async fn serve(&mut self, replicas: usize, variables: &[(&str, String)]) -> anyhow::Result<()> {
         self.end_service().await?;
         // Made here, so that no replica begins by finding them missing.
-        for destination in self.destinations().await? {
+        let lanes = lanes::destinations(&self.pool).await?;
+        for destination in lanes.into_iter().chain([Destination::EVENTS, Destination::RESULTS]) {
             self.streams.create(&destination).await?;
         }
         for number in 0..replicas {
@@ -123,12 +124,6 @@ impl Installation {
             self.urls.push(format!("http://127.0.0.1:{port}"));
         }
         self.until_ready().await
-    }
-
-    async fn destinations(&self) -> anyhow::Result<Vec<String>> {
-        let lanes = lanes::list(&self.pool).await?;
-        let lanes = lanes.into_iter().map(|lane| format!("judge:{}", lane.name));
-        Ok(lanes.chain(["events".to_owned(), "results".to_owned()]).collect())
     }
 
     async fn until_ready(&mut self) -> anyhow::Result<()> {
@@ -213,7 +208,7 @@ impl Installation {
     pub(super) async fn until_judged(&self, first: Uuid, wanted: usize) -> anyhow::Result<()> {
         let judged = async || Ok(baseline::judged(&self.pool, TENANT, first).await?.judged);
         self.until("verdicts", i64::try_from(wanted)?, judged).await?;
-        self.until_published(EVENTS).await
+        self.until_published(Destination::EVENTS.as_str()).await
     }
 
     /// The processor time that every part of the installation has used.

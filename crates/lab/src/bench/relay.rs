@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::ensure;
-use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_protocol::Destination;
 use judge_relay_store::outbox::{self, Leased, Published};
 use judge_relay_stream::{Appended, EventOut};
 use uuid::Uuid;
@@ -21,7 +21,7 @@ const DEDUP_TTL: Duration = Duration::from_secs(600);
 /// Measures the relay.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let here = Installation::start(Plan::default()).await?;
-    here.streams.create(baseline::DESTINATION).await?;
+    here.streams.create(&Destination::named(baseline::DESTINATION)).await?;
     let service = async |_| service_round(&here, options.events).await;
     let baseline = async |_| baseline_round(&here, options.events).await;
     let rounds = Rounds::run(("relay", "relay, events", options.events), options, progress, service, baseline).await?;
@@ -31,7 +31,7 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
 
 async fn verify(here: &Installation, events: usize) -> anyhow::Result<()> {
     let published = i64::try_from(events)?;
-    for destination in [EVENTS, baseline::DESTINATION] {
+    for destination in [Destination::EVENTS.as_str(), baseline::DESTINATION] {
         let all = baseline::relayed(&here.pool, destination, Uuid::nil()).await?;
         let found = (all.published, all.entries, all.unpublished);
         ensure!(
@@ -42,7 +42,7 @@ async fn verify(here: &Installation, events: usize) -> anyhow::Result<()> {
             all.unpublished
         );
     }
-    let lengths = here.streams.lengths(&[EVENTS.to_owned(), baseline::DESTINATION.to_owned()]).await?;
+    let lengths = here.streams.lengths(&[Destination::EVENTS, Destination::named(baseline::DESTINATION)]).await?;
     ensure!(
         lengths == [events, events],
         "something was lost or doubled: the streams hold {lengths:?} entries instead of {events} each"
@@ -52,10 +52,10 @@ async fn verify(here: &Installation, events: usize) -> anyhow::Result<()> {
 
 /// The service's own actors drain what is there at once; they find it at their next poll.
 async fn service_round(here: &Installation, events: usize) -> anyhow::Result<Effort> {
-    let prepare = async { Ok(baseline::seed_events(&here.pool, EVENTS, events).await?) };
+    let prepare = async { Ok(baseline::seed_events(&here.pool, Destination::EVENTS.as_str(), events).await?) };
     observed(here, prepare, async |first| {
-        here.until_published(EVENTS).await?;
-        Ok(baseline::relayed(&here.pool, EVENTS, first).await?.seconds)
+        here.until_published(Destination::EVENTS.as_str()).await?;
+        Ok(baseline::relayed(&here.pool, Destination::EVENTS.as_str(), first).await?.seconds)
     })
     .await
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use chrono::{DateTime, Utc};
-use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_protocol::Destination;
 use judge_relay_store::archive::Restored;
 use judge_relay_store::event_replays::{Preview, Selection};
 use judge_relay_store::own_events::SUBMISSION;
@@ -46,7 +46,7 @@ impl Event {
             return Ok(None);
         }
         let mut event: Event = serde_json::from_str(row.get())?;
-        if event.destination.as_deref() == Some(EVENTS) && event.published_at.is_some() {
+        if event.destination.as_deref() == Some(Destination::EVENTS.as_str()) && event.published_at.is_some() {
             let columns: serde_json::Value = serde_json::from_str(row.get())?;
             let field = |name: &str| columns["payload"][name].as_str().map(str::to_owned);
             (event.tenant, event.problem_id) = (field("tenant"), field("problem_id"));

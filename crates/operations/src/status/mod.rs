@@ -12,6 +12,7 @@ mod texts;
 
 use chrono::{DateTime, Utc};
 use judge_relay_base::telemetry::{METRICS, by_label};
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::states::{ActorState, EndpointState};
 use judge_relay_store::controller::status::{self, ControllerStatus};
@@ -372,7 +373,8 @@ fn last_error(actor: &ActorSnapshot) -> &str {
 
 /// The age of the oldest submission that waits in PostgreSQL, by this process's gauges. `None`: their last collection failed.
 pub fn oldest_seconds() -> Option<f64> {
-    let of_lanes = |values: Vec<(String, f64)>| values.into_iter().filter(|(name, _)| name.starts_with("judge:"));
+    let of_lanes =
+        |values: Vec<(String, f64)>| values.into_iter().filter(|(name, _)| Destination::named(name).is_lane());
     of_lanes(by_label(&METRICS.stream_length)).next()?;
     of_lanes(by_label(&METRICS.outbox_pending)).next()?;
     Some(of_lanes(by_label(&METRICS.outbox_oldest_seconds)).map(|(_, age)| age).fold(0.0, f64::max))

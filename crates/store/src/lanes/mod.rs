@@ -5,6 +5,7 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{BigInt, Bool, Integer, Nullable, Text, Timestamptz};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::Destination;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -28,6 +29,18 @@ pub struct Lane {
     pub reserve: i32,
     /// Nothing is claimed or dispatched.
     pub paused: bool,
+}
+
+impl Lane {
+    /// The lane's stream.
+    pub fn destination(&self) -> Destination {
+        Destination::of_lane(&self.name)
+    }
+}
+
+/// The streams of all lanes, in their configured order.
+pub async fn destinations(pool: &Pool) -> StoreResult<Vec<Destination>> {
+    Ok(list(pool).await?.iter().map(Lane::destination).collect())
 }
 
 /// Lists the lanes in their configured order.

@@ -9,8 +9,8 @@ use std::time::Duration;
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_base::telemetry::METRICS;
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::waiting_jobs::FurtherJob;
-use judge_relay_protocol::outgoing::EVENTS;
 use uuid::Uuid;
 
 use super::{BEHIND, Leased, LeasedRow, LeasedTypes, milliseconds};
@@ -26,7 +26,7 @@ const SKIPPED_MAX: usize = 500;
 #[derive(Debug)]
 pub struct Head {
     /// `judge:<lane>` or `events`.
-    pub destination: String,
+    pub destination: Destination,
     /// The lane's weight; 0 if it is paused.
     pub weight: u32,
     /// The rows, in fair order.
@@ -58,7 +58,7 @@ impl Heads {
         let rows: Vec<HeadRow> = statement::<HeadTypes>(include_str!("heads.sql"))
             .bind::<Nullable<Text>, _>(&self.snapshot)
             .bind::<Array<SqlUuid>, _>(heads().flat_map(|head| &head.ids).collect::<Vec<_>>())
-            .bind::<Array<Text>, _>(heads().map(|head| &head.destination).collect::<Vec<_>>())
+            .bind::<Array<Text>, _>(heads().map(|head| head.destination.as_str()).collect::<Vec<_>>())
             .bind::<Array<Nullable<BigInt>>, _>(heads().map(|head| head.continues_at).collect::<Vec<_>>())
             .bind::<Array<Nullable<SqlUuid>>, _>(heads().map(|head| head.ids.last()).collect::<Vec<_>>())
             .bind::<Array<Integer>, _>(heads().map(|head| integer(2 * head.skipped)).collect::<Vec<_>>())
@@ -69,6 +69,7 @@ impl Heads {
         for (snapshot, destination, weight, ids, continues_at) in rows {
             next.snapshot = Some(snapshot);
             let weight = weight.unsigned_abs();
+            let destination = Destination::named(&destination);
             next.all.push(Head { destination, weight, ids, continues_at, skipped: 0, fell_short: false });
         }
         self.replace_with(next);
@@ -101,7 +102,7 @@ impl Heads {
 
     /// The heads of the lanes that are not paused.
     pub fn lanes(&self) -> impl Iterator<Item = &Head> {
-        self.all.iter().filter(|head| head.weight > 0 && head.destination != EVENTS)
+        self.all.iter().filter(|head| head.weight > 0 && head.destination != Destination::EVENTS)
     }
 
     /// More intents wait in a lane than its head holds.
@@ -120,11 +121,11 @@ impl Heads {
         pool: &Pool,
         owner: Uuid,
         lease: Duration,
-        limits: &[(&str, usize)],
+        limits: &[(&Destination, usize)],
     ) -> StoreResult<Vec<Leased>> {
         let mut asked = Vec::new();
         for head in self.all.iter_mut().filter(|head| head.weight > 0 && !head.ids.is_empty()) {
-            let limit = limits.iter().find(|(destination, limit)| *destination == head.destination && *limit > 0);
+            let limit = limits.iter().find(|(destination, limit)| **destination == head.destination && *limit > 0);
             asked.extend(limit.map(|(_, limit)| (head, *limit)));
         }
         if asked.is_empty() {
@@ -133,7 +134,7 @@ impl Heads {
         let rows: Vec<(LeasedRow, bool)> = statement::<(LeasedTypes, Bool)>(include_str!("claim.sql"))
             .bind::<SqlUuid, _>(owner)
             .bind::<Integer, _>(milliseconds(lease))
-            .bind::<Array<Text>, _>(asked.iter().map(|(head, _)| &head.destination).collect::<Vec<_>>())
+            .bind::<Array<Text>, _>(asked.iter().map(|(head, _)| head.destination.as_str()).collect::<Vec<_>>())
             .bind::<Array<Integer>, _>(asked.iter().map(|(_, limit)| integer(*limit)).collect::<Vec<_>>())
             .bind::<Array<Integer>, _>(asked.iter().map(|(head, _)| integer(head.ids.len())).collect::<Vec<_>>())
             .bind::<Array<SqlUuid>, _>(asked.iter().flat_map(|(head, _)| &head.ids).collect::<Vec<_>>())
@@ -146,7 +147,7 @@ impl Heads {
         for (head, limit) in asked {
             let own = rows.iter().filter(|row| row.destination == head.destination);
             head.note_claim(&own.map(|row| row.event_id).collect::<Vec<_>>(), limit);
-            let lane = head.destination.strip_prefix("judge:");
+            let lane = head.destination.lane();
             if head.skipped > SKIPPED_MAX && self.deferred.iter().any(|job| lane == Some(&job.lane)) {
                 head.skipped = SKIPPED_MAX;
                 head.fell_short = false;

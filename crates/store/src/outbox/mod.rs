@@ -9,8 +9,7 @@ use std::time::Duration;
 
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, SmallInt, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
-use judge_relay_protocol::outgoing::EVENTS;
-use judge_relay_protocol::{Fence, Generation};
+use judge_relay_protocol::{Destination, Fence, Generation};
 use uuid::Uuid;
 
 pub use self::heads::{Head, Heads};
@@ -34,7 +33,7 @@ pub struct Leased {
     /// The aggregate's generation.
     pub generation: Generation,
     /// `judge:<lane>` or `events`.
-    pub destination: String,
+    pub destination: Destination,
     /// The type of the event or intent.
     pub event_type: String,
     /// Version of the payload's form.
@@ -75,7 +74,7 @@ impl From<LeasedRow> for Leased {
             aggregate_id: row.aggregate_id,
             aggregate_sequence: row.aggregate_sequence,
             generation: Generation(row.generation),
-            destination: row.destination,
+            destination: Destination::named(&row.destination),
             event_type: row.event_type,
             schema_version: row.schema_version,
             cause: row.cause,
@@ -91,16 +90,16 @@ pub async fn claim_lanes(
     pool: &Pool,
     owner: Uuid,
     lease: Duration,
-    rooms: &[(String, i32)],
+    rooms: &[(Destination, i32)],
 ) -> StoreResult<Vec<Leased>> {
     let mut limits: Vec<_> =
-        rooms.iter().map(|(destination, room)| (&**destination, room.unsigned_abs() as usize)).collect();
+        rooms.iter().map(|(destination, room)| (destination, room.unsigned_abs() as usize)).collect();
     let (mut heads, mut claimed) = (Heads::default(), Vec::new());
     loop {
         heads.refresh(pool, limits.iter().map(|(_, limit)| *limit).max().unwrap_or_default()).await?;
         let rows = heads.claim(pool, owner, lease, &limits).await?;
         for (destination, limit) in &mut limits {
-            *limit -= rows.iter().filter(|row| row.destination == *destination).count();
+            *limit -= rows.iter().filter(|row| row.destination == **destination).count();
         }
         claimed.extend(rows);
         if !heads.may_hide_due_rows() {
@@ -111,7 +110,7 @@ pub async fn claim_lanes(
 
 /// The same for the events.
 pub async fn claim_events(pool: &Pool, owner: Uuid, lease: Duration, limit: i32) -> StoreResult<Vec<Leased>> {
-    claim_lanes(pool, owner, lease, &[(EVENTS.to_owned(), limit)]).await
+    claim_lanes(pool, owner, lease, &[(Destination::EVENTS, limit)]).await
 }
 
 /// A row that entered its stream.

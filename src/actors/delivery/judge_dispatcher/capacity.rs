@@ -8,10 +8,10 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use judge_relay_base::telemetry::METRICS;
-use judge_relay_protocol::JudgeId;
 use judge_relay_protocol::controller::limit::{News, Room, Start};
 use judge_relay_protocol::controller::waiting_jobs::{self, FurtherJob, WaitingJobs};
 use judge_relay_protocol::controller::{Model, Time};
+use judge_relay_protocol::{Destination, JudgeId};
 use judge_relay_store::clock::DatabaseClock;
 use judge_relay_store::controller::{self, in_flight};
 use judge_relay_store::lanes::{self, Lane};
@@ -254,7 +254,7 @@ impl DispatcherState {
         capacity.waiting = waiting;
         let Capacity { streams, changes, .. } = &mut *capacity;
         streams.retain(|judge_id, _| changes.contains(&JobChange::Sent(JudgeId(*judge_id))));
-        let stream_of = |lane| engine.streams.key(&format!("judge:{lane}"));
+        let stream_of = |lane: String| engine.streams.key(&Destination::of_lane(&lane));
         streams.extend(jobs.lane_of.into_iter().map(|(judge_id, lane)| (judge_id, stream_of(lane))));
         capacity.count_at = Some(Instant::now() + rest_after(began.elapsed()).min(COUNT_AGE_MAX));
         Ok(())

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use judge_relay_protocol::Destination;
 use judge_relay_store::lanes::Lane;
 use judge_relay_stream::Entry;
 use judge_relay_supervision::Progress;
@@ -101,15 +102,15 @@ impl DispatcherState {
     }
 
     pub(super) fn key_of(&self, lane: &Lane) -> String {
-        self.engine.streams.key(&format!("judge:{}", lane.name))
+        self.engine.streams.key(&lane.destination())
     }
 
     async fn read_new(&self, lanes: &[Lane], shares: &[usize]) -> anyhow::Result<Vec<Entry>> {
-        let counts: Vec<(String, usize)> = lanes
+        let counts: Vec<(Destination, usize)> = lanes
             .iter()
             .zip(shares)
             .filter(|(_, share)| **share > 0)
-            .map(|(lane, share)| (format!("judge:{}", lane.name), *share))
+            .map(|(lane, share)| (lane.destination(), *share))
             .collect();
         let read = self.engine.streams.read_new(&self.engine.consumer(), &counts).await;
         if read.is_err() {
@@ -124,7 +125,7 @@ impl DispatcherState {
         for lane in lanes {
             let mut after = "0".to_owned();
             loop {
-                let destination = format!("judge:{}", lane.name);
+                let destination = lane.destination();
                 let page = self.engine.streams.read_own(&self.engine.consumer(), &destination, &after, 200).await?;
                 let Some(last) = page.last() else { break };
                 after.clone_from(&last.id);

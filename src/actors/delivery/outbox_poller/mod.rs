@@ -18,8 +18,8 @@ use std::time::Duration;
 use actix::Addr;
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_config::Config;
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::waiting_jobs::FurtherJob;
-use judge_relay_protocol::outgoing::EVENTS;
 use judge_relay_protocol::shares::{Claimant, share};
 use judge_relay_store::StoreResult;
 use judge_relay_store::outbox::{Head, Heads, Leased};
@@ -141,9 +141,9 @@ impl OutboxPoller {
 
     /// How many rows each lane with waiting rows may claim: the free part of its window. The backlog stays in
     /// PostgreSQL, where it can be seen, ordered, paused and cancelled.
-    async fn rooms(&self, heads: &Heads) -> anyhow::Result<Vec<(String, Claimant)>> {
+    async fn rooms(&self, heads: &Heads) -> anyhow::Result<Vec<(Destination, Claimant)>> {
         let waiting: Vec<&Head> = heads.lanes().filter(|lane| !lane.ids.is_empty()).collect();
-        let destinations: Vec<String> = waiting.iter().map(|lane| lane.destination.clone()).collect();
+        let destinations: Vec<Destination> = waiting.iter().map(|lane| lane.destination.clone()).collect();
         let lengths = self.engine.streams.lengths(&destinations).await?;
         let bounds = self.engine.config.pace.in_flight;
         let limit = self.limit.get().max(bounds.reserve_min);
@@ -160,15 +160,15 @@ impl OutboxPoller {
 
     /// Divides a batch among the lanes by weight. What a lane does not use, because its rows are not due, goes to the
     /// others.
-    async fn claim(&self, heads: &mut Heads, rooms: &[(String, Claimant)]) -> StoreResult<Vec<Leased>> {
+    async fn claim(&self, heads: &mut Heads, rooms: &[(Destination, Claimant)]) -> StoreResult<Vec<Leased>> {
         let engine = &self.engine;
         let pace = &self.engine.config.pace;
         let turn = self.turn.replace(self.turn.get().wrapping_add(1));
-        let lanes: Vec<&str> = rooms.iter().map(|(lane, _)| lane.as_str()).collect();
+        let lanes: Vec<&Destination> = rooms.iter().map(|(lane, _)| lane).collect();
         let mut rooms: Vec<Claimant> = rooms.iter().map(|(_, room)| *room).collect();
         let mut claimed = Vec::new();
         let mut left = pace.batch;
-        let mut events = Some((EVENTS, pace.batch));
+        let mut events = Some((&Destination::EVENTS, pace.batch));
         loop {
             let shares = share(left, &rooms, turn);
             let limits: Vec<_> = lanes.iter().copied().zip(shares.iter().copied()).chain(events.take()).collect();
@@ -185,7 +185,7 @@ impl OutboxPoller {
                 rows => rows?,
             };
             for ((lane, room), share) in lanes.iter().zip(&mut rooms).zip(shares) {
-                let got = rows.iter().filter(|row| row.destination == *lane).count();
+                let got = rows.iter().filter(|row| row.destination == **lane).count();
                 room.wants = if got < share { 0 } else { room.wants - got };
                 left -= got;
             }

@@ -4,6 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
 use judge_relay_base::kill_point::KillPoint;
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::heng::result::parse_finish;
 use judge_relay_store::dead_letters::{self, DeadEntry};
 use judge_relay_store::results::{Incoming, Via};
@@ -98,8 +99,10 @@ impl ApplyQueue {
         // Until this pass succeeds, assume that its entries remain in the pending list.
         let source = self.buffer.next_read.replace(NextRead::all_pending());
         let read = match &source {
-            NextRead::Pending { after } => streams.read_own(&self.engine.consumer(), "results", after, count).await,
-            NextRead::New => streams.read_new(&self.engine.consumer(), &[("results".to_owned(), count)]).await,
+            NextRead::Pending { after } => {
+                streams.read_own(&self.engine.consumer(), &Destination::RESULTS, after, count).await
+            }
+            NextRead::New => streams.read_new(&self.engine.consumer(), &[(Destination::RESULTS, count)]).await,
         };
         let entries = match read {
             Ok(entries) => entries,

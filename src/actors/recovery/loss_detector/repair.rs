@@ -1,6 +1,6 @@
 //! What a process does after a loss, in steps: it checks the finishes that it remembers, and searches the streams.
 
-use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_protocol::Destination;
 use judge_relay_store::lanes;
 use judge_relay_store::recovery::data_losses::{self, MissingSubmission, Recent};
 use judge_relay_store::recovery::lost_results::{self, Confirmed};
@@ -20,7 +20,7 @@ pub(super) struct Repair {
     applied: Vec<Confirmed>,
     buffered: Vec<Confirmed>,
     /// The streams that are still to be searched, each with the last id that was read.
-    cursors: Option<Vec<(String, String)>>,
+    cursors: Option<Vec<(Destination, String)>>,
     are_lanes_checked: bool,
     is_logged: bool,
 }
@@ -39,7 +39,7 @@ impl Repair {
         }
         if !self.applied.is_empty() {
             check_newest(engine, loss, &mut self.applied).await?;
-        } else if !self.buffered.is_empty() && engine.streams.lengths(&["results".to_owned()]).await? == [0] {
+        } else if !self.buffered.is_empty() && engine.streams.lengths(&[Destination::RESULTS]).await? == [0] {
             // While the buffer has entries, these may still be applied.
             check_newest(engine, loss, &mut self.buffered).await?;
         } else if !loss.is_searched {
@@ -61,7 +61,7 @@ impl Repair {
         };
         while let Some((destination, after)) = cursors.last_mut() {
             let page = engine.streams.entries_after(destination, after, PAGE).await?;
-            let found_in = if destination == EVENTS { "events" } else { "work_stream" };
+            let found_in = if *destination == Destination::EVENTS { "events" } else { "work_stream" };
             let named: Vec<_> = page.iter().filter_map(|entry| named_by(entry, found_in)).collect();
             data_losses::note_missing(&engine.pool, loss.id, &named).await?;
             if let Some(last) = page.get(PAGE - 1) {
@@ -91,12 +91,11 @@ async fn check_newest(engine: &Engine, loss: &Recent, finishes: &mut Vec<Confirm
 }
 
 /// Where the search begins. The buffer of results is left out: ResultApplier reports what it finds there.
-async fn starts(engine: &Engine, loss: &Recent) -> anyhow::Result<Vec<(String, String)>> {
+async fn starts(engine: &Engine, loss: &Recent) -> anyhow::Result<Vec<(Destination, String)>> {
     let now_ms = engine.streams.now_ms().await?;
     let from_ms = loss.began_ms_ago.map_or(0, |ago| now_ms.saturating_sub(ago + MARGIN_MS));
-    let mut starts = vec![(EVENTS.to_owned(), format!("{from_ms}-0"))];
-    starts
-        .extend(lanes::list(&engine.pool).await?.iter().map(|lane| (format!("judge:{}", lane.name), "0-0".to_owned())));
+    let mut starts = vec![(Destination::EVENTS, format!("{from_ms}-0"))];
+    starts.extend(lanes::list(&engine.pool).await?.iter().map(|lane| (lane.destination(), "0-0".to_owned())));
     Ok(starts)
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_protocol::Destination;
 use judge_relay_store::clock;
 use judge_relay_store::recovery::lost_events::{self, PublishedEvent};
 use judge_relay_store::recovery::redis_history::{self, Seen};
@@ -30,7 +30,7 @@ pub(super) async fn is_current_master(engine: &Engine, history: Option<&str>) ->
 /// Schedules a comparison of all recent events with the stream.
 pub(super) async fn schedule_comparison(engine: &Engine) -> anyhow::Result<()> {
     lost_events::rewind_mark(&engine.pool, engine.config.pace.events_resend).await?;
-    stream_losses::record(&engine.pool, EVENTS, "stream").await?;
+    stream_losses::record(&engine.pool, Destination::EVENTS.as_str(), "stream").await?;
     Ok(())
 }
 
@@ -40,7 +40,8 @@ pub(super) async fn check_stream(engine: &Engine, history: Option<&str>) -> anyh
     let Some(oldest) = lost_events::oldest(&engine.pool, engine.config.pace.events_resend).await? else {
         return Ok(());
     };
-    let present = engine.streams.present(EVENTS, &[(&*oldest.stream_id, oldest.event_id)], history).await?;
+    let present =
+        engine.streams.present(&Destination::EVENTS, &[(&*oldest.stream_id, oldest.event_id)], history).await?;
     if present == [false] && engine.streams.events_are_untrimmed().await? {
         schedule_comparison(engine).await?;
     }
@@ -52,7 +53,7 @@ pub(super) async fn requeue_all(engine: &Engine) -> anyhow::Result<()> {
     let window = engine.config.pace.events_resend;
     lost_events::rewind_mark(&engine.pool, window).await?;
     // Another replica may do the same and finish first. What is published after that must not be sent once more.
-    let is_missing = async || anyhow::Ok(engine.streams.missing(EVENTS).await?.is_some());
+    let is_missing = async || anyhow::Ok(engine.streams.missing(&Destination::EVENTS).await?.is_some());
     while is_missing().await? && lost_events::end_leases(&engine.pool).await? > 0 {
         tokio::time::sleep(MARK).await;
     }
@@ -87,7 +88,7 @@ pub(super) async fn compare(engine: &Engine, loss: &Loss, history: Option<&str>)
             break;
         };
         let ids: Vec<_> = sent.iter().map(|sent| (&*sent.stream_id, sent.event_id)).collect();
-        let present = engine.streams.present(EVENTS, &ids, history).await?;
+        let present = engine.streams.present(&Destination::EVENTS, &ids, history).await?;
         let absent: Vec<&PublishedEvent> =
             sent.iter().zip(present).filter(|(_, present)| !present).map(|(sent, _)| sent).collect();
         if !absent.is_empty() {

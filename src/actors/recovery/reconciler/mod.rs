@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay_base::telemetry::METRICS;
-use judge_relay_protocol::outgoing::EVENTS;
+use judge_relay_protocol::Destination;
 use judge_relay_store::recovery::lost_intents::{self, PublishedIntent};
 use judge_relay_store::recovery::stream_losses::{self, Loss};
 use judge_relay_store::{StoreError, lanes};
@@ -39,8 +39,6 @@ const TRANSIT_TIME: Duration = Duration::from_secs(10);
 /// The page size for published rows, and the number of pages per pass.
 const PAGE: i32 = 1_000;
 const PAGES_MAX: usize = 20;
-/// The stream that buffers finishes.
-const RESULTS: &str = "results";
 /// The longest wait after a slow pass that found nothing.
 const REST_MAX: Duration = Duration::from_secs(30);
 
@@ -131,8 +129,7 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
             failure.get_or_insert(error.context(format!("stream {destination}")));
         }
     };
-    let lanes: Vec<String> =
-        lanes::list(&engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name)).collect();
+    let lanes = lanes::destinations(&engine.pool).await?;
     // This also checks that Redis answers, so that an outage costs only one timeout.
     let history = engine.streams.history().await?;
     let history = history.as_deref();
@@ -141,10 +138,10 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
         return Ok(1);
     }
     // The lanes last: nothing is judged before its result and its event have a stream.
-    for destination in [RESULTS, EVENTS].into_iter().chain(lanes.iter().map(String::as_str)) {
-        note(destination, create_if_missing(engine, destination).await);
+    for destination in [Destination::RESULTS, Destination::EVENTS].iter().chain(&lanes) {
+        note(destination.as_str(), create_if_missing(engine, destination).await);
     }
-    note(EVENTS, events::check_stream(engine, history).await);
+    note(Destination::EVENTS.as_str(), events::check_stream(engine, history).await);
     for loss in stream_losses::open(&engine.pool).await? {
         count += 1;
         note(&loss.stream, repair(engine, &loss, history).await);
@@ -157,7 +154,7 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
                 found("entries", due);
                 log::warn!("{NAME}: {due} entries of {destination} were lost, their submissions are due again");
             }
-            Err(error) => note(destination, Err(error)),
+            Err(error) => note(destination.as_str(), Err(error)),
         }
     }
     note("of an attempt", orphaned::rescue(engine).await.map(|orphaned| count += orphaned));
@@ -167,17 +164,17 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
 
 /// Records the loss first and creates the stream last, so a crash in between leaves it missing. Lost events are
 /// requeued before the stream exists, so that no later event of the same submission overtakes them.
-async fn create_if_missing(engine: &Engine, destination: &str) -> anyhow::Result<()> {
+async fn create_if_missing(engine: &Engine, destination: &Destination) -> anyhow::Result<()> {
     let Some(what) = engine.streams.missing(destination).await? else { return Ok(()) };
-    if stream_losses::record(&engine.pool, destination, what).await? {
-        METRICS.stream_losses_total.with_label_values(&[destination]).inc();
+    if stream_losses::record(&engine.pool, destination.as_str(), what).await? {
+        METRICS.stream_losses_total.with_label_values(&[destination.as_str()]).inc();
         log::warn!("{NAME}: the {what} of {destination} is missing and is created");
-        if (destination, what) == (RESULTS, "stream") {
+        if *destination == Destination::RESULTS && what == "stream" {
             // Redis was probably flushed, and a consumer may have created an empty events stream already.
             events::schedule_comparison(engine).await?;
         }
     }
-    if destination == EVENTS {
+    if *destination == Destination::EVENTS {
         events::requeue_all(engine).await?;
     }
     Ok(engine.streams.create(destination).await?)
@@ -185,11 +182,12 @@ async fn create_if_missing(engine: &Engine, destination: &str) -> anyhow::Result
 
 /// Repairs everything that a recorded loss affects.
 async fn repair(engine: &Engine, loss: &Loss, history: Option<&str>) -> anyhow::Result<()> {
-    if loss.stream == EVENTS {
+    let destination = Destination::named(&loss.stream);
+    if destination == Destination::EVENTS {
         return events::compare(engine, loss, history).await;
     }
     // Everything published before the stream went missing is lost, so there is no need to wait for rows in flight.
-    let due = look_up(engine, &loss.stream, Duration::ZERO).await?;
+    let due = look_up(engine, &destination, Duration::ZERO).await?;
     found("entries", due);
     stream_losses::repaired(&engine.pool, loss, due, Duration::ZERO).await?;
     log::warn!("{NAME}: {} is repaired, {due} submissions are due again", loss.stream);
@@ -198,10 +196,10 @@ async fn repair(engine: &Engine, loss: &Loss, history: Option<&str>) -> anyhow::
 
 /// Checks the intents that were published at least `age` ago and have no attempt. Those that are missing from their
 /// stream are requeued; returns their number.
-async fn look_up(engine: &Engine, destination: &str, age: Duration) -> anyhow::Result<usize> {
+async fn look_up(engine: &Engine, destination: &Destination, age: Duration) -> anyhow::Result<usize> {
     let (mut due, mut from, mut is_settled) = (0, None, true);
     for _ in 0..PAGES_MAX {
-        let candidates = lost_intents::unsettled(&engine.pool, destination, age, from, PAGE).await?;
+        let candidates = lost_intents::unsettled(&engine.pool, destination.as_str(), age, from, PAGE).await?;
         let Some(newest) = candidates.last().map(|candidate| candidate.published_at) else { break };
         let waiting: Vec<&PublishedIntent> = candidates.iter().filter(|candidate| candidate.is_waiting).collect();
         let ids: Vec<_> = waiting.iter().map(|candidate| (&*candidate.stream_id, candidate.event_id)).collect();
@@ -215,7 +213,7 @@ async fn look_up(engine: &Engine, destination: &str, age: Duration) -> anyhow::R
             // A delayed mark can still appear before a newer one, so only rows that are old enough count as settled.
             // The watermark stops at the first waiting row. Later rows are checked now, and again in the next pass.
             let until = there.first().map_or(newest, |(candidate, _)| candidate.published_at);
-            lost_intents::settle_until(&engine.pool, destination, until).await?;
+            lost_intents::settle_until(&engine.pool, destination.as_str(), until).await?;
             is_settled = there.is_empty();
         }
         from = Some(newest);
@@ -229,15 +227,15 @@ async fn look_up(engine: &Engine, destination: &str, age: Duration) -> anyhow::R
 /// Makes due again every published judging that is not in its stream, however young it is.
 pub(super) async fn requeue_missing_entries(engine: &Engine) -> anyhow::Result<()> {
     for lane in lanes::list(&engine.pool).await? {
-        found("entries", look_up(engine, &format!("judge:{}", lane.name), Duration::ZERO).await?);
+        found("entries", look_up(engine, &lane.destination(), Duration::ZERO).await?);
     }
     Ok(())
 }
 
 /// Creates the streams at the start of a process, before other actors miss them.
 pub(crate) async fn create_streams(engine: &Engine) -> anyhow::Result<()> {
-    let lanes = lanes::list(&engine.pool).await?.into_iter().map(|lane| format!("judge:{}", lane.name));
-    for destination in ["results".to_owned(), EVENTS.to_owned()].into_iter().chain(lanes) {
+    let lanes = lanes::destinations(&engine.pool).await?;
+    for destination in [Destination::RESULTS, Destination::EVENTS].into_iter().chain(lanes) {
         create_if_missing(engine, &destination).await?;
     }
     Ok(())

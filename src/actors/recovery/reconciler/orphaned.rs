@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use judge_relay_protocol::JudgeId;
+use judge_relay_protocol::{Destination, JudgeId};
 use judge_relay_store::instances;
 use judge_relay_store::recovery::orphans::{self, UnansweredAttempt};
 
@@ -23,7 +23,7 @@ pub(super) async fn rescue(engine: &Engine) -> anyhow::Result<usize> {
     let mut gone: Vec<JudgeId> = Vec::new();
     for (destination, attempts) in by_stream {
         let ids: Vec<_> = attempts.iter().map(|one| (&*one.stream_id, one.event_id)).collect();
-        let present = engine.streams.present(destination, &ids, None).await?;
+        let present = engine.streams.present(&Destination::named(destination), &ids, None).await?;
         gone.extend(attempts.iter().zip(present).filter(|(_, present)| !present).map(|(one, _)| one.judge_id));
     }
     if gone.is_empty() {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_stream::EventOut;
 use uuid::Uuid;
 
@@ -12,7 +12,7 @@ use crate::harness::engine::{Options, Relay, on_relay};
 /// An entry of the default lane with these fields.
 async fn add_entry(relay: &Relay, fields: &[(&str, &str)]) {
     let mut redis = relay.raw_redis().await;
-    let key = relay.engine().streams.key("judge:default");
+    let key = relay.engine().streams.key(&Destination::of_lane("default"));
     let _: String = redis::cmd("XADD").arg(key).arg("*").arg(fields).query_async(&mut redis).await.unwrap();
 }
 
@@ -38,7 +38,7 @@ fn a_submission_whose_entry_was_spoiled_is_due_again() {
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         let mut redis = relay.raw_redis().await;
-        let key = relay.engine().streams.key("judge:default");
+        let key = relay.engine().streams.key(&Destination::of_lane("default"));
         let _: i64 = redis::cmd("XTRIM").arg(&key).arg("MAXLEN").arg(0).query_async(&mut redis).await.unwrap();
         add_entry(relay, &[("schema_version", "1"), ("submission_id", &id.0.to_string()), ("generation", "one")]).await;
         settles_as(relay, id, "judged 1 accepted").await;
@@ -58,7 +58,7 @@ fn an_entry_of_a_newer_version_is_left_alone_and_keeps_nobody_from_being_judged(
             relay.process.dispatcher_state.pass().await.unwrap();
         }
         relay.until(&format!("select state from submissions where id = '{}'", id.0), "judged").await;
-        let depth = relay.engine().streams.depth("judge:default").await.unwrap();
+        let depth = relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap();
         assert_eq!((depth.length, depth.pending), (1, 1), "it waits for a newer process");
         assert_eq!(relay.database.row("select count(*) from dead_letters").await, "0");
     });
@@ -91,7 +91,7 @@ fn an_entry_of_a_submission_that_nobody_knows_or_of_another_generation_is_acked_
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         let entry = |submission: Uuid, generation: i32| EventOut {
-            destination: "judge:default".to_owned(),
+            destination: Destination::of_lane("default"),
             event_id: Uuid::new_v4(),
             replay: 0,
             aggregate_id: submission,
@@ -136,7 +136,7 @@ fn an_attempt_that_postgresql_does_not_take_parks_its_submission_and_its_neighbo
         assert_eq!(relay.standing(bad).await, "parked 0 ∅");
         let dead_letters = "select boundary, cause_class, submission_id::text from dead_letters";
         assert_eq!(relay.database.row(dead_letters).await, format!("JudgeDispatcher attempt_refused {}", bad.0));
-        let depth = relay.engine().streams.depth("judge:default").await.unwrap();
+        let depth = relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap();
         assert_eq!((depth.length, depth.pending), (0, 0));
     });
 }
@@ -153,7 +153,7 @@ fn an_outcome_that_postgresql_does_not_take_leaves_its_entry_pending_and_its_nei
         let state = |id: SubmissionId| format!("select state from judge_attempts where submission_id = '{}'", id.0);
         assert_eq!(relay.database.row(&state(good)).await, "accepted");
         assert_eq!(relay.database.row(&state(bad)).await, "sending");
-        let depth = relay.engine().streams.depth("judge:default").await.unwrap();
+        let depth = relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap();
         assert_eq!((depth.length, depth.pending), (1, 1), "only what was written down is acked");
         relay.database.execute("drop trigger refuse on judge_attempts").await;
         relay.database.execute("update judge_requests set body = replace(body, 'never', 'ac')").await;

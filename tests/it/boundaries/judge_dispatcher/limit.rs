@@ -1,7 +1,7 @@
 //! JudgeDispatcher: which jobs occupy the limit on unstarted jobs.
 
 use judge_relay_fake_controller::{LoseAnswer, When};
-use judge_relay_protocol::{CallbackKind, SubmissionId};
+use judge_relay_protocol::{CallbackKind, Destination, SubmissionId};
 use judge_relay_store::controller::in_flight;
 
 use super::hold_judging;
@@ -34,7 +34,7 @@ fn one_job_waits_at_the_controller_a_few_in_the_stream_and_a_contest_submission_
         hold_judging(relay);
         let ids = relay.database.submit(30).await;
         relay.publish().await;
-        assert_eq!(relay.engine().streams.depth("judge:default").await.unwrap().length, 4);
+        assert_eq!(relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap().length, 4);
         assert_eq!(relay.process.dispatcher_state.pass().await.unwrap(), 1);
         let mut urgent = with_source("// verdict: ac");
         urgent.lane = "contest".to_owned();

@@ -9,7 +9,7 @@ mod outages;
 use std::time::Duration;
 
 use judge_relay_fake_controller::{DuplicateFinish, LoseAnswer, Restart, When};
-use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::{Destination, SubmissionId};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::harness::engine::{Options, Relay, on_relay, with_source};
@@ -45,7 +45,7 @@ fn an_entry_becomes_an_attempt_a_job_and_an_ack() {
         assert_eq!(relay.database.row(ATTEMPTS).await, "accepted ∅ 201");
         assert_eq!(relay.standing(id).await, "judging 1 ∅");
         assert_eq!(relay.jobs(), 1);
-        let depth = relay.engine().streams.depth("judge:default").await.unwrap();
+        let depth = relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap();
         assert_eq!((depth.length, depth.pending), (0, 0));
         assert_eq!(relay.dispatch().await, 0, "nothing is left to do");
     });

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::poll_immediate;
 use judge_relay_fake_controller::{LoseAnswer, When};
+use judge_relay_protocol::Destination;
 
 use super::{ATTEMPTS, hold_judging, let_judging_begin, settles_as};
 use crate::harness::engine::{Options, PATIENCE, on_relay, on_relay_with_short};
@@ -43,7 +44,7 @@ fn restarted_actors_find_their_own_entry_again() {
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         let consumer = relay.engine().consumer();
-        let read = relay.engine().streams.read_new(&consumer, &[("judge:default".to_owned(), 10)]).await.unwrap();
+        let read = relay.engine().streams.read_new(&consumer, &[(Destination::of_lane("default"), 10)]).await.unwrap();
         assert_eq!(read.len(), 1);
         relay.restart_actors().await;
         assert_eq!(relay.dispatch().await, 1);
@@ -83,7 +84,7 @@ fn with_postgresql_cut_nothing_is_read_and_nothing_is_burned() {
         relay.publish().await;
         relay.postgresql.cut();
         assert!(relay.process.dispatcher_state.pass().await.is_err());
-        let depth = relay.engine().streams.depth("judge:default").await.unwrap();
+        let depth = relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap();
         assert_eq!((depth.length, depth.pending), (1, 0), "not even taken into the hand");
         relay.postgresql.restore();
         settles_as(relay, id, "judged 1 accepted").await;
@@ -133,7 +134,7 @@ fn with_redis_cut_before_the_ack_the_entry_is_met_again_and_needs_nothing() {
         relay.redis.cut();
         assert_eq!(pass.await.unwrap(), 1);
         relay.redis.restore();
-        assert_eq!(relay.engine().streams.depth("judge:default").await.unwrap().pending, 1);
+        assert_eq!(relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap().pending, 1);
         let_judging_begin(relay).await;
         settles_as(relay, id, "judged 1 accepted").await;
         assert_eq!(relay.jobs(), 1);

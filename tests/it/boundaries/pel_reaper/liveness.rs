@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use judge_relay::actors::{ControllerFault, Receives};
+use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::controller::answer::RequestFault;
 use judge_relay_store::instances;
@@ -59,9 +60,9 @@ fn with_postgresql_or_redis_away_nothing_is_taken_over_and_nothing_is_lost() {
     for (is_postgresql, hangs) in [(true, false), (true, true), (false, false), (false, true)] {
         on_relay(without_results_loop(), async |relay| {
             let (finished, requested) = (buffered(relay).await, published(relay).await);
-            held_by(relay, "results", DEAD).await;
+            held_by(relay, &Destination::RESULTS, DEAD).await;
             held_by(relay, LANE, DEAD).await;
-            let before = ["results", LANE].map(|destination| relay.engine().streams.key(destination));
+            let before = [&Destination::RESULTS, LANE].map(|destination| relay.engine().streams.key(destination));
             let tcp_proxy = if is_postgresql { &relay.postgresql } else { &relay.redis };
             if hangs {
                 tcp_proxy.hang()
@@ -95,7 +96,7 @@ fn with_postgresql_or_redis_away_nothing_is_taken_over_and_nothing_is_lost() {
 fn with_the_controller_unavailable_or_the_lane_paused_requests_wait_and_finishes_do_not() {
     on_relay(without_results_loop(), async |relay| {
         let (finished, requested) = (buffered(relay).await, published(relay).await);
-        held_by(relay, "results", DEAD).await;
+        held_by(relay, &Destination::RESULTS, DEAD).await;
         held_by(relay, LANE, DEAD).await;
         let fault = RequestFault::new(Availability::Unreachable, "down");
         relay.process.dispatcher_state.receive(ControllerFault::Stored(Some(fault)));

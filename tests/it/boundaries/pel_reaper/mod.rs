@@ -4,7 +4,7 @@ mod liveness;
 
 use std::time::Duration;
 
-use judge_relay_protocol::{CallbackKind, SubmissionId};
+use judge_relay_protocol::{CallbackKind, Destination, SubmissionId};
 use judge_relay_store::instances;
 use judge_relay_stream::{BufferedFinish, Entry, GROUP, PendingEntry};
 use uuid::Uuid;
@@ -13,7 +13,7 @@ use crate::harness::engine::{Options, Relay, on_relay};
 use crate::harness::seed::{CASES, finish_body};
 use crate::harness::sweep::{cut_points, polled};
 
-const LANE: &str = "judge:default";
+const LANE: &Destination = &Destination::from_static("judge:default");
 const DEAD: &str = "somebody who died";
 const DEAD_LETTERS: &str = "select boundary, cause_class from dead_letters order by cause_class";
 
@@ -48,22 +48,22 @@ async fn buffered(relay: &Relay) -> SubmissionId {
 }
 
 /// Everything new in a stream, read by this consumer and not acked.
-async fn held_by(relay: &Relay, destination: &str, consumer: &str) -> Vec<Entry> {
-    relay.engine().streams.read_new(consumer, &[(destination.to_owned(), 1_000)]).await.unwrap()
+async fn held_by(relay: &Relay, destination: &Destination, consumer: &str) -> Vec<Entry> {
+    relay.engine().streams.read_new(consumer, &[(destination.clone(), 1_000)]).await.unwrap()
 }
 
-async fn pending(relay: &Relay, destination: &str) -> Vec<PendingEntry> {
+async fn pending(relay: &Relay, destination: &Destination) -> Vec<PendingEntry> {
     relay.engine().streams.pending(destination, "-", 1_000).await.unwrap()
 }
 
-async fn add_entry(relay: &Relay, destination: &str, fields: &[(&str, &str)]) {
+async fn add_entry(relay: &Relay, destination: &Destination, fields: &[(&str, &str)]) {
     let key = relay.engine().streams.key(destination);
     let mut redis = relay.raw_redis().await;
     let _: String = redis::cmd("XADD").arg(key).arg("*").arg(fields).query_async(&mut redis).await.unwrap();
 }
 
 /// A consumer looks at its own pending list again and again, as an actor does while PostgreSQL is away.
-async fn looks_again(relay: &Relay, destination: &str, consumer: &str) {
+async fn looks_again(relay: &Relay, destination: &Destination, consumer: &str) {
     for _ in 0..50 {
         relay.engine().streams.read_own(consumer, destination, "0", 100).await.unwrap();
     }
@@ -71,7 +71,7 @@ async fn looks_again(relay: &Relay, destination: &str, consumer: &str) {
 }
 
 /// Takes over the entries of dead replicas, and then dies too.
-async fn takes_and_dies(relay: &Relay, destination: &str) {
+async fn takes_and_dies(relay: &Relay, destination: &Destination) {
     for seen in pending(relay, destination).await {
         let next = format!("{} as well", seen.consumer);
         assert!(relay.engine().streams.take_over(destination, &seen, &next).await.unwrap().is_some());
@@ -88,14 +88,14 @@ fn what_a_dead_process_held_is_handled_and_what_a_live_one_holds_is_left() {
         let live = Uuid::new_v4();
         instances::heartbeat(&relay.engine().pool, live, "other").await.unwrap();
         let (finished, requested) = (buffered(relay).await, published(relay).await);
-        held_by(relay, "results", DEAD).await;
+        held_by(relay, &Destination::RESULTS, DEAD).await;
         held_by(relay, LANE, DEAD).await;
         let theirs = published(relay).await;
         held_by(relay, LANE, &live.to_string()).await;
         relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(relay.standing(finished).await, "judged 1 accepted");
         assert_ne!(relay.standing(requested).await, "pending 0 ∅");
-        assert!(pending(relay, "results").await.is_empty());
+        assert!(pending(relay, &Destination::RESULTS).await.is_empty());
         let left = pending(relay, LANE).await;
         assert_eq!(left.len(), 1);
         assert_eq!((&*left[0].consumer, left[0].deliveries), (&*live.to_string(), 1));
@@ -117,16 +117,16 @@ fn a_head_that_cannot_be_dead_lettered_does_not_stop_what_is_behind_it() {
                  create trigger fails before insert on dead_letters for each row execute function fails()",
             )
             .await;
-        for destination in ["results", LANE] {
+        for destination in [&Destination::RESULTS, LANE] {
             add_entry(relay, destination, &[("schema_version", "one")]).await;
         }
         let (finished, requested) = (buffered_behind(relay).await, published(relay).await);
-        held_by(relay, "results", DEAD).await;
+        held_by(relay, &Destination::RESULTS, DEAD).await;
         held_by(relay, LANE, DEAD).await;
         assert!(relay.process.reaper.reap_all().await.is_err(), "and it is said");
         assert_eq!(relay.standing(finished).await, "judged 1 accepted");
         assert_ne!(relay.standing(requested).await, "pending 0 ∅");
-        assert_eq!((pending(relay, "results").await.len(), pending(relay, LANE).await.len()), (1, 1));
+        assert_eq!((pending(relay, &Destination::RESULTS).await.len(), pending(relay, LANE).await.len()), (1, 1));
         relay.database.execute("drop trigger fails on dead_letters").await;
         relay.run_until_settled().await;
         assert_eq!(relay.database.rows(DEAD_LETTERS).await, ["PelReaper undecodable_entry"; 2]);
@@ -143,10 +143,10 @@ async fn buffered_behind(relay: &Relay) -> SubmissionId {
 fn a_finish_is_applied_however_often_it_was_handed_out() {
     on_relay(few_deliveries(), async |relay| {
         let id = buffered(relay).await;
-        held_by(relay, "results", DEAD).await;
-        looks_again(relay, "results", DEAD).await;
+        held_by(relay, &Destination::RESULTS, DEAD).await;
+        looks_again(relay, &Destination::RESULTS, DEAD).await;
         for _ in 0..5 {
-            takes_and_dies(relay, "results").await;
+            takes_and_dies(relay, &Destination::RESULTS).await;
         }
         relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(relay.standing(id).await, "judged 1 accepted");
@@ -160,7 +160,7 @@ fn a_finish_that_postgresql_refuses_is_the_appliers_dead_letter() {
     on_relay(few_deliveries(), async |relay| {
         let id = buffered(relay).await;
         relay.database.execute("alter table results add constraint no check (via <> 'stream')").await;
-        held_by(relay, "results", DEAD).await;
+        held_by(relay, &Destination::RESULTS, DEAD).await;
         relay.process.reaper.reap_all().await.unwrap();
         assert_eq!(relay.standing(id).await, "parked 1 ∅");
         assert_eq!(relay.database.rows(DEAD_LETTERS).await, ["ResultApplier result_refused"]);
@@ -223,7 +223,7 @@ fn a_judging_that_nobody_survives_is_parked_and_a_needless_one_acked() {
 #[test]
 fn entries_of_a_newer_version_are_left_to_a_newer_process_whatever_happened_to_their_readers() {
     on_relay(few_deliveries(), async |relay| {
-        for destination in ["results", LANE] {
+        for destination in [&Destination::RESULTS, LANE] {
             add_entry(relay, destination, &[("schema_version", "2"), ("what", "nobody knows yet")]).await;
             held_by(relay, destination, DEAD).await;
             looks_again(relay, destination, DEAD).await;
@@ -234,7 +234,7 @@ fn entries_of_a_newer_version_are_left_to_a_newer_process_whatever_happened_to_t
         for _ in 0..3 {
             relay.process.reaper.reap_all().await.unwrap();
         }
-        for destination in ["results", LANE] {
+        for destination in [&Destination::RESULTS, LANE] {
             let left = pending(relay, destination).await;
             assert!(left.len() == 1 && left[0].consumer.starts_with(DEAD), "{left:?}");
             assert_eq!(relay.engine().streams.depth(destination).await.unwrap().length, 1);
@@ -301,7 +301,7 @@ fn a_controller_that_hangs_keeps_no_pass_beyond_its_limit_and_no_finish_waiting(
         }
         relay.publish().await;
         held_by(relay, LANE, DEAD).await;
-        held_by(relay, "results", DEAD).await;
+        held_by(relay, &Destination::RESULTS, DEAD).await;
         relay.to_controller.hang();
         use judge_relay::actors::periodic;
         use judge_relay::actors::recovery::pel_reaper::PelReaper;
@@ -325,7 +325,7 @@ fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another
     on_relay(without_results_loop(), async |relay| {
         for polls in cut_points() {
             buffered(relay).await;
-            held_by(relay, "results", DEAD).await;
+            held_by(relay, &Destination::RESULTS, DEAD).await;
             relay.database.execute("update judge_requests set body = replace(body, 'never', 'ac')").await;
             published(relay).await;
             published(relay).await;

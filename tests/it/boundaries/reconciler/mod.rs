@@ -4,7 +4,7 @@ mod deadlines;
 mod orphaned;
 mod outages;
 
-use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_supervision::Progress;
 
 use crate::harness::engine::{Options, Relay, STREAMS, on_relay};
@@ -32,7 +32,7 @@ pub async fn everything(relay: &Relay) -> Vec<String> {
 
 /// Deletes a stream, whole.
 pub async fn delete_stream(relay: &Relay, destination: &str) {
-    let key = relay.engine().streams.key(destination);
+    let key = relay.engine().streams.key(&Destination::named(destination));
     let _: i64 = redis::cmd("DEL").arg(key).query_async(&mut relay.raw_redis().await).await.unwrap();
 }
 
@@ -77,7 +77,7 @@ fn a_deleted_stream_is_recorded_and_created_and_what_was_in_it_is_due_again_once
         relay.reconcile().await;
         assert_eq!(relay.database.rows(INTENTS).await, ["1 submit t f", "2 loss f f"]);
         assert_eq!(relay.database.rows(LOSSES).await, ["judge:default stream 1 t"]);
-        assert_eq!(relay.engine().streams.missing("judge:default").await.unwrap(), None);
+        assert_eq!(relay.engine().streams.missing(&Destination::of_lane("default")).await.unwrap(), None);
         relay.reconcile().await;
         assert_eq!(relay.database.rows(INTENTS).await.len(), 2, "nothing is due twice");
         settles_as(relay, id, "judged 1 accepted").await;
@@ -91,9 +91,9 @@ fn a_destroyed_group_is_created_at_the_start_of_its_stream_and_every_entry_is_re
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         // Read by somebody, so that a group at the stream's end would never see it.
-        let lane = [("judge:default".to_owned(), 10)];
+        let lane = [(Destination::of_lane("default"), 10)];
         assert_eq!(relay.engine().streams.read_new("somebody", &lane).await.unwrap().len(), 1);
-        let key = relay.engine().streams.key("judge:default");
+        let key = relay.engine().streams.key(&Destination::of_lane("default"));
         let mut redis = relay.raw_redis().await;
         let _: i64 =
             redis::cmd("XGROUP").arg("DESTROY").arg(key).arg("judge-relay").query_async(&mut redis).await.unwrap();
@@ -112,13 +112,13 @@ fn a_fresh_installation_and_a_new_lane_get_their_streams_and_have_lost_nothing()
         relay.flush_redis().await;
         relay.reconcile().await;
         for stream in STREAMS {
-            assert_eq!(relay.engine().streams.missing(stream).await.unwrap(), None, "{stream}");
+            assert_eq!(relay.engine().streams.missing(&Destination::named(stream)).await.unwrap(), None, "{stream}");
         }
         let id = relay.send("// verdict: ac").await;
         settles_as(relay, id, "judged 1 accepted").await;
         relay.database.execute("insert into lanes (name, weight, position) values ('exam', 1, 9)").await;
         relay.reconcile().await;
-        assert_eq!(relay.engine().streams.missing("judge:exam").await.unwrap(), None);
+        assert_eq!(relay.engine().streams.missing(&Destination::of_lane("exam")).await.unwrap(), None);
         assert_eq!(relay.database.rows(LOSSES).await, [""; 0]);
         relay.flush_redis().await;
         relay.reconcile().await;
@@ -146,7 +146,7 @@ fn a_loss_that_is_met_again_before_its_repair_is_one_loss() {
                     .unwrap()
             );
             if is_created {
-                relay.engine().streams.create("judge:default").await.unwrap();
+                relay.engine().streams.create(&Destination::of_lane("default")).await.unwrap();
             }
             relay.reconcile().await;
             relay.publish().await;
@@ -162,7 +162,7 @@ fn a_key_of_another_kind_in_one_stream_s_place_is_an_error_and_the_others_are_re
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
         relay.flush_redis().await;
-        let key = relay.engine().streams.key("judge:contest");
+        let key = relay.engine().streams.key(&Destination::of_lane("contest"));
         let mut redis = relay.raw_redis().await;
         let _: () = redis::cmd("SET").arg(&key).arg("text").query_async(&mut redis).await.unwrap();
         let error = judge_relay::actors::recovery::reconciler::pass(relay.engine()).await.unwrap_err();
@@ -178,7 +178,7 @@ fn an_entry_that_became_a_dead_letter_is_not_taken_for_lost() {
     on_relay(Options::default(), async |relay| {
         let id = relay.submit("// verdict: ac").await;
         relay.publish().await;
-        let key = relay.engine().streams.key("judge:default");
+        let key = relay.engine().streams.key(&Destination::of_lane("default"));
         relay
             .database
             .execute(&format!(
@@ -287,7 +287,7 @@ fn after_the_clock_jumped_back_lost_entries_are_found_anyway() {
             .await;
         let after = relay.submit("// verdict: wa").await;
         relay.publish().await;
-        let key = relay.engine().streams.key("judge:default");
+        let key = relay.engine().streams.key(&Destination::of_lane("default"));
         let _: i64 =
             redis::cmd("XTRIM").arg(key).arg("MAXLEN").arg(0).query_async(&mut relay.raw_redis().await).await.unwrap();
         relay.time_passes().await;

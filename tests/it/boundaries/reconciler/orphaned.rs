@@ -2,7 +2,7 @@
 
 use judge_relay::actors::recovery::reconciler::pass;
 use judge_relay_fake_controller::Restart;
-use judge_relay_protocol::{Generation, SubmissionId};
+use judge_relay_protocol::{Destination, Generation, SubmissionId};
 use judge_relay_store::attempts::{self, AttemptRules, Begun, JudgingRequest, ToSend};
 use judge_relay_store::instances;
 use uuid::Uuid;
@@ -37,7 +37,7 @@ async fn begun_by(relay: &Relay, instance: Uuid, id: SubmissionId) -> ToSend {
         deadlines: pace.deadlines,
     };
     let consumer = instance.to_string();
-    relay.engine().streams.read_new(&consumer, &[("judge:default".to_owned(), 10)]).await.unwrap();
+    relay.engine().streams.read_new(&consumer, &[(Destination::of_lane("default"), 10)]).await.unwrap();
     match attempts::begin(&relay.database.pool, &[request], &rules).await.unwrap().remove(0) {
         Begun::Send(to_send) => to_send,
         other => panic!("not to be sent: {other:?}"),

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use judge_relay::actors::recovery::reconciler::pass;
+use judge_relay_protocol::Destination;
 
 use super::{delete_stream, everything, hold_judging, passes_again};
 use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_short};
@@ -43,7 +44,10 @@ fn with_postgresql_cut_or_silent_a_pass_changes_nothing_and_the_next_one_is_good
         pass(relay.engine()).await.unwrap_err();
         relay.postgresql.restore();
         assert_eq!(everything(relay).await, before);
-        assert!(relay.engine().streams.missing("judge:default").await.unwrap().is_some(), "first it is recorded");
+        assert!(
+            relay.engine().streams.missing(&Destination::of_lane("default")).await.unwrap().is_some(),
+            "first it is recorded"
+        );
         relay.postgresql.hang();
         // The loop around it gives up the same way, later.
         let given_up = tokio::time::timeout(Duration::from_millis(500), pass(relay.engine())).await;

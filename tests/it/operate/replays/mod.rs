@@ -5,7 +5,7 @@ mod steps;
 use std::collections::{HashMap, HashSet};
 
 use judge_relay::actors::operator::rejudge_runner::pass;
-use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_store::event_replays::{NewReplay, Preview, Replay, Selection};
 use judge_relay_store::operator::{Answered, Creation};
 use judge_relay_store::{Pool, event_replays as replays, quarantine};
@@ -54,7 +54,7 @@ struct Seen {
 }
 
 async fn seen(relay: &Relay) -> Vec<Seen> {
-    let key = relay.engine().streams.key("events");
+    let key = relay.engine().streams.key(&Destination::EVENTS);
     let mut redis = relay.raw_redis().await;
     let range: redis::streams::StreamRangeReply =
         redis::cmd("XRANGE").arg(key).arg("-").arg("+").query_async(&mut redis).await.unwrap();

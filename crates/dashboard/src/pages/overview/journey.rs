@@ -2,6 +2,7 @@
 
 use judge_relay_base::telemetry::{METRICS, by_label};
 use judge_relay_operations::status::Facts;
+use judge_relay_protocol::Destination;
 use judge_relay_store::statistics::{self, Statistics};
 use maud::{Markup, html};
 
@@ -30,7 +31,7 @@ impl Gauges {
     fn read() -> Gauges {
         let (rows, ages) = (by_label(&METRICS.outbox_pending), by_label(&METRICS.outbox_oldest_seconds));
         let (lengths, stream_ages) = (by_label(&METRICS.stream_length), by_label(&METRICS.stream_oldest_seconds));
-        let is_lane = |name: &str| name.starts_with("judge:");
+        let is_lane = |name: &str| Destination::named(name).is_lane();
         Gauges {
             outbox: depth(&rows, &ages, is_lane),
             streams: depth(&lengths, &stream_ages, is_lane),
