@@ -1,6 +1,6 @@
 //! The model of the judge: whether it is available, whose fault a failure is, how many jobs it gets, which jobs it has lost.
 //!
-//! All replicas share one [`Model`] in PostgreSQL. Every time in here is the database's. `docs/controller.md` describes the rules.
+//! All replicas share one [`Model`] in PostgreSQL. Every time in here is the database's.
 
 pub mod answer;
 pub mod failures;
