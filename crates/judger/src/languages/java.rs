@@ -22,6 +22,8 @@ struct Class<'a> {
     name: &'a str,
     is_public: bool,
     has_main: bool,
+    /// A `main` that every version of Java starts. Java 25 also starts one without `static` or without parameter.
+    has_classic_main: bool,
 }
 
 impl<'a> Outline<'a> {
@@ -31,20 +33,24 @@ impl<'a> Outline<'a> {
         let mut outline = Outline { package: package(&tokens), classes: Vec::new() };
         let mut depth = 0_usize;
         let mut is_public = false;
+        let mut is_static = false;
         for index in 0..tokens.len() {
+            is_static &= !matches!(tokens[index], ";" | "{");
             match (depth, &tokens[index..]) {
                 (_, ["{" | "(", ..]) => depth += 1,
                 (_, ["}" | ")", ..]) => depth = depth.saturating_sub(1),
                 (0, ["public", ..]) => is_public = true,
+                (1, ["static", ..]) => is_static = true,
                 // A compact source is one class, which has the name of its file.
                 (0, ["void", "main", "(", ..]) => return Outline::default(),
                 (0, ["class" | "interface" | "enum" | "record", name, ..]) if is_name(name) => {
-                    outline.classes.push(Class { name, is_public, has_main: false });
+                    outline.classes.push(Class { name, is_public, has_main: false, has_classic_main: false });
                     is_public = false;
                 }
-                (1, ["void", "main", "(", ..]) => {
+                (1, ["void", "main", "(", rest @ ..]) => {
                     if let Some(class) = outline.classes.last_mut() {
                         class.has_main = true;
+                        class.has_classic_main |= is_static && takes_strings(rest);
                     }
                 }
                 _ => {}
@@ -57,10 +63,11 @@ impl<'a> Outline<'a> {
         self.classes.iter().any(|class| class.name == name)
     }
 
-    /// The class with a method `main`. Among several, `usual` comes first, and then the public one.
+    /// The class with a method `main`. Among several, a classic `main` comes first, then `usual`, then the public one.
     pub fn main_class(&self, usual: &'a str) -> &'a str {
         let candidates = self.classes.iter().filter(|class| class.has_main);
-        candidates.min_by_key(|class| (class.name != usual, !class.is_public)).map_or(usual, |class| class.name)
+        let best = candidates.min_by_key(|class| (!class.has_classic_main, class.name != usual, !class.is_public));
+        best.map_or(usual, |class| class.name)
     }
 
     pub fn public_class(&self) -> Option<&'a str> {
@@ -75,6 +82,14 @@ impl<'a> Outline<'a> {
         let file = self.public_class().unwrap_or(main_class);
         Names { main, file: file.to_owned() }
     }
+}
+
+/// Whether the parameters at the start of these tokens are one array of strings.
+fn takes_strings(tokens: &[&str]) -> bool {
+    let parameters = tokens.split(|token| matches!(*token, "(" | ")")).next().unwrap_or_default();
+    let has = |token| parameters.contains(&token);
+    // An annotation's parentheses may have cut the list short.
+    has("@") || (has("String") && (has("[") || has(".")) && !has(","))
 }
 
 fn package(tokens: &[&str]) -> Option<String> {
