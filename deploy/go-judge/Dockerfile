@@ -1,4 +1,4 @@
-# A sandbox for the judger: go-judge's published image, which is a bare Debian, with the compilers of the built-in languages.
+# A sandbox for the judger: go-judge's published image, which is a bare Debian, with compilers.
 # Keep the built image: a later build may get other versions of the compilers.
 
 FROM criyle/go-judge:v1.12.2
@@ -8,6 +8,11 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/*
 # Without this, Go compiles its standard library again for each submission.
 RUN GODEBUG=installgoroot=all CGO_ENABLED=0 go install std && go clean -cache
+
+# Any of: csharp kotlin pascal php ruby
+ARG LANGUAGES=""
+COPY --chmod=755 add-languages /opt/add-languages
+RUN /opt/add-languages "$LANGUAGES" && rm -rf /var/lib/apt/lists/*
 
 COPY mount.yaml /opt/mount.yaml
 # Java needs the configuration of the version that was installed.

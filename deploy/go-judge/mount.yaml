@@ -10,10 +10,22 @@ mount:
   - { type: bind, readonly: true, source: /etc/java-17-openjdk, target: /etc/java-17-openjdk }
   - { type: bind, readonly: true, source: /etc/java-21-openjdk, target: /etc/java-21-openjdk }
   - { type: bind, readonly: true, source: /etc/java-25-openjdk, target: /etc/java-25-openjdk }
-  # For images that add Pascal, C# or Haskell.
+  # For images that add Pascal, C#, Ruby or Haskell.
   - { type: bind, readonly: true, source: /etc/fpc.cfg, target: /etc/fpc.cfg }
   - { type: bind, readonly: true, source: /etc/mono, target: /etc/mono }
+  - { type: bind, readonly: true, source: /var/lib/gems, target: /var/lib/gems }
   - { type: bind, readonly: true, source: /var/lib/ghc, target: /var/lib/ghc }
+  # PHP's other folders are for web servers, and may hold a site's passwords.
+  - { type: bind, readonly: true, source: /etc/php/8.1/cli, target: /etc/php/8.1/cli }
+  - { type: bind, readonly: true, source: /etc/php/8.1/mods-available, target: /etc/php/8.1/mods-available }
+  - { type: bind, readonly: true, source: /etc/php/8.2/cli, target: /etc/php/8.2/cli }
+  - { type: bind, readonly: true, source: /etc/php/8.2/mods-available, target: /etc/php/8.2/mods-available }
+  - { type: bind, readonly: true, source: /etc/php/8.3/cli, target: /etc/php/8.3/cli }
+  - { type: bind, readonly: true, source: /etc/php/8.3/mods-available, target: /etc/php/8.3/mods-available }
+  - { type: bind, readonly: true, source: /etc/php/8.4/cli, target: /etc/php/8.4/cli }
+  - { type: bind, readonly: true, source: /etc/php/8.4/mods-available, target: /etc/php/8.4/mods-available }
+  - { type: bind, readonly: true, source: /etc/php/8.5/cli, target: /etc/php/8.5/cli }
+  - { type: bind, readonly: true, source: /etc/php/8.5/mods-available, target: /etc/php/8.5/mods-available }
   - { type: bind, source: /dev/full, target: /dev/full }
   - { type: bind, source: /dev/null, target: /dev/null }
   - { type: bind, source: /dev/random, target: /dev/random }

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use judge_relay_operations::languages::{LanguageNames, decode_source};
+use judge_relay_operations::languages::{Extensions, LanguageNames, decode_source};
 use judge_relay_operations::runs::{self, Run, RunInput, StartRun};
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
 use serde_json::Value;
@@ -59,7 +59,7 @@ pub struct Arguments {
 
 impl Arguments {
     /// The error is a whole message.
-    fn to_command(&self) -> Result<StartRun, String> {
+    fn to_command(&self, extensions: &Extensions) -> Result<StartRun, String> {
         if !self.expected.is_empty() && self.expected.len() != self.input.len() {
             return Err("give one --expected for each --input, or none".to_owned());
         }
@@ -67,7 +67,7 @@ impl Arguments {
         if files.filter(|file| file.as_os_str() == "-").count() > 1 {
             return Err("only one file can be standard input; name the others".to_owned());
         }
-        let language = source_file::language(&self.file, self.language.as_deref())?;
+        let language = source_file::language(&self.file, self.language.as_deref(), extensions)?;
         let source = text_of(&self.file)?;
         let options = source_file::options(&self.file, &source, language, &self.option);
         let mut cases = Vec::new();
@@ -97,7 +97,7 @@ fn text_of(file: &Path) -> Result<String, String> {
 
 pub(super) fn run(arguments: &Arguments) -> ExitCode {
     arguments.operation.operate(async |session| {
-        let command = match arguments.to_command() {
+        let command = match arguments.to_command(&Extensions::read(session.pool).await?) {
             Ok(command) => command,
             Err(why) => return Ok(refused(why)),
         };

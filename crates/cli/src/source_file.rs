@@ -3,7 +3,7 @@
 use std::io::{self, Read};
 use std::path::Path;
 
-use judge_relay_protocol::problem::language_of_extension;
+use judge_relay_operations::languages::Extensions;
 use serde_json::{Map, Value};
 
 /// `-` is standard input.
@@ -23,9 +23,9 @@ pub(super) fn parse_option(text: &str) -> Result<(String, Value), &'static str> 
     Ok((name.to_owned(), typed.unwrap_or_else(|| value.into())))
 }
 
-pub(super) fn language_of(file: &Path) -> Option<&'static str> {
+pub(super) fn language_of<'a>(file: &Path, extensions: &'a Extensions) -> Option<&'a str> {
     let extension = file.extension()?.to_str()?;
-    language_of_extension(extension).or(extension.eq_ignore_ascii_case("txt").then_some("plaintext"))
+    extensions.language_of(file).or(extension.eq_ignore_ascii_case("txt").then_some("plaintext"))
 }
 
 /// The name of the file, if the source declares a class of that name.
@@ -36,9 +36,9 @@ fn java_class<'a>(file: &'a Path, source: &str) -> Option<&'a str> {
 }
 
 /// The language that was given, or that of the file's extension. The error is a whole message.
-pub(super) fn language<'a>(file: &Path, given: Option<&'a str>) -> Result<&'a str, String> {
+pub(super) fn language<'a>(file: &Path, given: Option<&'a str>, extensions: &'a Extensions) -> Result<&'a str, String> {
     let unknown = || format!("the name {} does not tell the language: pass --language", file.display());
-    given.or_else(|| language_of(file)).ok_or_else(unknown)
+    given.or_else(|| language_of(file, extensions)).ok_or_else(unknown)
 }
 
 /// The options that were given, and for Java the name of the class.

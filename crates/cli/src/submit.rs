@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use clap::error::ErrorKind;
 use judge_relay_base::visible;
-use judge_relay_operations::languages::decode_source;
+use judge_relay_operations::languages::{Extensions, decode_source};
 use judge_relay_operations::submissions::body::read_submission;
 use judge_relay_operations::submissions::current_status::current_status;
 use judge_relay_operations::submissions::submit::{self, Receipt};
@@ -85,15 +85,15 @@ impl Arguments {
     }
 
     /// The body that the API would get.
-    pub(super) fn body(&self, file: &Path, user: Option<&str>) -> Result<String, String> {
+    pub(super) fn body(&self, file: &Path, user: Option<&str>, extensions: &Extensions) -> Result<String, String> {
         let shown = file.display();
         let text = self.text(file).map_err(|error| format!("{shown} cannot be read: {error}"))?;
         if self.problem.is_none() {
-            let is_source =
-                language_of(file).is_some() && !text.trim_start_matches('\u{feff}').trim_start().starts_with('{');
+            let is_source = language_of(file, extensions).is_some()
+                && !text.trim_start_matches('\u{feff}').trim_start().starts_with('{');
             return if is_source { Err(format!("{shown} is a program: pass --problem and --user")) } else { Ok(text) };
         }
-        let language = source_file::language(file, self.language.as_deref())?;
+        let language = source_file::language(file, self.language.as_deref(), extensions)?;
         let options = source_file::options(file, &text, language, &self.option);
         let has_scope = self.contest.is_some() || self.course.is_some();
         let scope = has_scope.then(|| json!({"contest": self.contest, "course": self.course}));
@@ -124,7 +124,8 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
     if arguments.file.is_dir() {
         return super::submit_folder::submit(session, arguments).await;
     }
-    let body = match arguments.body(&arguments.file, arguments.user.as_deref()) {
+    let extensions = again(async || Extensions::read(session.pool).await).await?;
+    let body = match arguments.body(&arguments.file, arguments.user.as_deref(), &extensions) {
         Ok(body) => body,
         Err(why) => return Ok(refused(why)),
     };

@@ -1,6 +1,6 @@
 //! The checked options, with the files that they name and the judger's private folder.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use std::{fs, thread};
@@ -79,8 +79,7 @@ impl Settings {
 }
 
 fn local_sandbox(folder: &Path, options: &Options, languages: &Languages) -> anyhow::Result<LocalSandbox> {
-    let probes = languages.all().iter().filter_map(probe).collect();
-    let toolchains = Toolchains::find(languages.find("rust").is_some(), probes);
+    let toolchains = toolchains(folder, languages)?;
     let sandbox = LocalSandbox::new(folder, &options.isolation, &toolchains)
         .map_err(|cause| anyhow!("--sandbox local: {cause}. Or use a go-judge server: --sandbox http://HOST:5050"))?;
     log::info!("the local sandbox's isolation is {}; protections: {:?}", sandbox.isolation, sandbox.protections());
@@ -88,6 +87,21 @@ fn local_sandbox(folder: &Path, options: &Options, languages: &Languages) -> any
         log::warn!("local sandbox: {warning}");
     }
     Ok(sandbox)
+}
+
+fn toolchains(work_folder: &Path, languages: &Languages) -> anyhow::Result<Toolchains> {
+    let probes = languages.all().iter().filter_map(probe).collect();
+    let mut toolchains = Toolchains::find(languages.find("rust").is_some(), probes);
+    // `up` passes its data folder.
+    let data_folder = std::env::var_os("JUDGE_RELAY_DATA").filter(|folder| !folder.is_empty());
+    let data: Vec<_> = data_folder.map(PathBuf::from).into_iter().chain([work_folder.to_owned()]).collect();
+    for language in languages.all() {
+        for path in &language.paths {
+            let refusal = |rule| anyhow!("--languages: language {}: paths: {} {rule}", language.name, path.display());
+            toolchains.add(path, &data).map_err(refusal)?;
+        }
+    }
+    Ok(toolchains)
 }
 
 /// Asks for the version of a language's toolchain, or else looks for its compiler or interpreter.

@@ -11,7 +11,8 @@ use crate::{Error, options, refuse, some_of};
 
 const LANGUAGES_MAX: usize = 64;
 
-pub fn is_built_in(language: &str) -> bool {
+/// The languages of the default sandbox image. The other built-in ones are only for solutions.
+pub fn is_for_jury(language: &str) -> bool {
     drivers::work_in(language) || matches!(language, "go" | "rust")
 }
 

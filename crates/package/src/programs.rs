@@ -11,11 +11,11 @@ use serde_json::Value;
 use crate::checker_points::Signs;
 use crate::spool::Spool;
 use crate::tree::{Tree, split_extension, split_folder, unreadable};
-use crate::{Error, refuse, text};
+use crate::{Error, languages, refuse, text};
 
 pub const HEADERS: [&str; 6] = ["h", "hh", "hpp", "hxx", "h++", "inc"];
 
-/// Extensions of sources in languages that are not built in.
+/// Extensions of sources for which [`language_of`] has no language.
 const OTHER_SOURCES: [&str; 14] =
     ["cs", "d", "dpr", "hs", "jar", "kt", "ml", "pas", "php", "pl", "py2", "rb", "scala", "sh"];
 
@@ -27,14 +27,18 @@ const TESTLIB_GUARD: &str = "#define _TESTLIB_H_";
 
 pub type Options = BTreeMap<String, Value>;
 
-/// The language of a file, if the judger has it built in.
+/// The language of a file, if checkers may be written in it.
 pub fn language_of(path: &str) -> Option<&'static str> {
-    language_of_extension(split_extension(path).1)
+    language_of_extension(split_extension(path).1).filter(|language| languages::is_for_jury(language))
 }
 
 pub fn extension_of(language: &str) -> &str {
     match language {
-        "c" | "cpp" | "go" | "java" => language,
+        "c" | "cpp" | "go" | "java" | "php" => language,
+        "csharp" => "cs",
+        "kotlin" => "kt",
+        "pascal" => "pas",
+        "ruby" => "rb",
         "python" | "pypy" => "py",
         "javascript" => "js",
         "rust" => "rs",

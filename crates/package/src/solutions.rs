@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
-use judge_relay_protocol::problem::{Label, Program, SkippedSolution, Solution};
+use judge_relay_protocol::problem::{Label, Program, SkippedSolution, Solution, language_of_extension};
 
 use crate::programs::Source;
 use crate::spool::Spool;
@@ -103,7 +103,7 @@ fn program(
         return Ok(Ok(program));
     }
     let path = &source.path;
-    let language = match language.or(programs::language_of(path)) {
+    let language = match language.or(language_of_extension(split_extension(path).1)) {
         _ if tree.broken_link(path).is_some() => return Ok(Err("its link leads to no file of the problem")),
         _ if split_extension(path).1 == "py2" => return Ok(Err("it is Python 2")),
         None => return Ok(Err("its language is not supported")),

@@ -80,6 +80,9 @@ pub enum JobState {
 pub struct KnownLanguage {
     pub name: String,
     pub aliases: Vec<String>,
+    /// The file extensions that the operator has given it, in lower case and without dot.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub extensions: Vec<String>,
     /// The distinct versions of its toolchain in the sandboxes where it works now.
     pub versions: Vec<String>,
     /// It is built in, the operator has not asked for it, and no sandbox has had it since the judger started.

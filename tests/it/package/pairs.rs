@@ -28,7 +28,7 @@ fn cases_are_in_natural_order_under_short_names() {
 /// Stored definitions must open for ever.
 #[test]
 fn the_definition_keeps_its_json() {
-    let files = "@1.in\n@1.out\n@c.py\npass\n@submissions/accepted/A.java\nclass A {}\n@submissions/accepted/a.kt\n";
+    let files = "@1.in\n@1.out\n@c.py\npass\n@submissions/accepted/A.java\nclass A {}\n@submissions/accepted/a.hs\n";
     let fields = json!({
         "time_limit_ms": 500, "memory_limit_mib": 32, "time_factors": "Java=2, py3=3.5, c=1", "policy": "fuse",
         "checker": "c.py", "convention": "icpc", "arguments": " a  b",
@@ -50,7 +50,7 @@ fn the_definition_keeps_its_json() {
             "label": "accepted",
             "program": {"language": "java", "options": {"className": "A"}, "source": FileHash::of(b"class A {}\n")},
         }],
-        "skipped_solutions": [{"path": "accepted/a.kt", "reason": "its language is not supported"}],
+        "skipped_solutions": [{"path": "accepted/a.hs", "reason": "its language is not supported"}],
     });
     assert_eq!(json!(package.definition), stored);
     assert_eq!(serde_json::from_value::<Definition>(stored).unwrap(), package.definition);

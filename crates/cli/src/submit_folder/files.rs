@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fmt, fs, io};
 
-use judge_relay_protocol::problem::language_of_extension;
+use judge_relay_operations::languages::Extensions;
 
 pub(super) struct Program {
     pub user: String,
@@ -56,10 +56,11 @@ pub(super) struct Found {
 }
 
 /// If the language is given and no file has a known extension, every file counts as a program.
-pub(super) fn find(folder: &Path, is_language_given: bool) -> Found {
+pub(super) fn find(folder: &Path, is_language_given: bool, extensions: &Extensions) -> Found {
+    let is_program = |file: &PathBuf| extensions.language_of(file).is_some();
     let mut found = Found::default();
     let files = plain_files(folder, &mut found.skipped);
-    let takes_all = is_language_given && !files.iter().any(|file| is_program(file));
+    let takes_all = is_language_given && !files.iter().any(is_program);
     let mut by_user: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
     for file in files {
         match user_of(folder, &file) {
@@ -80,10 +81,6 @@ pub(super) fn find(folder: &Path, is_language_given: bool) -> Found {
         }
     }
     found
-}
-
-fn is_program(file: &Path) -> bool {
-    file.extension().and_then(|extension| language_of_extension(extension.to_str()?)).is_some()
 }
 
 fn user_of(folder: &Path, file: &Path) -> Option<String> {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use judge_relay_base::visible;
-use judge_relay_operations::languages::LanguageNames;
+use judge_relay_operations::languages::{Extensions, LanguageNames};
 use judge_relay_operations::results::{self, ResultFilter};
 use judge_relay_operations::submissions::body::read_submission;
 use judge_relay_operations::submissions::submit::{self, Receipt};
@@ -21,10 +21,12 @@ use super::operation::{CommandOutput, again, operate_again, refused};
 use super::submit::{Arguments, EXPLAIN_AFTER, POLL};
 
 pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
-    let Found { programs, mut skipped } = files::find(&arguments.file, arguments.language.is_some());
+    let extensions = again(async || Extensions::read(session.pool).await).await?;
+    let Found { programs, mut skipped } = files::find(&arguments.file, arguments.language.is_some(), &extensions);
     let submitter = Submitter {
         session,
         arguments,
+        extensions,
         lanes: lanes::names(session).await?,
         languages: LanguageNames::read(session.pool).await?,
     };
@@ -55,6 +57,7 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
 struct Submitter<'a> {
     session: Session<'a>,
     arguments: &'a Arguments,
+    extensions: Extensions,
     lanes: Vec<String>,
     languages: LanguageNames,
 }
@@ -62,7 +65,8 @@ struct Submitter<'a> {
 impl Submitter<'_> {
     /// The key follows from the content, so an unchanged program gets its earlier submission.
     async fn submit(&self, program: &Program) -> Outcome<Receipt> {
-        let body = self.arguments.body(&program.file, Some(&program.user)).map_err(OperationError::NotNow)?;
+        let body = self.arguments.body(&program.file, Some(&program.user), &self.extensions);
+        let body = body.map_err(OperationError::NotNow)?;
         let key = format!("folder-{}", Uuid::new_v5(&Uuid::nil(), body.as_bytes()));
         let new = read_submission(&body, &key, &self.lanes)?;
         if let Some(warning) = self.languages.warning(&new.request) {

@@ -28,23 +28,38 @@ const SLOWDOWN_MAX: u32 = 30;
 /// The inner error is the language's, and the outer one the sandbox's.
 type Tested<T> = Result<Result<T, String>, SandboxError>;
 
+/// What the self-test has learnt of a working language.
+pub struct PassedTest {
+    /// The version of its toolchain. May be empty.
+    pub version: String,
+    /// What the operator should change in its set-up.
+    pub warning: Option<String>,
+}
+
 impl Runner {
-    /// The self-test of a language. Returns the version of its toolchain, which may be empty.
-    pub async fn test(&self, language: &Arc<Language>) -> Tested<String> {
+    /// The self-test of a language.
+    pub async fn test(&self, language: &Arc<Language>) -> Tested<PassedTest> {
         if let Err(reason) = self.run_known_good(language, true).await? {
             return Ok(Err(reason));
         }
-        if language.version.is_empty() {
-            return Ok(Ok(String::new()));
+        let version = cut(&self.first_line(language, &language.version).await?, VERSION_BYTES).to_owned();
+        let advice = self.first_line(language, &language.setup_check).await?;
+        Ok(Ok(PassedTest { version, warning: (!advice.is_empty()).then_some(advice) }))
+    }
+
+    /// The first line that a command prints in the language's environment. Empty if the command is empty or fails.
+    async fn first_line(&self, language: &Arc<Language>, arguments: &[String]) -> Result<String, SandboxError> {
+        if arguments.is_empty() {
+            return Ok(String::new());
         }
         let recipe = known_good(language)?.recipe;
-        let command = Command { environment: &recipe.environment, ..tool(&language.version, COMPILER_LIMITS) };
+        let command = Command { environment: &recipe.environment, ..tool(arguments, COMPILER_LIMITS) };
         let printed = match self.run([command]).await {
             Ok([outcome]) if outcome.end == End::Exited(0) => outcome.messages.concat(),
             Ok(_) | Err(SandboxError::NotStarted(_)) => String::new(),
             Err(error) => return Err(error),
         };
-        Ok(Ok(cut(printed.trim().lines().next().unwrap_or_default(), VERSION_BYTES).to_owned()))
+        Ok(printed.trim().lines().next().unwrap_or_default().to_owned())
     }
 
     /// Runs the language's known good program. Unless `compiles_anew`, an earlier compilation of it will do.

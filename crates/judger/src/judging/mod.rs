@@ -28,6 +28,7 @@ use std::rc::Rc;
 use compiler::{Compilation, Compiled};
 use confirmation::{Conditions, Decision, ExtraTime, Run, decide};
 use judge_relay_protocol::job::result::{Finish, Kind};
+pub use known_good::PassedTest;
 use progress::{CaseContext, Progress};
 pub use progress::{deciding_kind, system_error};
 pub use runner::Runner;

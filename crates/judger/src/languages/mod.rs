@@ -5,6 +5,7 @@ mod java;
 mod recipe;
 mod table;
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context, bail, ensure};
@@ -31,11 +32,17 @@ pub struct Languages {
 pub struct Language {
     pub name: String,
     pub aliases: Vec<String>,
+    /// The file extensions that the operator has given it, in lower case and without dot.
+    pub extensions: Vec<String>,
+    /// Further files that the local sandbox must show.
+    pub paths: Vec<PathBuf>,
     pub can_check: bool,
     /// A program that prints `ok`.
     pub test: String,
     /// A command whose first line of output is the toolchain's version. May be empty.
     pub version: Vec<String>,
+    /// A command whose first line of output says what the operator should change, if anything. May be empty.
+    pub setup_check: Vec<String>,
     /// It is built in, and the operator has not named it.
     pub is_optional: bool,
     out_of_memory: Vec<Regex>,
@@ -51,6 +58,11 @@ impl Languages {
             let language = Language::new(&name, tables).with_context(|| format!("language {name}"))?;
             if let Some(other) = language.names().find_map(|name| languages.find(name)) {
                 bail!("the languages {} and {name} have a name or alias in common; remove it from one", other.name);
+            }
+            for other in &languages.all {
+                if let Some(shared) = other.extensions.iter().find(|one| language.extensions.contains(one)) {
+                    bail!("{} and {name} have the extension {shared} in common; remove it from one", other.name);
+                }
             }
             languages.all.push(language);
         }
@@ -103,12 +115,16 @@ impl Languages {
 impl Language {
     fn new(name: &str, tables: Tables) -> anyhow::Result<Arc<Language>> {
         let table = &tables.long_form;
+        ensure!(tables.contest.paths == table.paths, "paths apply to all problems; move them out of contest");
         let language = Arc::new(Language {
             name: name.to_owned(),
             aliases: table.aliases.clone(),
+            extensions: table.extensions.iter().map(|text| extension(text)).collect::<anyhow::Result<_>>()?,
+            paths: table.paths.clone(),
             can_check: table.can_check,
             test: table.test.clone(),
             version: table.version.clone(),
+            setup_check: table.setup_check.clone(),
             is_optional: !tables.is_in_operators_file,
             out_of_memory: patterns(&table.out_of_memory).context("out_of_memory")?,
             cannot_start: patterns(&table.cannot_start).context("cannot_start")?,
@@ -155,6 +171,13 @@ impl Language {
     pub fn cannot_start(&self, error_output: &str) -> bool {
         self.cannot_start.iter().any(|pattern| pattern.is_match(error_output))
     }
+}
+
+fn extension(text: &str) -> anyhow::Result<String> {
+    let name = text.strip_prefix('.').unwrap_or(text);
+    let is_word = !name.is_empty() && name.chars().all(|one| one.is_ascii_alphanumeric() || "+-_".contains(one));
+    ensure!(is_word, "extensions must list what follows the last dot of a file's name, such as pl, not {text:?}");
+    Ok(name.to_ascii_lowercase())
 }
 
 fn patterns(texts: &[String]) -> anyhow::Result<Vec<Regex>> {

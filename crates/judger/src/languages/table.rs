@@ -1,6 +1,7 @@
 //! The tables of the languages file: their keys, and how the operator's tables combine with the built-in ones.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use anyhow::Context;
 use serde::Deserialize;
@@ -8,7 +9,7 @@ use serde_json::{Map, Value, json};
 
 const BUILT_IN: &str = include_str!("built_in.toml");
 /// Operators have defined these before they were built in, so these give way to an operator's own definition.
-const REPLACEABLE: [&str; 3] = ["go", "javascript", "pypy"];
+const REPLACEABLE: [&str; 8] = ["csharp", "go", "javascript", "kotlin", "pascal", "php", "pypy", "ruby"];
 /// The key of the table with the changes for uploaded problems.
 const CONTEST: &str = "contest";
 const OPTION_BYTES_MAX: usize = 64;
@@ -18,6 +19,10 @@ const OPTION_BYTES_MAX: usize = 64;
 pub struct Table {
     #[serde(default)]
     pub aliases: Vec<String>,
+    #[serde(default)]
+    pub extensions: Vec<String>,
+    #[serde(default)]
+    pub paths: Vec<PathBuf>,
     pub source: String,
     #[serde(default)]
     pub compile: Vec<String>,
@@ -38,6 +43,8 @@ pub struct Table {
     pub can_check: bool,
     #[serde(default)]
     pub version: Vec<String>,
+    #[serde(default)]
+    pub setup_check: Vec<String>,
     #[serde(default)]
     pub out_of_memory: Vec<String>,
     #[serde(default)]
@@ -132,6 +139,10 @@ fn combine(built_in: Option<&Value>, changes: Option<&Value>) -> anyhow::Result<
     // Another interpreter may have another syntax.
     if changed.get("run").or(changed_contest.get("run")).is_some() {
         take(&mut base, "syntax_check");
+    }
+    // Another command may need another set-up.
+    if changed.get("compile").is_some() {
+        take(&mut base, "setup_check");
     }
     let toolchain = if base.get("compile").is_some() { "compile" } else { "run" };
     if changed.get(toolchain).is_some_and(|command| command[0] != base[toolchain][0]) {

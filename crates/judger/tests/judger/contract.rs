@@ -1,6 +1,7 @@
 //! The table of programs in `scripts/programs.toml` gets the same verdicts in every sandbox.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use judge_relay_judger::Isolation;
 use serde::Deserialize;
@@ -13,12 +14,16 @@ use crate::typed::{CPU, job, jury};
 const TABLE: &str = include_str!("../../../../scripts/programs.toml");
 const QUICK: &str = "c,python,plaintext";
 const OTHERS: &str = "cpp,go,java,javascript,pypy";
+/// Each is checked only where its command is installed.
+const ON_REQUEST: [(&str, &str); 5] =
+    [("csharp", "mcs"), ("kotlin", "kotlinc"), ("pascal", "fpc"), ("php", "php"), ("ruby", "ruby")];
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Row {
     source: String,
     verdict: Option<String>,
+    text: Option<String>,
     lines: Option<usize>,
     time_limit_ms: Option<u64>,
     files: Option<String>,
@@ -30,8 +35,9 @@ struct Row {
 
 impl Row {
     fn job(&self, language: &str) -> Value {
-        let answer = "42\n".repeat(self.lines.unwrap_or(1));
-        let mut job = job(language, &self.source, &[("14\n", &answer)]);
+        let input = format!("{}\n", self.text.as_deref().unwrap_or("14"));
+        let answer = format!("{}\n", self.text.as_deref().unwrap_or("42")).repeat(self.lines.unwrap_or(1));
+        let mut job = job(language, &self.source, &[(&input, &answer)]);
         job["program"]["limits"]["output_bytes"] = json!(8 << 20);
         if let Some(name) = &self.files {
             job["named_files"] = json!({"input": format!("{name}.in"), "output": format!("{name}.out")});
@@ -97,6 +103,11 @@ fn holds_in_each_isolation() {
     // A Rust in root's home folder can change the programs' user.
     for languages in [&format!("{QUICK},{OTHERS}"), "rust"] {
         rigs(Isolation::ANY, languages).for_each(|rig| check_local(&rig, languages));
+    }
+    for (language, command) in ON_REQUEST {
+        if ["/usr/bin", "/usr/local/bin"].iter().any(|folder| Path::new(folder).join(command).exists()) {
+            rigs(Isolation::DEFAULT, language).for_each(|rig| check_local(&rig, language));
+        }
     }
 }
 

@@ -18,6 +18,7 @@ mod protocol;
 mod sandboxes;
 mod scheduling;
 mod testlib;
+mod toolchains;
 mod typed;
 mod verdicts;
 mod web;

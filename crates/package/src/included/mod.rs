@@ -22,7 +22,7 @@ pub type ByLanguage = BTreeMap<String, Included<String>>;
 
 /// Whether a path is in a folder such as `include/cpp/`. Beside pairs, other folders may hold a checker's headers.
 pub fn is_for_built_in_language(path: &str) -> bool {
-    language_and_name(path).is_some_and(|(language, _)| language == DEFAULT || languages::is_built_in(&language))
+    language_and_name(path).is_some_and(|(language, _)| language == DEFAULT || languages::is_for_jury(&language))
 }
 
 fn language_and_name(path: &str) -> Option<(String, &str)> {

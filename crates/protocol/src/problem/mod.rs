@@ -150,6 +150,11 @@ pub fn language_of_extension(extension: &str) -> Option<&'static str> {
         "rs" => Some("rust"),
         "js" => Some("javascript"),
         "go" => Some("go"),
+        "cs" => Some("csharp"),
+        "kt" => Some("kotlin"),
+        "pas" => Some("pascal"),
+        "php" => Some("php"),
+        "rb" => Some("ruby"),
         _ => None,
     }
 }

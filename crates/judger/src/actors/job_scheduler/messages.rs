@@ -12,7 +12,7 @@ use super::sandbox_state::SandboxState;
 use super::{JobScheduler, OpenJob, UNRESOLVED};
 use crate::actors::sandbox_monitor::Sandboxes;
 use crate::job::AdmittedJob;
-use crate::judging::Runner;
+use crate::judging::{PassedTest, Runner};
 use crate::languages::Language;
 use crate::metrics::Counter;
 use crate::sandbox::SandboxError;
@@ -140,8 +140,8 @@ impl Handler<Checked> for JobScheduler {
 pub struct Tested {
     pub sandbox: String,
     pub language: Arc<Language>,
-    /// The toolchain's version, or why it fails.
-    pub result: Result<String, String>,
+    /// The error says why the language fails.
+    pub result: Result<PassedTest, String>,
     /// About the set-up of the sandbox.
     pub warnings: Vec<String>,
 }

@@ -9,7 +9,7 @@ use log::Level;
 use tokio::time::Instant;
 
 use crate::job::AdmittedJob;
-use crate::judging::Runner;
+use crate::judging::{PassedTest, Runner};
 use crate::languages::Language;
 
 /// A failed self-test is repeated this often, so that a compiler that was installed later gets used.
@@ -32,7 +32,7 @@ pub struct SandboxState {
 }
 
 enum SelfTest {
-    Passed { version: String },
+    Passed(PassedTest),
     Failed { reason: String, due: Instant },
 }
 
@@ -58,7 +58,7 @@ impl SandboxState {
         // The cached files may be gone, or be what fills its store.
         self.runner.forget_files();
         self.tests.retain(|_, test| match test {
-            SelfTest::Passed { .. } => false,
+            SelfTest::Passed(_) => false,
             SelfTest::Failed { due, .. } => {
                 *due = Instant::now();
                 true
@@ -66,15 +66,15 @@ impl SandboxState {
         });
     }
 
-    /// Takes the result of a self-test: the toolchain's version, or why it failed.
-    pub fn record(&mut self, language: &Language, result: Result<String, String>) {
+    /// Takes the result of a self-test. The error says why it failed.
+    pub fn record(&mut self, language: &Language, result: Result<PassedTest, String>) {
         if self.fault.take().is_some() {
             log::info!("sandbox {} works", self.name);
         }
         match result {
-            Ok(version) => {
+            Ok(passed) => {
                 self.have_worked.insert(language.name.clone());
-                self.tests.insert(language.name.clone(), SelfTest::Passed { version });
+                self.tests.insert(language.name.clone(), SelfTest::Passed(passed));
             }
             Err(reason) => {
                 let is_unused = language.is_optional && !self.has_worked(&language.name);
@@ -110,7 +110,7 @@ impl SandboxState {
     /// `None` unless the language works here now.
     pub fn version(&self, language: &str) -> Option<&String> {
         match self.tests.get(language)? {
-            SelfTest::Passed { version } => Some(version),
+            SelfTest::Passed(passed) => Some(&passed.version),
             SelfTest::Failed { .. } => None,
         }
     }
@@ -142,7 +142,7 @@ impl SandboxState {
 
     fn failure(&self, language: &str) -> Option<&String> {
         match self.tests.get(language)? {
-            SelfTest::Passed { .. } => None,
+            SelfTest::Passed(_) => None,
             SelfTest::Failed { reason, .. } => Some(reason),
         }
     }
@@ -157,10 +157,16 @@ impl SandboxState {
             warnings: [self.runner.sandbox.warnings(), self.warnings.clone()].concat(),
             ..SandboxStatus::default()
         };
-        for language in self.tests.keys().cloned() {
-            match self.failure(&language).cloned() {
-                Some(reason) => status.failed_languages.push(FailedLanguage { language, reason }),
-                None => status.languages.push(language),
+        for (language, test) in &self.tests {
+            let language = language.clone();
+            match test {
+                SelfTest::Failed { reason, .. } => {
+                    status.failed_languages.push(FailedLanguage { language, reason: reason.clone() });
+                }
+                SelfTest::Passed(passed) => {
+                    status.languages.push(language);
+                    status.warnings.extend(passed.warning.clone());
+                }
             }
         }
         status

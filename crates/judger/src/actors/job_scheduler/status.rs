@@ -59,6 +59,7 @@ impl JobScheduler {
         KnownLanguage {
             name: language.name.clone(),
             aliases: language.aliases.clone(),
+            extensions: language.extensions.clone(),
             versions: versions.into_iter().filter(|version| !version.is_empty()).cloned().collect(),
             is_unused: language.is_optional && !self.sandboxes.values().any(|state| state.has_worked(&language.name)),
         }

@@ -2,6 +2,7 @@
 //!
 //! All folders that a program can write to are in memory, and end with its sandbox.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::io::Write;
 use std::path::Path;
@@ -17,9 +18,8 @@ use crate::sandbox::PATH;
 /// Where a Rust toolchain from a home folder appears.
 const RUST: &str = "/opt/rust";
 const WATCHER: &str = "/watcher";
-/// Without `--dir`, bubblewrap makes the parent of a mount for its own user only.
 const OPTIONS: &str = "--unshare-ipc --unshare-pid --unshare-net --unshare-uts --unshare-cgroup-try --die-with-parent \
-    --new-session --as-pid-1 --cap-drop ALL --clearenv --dev /dev --proc /proc --dir /etc --dir /opt";
+    --new-session --as-pid-1 --cap-drop ALL --clearenv --dev /dev --proc /proc";
 /// Root mounts what only root can reach, and then the watcher changes its user. A user namespace would have one user.
 const FOR_OWN_USER: &str = "--cap-add CAP_SETUID --cap-add CAP_SETGID --cap-add CAP_KILL --cap-add CAP_CHOWN";
 /// Root owns the kernel's settings in /proc, even without capabilities.
@@ -30,6 +30,8 @@ const FOR_EVERYBODY: [&str; 2] = ["--perms", "0777"];
 pub struct Bubblewrap {
     /// The arguments that all commands share.
     shared: Vec<OsString>,
+    /// The mounts of the toolchains. They come last, because a toolchain may lie below `/tmp`.
+    mounts: Vec<OsString>,
     has_sizes: bool,
     filter: Option<Vec<u8>>,
 }
@@ -45,21 +47,12 @@ impl Bubblewrap {
         };
         let words = OPTIONS.split_whitespace().chain(for_user.split_whitespace());
         let mut shared: Vec<OsString> = words.map(OsString::from).collect();
-        let mut add = |option: &str, from: &Path, to: &Path| shared.extend([option.into(), from.into(), to.into()]);
-        add("--ro-bind", watcher, Path::new(WATCHER));
-        for path in &toolchains.system {
-            match fs::read_link(path) {
-                Ok(target) if path.parent() == Some(Path::new("/")) => add("--symlink", &target, path),
-                _ => add("--ro-bind-try", path, path),
-            }
-        }
-        if let Some(toolchain) = &toolchains.rust {
-            add("--ro-bind", toolchain, Path::new(RUST));
-        }
+        shared.extend(["--ro-bind".into(), watcher.into(), WATCHER.into()]);
         shared.extend(["--setenv".into(), "PATH".into(), format!("{RUST}/bin:{PATH}").into()]);
         let has_filter = protections.contains(&Protection::SystemCallFilter);
         let filter = has_filter.then(system_calls::for_bubblewrap).transpose()?;
-        Ok(Bubblewrap { shared, has_sizes: protections.contains(&Protection::FileLimit), filter })
+        let has_sizes = protections.contains(&Protection::FileLimit);
+        Ok(Bubblewrap { shared, mounts: mounts(toolchains), has_sizes, filter })
     }
 
     fn add_tmpfs(&self, bubblewrap: &mut Command, path: &Path, bytes: u64) {
@@ -94,12 +87,36 @@ impl Bubblewrap {
     }
 }
 
+fn mounts(toolchains: &Toolchains) -> Vec<OsString> {
+    let root = Path::new("/");
+    let rust = Path::new(RUST);
+    let mut arguments: Vec<OsString> = Vec::new();
+    // Without `--dir`, bubblewrap makes the parent of a mount for its own user only.
+    let targets = toolchains.paths().map(|path| path.as_path()).chain([rust]);
+    let parents: BTreeSet<&Path> = targets.flat_map(|path| path.ancestors().skip(1)).collect();
+    for parent in parents.into_iter().filter(|parent| *parent != root) {
+        arguments.extend(["--dir".into(), parent.into()]);
+    }
+    let mut add = |option: &str, from: &Path, to: &Path| arguments.extend([option.into(), from.into(), to.into()]);
+    for path in toolchains.paths() {
+        match fs::read_link(path) {
+            Ok(target) if path.parent() == Some(root) => add("--symlink", &target, path),
+            _ => add("--ro-bind-try", path, path),
+        }
+    }
+    if let Some(toolchain) = &toolchains.rust {
+        add("--ro-bind", toolchain, rust);
+    }
+    arguments
+}
+
 impl Launcher for Bubblewrap {
     /// bubblewrap ends with the thread that starts it, so this must not run on a thread of the blocking pool.
     fn launch(&self, mut launch: Launch<'_>) -> io::Result<Child> {
         let mut bubblewrap = Command::new("bwrap");
         bubblewrap.args(&self.shared);
         self.add_files(&mut bubblewrap, &mut launch)?;
+        bubblewrap.args(&self.mounts);
         for (name, value) in launch.environment() {
             bubblewrap.args(["--setenv", name, value]);
         }

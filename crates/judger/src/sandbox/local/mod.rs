@@ -3,6 +3,7 @@
 
 mod bubblewrap;
 mod cgroup;
+mod further_paths;
 mod isolation;
 mod launch;
 mod protections;

@@ -54,7 +54,7 @@ impl Restriction {
     pub fn landlock(watcher: &Path, toolchains: &Toolchains) -> anyhow::Result<Restriction> {
         // Landlock hides the memory, environment and files of other processes in /proc.
         let mut readable = vec![watcher.to_owned(), PathBuf::from("/proc")];
-        readable.extend(toolchains.system.iter().chain(&toolchains.rust).cloned());
+        readable.extend(toolchains.paths().chain(&toolchains.rust).cloned());
         readable.extend(OPENSSL_SETTINGS.map(PathBuf::from));
         // Python would complain of a refused sitecustomize.py in each program's error output.
         readable.extend(in_etc("python").chain(in_etc("pypy")));

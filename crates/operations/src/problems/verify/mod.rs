@@ -23,7 +23,7 @@ use super::upload::add_version;
 use crate::{OperationError, Outcome, Session, lanes};
 
 /// Built-in languages that a judge need not have. Without them, their solutions are skipped.
-const OPTIONAL_LANGUAGES: [&str; 3] = ["go", "javascript", "pypy"];
+const OPTIONAL_LANGUAGES: [&str; 8] = ["csharp", "go", "javascript", "kotlin", "pascal", "php", "pypy", "ruby"];
 
 #[derive(Clone, Copy, Debug)]
 pub struct VerifyOptions<'a> {

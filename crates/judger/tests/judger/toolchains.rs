@@ -1,0 +1,68 @@
+//! A language's further paths and extensions, and the check of its set-up.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::path::Path;
+use std::process::Command;
+
+use judge_relay_judger::{Isolation, check_local_sandbox};
+
+use crate::harness::{Rig, TOKEN};
+use crate::typed::three;
+
+const RECIPE: &str = include_str!("../../../../docs/examples/numpy.toml");
+const MANUAL: &str = include_str!("../../../../docs/languages.md");
+
+fn start(folder: &Path, changes: &str, flags: &[&str]) -> Result<Rig, String> {
+    let file = folder.join("languages.toml");
+    fs::write(&file, changes).unwrap();
+    let own = ["--sandbox", "local", "--only-languages", "plaintext,python", "--languages", file.to_str().unwrap()];
+    Rig::start(&[&own, flags].concat(), TOKEN).map(Rig::ready)
+}
+
+#[test]
+fn a_virtual_environment_is_readable() {
+    assert!(MANUAL.contains(RECIPE));
+    let folder = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir().unwrap();
+    let install = "umask 022; /usr/bin/python3 -m venv --without-pip real; ln -s real linked
+        cd real/lib/*/site-packages; echo 'THREE = 3' >library.py; chmod 666 library.py";
+    assert!(Command::new("sh").args(["-ec", install]).current_dir(&folder).status().unwrap().success());
+    let changes = RECIPE.replace("/opt/numpy", folder.path().join("linked").to_str().unwrap());
+    for isolation in Isolation::ANY.iter().filter(|isolation| check_local_sandbox(&[**isolation]).is_ok()) {
+        let rig = start(folder.path(), &changes, &["--isolation", &isolation.to_string()]).unwrap();
+        rig.expect(&three("import library; print(library.THREE)"), "Accepted");
+        if *isolation != Isolation::None {
+            rig.expect(&three("import library; open(library.__file__, 'a')"), "RuntimeError");
+            rig.expect(&three(&format!("open('{}/languages.toml')", folder.path().display())), "RuntimeError");
+        }
+    }
+}
+
+#[test]
+fn bad_paths_and_extensions_are_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let work = folder.path().join("work");
+    fs::create_dir(&work).unwrap();
+    symlink(&work, folder.path().join("link")).unwrap();
+    for (line, rule) in [
+        ("paths = ['HERE']", "would show programs the data"),
+        ("paths = ['HERE/link']", "would show programs the data"),
+        ("paths = ['HERE/missing']", "cannot be read"),
+        ("paths = ['venv']", "must begin with /"),
+        ("contest.paths = ['HERE']", "move them out of contest"),
+        ("extensions = ['tar.gz']", "extensions must"),
+        ("extensions = ['x']\n[c]\nextensions = ['.X']", "the extension x in common"),
+    ] {
+        let changes = format!("[python]\n{}", line.replace("HERE", folder.path().to_str().unwrap()));
+        let error = start(folder.path(), &changes, &["--work-dir", work.to_str().unwrap()]).err().unwrap();
+        assert!(error.contains(rule) && error.contains("python"), "{line}: {error}");
+    }
+}
+
+#[test]
+fn the_status_shows_advice_on_the_setup() {
+    let folder = tempfile::tempdir().unwrap();
+    let changes = "plaintext.setup_check = ['echo', 'prepare it']\npython.setup_check = ['true']";
+    let warnings = start(folder.path(), changes, &[]).unwrap().status().sandboxes.remove(0).warnings;
+    assert!(warnings.contains(&"prepare it".to_owned()) && !warnings.contains(&String::new()), "{warnings:?}");
+}
