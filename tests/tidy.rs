@@ -38,7 +38,7 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
     // The oracle must not use the store that it judges.
     (
         "tokio_postgres::",
-        &["crates/store/src/connect/", "crates/lab/src/stores/", "crates/lab/src/drill/oracle/"],
+        &["crates/store/src/connect/", "crates/lab/src/drill/oracle/"],
         "connections are made in one place",
     ),
     // A module of the private stores is called redis, too. The oracle must not use the streams that it judges, and
@@ -47,7 +47,7 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         "redis::",
         &[
             "crates/stream/src/",
-            "crates/lab/src/stores/",
+            "crates/stack/src/stores/",
             "crates/lab/src/drill/oracle/",
             "crates/lab/src/drill/cutover/bull.rs",
         ],

@@ -7,7 +7,7 @@ use clap::Args;
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{asked_to_stop, err, out};
-use judge_relay_lab::stack::{PrivateStack, Storage, Variables, export_path};
+use judge_relay_stack::{PrivateStack, Storage, Variables, export_path};
 use serde::Serialize;
 
 use crate::demo::{self, DemoSettings, real_programs};
@@ -19,7 +19,7 @@ const INTERRUPTED: u8 = 130;
 #[derive(Args)]
 pub(super) struct DemoOptions {
     /// Compile and run real programs: `local` in a sandbox on this machine, or in the go-judge at this URL. Without it, judging is imitated.
-    #[arg(long, value_name = "local|URL", value_parser = sandbox, conflicts_with_all = ["count", "concurrency", "seed", "hopeless"])]
+    #[arg(long, value_name = "local|URL", value_parser = super::up::sandboxes, conflicts_with_all = ["count", "concurrency", "seed", "hopeless"])]
     judge: Option<String>,
     /// How many submissions.
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u32).range(1..=100_000))]
@@ -54,7 +54,8 @@ The fake judge runs no program. A comment in the source chooses the verdict, for
 
 With --judge, `judge-relay judger` takes the fake judge's place. The demo submits a real program for each verdict and \
 checks what it gets. The judger reads its JUDGER_… variables, such as JUDGER_SANDBOX_TOKEN and JUDGER_TESTLIB, and may download \
-from loopback. The local sandbox is not meant for hostile programs. Where neither bubblewrap nor Landlock works, \
+from loopback. The local sandbox is enough for users whom you know, if the status shows no warning; for the open \
+internet, use go-judge on hosts of its own. Where neither bubblewrap nor Landlock works, \
 programs run with resource limits only, and the demo says so. It listens only on loopback, with a random token.
 
 PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server. `--judge local` also needs \
@@ -131,11 +132,6 @@ fn show(report: &impl Serialize, table: &str, ok: bool, as_json: bool) -> ExitCo
         Err(error) => return fail(&error.to_string()),
     }
     if ok { ExitCode::SUCCESS } else { ExitCode::FAILURE }
-}
-
-pub(super) fn sandbox(text: &str) -> Result<String, &'static str> {
-    let is_valid = text == "local" || text.starts_with("http://");
-    is_valid.then(|| text.to_owned()).ok_or("give `local`, or the URL of a go-judge, such as http://127.0.0.1:5050")
 }
 
 /// On standard error, so that `--json` stays JSON.

@@ -2,19 +2,19 @@
 
 use clap::Command;
 
-#[cfg(feature = "lab")]
-pub(super) const FIRST_STEPS: &str = "\
-See real programs judged:  judge-relay demo --judge local --serve
+const DEMO_STEP: &str = "See real programs judged:  judge-relay demo --judge local --serve\n";
+const UP_STEPS: &str = "\
 Keep an installation:      judge-relay up --data DIR
 Work on it:                JUDGE_RELAY_DATA=DIR judge-relay status";
 
 /// Each heading with its commands, the everyday ones first.
-const GROUPS: [(&str, &[&str]); 8] = [
+const GROUPS: [(&str, &[&str]); 9] = [
     ("Start", &["up", "demo"]),
     (
         "Everyday",
         &["status", "problems", "submissions", "results", "run", "rejudge", "languages", "tokens", "webhooks"],
     ),
+    ("Back up", &["backup", "restore"]),
     ("Control judging", &["cancel", "exclude", "include", "lanes", "cutover"]),
     ("Inspect", &["statistics", "audit", "instances", "outbox", "streams", "readers"]),
     ("Repair", &["dead-letters", "redrive", "quarantine", "events", "actors", "data-loss", "database", "archive"]),
@@ -22,6 +22,11 @@ const GROUPS: [(&str, &[&str]); 8] = [
     ("Test", &["drill", "bench", "fake-controller"]),
     ("Print", &["openapi", "completions"]),
 ];
+
+pub(super) fn first_steps() -> String {
+    let demo = if cfg!(feature = "lab") { DEMO_STEP } else { "" };
+    format!("{demo}{UP_STEPS}")
+}
 
 pub(super) fn grouped(program: Command) -> Command {
     let style = program.get_styles().get_header();

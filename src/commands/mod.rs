@@ -1,5 +1,6 @@
 //! The command line: the commands that run a server or a tool. The operator commands are in `judge_relay_cli`.
 
+mod backup;
 #[cfg(feature = "lab")]
 mod bench;
 mod check;
@@ -10,10 +11,10 @@ mod drill;
 mod fake_controller;
 mod health;
 mod help;
+mod installation;
 mod installation_drill;
 mod judger;
 mod serve;
-#[cfg(feature = "lab")]
 mod up;
 
 use std::process::ExitCode;
@@ -24,7 +25,7 @@ use judge_relay_cli::output::{self, fail, print};
 /// Judges the submissions of a contest or course site, and applies each verdict exactly once.
 #[derive(Parser)]
 #[command(name = "judge-relay", version)]
-#[cfg_attr(feature = "lab", command(after_help = help::FIRST_STEPS))]
+#[command(after_help = help::first_steps())]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -33,9 +34,14 @@ struct Cli {
 #[derive(Subcommand)]
 enum Command {
     /// Run a lasting installation on this machine: PostgreSQL, Redis, the service and the judger.
-    #[cfg(feature = "lab")]
     #[command(after_help = up::HELP)]
     Up(up::UpOptions),
+    /// Write the database, the settings and your own files of an installation of `up` into one file.
+    #[command(after_help = backup::BACKUP_HELP)]
+    Backup(backup::BackupOptions),
+    /// Make a new folder for `up` from a backup.
+    #[command(after_help = backup::RESTORE_HELP)]
+    Restore(backup::RestoreOptions),
     /// Run the service. Configured by environment variables only; see `serve --help` for all of them.
     #[command(after_long_help = serve::variables_help())]
     Serve,
@@ -91,18 +97,18 @@ pub fn definition() -> clap::Command {
 
 /// Runs the command that the command line names.
 pub fn run() -> ExitCode {
-    #[cfg(feature = "lab")]
-    if let Err(error) = up::apply_data_variable() {
+    if let Err(error) = installation::apply_variables() {
         return fail(&format!("{error:#}"));
     }
     let cli = Cli::from_arg_matches(&definition().get_matches()).unwrap_or_else(|error| error.exit());
     let code = match cli.command {
-        #[cfg(feature = "lab")]
         Command::Up(options) => up::up(options),
+        Command::Backup(options) => backup::backup(&options),
+        Command::Restore(options) => backup::restore(&options),
         Command::Serve => serve::serve(),
         Command::Check(options) => check::check(&options),
         Command::Health(options) => health::health(&options),
-        Command::Judger(options) => judger::judger(&options),
+        Command::Judger(options) => judger::judger(*options),
         Command::Operator(command) => judge_relay_cli::execute(&command),
         Command::Openapi => print(&judge_relay_api::document()),
         Command::Completions { shell } => completions(shell),

@@ -16,9 +16,9 @@ use judge_relay_fake_controller::{
     OddBody, StatusAnswer, Switches, Timing, When,
 };
 use judge_relay_lab::sql::totals::{self, RunProgress};
-use judge_relay_lab::stack::{PrivateStack, Variables};
 use judge_relay_lab::workload;
 use judge_relay_protocol::Destination;
+use judge_relay_stack::{PrivateStack, Variables};
 use judge_relay_store::pool::PoolOptions;
 use judge_relay_store::{Pool, lanes};
 use judge_relay_stream::{StreamOptions, Streams};

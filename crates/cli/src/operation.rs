@@ -128,6 +128,7 @@ impl Operation {
         if self.database_url.is_empty() {
             err!("judge-relay: set DATABASE_URL or pass --database-url postgres://user:password@host/database");
             err!("For an installation of `judge-relay up --data DIR`, set JUDGE_RELAY_DATA=DIR instead.");
+            err!("For the installation of the package, run the command with sudo.");
             return ExitCode::from(2);
         }
         logging::start("error");

@@ -27,7 +27,7 @@ use judge_relay_store::retention::Keep;
 pub use read::Environment;
 use read::Reader;
 pub use stores::{DATABASE_URL, REDIS_URL};
-pub use values::unknown_variable;
+pub use values::{closest_variable, unknown_variable};
 pub use webhooks::{WebhookConfig, webhook_addresses};
 
 /// The exit code of an invalid configuration (`EX_USAGE` of sysexits).
@@ -69,6 +69,8 @@ pub struct Config {
     pub archive_directory: Option<PathBuf>,
     /// The size of PostgreSQL's disk; 0: unknown.
     pub database_disk_bytes: i64,
+    /// A path on that disk, if this machine has it.
+    pub database_disk_path: Option<PathBuf>,
     /// The event log and its readers.
     pub events: EventsConfig,
     /// HTTP worker threads.
@@ -392,6 +394,11 @@ pub const VARIABLES: &[Variable] = &[
         "size of PostgreSQL's disk, to estimate when it is full; 0: unknown",
     ),
     optional(
+        "JUDGE_RELAY_DATABASE_DISK_PATH",
+        "",
+        "a path on PostgreSQL's disk, to measure it if its size is not set; `up` sets it",
+    ),
+    optional(
         "JUDGE_RELAY_WEBHOOK_ALLOW",
         "",
         "addresses, ranges or groups that webhooks may go to, comma-separated: loopback,10.1.0.0/16",
@@ -488,6 +495,9 @@ impl Config {
                 .filter(|path| !path.is_empty())
                 .map(PathBuf::from),
             database_disk_bytes: reader.number("JUDGE_RELAY_DATABASE_DISK_BYTES", 0, i64::MAX),
+            database_disk_path: Some(reader.text("JUDGE_RELAY_DATABASE_DISK_PATH"))
+                .filter(|path| !path.is_empty())
+                .map(PathBuf::from),
             controller: match controller {
                 Some(controller) => controller,
                 None => return Err(reader.problems_or("HENG_AK and HENG_SK must be set")),

@@ -5,7 +5,7 @@ use judge_relay_protocol::connection_string;
 use judge_relay_store::connect::Connector;
 use judge_relay_stream::Streams;
 
-use super::read::Reader;
+use super::read::{Environment, Reader};
 
 /// The variables of one store.
 pub struct StoreUrl {
@@ -31,7 +31,12 @@ impl StoreUrl {
     /// Checks a URL that a command was given, and adds the CA file and the password of the environment.
     pub fn complete(&self, url: &str) -> Result<String, String> {
         let environment = |name: &str| if name == self.name { Some(url.to_owned()) } else { from_process(name) };
-        let mut reader = Reader::new(&environment);
+        self.read_from(&environment)
+    }
+
+    /// The checked and completed URL of these variables.
+    pub fn read_from(&self, environment: &dyn Environment) -> Result<String, String> {
+        let mut reader = Reader::new(environment);
         let url = self.read(&mut reader);
         let problems = reader.problems();
         if problems.is_empty() { Ok(url) } else { Err(problems.join("; ")) }

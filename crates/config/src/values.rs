@@ -1,22 +1,36 @@
 //! Variables as people really set them: with the newline of a secret file, the quotes of an env file, or a typo in the name.
 
+use strsim::normalized_damerau_levenshtein;
+
 use super::VARIABLES;
 
 const PREFIX: &str = "JUDGE_RELAY_";
 
 /// A warning if the name resembles one of our variables but is unknown.
 pub fn unknown_variable(name: &str, value: &str) -> Option<String> {
-    let own = name.strip_prefix(PREFIX)?;
     let names = || VARIABLES.iter().map(|variable| variable.name);
-    if names().chain([judge_relay_base::kill_point::VARIABLE]).any(|known| known == name)
+    if !name.starts_with(PREFIX)
+        || names().chain([judge_relay_base::kill_point::VARIABLE]).any(|known| known == name)
         || is_service_link(name, value)
     {
         return None;
     }
-    let likeness =
-        |known: &str| strsim::normalized_damerau_levenshtein(&own.to_uppercase(), known.trim_start_matches(PREFIX));
-    let closest = names().max_by(|one, other| likeness(one).total_cmp(&likeness(other)))?;
+    let closest = closest_variable(name, names());
     Some(format!("{name} is not a known variable and is ignored; the closest is {closest}"))
+}
+
+/// The known name that was probably meant. A prefix only decides a tie, because it is long and easily confused.
+pub fn closest_variable<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> &'a str {
+    let name = name.to_uppercase();
+    let likeness = |known: &str| {
+        let of_rest = normalized_damerau_levenshtein(without_prefix(&name), without_prefix(known));
+        of_rest + normalized_damerau_levenshtein(&name, known) / 1000.0
+    };
+    known.max_by(|one, other| likeness(one).total_cmp(&likeness(other))).unwrap_or_default()
+}
+
+fn without_prefix(name: &str) -> &str {
+    [PREFIX, "JUDGER_", "JUDGE_"].iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name)
 }
 
 /// Kubernetes sets these for every Service whose name begins with `judge-relay`.

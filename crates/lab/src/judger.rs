@@ -9,9 +9,8 @@ use anyhow::{bail, ensure};
 use judge_relay_fake_controller::Config as FakeConfig;
 use tempfile::TempDir;
 
-use crate::drill::load_balancer::is_ready;
 use crate::ports::free_port;
-use crate::replica::Replica;
+use crate::replica::{Replica, is_ready};
 use crate::spawning::SpawningThread;
 
 /// Long enough for the tests of all languages on a busy machine.

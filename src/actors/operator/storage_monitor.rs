@@ -1,14 +1,16 @@
 //! StorageMonitor: measures replication slots, tables and the disk.
 //!
 //! Boundary: what fills PostgreSQL's disk → metrics and status problems.
-//! Takes: PostgreSQL's statistics.
+//! Takes: PostgreSQL's statistics, and the file system's if the disk is on this machine.
 //! Leaves: gauges, and a sample per minute in `storage_samples`. After a failure the gauges are absent, not stale.
 //! If it dies here: the next pass measures again.
 //! Poison: none.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::Context;
 use judge_relay_base::telemetry::{METRICS, Metrics};
 use judge_relay_store::{Pool, StoreResult, storage};
 use judge_relay_supervision::Progress;
@@ -26,12 +28,29 @@ impl Periodic for StorageMonitor {
     const SCHEDULE: Schedule = Schedule::new(NAME, Duration::from_secs(20));
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
-        measure(&self.0.pool, self.0.config.database_disk_bytes, &METRICS).await?;
-        Ok(Progress::Idle)
+        let Engine { pool, config, .. } = &*self.0;
+        let recorded = match &config.database_disk_path {
+            Some(path) if config.database_disk_bytes == 0 => record_disk(pool, path).await,
+            _ => Ok(()),
+        };
+        measure(pool, config.database_disk_bytes, &METRICS).await?;
+        recorded.map(|()| Progress::Idle)
     }
 }
 
-/// One pass.
+/// Counts as `df` does: the blocks that are reserved for root are not part of the capacity.
+async fn record_disk(pool: &Pool, path: &Path) -> anyhow::Result<()> {
+    let disk = rustix::fs::statvfs(path).context("JUDGE_RELAY_DATABASE_DISK_PATH cannot be measured")?;
+    let used = disk.f_blocks.saturating_sub(disk.f_bfree) * disk.f_frsize;
+    let capacity = used + disk.f_bavail * disk.f_frsize;
+    // A file system without a limit reports no blocks.
+    if capacity > 0 {
+        storage::record_disk(pool, used.try_into()?, capacity.try_into()?).await?;
+    }
+    Ok(())
+}
+
+/// Samples and reads what PostgreSQL knows.
 pub async fn measure(pool: &Pool, disk_bytes: i64, metrics: &Metrics) -> StoreResult<()> {
     // The gauges matter most when the disk is too full for the sample.
     let sampled = storage::sample(pool, disk_bytes).await;

@@ -93,6 +93,13 @@ impl Installation {
         String::from_utf8_lossy(&output.stdout).trim().to_owned()
     }
 
+    /// Replaces the folder with a backup.
+    pub fn restore(&self, arguments: &str) {
+        self.shell(&format!(
+            r#"rm -r "$JUDGE_RELAY_DATA"; judge-relay restore {arguments} --data "$JUDGE_RELAY_DATA""#
+        ));
+    }
+
     /// Sends a signal to `up` alone, and waits until it and its parts have ended. Returns its exit code.
     pub fn end(&mut self, with: Signal) -> Option<i32> {
         let parts = children_of(self.id());

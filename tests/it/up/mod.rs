@@ -1,5 +1,6 @@
-//! `judge-relay up` as an operator runs it. `tests/examples.rs` runs its recipe for backup and restore.
+//! `judge-relay up` as an operator runs it.
 
+mod backups;
 mod installation;
 
 use std::fs;
@@ -156,6 +157,47 @@ fn database_url_replaces_the_private_postgresql() {
 
     let conflict = installation.shell("! DATABASE_URL=${DATABASE_URL}2 judge-relay status 2>&1");
     assert!(conflict.contains("unset one of them"), "{conflict}");
+}
+
+#[test]
+fn a_terminal_is_asked_about_a_foreign_database() {
+    let mut site = Installation::new();
+    site.start(&["--stores-only"]);
+    // The invalid isolation ends each start right after the question.
+    let up = "JUDGER_ISOLATION=chroot JUDGE_RELAY_LISTEN=127.0.0.1:0 judge-relay up --data other";
+    let goes_on = |command: &str| {
+        let output = site.shell(&format!("export DATABASE_URL; ! {command} 2>&1"));
+        assert_ne!(output.contains("was not changed"), output.contains("JUDGER_ISOLATION takes"), "{output}");
+        !output.contains("was not changed")
+    };
+    let answering = |answer: &str| format!("script --return --command '{up}' /dev/null <<<'{answer}'");
+
+    assert!(goes_on(&answering("")), "the database is empty");
+    site.shell("sql 'create table users ()'");
+    assert!(!goes_on(&answering("")));
+    assert!(goes_on(&answering("y")));
+    assert!(goes_on(up), "a script is not asked");
+    site.shell("judge-relay migrate");
+    assert!(goes_on(&answering("")), "the database has our tables");
+}
+
+#[test]
+fn a_start_checks_its_settings_and_its_disk() {
+    let mut installation = Installation::new();
+    installation.start(&["--stores-only"]);
+    installation.end(Signal::TERM);
+    installation.shell(
+        r#"cd "$JUDGE_RELAY_DATA"
+        touch languages.toml
+        printf '%s\n' JUDGE_RELAY_SLOTS=1 JUDGER_LANGUAGES=languages.toml >>settings.env"#,
+    );
+    installation.start(&[]);
+
+    let log = installation.log();
+    assert_eq!(log.matches("JUDGE_RELAY_SLOTS is not a known").count(), 1);
+    assert_eq!(log.matches("not optimised").count(), usize::from(cfg!(debug_assertions)));
+    let is_measured = "sql 'select bytes between 1 and capacity from storage_samples'";
+    eventually("the disk is measured", || installation.shell(is_measured) == "t");
 }
 
 #[test]

@@ -7,9 +7,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use tokio::io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional};
+use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
+
+use crate::replica::is_ready;
 
 const PROBE_EVERY: Duration = Duration::from_millis(100);
 const PROBE_LIMIT: Duration = Duration::from_secs(1);
@@ -65,15 +67,6 @@ async fn watch(backends: Arc<[Backend]>, number: usize) {
         backend.is_ready.store(matches!(says, Ok(Ok(true))), Ordering::Relaxed);
         tokio::time::sleep(PROBE_EVERY).await;
     }
-}
-
-/// Whether a replica or a judger answers 200 at `/readyz`.
-pub(crate) async fn is_ready(address: SocketAddr) -> io::Result<bool> {
-    let mut stream = TcpStream::connect(address).await?;
-    stream.write_all(b"GET /readyz HTTP/1.1\r\nHost: front\r\nConnection: close\r\n\r\n").await?;
-    let mut answer = Vec::new();
-    stream.read_to_end(&mut answer).await?;
-    Ok(answer.starts_with(b"HTTP/1.1 200"))
 }
 
 async fn accept(listener: TcpListener, backends: Arc<[Backend]>) {

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{anyhow, bail};
+use anyhow::{anyhow, bail, ensure};
 use judge_relay_base::environment::clean;
 use rand::distr::{Alphanumeric, SampleString};
 
-use super::DATA_VARIABLE;
+use crate::DATA_VARIABLE;
+use crate::settings::closest_name;
 
 /// The settings that have none of our prefixes.
 const UNPREFIXED: [&str; 5] = ["DATABASE_URL", "PGPASSWORD", "REDIS_URL", "BASE_URL", "RUST_LOG"];
@@ -28,7 +29,7 @@ impl Variables {
     }
 
     /// New random credentials.
-    pub(super) fn secrets() -> Variables {
+    pub(crate) fn secrets() -> Variables {
         let random = || Alphanumeric.sample_string(&mut rand::rng(), 43);
         let mut secrets = Variables::default();
         secrets.set("JUDGE_RELAY_ADMIN_TOKEN", random());
@@ -39,23 +40,24 @@ impl Variables {
     }
 
     /// Reads lines of `NAME=value`, of which the last with a name counts. An error quotes nothing: it may be a secret.
-    pub(super) fn parse(text: &str) -> anyhow::Result<Variables> {
+    pub(crate) fn parse(text: &str) -> anyhow::Result<Variables> {
         let mut variables = Variables::default();
         for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim)) {
             if line.is_empty() || line.starts_with('#') {
                 continue;
             }
-            let assignment = line.trim_start_matches("export ").split_once('=');
-            let Some((name, value)) = assignment.filter(|(name, _)| is_setting(name.trim())) else {
-                bail!("line {number} must be NAME=value, with a variable from `serve --help` or `judger --help`");
+            let rule = "must be NAME=value, with a variable from `serve --help` or `judger --help`";
+            let Some((name, value)) = line.trim_start_matches("export ").split_once('=') else {
+                bail!("line {number} {rule}");
             };
+            ensure!(is_setting(name.trim()), "line {number} {rule}; the closest is {}", closest_name(name.trim()));
             variables.set(name.trim(), clean(value).map_err(|rule| anyhow!("line {number} {rule}"))?);
         }
         Ok(variables)
     }
 
     /// The text that [`Self::parse`] reads. A list with one item per line becomes one line.
-    pub(super) fn to_lines(&self) -> String {
+    pub(crate) fn to_lines(&self) -> String {
         self.0.iter().map(|(name, value)| format!("{name}={}\n", value.replace(['\r', '\n'], ""))).collect()
     }
 

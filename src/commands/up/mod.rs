@@ -1,18 +1,18 @@
-//! `up`: options and output, and how the operator commands find it. The parts are in `judge_relay_lab::stack`.
+//! `up`: options and output. The parts are in `judge_relay_stack`.
 
-use std::env;
-use std::os::unix::process::CommandExt;
+mod foreign_database;
+
 use std::path::PathBuf;
 use std::pin::pin;
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 
-use anyhow::{Context, anyhow, ensure};
-use clap::{Args, Subcommand};
+use anyhow::{Context, anyhow};
+use clap::Args;
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
-use judge_relay_cli::{OperatorCommand, asked_to_stop, err};
+use judge_relay_cli::{asked_to_stop, err};
 use judge_relay_judger::Isolation;
-use judge_relay_lab::stack::{DATA_VARIABLE, DataFolder, PrivateStack, Storage, Variables, local_sandbox};
+use judge_relay_stack::{DATA_VARIABLE, DataFolder, PrivateStack, Storage, Variables, local_sandbox, settings};
 
 /// The end of `--help`.
 pub(super) const HELP: &str = "\
@@ -27,19 +27,22 @@ The operator commands find it through JUDGE_RELAY_DATA=DIR. `source DIR/env.sh` 
 
 Exit codes: 0 after a signal, 1 it cannot start.";
 
+const UNOPTIMISED: &str = "This build is not optimised, so it needs much more processor time. For a lasting \
+    installation, use the package, or `cargo build --release`. Both can continue with this folder.";
+
 #[derive(Args)]
 pub(super) struct UpOptions {
     /// The folder for all data and secrets. The first start makes it.
     #[arg(long, env = DATA_VARIABLE, value_name = "DIR")]
     data: PathBuf,
-    /// Where programs run: the URL of a go-judge, or `local`. Use go-judge for the open internet
-    /// [default: JUDGER_SANDBOX, or local].
-    #[arg(long, value_name = "local|URL", value_parser = super::demo::sandbox)]
+    /// Where programs run: `local` or URLs of go-judge, comma-separated; each may end in =SLOTS. For the open
+    /// internet, use only go-judge [default: JUDGER_SANDBOX, or local].
+    #[arg(long, value_name = "local|URL", value_parser = sandboxes)]
     judge: Option<String>,
     /// Let PostgreSQL also listen on this port of 127.0.0.1, for roles that you create with a password.
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1024..))]
     postgres_port: Option<u16>,
-    /// Start only PostgreSQL and Redis, to restore a backup.
+    /// Start only PostgreSQL and Redis, to work on the database alone.
     #[arg(long)]
     stores_only: bool,
 }
@@ -75,12 +78,16 @@ fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
         err!("\nOnly the stores are up, until Ctrl-C. In another terminal: {source}");
         return Ok((folder, stack));
     }
+    foreign_database::confirm(&variables)?;
     let warning = local_sandbox::choose(&mut variables, Isolation::DEFAULT)
         .map_err(|why| anyhow!("{why}\nOr use a go-judge: --judge http://HOST:5050"))?;
     let stack = PrivateStack::start(&storage, variables)?;
     let source = folder.publish(&stack)?;
     if let Some(warning) = warning {
         err!("\n{warning}");
+    }
+    if cfg!(debug_assertions) {
+        err!("\n{UNOPTIMISED}");
     }
     // This output may go to a journal, so it only says where the token is.
     err!(
@@ -95,8 +102,11 @@ fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
 /// A flag wins over the environment, and that over the folder's settings.
 fn variables(options: &UpOptions, folder: &DataFolder) -> anyhow::Result<Variables> {
     let mut variables = Variables::from_process();
-    let settings = folder.settings(&variables)?;
-    variables.add_defaults(settings);
+    let saved = folder.settings(&variables)?;
+    variables.add_defaults(saved);
+    for warning in settings::remove_unknown(&mut variables) {
+        log::warn!("{warning}");
+    }
     match &options.judge {
         Some(sandbox) => variables.set("JUDGER_SANDBOX", sandbox),
         None => variables.set_default("JUDGER_SANDBOX", "local"),
@@ -109,43 +119,8 @@ fn variables(options: &UpOptions, folder: &DataFolder) -> anyhow::Result<Variabl
     Ok(variables)
 }
 
-/// If `JUDGE_RELAY_DATA` applies to this command, executes the command again with that installation's variables, and
-/// does not return. A process cannot change its own environment without unsafe code.
-pub(super) fn apply_data_variable() -> anyhow::Result<()> {
-    let folder = PathBuf::from(env::var_os(DATA_VARIABLE).unwrap_or_default());
-    if folder.as_os_str().is_empty() || !works_on_an_installation() {
-        return Ok(());
-    }
-    let published = DataFolder::published(&folder).with_context(|| {
-        format!("{DATA_VARIABLE} must name a folder in which `judge-relay up` has started, and you must be its owner")
-    })?;
-    let mut variables = Variables::from_process();
-    for name in ["DATABASE_URL", "REDIS_URL"] {
-        ensure!(
-            variables.get(name).is_none() || variables.get(name) == published.get(name),
-            "{name} and {DATA_VARIABLE} name different installations; unset one of them"
-        );
-    }
-    if !DataFolder::is_in_use(&folder) {
-        err!(
-            "judge-relay: the installation is not running; start it with `judge-relay up --data {}`",
-            folder.display()
-        );
-    }
-    variables.add_defaults(published);
-    let mut again = Command::new(env::current_exe()?);
-    again.args(env::args_os().skip(1)).envs(variables.into_pairs()).env_remove(DATA_VARIABLE);
-    Err(again.exec()).context("this program cannot execute itself")
-}
-
-/// Decided before the command line is parsed, because parsing already needs the variables.
-fn works_on_an_installation() -> bool {
-    let arguments: Vec<_> = env::args_os().skip(1).collect();
-    let words: Vec<&str> = arguments.iter().map(|argument| argument.to_str().unwrap_or_default()).collect();
-    match words[..] {
-        _ if words.contains(&"--help") || words.contains(&"-h") => false,
-        ["check" | "health", ..] | ["drill", "installation", ..] => true,
-        [name, ..] => OperatorCommand::has_subcommand(name),
-        [] => false,
-    }
+/// Checks the value of `--judge` before anything starts. The judger checks the details.
+pub(super) fn sandboxes(list: &str) -> Result<String, &'static str> {
+    let is_valid = list.split(',').all(|entry| local_sandbox::is_local(entry) || entry.trim().starts_with("http://"));
+    is_valid.then(|| list.to_owned()).ok_or("give `local`, or the URL of a go-judge, such as http://127.0.0.1:5050")
 }

@@ -4,7 +4,7 @@ use anyhow::anyhow;
 use clap::ValueEnum;
 use judge_relay_judger::{Isolation, check_local_sandbox};
 
-use super::Variables;
+use crate::Variables;
 
 const ISOLATION: &str = "JUDGER_ISOLATION";
 const NO_ISOLATION: &str =
@@ -13,13 +13,19 @@ const NO_ISOLATION: &str =
 /// Sets `JUDGER_ISOLATION` to the first of its values, or else of `default`, that works here. Returns a warning if
 /// that is `none`. The judger logs which other protections are missing.
 pub fn choose(variables: &mut Variables, default: &[Isolation]) -> anyhow::Result<Option<String>> {
-    if variables.get("HENG_BASE_URL").is_some() || variables.get("JUDGER_SANDBOX") != Some("local") {
+    let sandboxes = variables.get("JUDGER_SANDBOX").unwrap_or_default();
+    if variables.get("HENG_BASE_URL").is_some() || !sandboxes.split(',').any(is_local) {
         return Ok(None);
     }
     let allowed = variables.get(ISOLATION).map(parse).transpose()?;
     let isolation = check_local_sandbox(allowed.as_deref().unwrap_or(default)).map_err(anyhow::Error::msg)?;
     variables.set(ISOLATION, isolation.to_string());
     Ok((isolation == Isolation::None).then(|| NO_ISOLATION.to_owned()))
+}
+
+/// Whether an entry of `JUDGER_SANDBOX` is `local`, with or without a number of slots.
+pub fn is_local(entry: &str) -> bool {
+    entry.split('=').next().map(str::trim) == Some("local")
 }
 
 fn parse(list: &str) -> anyhow::Result<Vec<Isolation>> {

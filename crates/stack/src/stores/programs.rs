@@ -42,7 +42,7 @@ impl Account {
 }
 
 /// The directory that holds both `initdb` and `postgres`: in PATH, else Debian's newest.
-pub(crate) fn postgres_directory() -> Result<PathBuf, PrivateStoreError> {
+pub fn postgres_directory() -> Result<PathBuf, PrivateStoreError> {
     postgres_directories().next().ok_or_else(|| PrivateStoreError::NotInstalled {
         program: "a PostgreSQL server (initdb, postgres)",
         package: "postgresql",
@@ -56,7 +56,7 @@ pub(super) fn postgres_directories() -> impl Iterator<Item = PathBuf> {
 }
 
 /// The path of a program that PATH must have.
-pub(crate) fn program_in_path(program: &'static str, package: &'static str) -> Result<PathBuf, PrivateStoreError> {
+pub fn program_in_path(program: &'static str, package: &'static str) -> Result<PathBuf, PrivateStoreError> {
     path_directories()
         .find(|directory| has_all(directory, &[program]))
         .map(|directory| directory.join(program))

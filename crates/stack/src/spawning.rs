@@ -9,14 +9,14 @@ type Request = (Command, mpsc::Sender<io::Result<Child>>);
 
 /// A thread that lives as long as the processes that it spawns. The kernel's "signal me when my parent dies"
 /// means the parent *thread*: spawned from a test's or a runtime's own thread, they would end with that thread.
-pub(crate) struct SpawningThread {
+pub struct SpawningThread {
     requests: Option<mpsc::Sender<Request>>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl SpawningThread {
     /// Starts the thread under this name.
-    pub(crate) fn start(name: &str) -> io::Result<Self> {
+    pub fn start(name: &str) -> io::Result<Self> {
         let (requests, received) = mpsc::channel::<Request>();
         let thread = thread::Builder::new().name(name.to_owned()).spawn(move || {
             for (mut command, answer) in received {
@@ -31,7 +31,7 @@ impl SpawningThread {
     }
 
     /// Starts a process from the thread.
-    pub(crate) fn spawn(&self, command: Command) -> io::Result<Child> {
+    pub fn spawn(&self, command: Command) -> io::Result<Child> {
         let gone = || io::Error::other("the thread that starts processes has ended");
         let (answer, answered) = mpsc::channel();
         self.requests.as_ref().ok_or_else(gone)?.send((command, answer)).map_err(|_| gone())?;

@@ -3,10 +3,6 @@
 //!
 //! A part is left out if `DATABASE_URL`, `REDIS_URL` or `HENG_BASE_URL` names another server for it.
 
-mod folder;
-pub mod local_sandbox;
-mod variables;
-
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::path::PathBuf;
 use std::pin::pin;
@@ -17,17 +13,14 @@ use std::{env, io, thread};
 use anyhow::{Context, bail};
 use tokio::time::timeout;
 
-pub use self::folder::{DataFolder, export_path};
-pub use self::variables::Variables;
-use crate::drill::load_balancer::is_ready;
+use crate::folder::{POSTGRES, REDIS};
 use crate::ports::free_port;
-use crate::replica::Replica;
+use crate::replica::{Replica, is_ready};
 use crate::spawning::SpawningThread;
 use crate::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
+use crate::{DATA_VARIABLE, DataFolder, Variables};
 
-/// Names the folder of `up`, also for the operator commands.
-pub const DATA_VARIABLE: &str = "JUDGE_RELAY_DATA";
-const LISTEN: &str = "JUDGE_RELAY_LISTEN";
+pub(crate) const LISTEN: &str = "JUDGE_RELAY_LISTEN";
 /// What the service and the judger get of this process's environment, beside their settings and PATH.
 const INHERITED: [&str; 5] = ["TMPDIR", "HOSTNAME", "SSL_CERT_FILE", "SSL_CERT_DIR", "RUSTUP_HOME"];
 /// What the judger gets beside its `JUDGER_` variables. It must not know the stores or the token.
@@ -53,7 +46,7 @@ pub enum Storage {
 impl Storage {
     fn postgres(&self) -> StoreOptions {
         let Storage::Lasting { folder, postgres_port } = self else { return Storage::temporary() };
-        let options = StoreOptions::lasting(folder.join("postgres"))
+        let options = StoreOptions::lasting(folder.join(POSTGRES))
             .setting("log_checkpoints", "off")
             // A failed statement or row may hold a password or a source.
             .setting("log_min_error_statement", "panic")
@@ -64,9 +57,15 @@ impl Storage {
         }
     }
 
+    /// For a backup or a restore, whose client programs report the errors.
+    pub(crate) fn quiet_postgres(folder: &DataFolder) -> StoreOptions {
+        let storage = Storage::Lasting { folder: folder.path().to_owned(), postgres_port: None };
+        storage.postgres().setting("log_min_messages", "fatal")
+    }
+
     fn redis(&self) -> StoreOptions {
         let Storage::Lasting { folder, .. } = self else { return Storage::temporary() };
-        StoreOptions::lasting(folder.join("redis")).setting("loglevel", "warning")
+        StoreOptions::lasting(folder.join(REDIS)).setting("loglevel", "warning")
     }
 
     /// Over TCP, because the manual's examples use redis-cli, which takes no URL of a Unix socket.
@@ -94,7 +93,11 @@ impl PrivateStack {
         if stack.variables.get("HENG_BASE_URL").is_none() {
             let address = choose_address(&mut stack.variables, "JUDGER_LISTEN")?;
             stack.variables.set("HENG_BASE_URL", format!("http://{address}/c/v1"));
-            let variables = stack.variables.only(|name| name.starts_with("JUDGER_") || FOR_JUDGER.contains(&name));
+            let mut variables = stack.variables.only(|name| name.starts_with("JUDGER_") || FOR_JUDGER.contains(&name));
+            if let Storage::Lasting { folder, .. } = storage {
+                // The judger must not show this folder to programs.
+                variables.set(DATA_VARIABLE, folder.to_string_lossy());
+            }
             let judger = stack.judger.insert(spawn("the judger", "judger", variables)?);
             // Any answer will do: the service must take submissions while a sandbox is down.
             wait_for(judger, address, |readiness| readiness.is_ok())?;
@@ -115,6 +118,9 @@ impl PrivateStack {
         if stack.variables.get("DATABASE_URL").is_none() {
             let postgres = stack.postgres.insert(PrivatePostgres::start(&storage.postgres())?);
             stack.variables.set("DATABASE_URL", postgres.url());
+            if matches!(storage, Storage::Lasting { .. }) {
+                stack.variables.set_default("JUDGE_RELAY_DATABASE_DISK_PATH", postgres.directory().to_string_lossy());
+            }
         }
         if stack.variables.get("REDIS_URL").is_none() {
             let redis = stack.redis.insert(PrivateRedis::start(&storage.redis())?);
@@ -246,7 +252,7 @@ fn choose_address(variables: &mut Variables, name: &str) -> anyhow::Result<Socke
 }
 
 /// Tries to listen there, so that another program's answer is not taken for ours later.
-fn available_address(name: &str, listen: &str) -> anyhow::Result<SocketAddr> {
+pub(crate) fn available_address(name: &str, listen: &str) -> anyhow::Result<SocketAddr> {
     match TcpListener::bind(listen) {
         Ok(listener) => Ok(listener.local_addr()?),
         Err(error) => bail!("cannot listen on {listen}: {error}. Set {name} to a free address, such as 127.0.0.1:8081"),

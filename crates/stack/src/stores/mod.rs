@@ -20,7 +20,8 @@ use std::time::Duration;
 
 pub use self::mariadb::PrivateMariaDb;
 pub use self::postgres::PrivatePostgres;
-pub(crate) use self::programs::{postgres_directory, program_in_path};
+pub(crate) use self::postgres_data::postgres_client;
+pub use self::programs::{postgres_directory, program_in_path};
 pub use self::redis::PrivateRedis;
 
 /// A command that ends at once when the thread that spawned it does, with an empty environment: what the owner's shell has set must not
@@ -29,7 +30,7 @@ pub use self::redis::PrivateRedis;
 /// # Errors
 ///
 /// `setpriv` is not installed.
-pub(crate) fn ends_with_owner(program: &Path) -> Result<Command, PrivateStoreError> {
+pub fn ends_with_owner(program: &Path) -> Result<Command, PrivateStoreError> {
     programs::private_command(program, None, "KILL")
 }
 
@@ -132,10 +133,8 @@ pub enum PrivateStoreError {
         "{} belongs to PostgreSQL {needed}, but the installed version is {installed}. Nothing was changed.\n\
          To continue, install PostgreSQL {needed} beside it (on Debian: apt-get install postgresql-{needed}), or put \
          its programs on the PATH.\n\
-         To move to version {installed} afterwards (docs/one-machine.md has the commands):\n  \
-         1. Start this folder with --stores-only, and back it up with pg_dumpall.\n  \
-         2. Copy its settings.env into a new folder, and start that with --stores-only.\n  \
-         3. Restore the backup there, and start the new folder as usual.",
+         To move to version {installed} afterwards, run `judge-relay backup`, and `judge-relay restore` into a new \
+         folder.",
         path.display()
     )]
     OtherVersion {

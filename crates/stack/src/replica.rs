@@ -2,6 +2,7 @@
 
 use std::fs::OpenOptions;
 use std::io;
+use std::net::SocketAddr;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::PathBuf;
 use std::process::{Child, Stdio};
@@ -10,6 +11,8 @@ use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, bail, ensure};
 use rustix::process::{Pid, Signal, kill_process};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 
 use super::spawning::SpawningThread;
 use super::stores::ends_with_owner;
@@ -21,7 +24,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(20);
 const LOG: &str = "warn,judge_relay=info";
 
 /// A replica, which ends with its handle, and with this process however that ends.
-pub(crate) struct Replica {
+pub struct Replica {
     /// For messages.
     name: String,
     /// None: this program.
@@ -37,17 +40,12 @@ pub(crate) struct Replica {
 
 impl Replica {
     /// A replica that does not run yet. Its output is appended to `log`.
-    pub(crate) fn new(
-        number: usize,
-        variables: Vec<(String, String)>,
-        spawner: Arc<SpawningThread>,
-        log: PathBuf,
-    ) -> Replica {
+    pub fn new(number: usize, variables: Vec<(String, String)>, spawner: Arc<SpawningThread>, log: PathBuf) -> Replica {
         Replica::of_command(format!("replica {}", number + 1), None, &["serve"], variables, spawner, log)
     }
 
     /// The same for another command than `serve`.
-    pub(crate) fn of_command(
+    pub fn of_command(
         name: String,
         program: Option<PathBuf>,
         arguments: &[&str],
@@ -61,18 +59,18 @@ impl Replica {
     }
 
     /// Sets a variable from its next start on, or takes it back.
-    pub(crate) fn set(&mut self, name: &str, value: Option<String>) {
+    pub fn set(&mut self, name: &str, value: Option<String>) {
         self.variables.retain(|(other, _)| other != name);
         self.variables.extend(value.map(|value| (name.to_owned(), value)));
     }
 
     /// Starts it, unless it runs.
-    pub(crate) fn start_if_dead(&mut self) -> anyhow::Result<()> {
+    pub fn start_if_dead(&mut self) -> anyhow::Result<()> {
         if self.child.is_some() { Ok(()) } else { self.start() }
     }
 
     /// Waits until it has ended with SIGKILL, which it sends to itself. False: it did not in time. Errors: it ended in another way.
-    pub(crate) async fn until_killed(&mut self, limit: Duration) -> anyhow::Result<bool> {
+    pub async fn until_killed(&mut self, limit: Duration) -> anyhow::Result<bool> {
         let deadline = Instant::now() + limit;
         while Instant::now() < deadline {
             let Some(child) = &mut self.child else { return Ok(true) };
@@ -88,7 +86,7 @@ impl Replica {
     }
 
     /// Starts it. Errors: the system refuses, or a program is missing.
-    pub(crate) fn start(&mut self) -> anyhow::Result<()> {
+    pub fn start(&mut self) -> anyhow::Result<()> {
         let program = self.program.clone().map_or_else(std::env::current_exe, Ok);
         let program = program.context("this program's own path is unknown")?;
         let mut command = ends_with_owner(&program)?;
@@ -102,29 +100,29 @@ impl Replica {
     }
 
     /// Its process while it runs.
-    pub(crate) fn process_id(&self) -> Option<u32> {
+    pub fn process_id(&self) -> Option<u32> {
         self.child.as_ref().map(Child::id)
     }
 
     /// When it was started last; none while it does not run.
-    pub(crate) fn running_since(&self) -> Option<SystemTime> {
+    pub fn running_since(&self) -> Option<SystemTime> {
         self.child.as_ref().map(|_| self.started_at)
     }
 
     /// Describes the exit if the replica has exited unexpectedly.
-    pub(crate) fn unexpected_exit(&mut self) -> Option<String> {
+    pub fn unexpected_exit(&mut self) -> Option<String> {
         let status = self.child.as_mut()?.try_wait().ok()??;
         self.child = None;
         Some(format!("{} ended by itself: {status}", self.name))
     }
 
     /// Suspends it until [`Replica::thaw`]. Keep this below a minute, or its watchdog considers it stuck.
-    pub(crate) fn freeze(&self) -> io::Result<()> {
+    pub fn freeze(&self) -> io::Result<()> {
         self.signal(Signal::STOP)
     }
 
     /// Resumes it.
-    pub(crate) fn thaw(&self) -> io::Result<()> {
+    pub fn thaw(&self) -> io::Result<()> {
         self.signal(Signal::CONT)
     }
 
@@ -136,14 +134,14 @@ impl Replica {
     }
 
     /// Ends it with SIGKILL.
-    pub(crate) fn kill(&mut self) -> io::Result<()> {
+    pub fn kill(&mut self) -> io::Result<()> {
         let Some(mut child) = self.child.take() else { return Ok(()) };
         child.kill()?;
         child.wait().map(drop)
     }
 
     /// Ends it with SIGTERM. Errors: it did not end in time, or not with 0.
-    pub(crate) async fn terminate(&mut self) -> anyhow::Result<()> {
+    pub async fn terminate(&mut self) -> anyhow::Result<()> {
         let Some(child) = &mut self.child else { return Ok(()) };
         kill_process(Pid::from_child(child), Signal::TERM).map_err(io::Error::from)?;
         let deadline = Instant::now() + DRAIN_LIMIT;
@@ -164,7 +162,7 @@ impl Replica {
     }
 
     /// Sends SIGTERM, and blocks until it has ended or the time is up.
-    pub(crate) fn ask_to_end(&mut self, limit: Duration) {
+    pub fn ask_to_end(&mut self, limit: Duration) {
         let deadline = Instant::now() + limit;
         let is_asked = self.signal(Signal::TERM).is_ok();
         while is_asked && self.child.is_some() && self.unexpected_exit().is_none() && Instant::now() < deadline {
@@ -185,4 +183,13 @@ impl Drop for Replica {
             log::warn!("{} may still run: {error}", self.name);
         }
     }
+}
+
+/// Whether a replica or a judger answers 200 at `/readyz`.
+pub async fn is_ready(address: SocketAddr) -> io::Result<bool> {
+    let mut stream = TcpStream::connect(address).await?;
+    stream.write_all(b"GET /readyz HTTP/1.1\r\nHost: front\r\nConnection: close\r\n\r\n").await?;
+    let mut answer = Vec::new();
+    stream.read_to_end(&mut answer).await?;
+    Ok(answer.starts_with(b"HTTP/1.1 200"))
 }

@@ -1,5 +1,6 @@
 //! The folder of `judge-relay up`: its lock, its settings, and the files through which commands and shells find it.
 
+use std::ffi::OsStr;
 use std::fs::{self, File, Permissions, TryLockError};
 use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt};
@@ -9,17 +10,23 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
 
-use super::{DATA_VARIABLE, LISTEN, PrivateStack, Variables, available_address};
+use crate::parts::{LISTEN, available_address};
 use crate::ports::free_port;
+use crate::settings::resolve_paths;
+use crate::{DATA_VARIABLE, PrivateStack, Variables};
 
 /// The secrets and the operator's variables. Written once.
-const SETTINGS: &str = "settings.env";
+pub(crate) const SETTINGS: &str = "settings.env";
 /// The variables of the latest start, for the operator commands.
 const CURRENT: &str = "current.env";
 /// What a shell needs for the manual's examples.
 const SHELL: &str = "env.sh";
 /// A file has this name until it is complete.
 const UNFINISHED: &str = ".unfinished";
+pub(crate) const POSTGRES: &str = "postgres";
+pub(crate) const REDIS: &str = "redis";
+/// The top folder of a file system has this entry.
+const LOST_AND_FOUND: &str = "lost+found";
 
 const USUAL_ADDRESS: &str = "127.0.0.1:8080";
 /// Linux allows 107 bytes for the path of a socket.
@@ -28,6 +35,7 @@ const PATH_MAX: usize = 107 - "/postgres/.s.PGSQL.65535".len();
 const VISIBLE: [&str; 7] = ["/usr", "/etc", "/bin", "/sbin", "/lib", "/lib32", "/lib64"];
 /// A command that asks [`DataFolder::is_in_use`] holds the lock for an instant.
 const LOCK_LIMIT: Duration = Duration::from_secs(1);
+const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 /// A folder that this process alone uses, and that only its user can enter.
 pub struct DataFolder {
@@ -45,15 +53,13 @@ impl DataFolder {
         let owner = fs::metadata(&path)?.uid();
         ensure!(
             owner == rustix::process::geteuid().as_raw(),
-            "the folder belongs to the user with id {owner}; run `up` as that user"
+            "the folder belongs to the user with id {owner}; run the command as that user"
         );
         let opened = lock(&path)?;
-        let is_empty = fs::read_dir(&path)?
-            .flatten()
-            .all(|entry| entry.file_name() == UNFINISHED || entry.file_name() == "lost+found");
         ensure!(
-            is_empty || path.join(SETTINGS).exists(),
-            "the folder has files, but no {SETTINGS}; name a new or empty folder, or restore that file"
+            is_empty(&path) || path.join(SETTINGS).exists(),
+            "the folder has files, but no {SETTINGS}; name a new or empty folder, or put that file back. If \
+             `judge-relay restore` was interrupted here, delete the folder and repeat it"
         );
         opened.set_permissions(Permissions::from_mode(0o700))?;
         ensure!(
@@ -84,7 +90,9 @@ impl DataFolder {
                            # `judge-relay judger --help` as NAME=value, then restart `judge-relay up`.";
             self.write(SETTINGS, &format!("{comment}\n{}", settings.to_lines()))?;
         }
-        read(&path)
+        let mut settings = read(&path)?;
+        resolve_paths(&mut settings, &self.path);
+        Ok(settings)
     }
 
     /// Writes how to reach the stack. Returns the command that sets a shell up for it.
@@ -119,7 +127,7 @@ impl DataFolder {
     }
 
     /// After a crash or a power cut, the file is either as before or complete.
-    fn write(&self, name: &str, text: &str) -> anyhow::Result<()> {
+    pub(crate) fn write(&self, name: &str, text: &str) -> anyhow::Result<()> {
         let path = self.path.join(name);
         let replace = || -> io::Result<()> {
             let unfinished = self.path.join(UNFINISHED);
@@ -133,17 +141,29 @@ impl DataFolder {
     }
 }
 
+/// Whether a folder is missing, or has nothing to keep.
+pub(crate) fn is_empty(path: &Path) -> bool {
+    let mut entries = fs::read_dir(path).into_iter().flatten().flatten();
+    entries.all(|entry| entry.file_name() == UNFINISHED || entry.file_name() == LOST_AND_FOUND)
+}
+
+/// Whether the operator has put this entry into the folder.
+pub(crate) fn belongs_to_operator(name: &OsStr) -> bool {
+    [SETTINGS, CURRENT, SHELL, UNFINISHED, POSTGRES, REDIS, LOST_AND_FOUND].iter().all(|ours| name != *ours)
+}
+
 /// The line that puts this program on a shell's PATH.
 pub fn export_path() -> Option<String> {
     let program = std::env::current_exe().ok()?;
     Some(format!("export PATH={}:\"$PATH\"", quoted(&program.parent()?.to_string_lossy())))
 }
 
-fn quoted(text: &str) -> String {
+/// One word for a shell.
+pub fn quoted(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }
 
-fn read(path: &Path) -> anyhow::Result<Variables> {
+pub(crate) fn read(path: &Path) -> anyhow::Result<Variables> {
     let text = fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
     Variables::parse(&text).with_context(|| path.display().to_string())
 }
@@ -171,7 +191,7 @@ fn lock(path: &Path) -> anyhow::Result<File> {
     loop {
         match folder.try_lock() {
             Ok(()) => return Ok(folder),
-            Err(TryLockError::WouldBlock) if Instant::now() < deadline => thread::sleep(super::LOOK_EVERY),
+            Err(TryLockError::WouldBlock) if Instant::now() < deadline => thread::sleep(LOOK_EVERY),
             Err(TryLockError::WouldBlock) => bail!("another `judge-relay up` runs in this folder; stop it first"),
             Err(TryLockError::Error(error)) => {
                 bail!("the folder cannot be locked ({error}); choose one on a local disk")

@@ -1,6 +1,7 @@
-//! A data directory of PostgreSQL that an earlier start has left: its version, and its lock files.
+//! A data directory of PostgreSQL that stays: the programs of its version, and its lock files.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::{fs, io};
 
 use rustix::process::Pid;
@@ -8,7 +9,7 @@ use rustix::process::Pid;
 use super::directory::{StoreDirectory, or_missing};
 use super::programs::{postgres_directories, postgres_directory};
 use super::server::is_running;
-use super::{PrivateStoreError, version_of};
+use super::{PrivateStoreError, ends_with_owner, version_of};
 
 /// The directory of the installed programs that have the major version of `data`, if that exists. Changes nothing.
 pub(super) fn programs_for(data: &Path) -> Result<PathBuf, PrivateStoreError> {
@@ -25,6 +26,23 @@ pub(super) fn programs_for(data: &Path) -> Result<PathBuf, PrivateStoreError> {
         needed,
         installed: major_version(&preferred),
     })
+}
+
+/// A client program, such as `psql`, that connects as the superuser to the server that runs in a lasting directory.
+pub(crate) fn postgres_client(directory: &Path, program: &'static str) -> Result<Command, PrivateStoreError> {
+    let server = programs_for(&directory.join("data"))?.join("postgres");
+    // PATH may hold links to some of the programs only.
+    let client = server.canonicalize().unwrap_or(server).with_file_name(program);
+    if !client.exists() {
+        let searched = client.with_file_name("").display().to_string();
+        return Err(PrivateStoreError::NotInstalled { program, package: "postgresql-client", searched });
+    }
+    // The port names the socket. If no server runs, the client says so.
+    let lock_file = fs::read_to_string(directory.join("data/postmaster.pid")).unwrap_or_default();
+    let port = lock_file.lines().nth(3).unwrap_or_default();
+    let mut command = ends_with_owner(&client)?;
+    command.env("PGHOST", directory).env("PGPORT", port).env("PGUSER", "postgres");
+    Ok(command)
 }
 
 fn major_version(programs: &Path) -> String {

@@ -1,0 +1,102 @@
+//! Writes a backup.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::Path;
+
+use anyhow::{Context, ensure};
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use tar::{Builder, Header};
+
+use super::{DUMP, FILES, OTHER_SERVER, dump};
+use crate::folder::{self, POSTGRES, SETTINGS};
+use crate::stores::PrivatePostgres;
+use crate::{DataFolder, Storage};
+
+/// Backs `folder` up into a new file that only this user can read. The file gets its name when it is complete.
+pub fn create(folder: &Path, file: &Path) -> anyhow::Result<()> {
+    let folder = std::path::absolute(folder)?;
+    let settings = folder::read(&folder.join(SETTINGS))
+        .context("--data must name a folder of `judge-relay up`, and you must be its owner or root")?;
+    ensure!(settings.get("DATABASE_URL").is_none() && folder.join(POSTGRES).join("data").exists(), OTHER_SERVER);
+
+    let file = std::path::absolute(file)?;
+    ensure!(!file.exists(), "{} exists; name a new file", file.display());
+    let parent = file.parent().unwrap_or(&file);
+    let cannot_write = || format!("cannot write {}", file.display());
+    ensure!(
+        !parent.canonicalize().with_context(cannot_write)?.starts_with(folder.canonicalize()?),
+        "a backup inside the data folder would be part of the next one; name a file outside it"
+    );
+    let unfinished =
+        tempfile::Builder::new().prefix("unfinished-backup-").tempfile_in(parent).with_context(cannot_write)?;
+
+    with_postgres(&folder, || write_archive(&folder, unfinished.as_file()))?;
+    unfinished.as_file().sync_all().with_context(cannot_write)?;
+    unfinished.persist_noclobber(&file).with_context(cannot_write)?;
+    Ok(File::open(parent)?.sync_all()?)
+}
+
+/// Starts the folder's PostgreSQL for the time of `work`, unless `up` runs.
+fn with_postgres(folder: &Path, work: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<()> {
+    if DataFolder::is_in_use(folder) {
+        return work();
+    }
+    let locked = DataFolder::open(folder).context("the installation is not running")?;
+    let mut postgres = PrivatePostgres::start(&Storage::quiet_postgres(&locked))?;
+    work()?;
+    Ok(postgres.stop()?)
+}
+
+fn write_archive(folder: &Path, file: &File) -> anyhow::Result<()> {
+    let mut archive = Builder::new(file);
+    archive.follow_symlinks(false);
+
+    let mut header = header_like(file)?;
+    let mut packed = GzEncoder::new(archive.append_writer(&mut header, DUMP)?, Compression::fast());
+    dump::write(folder, &mut packed)?;
+    packed.finish()?.finish()?;
+
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        if folder::belongs_to_operator(&entry.file_name()) {
+            append_tree(&mut archive, &entry.path(), &Path::new(FILES).join(entry.file_name()))?;
+        }
+    }
+    append_file(&mut archive, &folder.join(SETTINGS), Path::new(SETTINGS))?;
+    Ok(archive.finish()?)
+}
+
+/// Symbolic links stay links. Sockets and pipes are left out.
+fn append_tree(archive: &mut Builder<&File>, path: &Path, name: &Path) -> anyhow::Result<()> {
+    let failed = || format!("cannot copy {}", path.display());
+    let kind = fs::symlink_metadata(path).with_context(failed)?.file_type();
+    if kind.is_file() {
+        append_file(archive, path, name).with_context(failed)?;
+    } else if kind.is_symlink() || kind.is_dir() {
+        archive.append_path_with_name(path, name).with_context(failed)?;
+    }
+    if kind.is_dir() {
+        for entry in fs::read_dir(path).with_context(failed)? {
+            let entry = entry?;
+            append_tree(archive, &entry.path(), &name.join(entry.file_name()))?;
+        }
+    }
+    Ok(())
+}
+
+/// The size is written after the content, so a file that grows meanwhile, such as a log, cannot damage the archive.
+fn append_file(archive: &mut Builder<&File>, path: &Path, name: &Path) -> io::Result<()> {
+    let mut file = File::open(path)?;
+    let mut header = header_like(&file)?;
+    let mut entry = archive.append_writer(&mut header, name)?;
+    io::copy(&mut file, &mut entry)?;
+    entry.finish()
+}
+
+fn header_like(file: &File) -> io::Result<Header> {
+    let mut header = Header::new_gnu();
+    header.set_metadata(&file.metadata()?);
+    Ok(header)
+}

@@ -1,0 +1,18 @@
+//! The backup of a data folder. It is a tar archive with these entries, in this order:
+//!
+//! 1. `dump.sql.gz`: all roles and databases.
+//! 2. `files/`: the operator's own files.
+//! 3. `settings.env`. It is last, so an archive that has it is complete.
+
+mod create;
+mod dump;
+mod restore;
+
+pub use self::create::create;
+pub use self::restore::{Purpose, restore};
+
+const DUMP: &str = "dump.sql.gz";
+const FILES: &str = "files";
+
+const OTHER_SERVER: &str = "the installation has no PostgreSQL of its own. If DATABASE_URL names another server, use \
+    pg_dump and pg_restore there (docs/backups.md), and copy settings.env";

@@ -1,0 +1,20 @@
+//! Runs PostgreSQL, Redis, the judger and the service as child processes: for `judge-relay up` in a data folder, which
+//! can be backed up, and for the demo, the drills and the tests in temporary directories.
+
+pub mod backup;
+mod folder;
+pub mod local_sandbox;
+mod parts;
+pub mod ports;
+pub mod replica;
+pub mod settings;
+pub mod spawning;
+pub mod stores;
+mod variables;
+
+pub use self::folder::{DataFolder, export_path, quoted};
+pub use self::parts::{PrivateStack, Storage};
+pub use self::variables::Variables;
+
+/// Names the folder of `up`, also for the operator commands.
+pub const DATA_VARIABLE: &str = "JUDGE_RELAY_DATA";

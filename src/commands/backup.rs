@@ -1,0 +1,67 @@
+//! `backup` and `restore`: options and output. The work is in `judge_relay_stack::backup`.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::Args;
+use judge_relay_cli::out;
+use judge_relay_cli::output::fail;
+use judge_relay_stack::DATA_VARIABLE;
+use judge_relay_stack::backup::{Purpose, create};
+
+use super::installation::SYSTEM_FOLDER;
+
+pub(super) const BACKUP_HELP: &str = "\
+The backup is a tar archive of the database, settings.env and your own files in the folder. It holds all secrets, so \
+only you can read it. The installation may be running.
+
+Exit codes: 0 done, 1 no backup was made.";
+
+pub(super) const RESTORE_HELP: &str = "\
+Restore only backups that you trust, because a dump can run commands.
+
+Exit codes: 0 done, 1 nothing was restored.";
+
+#[derive(Args)]
+pub(super) struct BackupOptions {
+    /// The file to make, such as judge.tar. It must not exist.
+    file: PathBuf,
+    /// The folder of `up`.
+    #[arg(long, env = DATA_VARIABLE, value_name = "DIR", default_value = SYSTEM_FOLDER)]
+    data: PathBuf,
+}
+
+#[derive(Args)]
+pub(super) struct RestoreOptions {
+    /// A file of `judge-relay backup`, or a folder with settings.env and a dump.sql of pg_dumpall.
+    backup: PathBuf,
+    /// The folder to make. If it exists, it must be empty.
+    #[arg(long, value_name = "DIR")]
+    data: PathBuf,
+    /// Make a trial copy that can run beside the original. It sends no webhooks, and its open submissions are
+    /// cancelled. It gets a port of its own, and the local sandbox.
+    #[arg(long)]
+    copy: bool,
+}
+
+pub(super) fn backup(options: &BackupOptions) -> ExitCode {
+    if let Err(error) = create(&options.data, &options.file) {
+        return fail(&format!("no backup was made: {error:#}"));
+    }
+    out!("Backed up {} into {}.", options.data.display(), options.file.display());
+    out!("Copy it to another machine, and keep it private: it holds all secrets.");
+    ExitCode::SUCCESS
+}
+
+pub(super) fn restore(options: &RestoreOptions) -> ExitCode {
+    let purpose = if options.copy { Purpose::TrialCopy } else { Purpose::Replacement };
+    if let Err(error) = judge_relay_stack::backup::restore(&options.backup, &options.data, purpose) {
+        return fail(&format!("nothing was restored: {error:#}"));
+    }
+    let start = super::installation::start_command(&options.data);
+    match purpose {
+        Purpose::TrialCopy => out!("Restored as a trial copy. Start it with: {start}"),
+        Purpose::Replacement => out!("Restored. Stop the original if it still runs, then: {start}"),
+    }
+    ExitCode::SUCCESS
+}

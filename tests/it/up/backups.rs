@@ -1,0 +1,78 @@
+//! `backup` and `restore`.
+
+use std::fs;
+
+use rustix::process::Signal;
+
+use super::installation::Installation;
+
+#[test]
+fn a_backup_keeps_data_roles_and_files() {
+    let mut installation = Installation::new();
+    installation.start(&["--stores-only"]);
+    installation.shell(
+        r#"sql "create table kept as select 42; create role backend; alter database postgres set work_mem = '7MB'"
+        (cd "$JUDGE_RELAY_DATA" && mkdir -p own/empty && echo text >own/postgres && ln -s own/postgres link)
+        umask 0
+        judge-relay backup running.tar"#,
+    );
+    assert_eq!(installation.shell("stat -c %a running.tar"), "600");
+    let state = r#"sql 'table kept'; sql "select 'backend'::regrole"; sql 'show work_mem'
+        cd "$JUDGE_RELAY_DATA"; cat settings.env link; readlink link; ls -A . own"#;
+    let before = installation.shell(state);
+    installation.end(Signal::TERM);
+    installation.shell("judge-relay backup stopped.tar");
+
+    for backup in ["running.tar", "stopped.tar"] {
+        installation.restore(backup);
+        installation.start(&["--stores-only"]);
+        assert_eq!(installation.shell(state), before);
+        installation.end(Signal::TERM);
+    }
+}
+
+#[test]
+fn a_backup_made_by_hand_becomes_a_copy() {
+    let mut installation = Installation::new();
+    installation.start(&["--stores-only"]);
+    let address = installation.shell("echo $RELAY");
+    installation.shell(
+        r#"judge-relay migrate
+        judge-relay webhooks create site --url "$RELAY/hook"
+        mkdir backup && cp "$JUDGE_RELAY_DATA/settings.env" backup
+        printf JUDGER_SANDBOX=%s "$RELAY" >>backup/settings.env
+        pg_dumpall --dbname "$DATABASE_URL" --file backup/dump.sql"#,
+    );
+    installation.end(Signal::TERM);
+
+    installation.restore("backup --copy");
+    installation.start(&["--stores-only"]);
+
+    assert!(installation.shell("judge-relay webhooks list").contains("disabled"));
+    assert_ne!(installation.shell("echo $RELAY"), address);
+    assert!(fs::read_to_string(installation.path("current.env")).unwrap().contains("JUDGER_SANDBOX=local\n"));
+}
+
+#[test]
+fn a_refusal_leaves_nothing_behind() {
+    let mut installation = Installation::new();
+    installation.start(&["--stores-only"]);
+    installation.shell(
+        r#"judge-relay backup whole.tar
+        head -c 700 whole.tar >cut.tar
+        mkdir new cut && tar -xf whole.tar -C cut && gunzip cut/dump.sql.gz && truncate -s -60 cut/dump.sql"#,
+    );
+    for (command, reason) in [
+        ("backup whole.tar", "name a new file"),
+        (r#"backup "$JUDGE_RELAY_DATA/inside.tar""#, "outside it"),
+        ("backup new/b.tar --data nowhere", "must name a folder of"),
+        (r#"restore whole.tar --data "$JUDGE_RELAY_DATA""#, "new or empty folder"),
+        ("restore cut.tar --data new", "is damaged"),
+        ("restore cut/dump.sql --data new", "was not made by"),
+        ("restore cut --data new", "is damaged"),
+    ] {
+        let output = installation.shell(&format!("! judge-relay {command} 2>&1"));
+        assert!(output.contains(reason), "{command}: {output}");
+        assert_eq!(installation.shell("ls -A new"), "", "{command}");
+    }
+}
