@@ -35,6 +35,8 @@ const REALLY_JUDGED: [&str; 8] = [
 /// The pages that start `judge-relay up` themselves, and so need no demo.
 const TUTORIAL: &str = "docs/tutorial.md";
 const ONE_MACHINE: &str = "docs/one-machine.md";
+/// Its examples continue those of [`ONE_MACHINE`].
+const BACKUPS: &str = "docs/backups.md";
 
 /// Stops the last command that [`in_another_terminal`] has started.
 const CTRL_C: &str = r#"if [ -n "${RUNNING-}" ]; then kill "$RUNNING"; wait "$RUNNING"; fi"#;
@@ -194,7 +196,7 @@ impl Drop for Demo {
 fn run_pages(demo: &Demo, are_really_judged: bool) -> usize {
     let (mut count, mut problems) = (0, Vec::new());
     for (path, page) in pages().into_iter().filter(|(path, _)| REALLY_JUDGED.contains(&&**path) == are_really_judged) {
-        if [TUTORIAL, ONE_MACHINE].contains(&&*path) {
+        if [TUTORIAL, ONE_MACHINE, BACKUPS].contains(&&*path) {
             continue;
         }
         match run(&page, &demo.exports) {
@@ -208,7 +210,8 @@ fn run_pages(demo: &Demo, are_really_judged: bool) -> usize {
 
 /// Runs a page as a new user would, but on free ports, with one language, and on any kernel.
 fn run_without_demo(path: &str) {
-    let (_, page) = pages().into_iter().find(|(name, _)| name == path).unwrap();
+    let text_of = |path: &str| pages().into_iter().find(|(name, _)| name == path).unwrap().1;
+    let page = if path == BACKUPS { text_of(ONE_MACHINE) + &text_of(BACKUPS) } else { text_of(path) };
     let exports = format!(
         "export PATH='{}':$PATH PORT={} JUDGE_RELAY_LISTEN=127.0.0.1:{}\n\
          export JUDGE_RELAY_STORE_TIMEOUT_FACTOR=10\n\
@@ -228,7 +231,7 @@ fn the_tutorial_works() {
 #[test]
 #[ignore = "slow"]
 fn a_backup_of_up_is_restored() {
-    run_without_demo(ONE_MACHINE);
+    run_without_demo(BACKUPS);
 }
 
 #[test]

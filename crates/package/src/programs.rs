@@ -131,7 +131,10 @@ pub fn jury_program(
     let has_testlib = headers.any(|header| split_folder(header).1 == "testlib.h") || source.contains(TESTLIB_GUARD);
     if paster.missing.remove("testlib.h") {
         options.insert("testlib".to_owned(), Value::Bool(true));
-        warnings.push(format!("testlib.h is not beside {path}, so the judge must have its own"));
+        warnings.push(format!(
+            "testlib.h is not beside {path}, so the judge must have its own. The package and the image bring \
+             one; in a build from source, `scripts/install --testlib` downloads it"
+        ));
     }
     if !paster.missing.is_empty() {
         let missing = crate::some_of(paster.missing.iter().map(String::as_str));

@@ -81,7 +81,7 @@ pub struct PrivateStack {
     redis: Option<PrivateRedis>,
     postgres: Option<PrivatePostgres>,
     /// Those given, and those that connect the parts.
-    variables: Variables,
+    pub(crate) variables: Variables,
     /// Where this machine reaches the service.
     address: SocketAddr,
 }
