@@ -24,7 +24,11 @@ impl Signs {
         let has = |text| programs::code_lines(source).any(|line| line.contains(text));
         self.quitp |= has("quitp(") || has("(_points,");
         self.pc |= has("_pc(") || has("\"score(");
-        self.score_file |= has("score.txt") || has("score_multiplier.txt");
+        // The usual validate.h defines this function, whether the validator calls it or not.
+        let definition = "void accept_with_score(";
+        let is_call = |line: &str| line.contains("accept_with_score(") && !line.contains(definition);
+        let names_file = has("score.txt") || has("score_multiplier.txt");
+        self.score_file |= programs::code_lines(source).any(is_call) || (names_file && !has(definition));
     }
 }
 

@@ -26,6 +26,8 @@ pub struct StatedGroup {
 
 pub enum Worth {
     Together(GroupRule, Points),
+    /// All of the points or none, whatever a checker may give in other groups.
+    PassFail(Points),
     /// The points of each case.
     ByCase(Vec<Points>),
 }
@@ -48,9 +50,19 @@ pub fn flatten(mut stated: Vec<StatedGroup>, cases: &[Case]) -> Result<Vec<Group
         let mut requires: Vec<usize> = names.iter().filter_map(|name| placed.get(name).cloned()).flatten().collect();
         requires.sort_unstable();
         let start = flat.len();
-        let group = |name, rule, points, cases| Group { name, points, rule, cases, requires: requires.clone() };
+        let group = |name, rule, points, cases| Group {
+            name,
+            points,
+            rule,
+            cases,
+            requires: requires.clone(),
+            is_pass_fail: false,
+        };
         match worth {
             Worth::Together(rule, points) => flat.push(group(name.clone(), rule, points, members)),
+            Worth::PassFail(points) => {
+                flat.push(Group { is_pass_fail: true, ..group(name.clone(), GroupRule::All, points, members) });
+            }
             Worth::ByCase(points) if points.windows(2).all(|pair| pair[0] == pair[1]) => {
                 flat.push(group(name.clone(), GroupRule::Each, points.into_iter().sum(), members));
             }

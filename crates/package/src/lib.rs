@@ -139,11 +139,15 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
     check_case_count(draft.cases.len())?;
     draft.named_files.validate().map_err(Error::Refused)?;
     let details = draft.details(context, &mut warnings)?;
-    let groups = groups::choose(&draft, &details.samples, options)?;
+    let mut groups = groups::choose(&draft, &details.samples, options)?;
     let (time_ms, time_percent) = draft.time(options, &mut warnings)?;
     let mut limits = draft.limits(time_ms, options, &mut warnings)?;
     let rules = judging::read(tree, &draft, context, &mut spool, &mut warnings)?;
     let checker_points = checker_points::choose(&draft, &rules, &groups, &details, context, &mut warnings)?;
+    // The option asks for points in every group. Without any such points, the mark would only shut out older judgers.
+    if options.checker_points.is_some() || checker_points.is_none() {
+        groups.iter_mut().for_each(|group| group.is_pass_fail = false);
+    }
     let languages = languages::choose(&draft, options)?;
     let (solutions, skipped_solutions) = solutions::read(tree, &draft.solutions, !groups.is_empty(), &mut spool)?;
     let keeps_bytes = options.keep_bytes.unwrap_or(draft.is_download);

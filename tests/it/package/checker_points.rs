@@ -1,5 +1,6 @@
 //! Which numbers an upload expects from its checker.
 
+use judge_relay_package::Package;
 use judge_relay_protocol::problem::CheckerPoints;
 use serde_json::json;
 
@@ -61,4 +62,26 @@ fn legacy_points_come_from_the_range() {
     assert_eq!(groups(&package), ["secret/a 30 all [0] []", "secret/b 70 each [1] []"]);
     assert_refused(&files.replace("range: 0 70", ""), json!({}), "add up to 130");
     assert_refused(&files.replace("70", "inf"), json!({}), "the end of range");
+}
+
+#[test]
+fn pass_fail_groups_expect_no_points() {
+    let files = format!("{ICPC}@output_validator/v.py\n");
+    let marked = |package: Package| {
+        let groups = package.definition.groups.into_iter();
+        Vec::from_iter(groups.filter(|group| group.is_pass_fail).map(|group| group.name))
+    };
+    assert_eq!(marked(read(&files)), ["secret/a"]);
+    assert_eq!(marked(read(&files.replace("sum", "min"))), ["secret/a"]);
+    assert!(marked(read_with(&files, json!({"checker_points": "icpc"}))).is_empty());
+    assert!(marked(read_for(OLDER_JUDGER, &files, json!({}))).is_empty());
+}
+
+#[test]
+fn an_unused_helper_needs_nothing_new() {
+    let header = "@output_validator/v.h\nvoid accept_with_score(double n) { report(\"score.txt\", n); }\n";
+    for (call, expected) in [("accept()", None), ("accept_with_score(1)", Some(CheckerPoints::Icpc))] {
+        let files = format!("{ICPC}{header}@output_validator/v.c\n#include \"v.h\"\n{call};");
+        assert_eq!(read_for(OLDER_JUDGER, &files, json!({})).definition.checker_points, expected);
+    }
 }

@@ -3,8 +3,8 @@
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::problems::report::{self, ProblemReport, ProblemVersion};
 use judge_relay_operations::{OperationError, Outcome, Session};
-use judge_relay_protocol::problem::Policy;
 use judge_relay_protocol::problem::scoring::GroupRule;
+use judge_relay_protocol::problem::{Convention, Policy};
 use judge_relay_store::selection::Count;
 use maud::{Markup, html};
 use url::form_urlencoded::Serializer;
@@ -101,13 +101,15 @@ fn facts(context: &PageContext, shown: &ProblemVersion) -> Markup {
 
 fn groups(context: &PageContext, shown: &ProblemVersion) -> Markup {
     let columns = [L::CaseGroup, L::ScorePoints, L::Cases, L::CaseGroupRule, L::CaseGroupRequires];
+    let may_earn_parts = shown.checker_points.is_some() || shown.convention == Convention::Cms;
+    let rule_all = if may_earn_parts { L::WorstCaseDecides } else { L::AllOrNothing };
     html! { section.sheet.bare #groups { div.scroll { table.cards {
         thead { tr { @for label in columns { th { (context.label(label)) } } } }
         tbody { @for group in &shown.groups { tr {
             td { (verbatim(&group.name)) }
             td { (group.points) }
             td { (group.case_count) }
-            td { (context.label(if group.rule == GroupRule::All { L::AllOrNothing } else { L::ShareForEachCase })) }
+            td { (context.label(if group.rule == GroupRule::All { rule_all } else { L::ShareForEachCase })) }
             td { @if group.requires.is_empty() { "–" } @else { (verbatim(&group.requires.join(", "))) } }
         } } }
     } } } }

@@ -10,6 +10,7 @@ labels! {
     CaseGroup "Group" "子任务"
     CaseGroupRule "Rule" "计分规则"
     CaseGroupRequires "Requires" "依赖"
+    WorstCaseDecides "The worst case decides" "按最低分计分"
     AllOrNothing "All or nothing" "全部通过才得分"
     ShareForEachCase "A share for each case" "按测试点均分"
     PointsOfGroup "Points of group" "子任务分数"

@@ -93,7 +93,7 @@ impl Progress {
             Explain::Every => has_room,
         };
         CaseContext {
-            scale: Scale { expected: job.checker_points, worth: scoring::worth(&job.groups, case) },
+            scale: Scale::of_case(&job.groups, job.checker_points, case),
             earlier_kinds: self.kinds.clone(),
             matters_for_score: self.matters_for_score(job, case),
             explains_success: has_room && job.explain == Explain::Every,

@@ -46,6 +46,8 @@ fn testlib_gives_points() {
         ("hydro", "end(0, 'points 0.59')", "WrongAnswer", Some(5.0)),
         ("hydro", "end(0, 'ok score(3) fine')", "WrongAnswer", Some(3.0)),
         ("hydro", "end(1, 'wrong answer score(10) is no word')", "WrongAnswer", Some(0.0)),
+        ("hydro", "end(0, 'unexpected eof')", "WrongAnswer", Some(0.0)),
+        ("pc_only", "end(50, 'ok so far\\npartially correct (50) ')", "WrongAnswer", Some(5.0)),
         ("hydro", "end(0, 'FAIL no answer')", FAULT, None),
         ("points", "end(7, 'points 10 read\\npoints 3')", FAULT, None),
         ("", "end(0, 'ok score(3)')", FAULT, None),
@@ -53,6 +55,8 @@ fn testlib_gives_points() {
         ("", "end(0, 'points 0.5')", FAULT, None),
     ];
     check(&rig, "testlib", &table);
+    let without_worth = with(scored("testlib", "percent", &["end(0, 'points 0')"]), "/groups", json!([]));
+    rig.expect(&without_worth, "WrongAnswer");
 }
 
 #[test]
@@ -97,4 +101,17 @@ fn cms_gives_points() {
     check(&rig, "cms", &table);
     let only_zero_stops = scored("cms", "", &["print(0.5)", "print(1)", "print(0)", "print(1)"]);
     rig.expect(&only_zero_stops, "WrongAnswer Accepted WrongAnswer Unjudged");
+}
+
+#[test]
+fn a_pass_fail_group_takes_no_part() {
+    let rig = Rig::new(Sandbox::Local, "python,plaintext", &[]);
+    let half = "write('score_multiplier', 0.5); end(42)";
+    let groups = json!([
+        {"name": "min", "points": 10, "rule": "all", "cases": [0], "requires": []},
+        {"name": "pass-fail", "points": 20, "rule": "all", "cases": [1], "requires": [], "is_pass_fail": true},
+    ]);
+    let job = |second| with(scored("icpc", "icpc", &[half, second]), "/groups", groups.clone());
+    assert_eq!(rig.expect(&job("end(42)"), "WrongAnswer Accepted")["score"]["score"], 25.0);
+    assert_eq!(rig.expect(&job(half), "SystemRuntimeError SystemRuntimeError")["score"], Value::Null);
 }

@@ -2,7 +2,7 @@
 
 use utoipa::ToSchema;
 
-use super::scoring::Points;
+use super::scoring::{self, Group, Points};
 use crate::named::named_enum;
 
 /// Points that differ from a case's worth by at most this share count as all of it. C++ prints six digits by default.
@@ -75,6 +75,11 @@ pub struct Scale {
 }
 
 impl Scale {
+    pub fn of_case(groups: &[Group], expected: Option<CheckerPoints>, case: usize) -> Scale {
+        let is_pass_fail = groups.iter().any(|group| group.is_pass_fail && group.cases.contains(&case));
+        Scale { expected: expected.filter(|_| !is_pass_fail), worth: scoring::worth(groups, case) }
+    }
+
     pub fn credit(self, reported: Reported) -> Result<Credit, InvalidNumber> {
         let credit = match (reported, self.expected) {
             (Reported::IcpcScore(number), _) => return self.by_icpc(self.of_points(number)),

@@ -274,7 +274,8 @@ impl Facts {
             let cases: BTreeSet<&String> = group.cases.iter().filter_map(|case| definition.cases.get(*case)).collect();
             let required = group.requires.iter().filter_map(|index| definition.groups.get(*index));
             let required: Vec<&str> = required.map(|group| group.name.as_str()).collect();
-            self.add(Subject::GroupRule, name, group.rule, ());
+            let rule = if group.is_pass_fail { "pass-fail" } else { group.rule.as_str() };
+            self.add(Subject::GroupRule, name, rule, ());
             self.add(Subject::GroupCases, name, group.cases.len(), cases);
             if !required.is_empty() {
                 self.add(Subject::GroupRequires, name, required.join(", "), ());

@@ -71,6 +71,9 @@ pub struct Group {
     pub cases: Vec<usize>,
     /// Indexes of earlier groups. This group earns nothing unless they, and those that they require, are wholly accepted.
     pub requires: Vec<usize>,
+    /// The checker may give no part of the points in this group, although it may in others.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_pass_fail: bool,
 }
 
 impl Group {
@@ -198,6 +201,7 @@ mod tests {
             rule,
             cases: cases.to_vec(),
             requires: requires.to_vec(),
+            is_pass_fail: false,
         };
         vec![
             group(20.0, GroupRule::All, &[0, 1], &[]),

@@ -191,7 +191,7 @@ fn legacy(tree: &Tree, mut groups: Vec<StatedGroup>, has_validator_scores: bool)
 /// A group that inherits the range of the whole problem is worth less than that, but nothing says how much.
 fn check_total(groups: &[StatedGroup], data: &Grader) -> Result<(), Error> {
     let points = |group: &StatedGroup| match &group.worth {
-        Worth::Together(_, points) => *points,
+        Worth::Together(_, points) | Worth::PassFail(points) => *points,
         Worth::ByCase(points) => points.iter().copied().sum(),
     };
     let total: Points = groups.iter().map(points).sum();
@@ -250,7 +250,7 @@ fn current(tree: &Tree, mut groups: Vec<StatedGroup>) -> Result<Scoring, Error> 
             }
             let own = TestGroup::read(tree, &group.name)?;
             let Some(points) = own.max_score else { refuse!("{}: max_score is missing; add it", own.path) };
-            group.worth = Worth::Together(own.rule, points);
+            group.worth = if own.is_pass_fail { Worth::PassFail(points) } else { Worth::Together(own.rule, points) };
             is_pass_fail &= own.is_pass_fail;
             group.requires.extend(own.requires);
         } else {
