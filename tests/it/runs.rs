@@ -92,6 +92,9 @@ async fn a_client_gets_only_public_cases() {
     for missing in [0, 3] {
         site.post("client", "/v1/runs", &chosen(missing), 422).await;
     }
+
+    upload_echo(&site.service.stores.database_url, json!({"languages": "cpp"})).await;
+    assert_eq!(site.read("client", "/v1/problems/echo").await["languages"], json!([]));
 }
 
 #[actix::test]
@@ -184,6 +187,10 @@ async fn waiting_runs_are_bounded_and_expire() {
     assert_eq!(rows(&site.database, left).await, [submission]);
     let status = String::from_utf8(site.service.command(&["status"]).output().unwrap().stdout).unwrap();
     assert!(status.contains("1 committed = 1 judged") && status.contains("+ 0 removed\nruns: 101 started"), "{status}");
+    let status = site.service.command(&["status", "--json"]).output().unwrap().stdout;
+    let status: Value = serde_json::from_slice(&status).unwrap();
+    assert_eq!(status["submissions"]["committed"], 102);
+    assert_eq!(status["runs"]["committed"], 101);
     let traces = "select removed, (select count(*) from archive_queue) from sweeps where kind = 'submissions'";
     assert_eq!(rows(&site.database, traces).await, ["101 0"]);
 }

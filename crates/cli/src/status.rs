@@ -98,7 +98,7 @@ fn text(status: &Status) -> String {
     let sandboxes = controller.sandboxes.as_deref().map_or_else(String::new, sandboxes_text);
     format!(
         "{problems}\n{lanes}\n\n{sandboxes}judge: {state}{judgers}\nprocesses: {processes}\n{}",
-        reconciliation_counts(&status.counts.submissions) + &runs_text(&status.counts.runs)
+        reconciliation_counts(&status.counts.without_runs()) + &runs_text(&status.counts.runs)
     )
 }
 
@@ -125,7 +125,7 @@ fn runs_text(runs: &ReconciliationCounts) -> String {
     }
 }
 
-/// Formats the reconciliation counts. The metrics show them together with the runs.
+/// Formats the reconciliation counts. JSON and the metrics show them together with the runs.
 fn reconciliation_counts(reconciliation_counts: &ReconciliationCounts) -> String {
     let open = if reconciliation_counts.is_cut_short {
         "many".to_owned()

@@ -38,11 +38,31 @@ pub async fn read(pool: &Pool) -> StoreResult<ReconciliationCounts> {
     Ok(statement::<Types>(include_str!("read.sql")).get_result(&mut pool.get().await?).await?)
 }
 
-/// The counts with runs apart from submissions. Every run is deleted soon, which would look like lost submissions.
+/// The counts, and the part of them that is runs.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct CountsByKind {
-    pub submissions: ReconciliationCounts,
+    /// In `status --json` this agrees with the metric `ledger`, so it includes the runs.
+    #[serde(rename = "submissions")]
+    pub all: ReconciliationCounts,
     pub runs: ReconciliationCounts,
+}
+
+impl CountsByKind {
+    /// Every run is deleted soon, which would look like lost submissions.
+    pub fn without_runs(self) -> ReconciliationCounts {
+        let CountsByKind { all, runs } = self;
+        ReconciliationCounts {
+            // An orphaned run is missing from the first two of all counts.
+            waiting: (all.waiting - runs.waiting).max(0),
+            at_controller: (all.at_controller - runs.at_controller).max(0),
+            is_cut_short: all.is_cut_short,
+            committed: all.committed - runs.committed,
+            judged: all.judged - runs.judged,
+            parked: all.parked - runs.parked,
+            cancelled: all.cancelled - runs.cancelled,
+            removed: all.removed - runs.removed,
+        }
+    }
 }
 
 pub async fn read_by_kind(pool: &Pool) -> StoreResult<CountsByKind> {
@@ -50,21 +70,9 @@ pub async fn read_by_kind(pool: &Pool) -> StoreResult<CountsByKind> {
     connection
         .transaction(async |connection| {
             connection.batch_execute("set transaction isolation level repeatable read").await?;
-            let all: ReconciliationCounts = statement::<Types>(include_str!("read.sql")).get_result(connection).await?;
-            let runs: ReconciliationCounts =
-                statement::<Types>(include_str!("runs.sql")).get_result(connection).await?;
-            let submissions = ReconciliationCounts {
-                // An orphaned run is missing from the first two of all counts.
-                waiting: (all.waiting - runs.waiting).max(0),
-                at_controller: (all.at_controller - runs.at_controller).max(0),
-                is_cut_short: all.is_cut_short,
-                committed: all.committed - runs.committed,
-                judged: all.judged - runs.judged,
-                parked: all.parked - runs.parked,
-                cancelled: all.cancelled - runs.cancelled,
-                removed: all.removed - runs.removed,
-            };
-            Ok(CountsByKind { submissions, runs })
+            let all = statement::<Types>(include_str!("read.sql")).get_result(connection).await?;
+            let runs = statement::<Types>(include_str!("runs.sql")).get_result(connection).await?;
+            Ok(CountsByKind { all, runs })
         })
         .await
 }
