@@ -31,34 +31,43 @@ with entry as (
     where $8 and counts and {in_scope}
 ),
 
--- Each entry with the figures of its cell.
-summed as (
-    select
-        user_id, problem_id, id, submitted_at, score, max_score,
-        score is not null or is_accepted as earns,
-        count(*) filter (where is_attempt) over earlier as attempts_before,
-        count(*) filter (where is_attempt) over whole as attempts,
-        min(submitted_at) filter (where is_accepted) over whole as solved_at,
-        bool_or(is_unjudged) over whole as is_unjudged,
-        last_value(case when is_stored then id end) over whole as last_id,
-        is_stored
+oldest_first as (
+    select *
     from entry
     where ($6::text is null or problem_id = $6)
         and ($7::timestamptz is null or submitted_at < $7)
         and ($9::text is null or user_id <= $9)
-    window
-        cell as (partition by user_id, problem_id order by submitted_at, id, is_stored),
-        earlier as (cell rows between unbounded preceding and 1 preceding),
-        whole as (cell rows between unbounded preceding and unbounded following)
+    order by user_id, problem_id, submitted_at, id, is_stored
+),
+
+-- The arrays keep that order as long as nothing is joined here. An `order by` in each would sort once for each.
+cell as (
+    select
+        user_id, problem_id,
+        max(score) as score,
+        min(submitted_at) filter (where is_accepted) as solved_at,
+        bool_or(is_unjudged) as is_unjudged,
+        array_agg(id) as ids,
+        array_agg(case when is_stored then id end) as stored_ids,
+        array_agg(submitted_at) as times,
+        array_agg(max_score) as max_scores,
+        array_agg(is_attempt) as are_attempts,
+        count(*) as newest,
+        -- The place of the earliest entry with the best score, or else of the earliest accepted one.
+        case
+            when max(score) is not null then array_position(array_agg(score), max(score))
+            else array_position(array_agg(is_accepted), true)
+        end as best
+    from oldest_first
+    group by user_id, problem_id
 )
 
--- The earliest entry with the best score, or else the earliest accepted one.
-select distinct on (user_id, problem_id)
-    user_id, problem_id, score::float8, max_score::float8, solved_at,
-    case when earns then id end,
-    case when earns then submitted_at end,
-    case when earns then attempts_before else attempts end,
-    is_unjudged, last_id,
-    earns and not is_stored
-from summed
-order by user_id, problem_id, score desc nulls last, earns desc, submitted_at, id, is_stored desc
+select
+    user_id, problem_id, score::float8, max_scores[best]::float8, solved_at,
+    ids[best] as submission_id,
+    times[best] as submitted_at,
+    cardinality(array_positions(are_attempts[:coalesce(best - 1, newest)], true))::bigint as attempts,
+    is_unjudged,
+    stored_ids[newest] as last_submission_id,
+    best is not null and (ids[best] = any(stored_ids)) is not true as is_expired
+from cell

@@ -25,6 +25,11 @@ const SETTINGS: &str = "set transaction isolation level repeatable read;
                         set local enable_seqscan = on;
                         set local statement_timeout = '10s';
                         set local work_mem = '32MB'";
+/// A page's submissions are spread over the whole table. A bitmap scan asks the disk for many blocks at once, and an
+/// index scan waits for each. Where PostgreSQL cannot read ahead, the setting is 0 and must stay so.
+const READ_AHEAD: &str = "set local enable_indexscan = off;
+                          select set_config('effective_io_concurrency', '32', true)
+                          where current_setting('effective_io_concurrency')::int between 1 and 32";
 const HAS_EXPIRED: &str = "select removed > 0 from sweeps where kind = 'verdicts'";
 
 /// Which submissions count. At most one of contest and course is set.
@@ -104,6 +109,7 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
     let has_next = users.len() > query.limit.into();
     let last_user = users.into_iter().nth_back(1).filter(|_| has_next);
 
+    connection.batch_execute(READ_AHEAD).await?;
     let cells = query.filtered::<CellTypes>(template!("cells.sql", in_scope = IN_SCOPE), has_expired);
     let cells = cells.bind::<Nullable<Text>, _>(last_user.as_deref()).load(connection).await?;
 
