@@ -26,7 +26,7 @@ pub(super) struct PageContext {
     pub(super) caller: Caller,
     /// Language, colours and time zone.
     pub(super) preferences: Preferences,
-    /// The path below `/dashboard/`.
+    /// The path below `/dashboard/`, percent-encoded as it came.
     pub(super) page: String,
     /// The query parameters, without empty form fields.
     pub(super) query: Query,

@@ -76,18 +76,20 @@ async fn to_the_first_page() -> HttpResponse {
 }
 
 /// Serves a page, or its live updates if the browser asks for server-sent events.
-async fn show(api: web::Data<Api>, request: HttpRequest, page: web::Path<String>) -> HttpResponse {
+async fn show(api: web::Data<Api>, request: HttpRequest) -> HttpResponse {
+    // The path stays encoded, because relative links count its slashes, and an id may contain one.
+    let page = request.path().splitn(3, '/').nth(2).unwrap_or_default().to_owned();
     let follows =
         request.headers().get(ACCEPT).is_some_and(|accept| accept.as_bytes() == live::EVENT_STREAM.as_bytes());
     if follows {
-        return live::follow(api, request, page.into_inner()).await;
+        return live::follow(api, request, page).await;
     }
     if session::lost_its_cookie_on_the_way(&request) {
         return html(HttpResponse::Ok(), layout::reload_page().into_string());
     }
     let response = if csv::is_requested(&request) {
         csv::download(&api, &request, &page).await
-    } else if *page == "choices" {
+    } else if page == "choices" {
         chooser::choices(&api, &request).await
     } else {
         let rendered = rendered(&api, &request, &page).await;

@@ -100,6 +100,25 @@ async fn nothing_is_done_for_another_site() {
     assert!(from_a_mail.text.contains("http-equiv=\"refresh\""), "{}", from_a_mail.text);
 }
 
+#[actix::test]
+async fn a_problem_opens_by_any_id() {
+    let scene = scene().await;
+    let session = scene.session(OPERATOR).await;
+    for (id, path, root) in [
+        ("week1/a", "week1/a", "../../"),
+        ("a/cases/1", "a%2Fcases%2F1", "../"),
+        ("ö? %41", "%C3%B6%3F%20%2541", "../"),
+    ] {
+        crate::harness::problems::upload_pairs(&scene.pool, "judge", id, &[("1", "1")]).await;
+        let page = scene.page(&session, &format!("problems/{path}")).await;
+        assert!(page.status == 200 && page.text.contains(&format!("<title>{id}")), "{page:?}");
+        assert_eq!(values(&page.text, "data-root"), [root]);
+    }
+    for unknown in ["problems/week1/b", "problems/%00", "problems/"] {
+        assert_eq!(scene.page(&session, unknown).await.status, 404, "{unknown}");
+    }
+}
+
 /// Nothing judges here: a batch that only compares is made to look as if all was judged again, with one difference.
 const COMPARED: &str = "
     with batch as (

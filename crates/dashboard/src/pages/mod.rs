@@ -37,6 +37,7 @@ mod webhook_deliveries;
 mod webhooks;
 
 use judge_relay_api::error::ApiError;
+use percent_encoding::percent_decode_str;
 pub(super) use sign_in::{problem, sign_in};
 
 use super::context::PageContext;
@@ -45,7 +46,8 @@ use super::layout::Page;
 
 /// Renders the page at this path. Errors: those of the API, which the reader gets as an error page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
-    let parts: Vec<&str> = context.page.split('/').collect();
+    let segments = decoded_segments(&context.page);
+    let parts: Vec<&str> = segments.iter().map(String::as_str).collect();
     match parts[..] {
         [""] => Ok(overview::page(context, false).await),
         ["wall"] => Ok(overview::page(context, true).await),
@@ -56,8 +58,8 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         ["results"] => results::page(context).await,
         ["runs", id] => submission::run::page(context, id).await,
         ["problems"] => problems::page(context).await,
-        ["problems", id] => problem_version::page(context, id).await,
         ["problems", id, "cases", number] => problem_case::page(context, id, number).await,
+        ["problems", ref id @ ..] => problem_version::page(context, &id.join("/")).await,
         ["dead-letters"] => dead_letters::page(context).await,
         ["dead-letters", id] => dead_letters::dead_letter(context, id).await,
         ["quarantine"] => quarantine::page(context).await,
@@ -85,7 +87,8 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
 
 /// One page of the list at this path, for its download.
 pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
-    let parts: Vec<&str> = context.page.split('/').collect();
+    let segments = decoded_segments(&context.page);
+    let parts: Vec<&str> = segments.iter().map(String::as_str).collect();
     match parts[..] {
         ["submissions"] => submissions::sheet(context).await,
         ["dead-letters"] => dead_letters::sheet(context).await,
@@ -94,4 +97,8 @@ pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
         ["webhooks", name, "deliveries"] => webhook_deliveries::sheet(context, name).await,
         _ => Err(ApiError::NoSuchRoute),
     }
+}
+
+fn decoded_segments(path: &str) -> Vec<String> {
+    path.split('/').map(|segment| percent_decode_str(segment).decode_utf8_lossy().into_owned()).collect()
 }
