@@ -69,7 +69,16 @@ pub fn warnings(isolation: Isolation, protections: &[Protection]) -> Vec<String>
     if isolation == Isolation::Landlock && lacks(Protection::OwnUser) {
         warnings.extend(restriction::landlock_gaps());
     }
-    warnings.into_iter().map(str::to_owned).chain(low_stack()).collect()
+    let library = protections.contains(&Protection::OwnUser).then(private_library).flatten();
+    warnings.into_iter().map(str::to_owned).chain(low_stack()).chain(library).collect()
+}
+
+fn private_library() -> Option<String> {
+    Some(format!(
+        "programs do not run as root and cannot read {}, so those that use it fail; if it is a library, run \
+         `chmod -R a+rX` on it, and restart judge-relay",
+        user::PRIVATE_LIBRARY.as_ref()?.display()
+    ))
 }
 
 fn low_stack() -> Option<String> {

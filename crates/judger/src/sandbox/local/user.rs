@@ -2,7 +2,8 @@
 
 use std::os::fd::AsFd;
 use std::os::unix::fs::{PermissionsExt, chown, fchown};
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use std::{fs, io};
 
 use rustix::thread::{CapabilitySet, capabilities};
@@ -19,6 +20,11 @@ pub const CAPABILITIES: CapabilitySet = CapabilitySet::SETUID
     .union(CapabilitySet::CHOWN)
     .union(CapabilitySet::FOWNER)
     .union(CapabilitySet::DAC_OVERRIDE);
+
+/// pip and `make install` put libraries here, with the umask of whoever runs them.
+const ADDED_LIBRARIES: [&str; 3] = ["/usr/local/lib", "/usr/local/lib64", "/usr/local/include"];
+/// Reaches `python3.11/dist-packages/numpy`.
+const LIBRARY_DEPTH: usize = 3;
 
 #[derive(Clone, Copy)]
 pub struct User {
@@ -49,4 +55,45 @@ pub fn is_root() -> bool {
 pub fn allow_passage(folder: &Path) -> io::Result<()> {
     chown(folder, None, Some(GROUP))?;
     fs::set_permissions(folder, fs::Permissions::from_mode(0o710))
+}
+
+/// A library that these users cannot read. A toolchain's own test passes without it.
+pub static PRIVATE_LIBRARY: LazyLock<Option<PathBuf>> =
+    LazyLock::new(|| ADDED_LIBRARIES.iter().find_map(|folder| first_private(Path::new(folder), LIBRARY_DEPTH)));
+
+fn first_private(path: &Path, depth: usize) -> Option<PathBuf> {
+    let metadata = path.symlink_metadata().ok()?;
+    let for_others = if metadata.is_dir() { 0o005 } else { 0o004 };
+    if metadata.permissions().mode() & for_others != for_others {
+        return Some(path.to_owned());
+    }
+    if depth == 0 || !metadata.is_dir() {
+        return None;
+    }
+    // Python does without a cache that it cannot read.
+    let mut entries = fs::read_dir(path).ok()?.flatten().filter(|entry| entry.file_name() != "__pycache__");
+    entries.find_map(|entry| first_private(&entry.path(), depth - 1))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_private_package_is_found() {
+        let libraries = tempfile::tempdir().unwrap();
+        let make = |name: &str, mode| {
+            let folder = libraries.path().join(name);
+            fs::create_dir_all(&folder).unwrap();
+            fs::set_permissions(&folder, fs::Permissions::from_mode(mode)).unwrap();
+            folder
+        };
+        for name in ["", "python3", "python3/dist-packages"] {
+            make(name, 0o755);
+        }
+        make("python3/__pycache__", 0o700);
+        assert_eq!(first_private(libraries.path(), LIBRARY_DEPTH), None);
+        let numpy = make("python3/dist-packages/numpy", 0o750);
+        assert_eq!(first_private(libraries.path(), LIBRARY_DEPTH), Some(numpy));
+    }
 }
