@@ -47,3 +47,22 @@ async fn a_folder_is_graded_once() {
     assert_eq!(all(&second["results"]["items"], "solved"), json!([1, 1]));
     assert_eq!(rows(&site.database, "select count(*) from submissions where course_id = 'cs1'").await, ["3"]);
 }
+
+#[actix::test]
+async fn an_ungraded_student_is_a_failure() {
+    let site = Site::start("python").await;
+    let folder = tempfile::tempdir().unwrap();
+    let exit_code = |options: &[&str]| {
+        let line = ["submissions", "submit", folder.path().to_str().unwrap(), "--problem", "echo"];
+        site.service.command(&line).args(options).output().unwrap().status.code()
+    };
+    for name in ["ann.py", "notes.txt"] {
+        fs::write(folder.path().join(name), RIGHT).unwrap();
+    }
+    assert_eq!(exit_code(&[]), Some(0));
+    assert_eq!(exit_code(&["--language", "python"]), Some(1));
+
+    fs::create_dir(folder.path().join("bob")).unwrap();
+    fs::write(folder.path().join("bob/homework.zip"), "").unwrap();
+    assert_eq!(exit_code(&[]), Some(1));
+}

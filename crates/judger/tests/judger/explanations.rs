@@ -38,6 +38,15 @@ fn each_failed_group_is_explained() {
 }
 
 #[test]
+fn a_late_sample_is_explained() {
+    let rig = Rig::new(Sandbox::Local, "plaintext", &[]);
+    let group = |first: usize| json!({"name": first.to_string(), "points": 1, "rule": "each", "cases": [first, 10], "requires": []});
+    let job = with(job("plaintext", "3", &[("", "4"); 11]), "/groups", Value::from_iter((0..10).map(group)));
+    let all = explained(&rig, &with(job, "/cases/10/is_sample", true), &["WrongAnswer"; 11].join(" "));
+    assert_eq!(all.iter().map(|one| one.case).collect::<Vec<_>>(), [1, 2, 3, 4, 5, 6, 7, 8, 9, 11]);
+}
+
+#[test]
 fn the_first_difference() {
     let rig = Rig::new(Sandbox::Local, "plaintext", &[]);
     let difference = |check: &Value, output: &str, answer: &str| {
@@ -107,15 +116,17 @@ fn syntax_errors(sandbox: Sandbox) {
         let text = message(language, source).to_string();
         assert!(text.contains("SyntaxError") && text.contains("answer"), "{text}");
     }
+    assert_eq!(message("javascript", "import fs from 'fs';\nfs.missing();"), Value::Null);
     // This error would quote the input.
     assert_eq!(message("python", "eval(input())"), Value::Null);
 }
 
 fn prints_before_a_limit(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python", &[]);
-    let job = with(job("python", "print('here')\nwhile True: pass", &[("", "")]), "/program/limits/cpu_ms", 300);
-    for (explain, printed) in [("every", "here\n"), ("failures", "")] {
-        let explanation = explained(&rig, &with(job.clone(), "/explain", explain), "TimeLimitExceeded").remove(0);
-        assert_eq!(explanation.output.unwrap().text, printed);
+    let rig = Rig::new(sandbox, "python", &["--slots", "1"]);
+    let job = with(job("python", "print('here')\nwhile True: pass", &[("", ""); 2]), "/program/limits/cpu_ms", 300);
+    // Only the first such case of a run is repeated.
+    for (explain, printed) in [("every", ["here\n", ""]), ("failures", ["", ""])] {
+        let all = explained(&rig, &with(job.clone(), "/explain", explain), "TimeLimitExceeded TimeLimitExceeded");
+        assert_eq!(Vec::from_iter(all.into_iter().map(|one| one.output.unwrap().text)), printed);
     }
 }
