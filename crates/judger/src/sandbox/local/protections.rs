@@ -12,7 +12,8 @@ const STACK_BYTES_MAX: u64 = 2 << 30;
 const NO_ISOLATION: &str = "programs run without isolation, so they can read and change this user's files and use the \
     network; install bubblewrap, allow user namespaces, and unset JUDGER_ISOLATION";
 const ONLY_LANDLOCK: &str = "under Landlock, programs see the command lines of other processes and can fill the disk; \
-    install bubblewrap and allow user namespaces";
+    install bubblewrap and allow user namespaces; on Ubuntu 24.04, see \
+    /usr/share/doc/judge-relay/examples/bwrap.apparmor, or deploy/bwrap.apparmor in the sources";
 const ROOT: &str = "programs run as root, because another user cannot be set or cannot reach a toolchain or the work \
     folder; install the toolchains for all users, and start judge-relay as an ordinary user";
 const NO_FILE_LIMIT: &str =
