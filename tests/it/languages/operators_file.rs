@@ -1,5 +1,9 @@
 //! An operator's languages file wins over the built-in tables.
 
+use std::fs;
+
+use judge_relay_lab::judger::PrivateJudger;
+
 use super::Site;
 
 const CHANGES: &str = r#"
@@ -36,4 +40,17 @@ async fn own_defaults_and_languages_are_kept() {
     }
     let folder = site.command(&["submissions", "submit", site.folder.path().to_str().unwrap(), "--problem", "p"]);
     assert_eq!(folder["submissions"].as_array().unwrap().len(), 3, "{folder:#}");
+}
+
+#[actix::test]
+async fn a_path_in_the_data_folder_is_refused() {
+    let data = tempfile::tempdir().unwrap();
+    let file = data.path().join("languages.toml");
+    fs::write(&file, format!("plaintext.paths = ['{}']", file.display())).unwrap();
+    let options = ["--sandbox", "local", "--only-languages", "plaintext", "--languages", file.to_str().unwrap()];
+    let variables = vec![("JUDGE_RELAY_DATA".to_owned(), data.path().display().to_string())];
+    let program = env!("CARGO_BIN_EXE_judge-relay").into();
+    let mut judger = PrivateJudger::start_with(program, &options, variables, None).unwrap();
+    let error = format!("{:#}", judger.until_ready().await.unwrap_err());
+    assert!(error.contains("would show programs the data"), "{error}");
 }

@@ -59,7 +59,7 @@ impl Runner {
             Ok(_) | Err(SandboxError::NotStarted(_)) => String::new(),
             Err(error) => return Err(error),
         };
-        Ok(printed.trim().lines().next().unwrap_or_default().to_owned())
+        Ok(printed.trim().split(['\n', '\r', '\0']).next().unwrap_or_default().to_owned())
     }
 
     /// Runs the language's known good program. Unless `compiles_anew`, an earlier compilation of it will do.

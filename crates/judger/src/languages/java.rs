@@ -22,7 +22,7 @@ struct Class<'a> {
     name: &'a str,
     is_public: bool,
     has_main: bool,
-    /// A `main` that every version of Java starts. Java 25 also starts one without `static` or without parameter.
+    /// A `main` that every version of Java starts. Java 25 also starts one without `public`, `static` or parameter.
     has_classic_main: bool,
 }
 
@@ -33,24 +33,29 @@ impl<'a> Outline<'a> {
         let mut outline = Outline { package: package(&tokens), classes: Vec::new() };
         let mut depth = 0_usize;
         let mut is_public = false;
-        let mut is_static = false;
+        let mut is_interface = false;
+        let mut member_start = 0;
         for index in 0..tokens.len() {
-            is_static &= !matches!(tokens[index], ";" | "{");
+            if matches!(tokens[index], ";" | "{" | "}") {
+                member_start = index;
+            }
             match (depth, &tokens[index..]) {
                 (_, ["{" | "(", ..]) => depth += 1,
                 (_, ["}" | ")", ..]) => depth = depth.saturating_sub(1),
                 (0, ["public", ..]) => is_public = true,
-                (1, ["static", ..]) => is_static = true,
                 // A compact source is one class, which has the name of its file.
                 (0, ["void", "main", "(", ..]) => return Outline::default(),
                 (0, ["class" | "interface" | "enum" | "record", name, ..]) if is_name(name) => {
                     outline.classes.push(Class { name, is_public, has_main: false, has_classic_main: false });
                     is_public = false;
+                    is_interface = tokens[index] == "interface";
                 }
                 (1, ["void", "main", "(", rest @ ..]) => {
                     if let Some(class) = outline.classes.last_mut() {
                         class.has_main = true;
-                        class.has_classic_main |= is_static && takes_strings(rest);
+                        let modifiers = &tokens[std::mem::replace(&mut member_start, index)..index];
+                        let is_visible = is_interface || modifiers.contains(&"public");
+                        class.has_classic_main |= is_visible && modifiers.contains(&"static") && takes_strings(rest);
                     }
                 }
                 _ => {}

@@ -25,14 +25,14 @@ fn a_virtual_environment_is_readable() {
     assert!(MANUAL.contains(RECIPE));
     let folder = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir().unwrap();
     let install = "umask 022; /usr/bin/python3 -m venv --without-pip real; ln -s real linked
-        cd real/lib/*/site-packages; echo 'THREE = 3' >library.py; chmod 666 library.py";
+        cd real/lib/*/site-packages; echo 'THREE = 3' >numpy.py; chmod 666 numpy.py";
     assert!(Command::new("sh").args(["-ec", install]).current_dir(&folder).status().unwrap().success());
     let changes = RECIPE.replace("/opt/numpy", folder.path().join("linked").to_str().unwrap());
     for isolation in Isolation::ANY.iter().filter(|isolation| check_local_sandbox(&[**isolation]).is_ok()) {
         let rig = start(folder.path(), &changes, &["--isolation", &isolation.to_string()]).unwrap();
-        rig.expect(&three("import library; print(library.THREE)"), "Accepted");
+        rig.expect(&three("import numpy; print(numpy.THREE)"), "Accepted");
         if *isolation != Isolation::None {
-            rig.expect(&three("import library; open(library.__file__, 'a')"), "RuntimeError");
+            rig.expect(&three("import numpy; open(numpy.__file__, 'a')"), "RuntimeError");
             rig.expect(&three(&format!("open('{}/languages.toml')", folder.path().display())), "RuntimeError");
         }
     }

@@ -4,11 +4,14 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 
 /// The usual places of the stores, their sockets, the keys, and the kernel's view of other processes.
-const PRIVATE: [&str; 8] = [
+const PRIVATE: [&str; 11] = [
     "/var/lib/judge-relay",
     "/var/lib/postgresql",
     "/var/lib/redis",
+    "/var/backups",
     "/etc/judge-relay",
+    "/etc/postgresql",
+    "/etc/redis",
     "/run",
     "/dev",
     "/proc",
@@ -42,7 +45,8 @@ pub fn check(path: &Path, data: &[PathBuf]) -> Result<PathBuf, RefusedPath> {
             return Err(RefusedPath::Exposes(private));
         }
     }
-    if TOO_WIDE.map(Path::new).contains(&real.as_path()) {
+    let is_home = real.parent() == Some(Path::new("/home"));
+    if is_home || TOO_WIDE.map(Path::new).contains(&real.as_path()) {
         return Err(RefusedPath::TooWide);
     }
     Ok(real)
