@@ -57,7 +57,9 @@ services:
   sandbox:
     image: judge-relay-sandbox:0.4.0
     pull_policy: never
-    build: deploy/go-judge
+    build:
+      context: deploy/go-judge
+      args: { LANGUAGES: "${SANDBOX_LANGUAGES:-}" }
     restart: unless-stopped
     logging: *logging
     # It makes namespaces and cgroups for the programs.
