@@ -21,7 +21,7 @@ use serde_json::Value;
 const LIMIT: Duration = Duration::from_secs(240);
 
 /// The pages whose examples need real judging. The others choose verdicts and delays with comments, as the fake controller reads them.
-const REALLY_JUDGED: [&str; 8] = [
+const REALLY_JUDGED: [&str; 7] = [
     "README.md",
     "docs/exercises.md",
     "docs/explanations.md",
@@ -29,11 +29,11 @@ const REALLY_JUDGED: [&str; 8] = [
     "docs/languages.md",
     "docs/problems.md",
     "docs/request.md",
-    "docs/results.md",
 ];
 
 /// The pages that start `judge-relay up` themselves, and so need no demo.
 const TUTORIAL: &str = "docs/tutorial.md";
+const COURSE: &str = "docs/course.md";
 const ONE_MACHINE: &str = "docs/one-machine.md";
 /// Its examples continue those of [`ONE_MACHINE`].
 const BACKUPS: &str = "docs/backups.md";
@@ -196,7 +196,7 @@ impl Drop for Demo {
 fn run_pages(demo: &Demo, are_really_judged: bool) -> usize {
     let (mut count, mut problems) = (0, Vec::new());
     for (path, page) in pages().into_iter().filter(|(path, _)| REALLY_JUDGED.contains(&&**path) == are_really_judged) {
-        if [TUTORIAL, ONE_MACHINE, BACKUPS].contains(&&*path) {
+        if [TUTORIAL, COURSE, ONE_MACHINE, BACKUPS].contains(&&*path) {
             continue;
         }
         match run(&page, &demo.exports) {
@@ -226,6 +226,11 @@ fn run_without_demo(path: &str) {
 #[test]
 fn the_tutorial_works() {
     run_without_demo(TUTORIAL);
+}
+
+#[test]
+fn the_course_guide_works() {
+    run_without_demo(COURSE);
 }
 
 #[test]
