@@ -89,8 +89,8 @@ impl Clients {
         Ok(())
     }
 
-    /// Submits a program and waits for its verdict. Errors: that is not `accepted`.
-    pub(super) async fn judge(&self, body: &Value) -> anyhow::Result<()> {
+    /// Submits a program and waits for its verdict. Errors: it gets another one than `verdict`.
+    pub(super) async fn judge(&self, body: &Value, verdict: &str) -> anyhow::Result<()> {
         let url = self.api.url(0, "/v1/submissions");
         let key = uuid::Uuid::new_v4().to_string();
         let mut answer = self.call(Request::post(&url).idempotency_key(&key).raw_body(body.to_string()), 202).await?;
@@ -100,7 +100,7 @@ impl Clients {
         {
             answer = self.call(Request::get(&long_poll), 200).await?;
         }
-        ensure!(answer.json()["verdict"] == "accepted", "a correct program was not accepted: {answer}");
+        ensure!(answer.json()["verdict"] == verdict, "a program did not get the verdict {verdict}: {answer}");
         Ok(())
     }
 

@@ -38,9 +38,13 @@ impl<'a> Bare<'a> {
         Ok(bare)
     }
 
-    /// Fails unless every case is accepted. Each input has its answer beside it.
+    /// Fails unless the program ends as its workload says. Each input has its answer beside it.
     pub fn judge(&self, inputs: &[PathBuf]) -> anyhow::Result<()> {
         if let Some(compile) = self.workload.language.compile {
+            if !self.workload.compiles {
+                ensure!(!self.command(compile).status()?.success(), "a source with a syntax error has compiled");
+                return Ok(());
+            }
             succeed(&mut self.command(compile))?;
         }
         inputs.iter().try_for_each(|input| self.judge_case(input, &input.with_extension("out")))

@@ -1,4 +1,4 @@
-//! The workloads: a correct program each, with the cases of its problem.
+//! The workloads: a program each, with the cases of its problem.
 
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
@@ -12,6 +12,10 @@ pub struct Workload {
     pub title: &'static str,
     pub language: Language,
     pub source: &'static str,
+    /// If it does, it is correct.
+    pub compiles: bool,
+    /// Whether its first submission makes the judger build a precompiled header.
+    pub builds_header: bool,
     pub cases: usize,
     /// Makes the case with this index.
     pub case: fn(usize) -> Case,
@@ -64,6 +68,8 @@ const SMALL: Workload = Workload {
     title: "C++, 20 small cases",
     language: CPP,
     source: include_str!("programs/sort.cpp"),
+    compiles: true,
+    builds_header: false,
     cases: 20,
     case: |index| sorting(200, index),
     check: Check::Comparison,
@@ -82,11 +88,19 @@ const TINY: Workload = Workload {
     source: include_str!("programs/successor.c"),
     cases: 100,
     case: |index| Case { input: format!("{}\n", index + 1), answer: format!("{}\n", index + 2) },
-    check: Check::Comparison,
+    ..SMALL
 };
 
 pub const WORKLOADS: &[Workload] = &[
-    SMALL,
+    Workload { builds_header: true, ..SMALL },
+    Workload {
+        id: "syntax_error",
+        title: "C++ with a syntax error",
+        source: concat!(include_str!("programs/sort.cpp"), "int lacks_semicolon\n"),
+        compiles: false,
+        builds_header: true,
+        ..SMALL
+    },
     LARGE,
     Workload {
         id: "checker",

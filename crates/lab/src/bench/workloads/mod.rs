@@ -16,9 +16,11 @@ use super::installation::Installation;
 use super::load::Clients;
 use super::report::Figure;
 use super::rounds::timed;
-use super::{BenchSettings, ProgressSink};
+use super::{BenchSettings, ProgressSink, median};
 
 const JURY_SOURCE: &str = "jury.c";
+/// A precompiled header is ready after about this many compilations without it.
+const WARM_UPS: usize = 3;
 
 /// The languages of the workloads that this machine can run.
 pub(super) fn languages() -> impl Iterator<Item = &'static str> {
@@ -36,7 +38,7 @@ pub(super) async fn measure(
     for workload in WORKLOADS {
         if bare::is_installed(&workload.language) {
             progress(workload.title);
-            figures.push(measure_one(here, clients, options, workload).await?);
+            figures.extend(measure_one(here, clients, options, workload).await?);
         } else {
             progress(&format!("{}: left out, because {} is not installed", workload.title, workload.language.name));
         }
@@ -49,7 +51,7 @@ async fn measure_one(
     clients: &Clients,
     options: &BenchSettings,
     workload: &Workload,
-) -> anyhow::Result<Figure> {
+) -> anyhow::Result<Vec<Figure>> {
     // A small --count shortens the workloads by the same share.
     let cases = (workload.cases * options.programs).div_ceil(BenchSettings::default().programs);
     let problem = tempfile::tempdir()?;
@@ -63,19 +65,28 @@ async fn measure_one(
         "source": workload.source,
     });
 
-    let first = timed(clients.judge(&submission)).await?;
+    let verdict = if workload.compiles { "accepted" } else { "compile_error" };
+    let first = timed(clients.judge(&submission, verdict)).await?;
+    if workload.builds_header {
+        for _ in 0..WARM_UPS {
+            clients.judge(&submission, verdict).await?;
+        }
+    }
     let mut judged_ms = Vec::new();
     let mut bare_ms = Vec::new();
     for _ in 0..options.rounds {
         bare_ms.push(timed(async { bare.judge(&inputs) }).await? * 1e3);
-        judged_ms.push(timed(clients.judge(&submission)).await? * 1e3);
+        judged_ms.push(timed(clients.judge(&submission, verdict)).await? * 1e3);
     }
     let id = format!("judger/{}_ms", workload.id);
     let mut note = format!("the first submission, which fills the caches, took {first:.1} s");
     if cases < workload.cases {
         note.push_str(&format!("; only {cases} of the cases"));
     }
-    Ok(Figure::in_rounds(&id, &format!("{}, ms", workload.title), judged_ms, bare_ms).note(note))
+    let first_id = format!("judger/{}_first_ms", workload.id);
+    let cold = Figure::beside(&first_id, "  its first submission, ms", first * 1e3, median(&bare_ms));
+    let warm = Figure::in_rounds(&id, &format!("{}, ms", workload.title), judged_ms, bare_ms).note(note);
+    Ok(if workload.builds_header { vec![warm, cold] } else { vec![warm] })
 }
 
 /// Returns the paths of the inputs.
