@@ -8,6 +8,8 @@ use clap::{ArgAction, Parser, value_parser};
 
 use crate::Isolation;
 
+pub const SLOTS_MAX: u16 = 256;
+
 /// The end of `judger --help`.
 pub const HELP: &str = "\
 Secrets are read from the environment only:
@@ -21,14 +23,16 @@ Exit codes: 0 after a drain, 64 it cannot start with this configuration, 70 an a
 /// How the judger is set up.
 #[derive(Clone, Debug, Parser)]
 pub struct Options {
-    /// `local`, or URLs of go-judge servers, comma-separated; a host name stands for all its addresses
+    /// `local` and URLs of go-judge servers, comma-separated, each optionally with its slots:
+    /// local=2,http://10.0.0.7:5050=8. A host name stands for all its addresses
+    #[allow(rustdoc::bare_urls, reason = "the comment is the text of --help")]
     #[arg(long, env = "JUDGER_SANDBOX", required = true, value_delimiter = ',', value_name = "local|URL")]
     pub sandbox: Vec<String>,
     /// How `local` may isolate programs, comma-separated; it takes the first that works on this machine
     #[arg(long, env = "JUDGER_ISOLATION", value_delimiter = ',', default_values_t = Isolation::DEFAULT.to_vec())]
     pub isolation: Vec<Isolation>,
-    /// Jobs at once in each sandbox; by default 2 for go-judge, and one per core for `local`
-    #[arg(long, env = "JUDGER_SLOTS", value_parser = value_parser!(u16).range(1..=256))]
+    /// Jobs at once in each sandbox that names no number; by default 2 for go-judge, and one per core for `local`
+    #[arg(long, env = "JUDGER_SLOTS", value_parser = value_parser!(u16).range(1..=i64::from(SLOTS_MAX)))]
     pub slots: Option<u16>,
     /// Let a job run further cases in the idle slots of its sandbox
     #[arg(long, env = "JUDGER_PARALLEL_CASES", default_value_t = true, value_name = "true|false")]

@@ -13,17 +13,22 @@ use url::Url;
 use crate::Options;
 use crate::content::Content;
 use crate::languages::{Language, Languages};
+use crate::options::SLOTS_MAX;
 use crate::sandbox::go_judge::Access;
 use crate::sandbox::local::{LocalSandbox, Probe, Toolchains};
-use crate::sandbox::{Sandbox, Source};
+use crate::sandbox::{LOCAL, Place, Sandbox, Source};
 use crate::work_folder::WorkFolder;
 
 const CONNECT_LIMIT: Duration = Duration::from_secs(5);
+const GO_JUDGE_SLOTS: usize = 2;
+const BESIDE_DATA: &str = "programs run not only in go-judge, but also on the judger's machine, beside its data; if \
+                           you do not trust their authors, remove `local` from --sandbox (JUDGER_SANDBOX)";
 
 pub struct Settings {
     pub options: Options,
     pub sources: Vec<Source>,
-    pub slots: usize,
+    /// For the local sandbox, if it stands beside others.
+    pub local_warning: Option<&'static str>,
     pub languages: Languages,
     /// For downloads, whose URLs may come from anybody.
     pub guarded_client: HttpClient,
@@ -55,27 +60,52 @@ impl Settings {
         let folder = WorkFolder::new(&parent)
             .with_context(|| format!("--work-dir: cannot make a folder in {}", parent.display()))?;
 
-        let (sources, default_slots) = if options.sandbox == ["local"] {
+        let access =
+            Access { client: client.clone(), token: sandbox_token, allows_unsafe: options.allow_unsafe_go_judge };
+        let sources = sources(options, &access, || local_sandbox(folder.path(), options, &languages))?;
+        let is_mixed = sources.len() > 1 && sources.iter().any(is_local);
+        let local_warning = is_mixed.then_some(BESIDE_DATA).inspect(|warning| log::warn!("local sandbox: {warning}"));
+        Ok(Settings { options: options.clone(), sources, local_warning, languages, guarded_client, client, folder })
+    }
+
+    pub fn download_time(&self) -> Duration {
+        Duration::from_millis(self.options.download_ms)
+    }
+}
+
+fn sources(
+    options: &Options,
+    access: &Access,
+    start_local: impl Fn() -> anyhow::Result<LocalSandbox>,
+) -> anyhow::Result<Vec<Source>> {
+    let mut sources = Vec::new();
+    for entry in &options.sandbox {
+        let (name, own_slots) = entry.split_once('=').map_or((&**entry, None), |(name, slots)| (name, Some(slots)));
+        let (place, default_slots) = if name.trim() == LOCAL {
+            ensure!(!sources.iter().any(is_local), "--sandbox must name `local` only once; for 4 slots, write local=4");
             ensure!(
                 options.listen.ip().is_loopback() || options.allow_public_local,
                 "--sandbox local is not meant for hostile programs, and other machines can reach --listen {}. \
                  Listen on 127.0.0.1, use go-judge, or pass --allow-public-local",
                 options.listen
             );
-            let sandbox = local_sandbox(folder.path(), options, &languages)?;
-            (vec![Source::Local(Arc::new(sandbox))], thread::available_parallelism().map_or(1, usize::from))
+            (Place::Local(Arc::new(start_local()?)), thread::available_parallelism().map_or(1, usize::from))
         } else {
-            let access =
-                Access { client: client.clone(), token: sandbox_token, allows_unsafe: options.allow_unsafe_go_judge };
-            (options.sandbox.iter().map(|url| go_judge(url, &access)).collect::<anyhow::Result<_>>()?, 2)
+            (go_judge(name, access)?, GO_JUDGE_SLOTS)
         };
-        let slots = options.slots.map_or(default_slots, usize::from);
-        Ok(Settings { options: options.clone(), sources, slots, languages, guarded_client, client, folder })
+        let slots = own_slots.map(parse_slots).transpose()?.or(options.slots);
+        sources.push(Source { place, slots: slots.map_or(default_slots, usize::from) });
     }
+    Ok(sources)
+}
 
-    pub fn download_time(&self) -> Duration {
-        Duration::from_millis(self.options.download_ms)
-    }
+fn is_local(source: &Source) -> bool {
+    matches!(source.place, Place::Local(_))
+}
+
+fn parse_slots(text: &str) -> anyhow::Result<u16> {
+    let slots = text.trim().parse().ok().filter(|slots| (1..=SLOTS_MAX).contains(slots));
+    slots.with_context(|| format!("--sandbox: the slots after = must be a number from 1 to {SLOTS_MAX}, as in local=4"))
 }
 
 fn local_sandbox(folder: &Path, options: &Options, languages: &Languages) -> anyhow::Result<LocalSandbox> {
@@ -121,14 +151,14 @@ fn read(flag: &str, path: &Path) -> anyhow::Result<String> {
 }
 
 /// The URL is never quoted in an error: it may hold a token.
-fn go_judge(text: &str, access: &Access) -> anyhow::Result<Source> {
+fn go_judge(text: &str, access: &Access) -> anyhow::Result<Place> {
     let Some(url) = Url::parse(text.trim()).ok().filter(|url| url.scheme() == "http") else {
-        bail!("--sandbox must be `local` alone, or URLs of go-judge such as http://10.0.0.7:5050; it has no TLS");
+        bail!("--sandbox must list `local` or URLs of go-judge such as http://10.0.0.7:5050; it has no TLS");
     };
     ensure!(
         url.username().is_empty() && url.password().is_none() && url.path() == "/" && url.query().is_none(),
         "--sandbox takes only host and port, as in http://10.0.0.7:5050; put the token into JUDGER_SANDBOX_TOKEN"
     );
     let port = url.port_or_known_default().unwrap_or_default();
-    Ok(Source::GoJudge { authority: format!("{}:{port}", url.host_str().unwrap_or_default()), access: access.clone() })
+    Ok(Place::GoJudge { authority: format!("{}:{port}", url.host_str().unwrap_or_default()), access: access.clone() })
 }

@@ -4,30 +4,43 @@
 //! Takes: the addresses of `--sandbox`, and the due self-tests from JobScheduler.
 //! Leaves: `Found`, `Checked` and `Tested` for JobScheduler.
 //! If it dies here: it checks again, and an unfinished self-test is still due.
-//! Poison: a sandbox that hangs delays no other's checks.
+//! Poison: a sandbox that hangs delays no other's checks, and a slow self-test no job in another language.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use actix::fut::wrap_future;
 use actix::{Actor, ActorFutureExt, Addr, AsyncContext, Context, MailboxError, SpawnHandle, Supervised};
+use futures_util::StreamExt;
 use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
 use tokio::time::{sleep, timeout};
 
-use super::job_scheduler::{Checked, Found, JobScheduler, Tested};
+use super::job_scheduler::{Checked, DueTest, Found, JobScheduler, Tested};
 use crate::judging::Runner;
+use crate::languages::Language;
 use crate::sandbox::go_judge::GoJudge;
-use crate::sandbox::{Sandbox, SandboxError, Source};
+use crate::sandbox::{LOCAL, Place, Sandbox, SandboxError, Source};
 use crate::settings::Settings;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// The interval while self-tests run, because a job may arrive that needs another one.
+const TESTING_INTERVAL: Duration = Duration::from_millis(200);
+/// Self-tests at once in one sandbox. They take memory and time beside its slots.
+const TESTS_MAX: usize = 3;
 /// Also the longest wait for one lookup.
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Sandboxes by name.
-pub type Sandboxes = BTreeMap<String, Arc<dyn Sandbox>>;
+pub type Sandboxes = BTreeMap<String, FoundSandbox>;
+
+#[derive(Clone)]
+pub struct FoundSandbox {
+    pub sandbox: Arc<dyn Sandbox>,
+    pub slots: usize,
+}
 
 pub struct SandboxMonitor {
     settings: Arc<Settings>,
@@ -62,18 +75,18 @@ impl SandboxMonitor {
         for (_, (_, watch)) in self.watched.extract_if(|name, _| !sandboxes.contains_key(name)) {
             watch.map(|watch| ctx.cancel_future(watch));
         }
-        for (name, sandbox) in &mut sandboxes {
+        for (name, FoundSandbox { sandbox, .. }) in &mut sandboxes {
             // The first client of a server stays, because it knows the files there.
             let (first, watch) = self.watched.entry(name.clone()).or_insert_with(|| (Arc::clone(sandbox), None));
             *sandbox = Arc::clone(first);
             watch.get_or_insert_with(|| {
-                let (name, sandbox, scheduler) = (name.clone(), Arc::clone(sandbox), self.scheduler.clone());
-                ctx.spawn(wrap_future::<_, Self>(watch_one(name, sandbox, scheduler)).map(|_, _, _| ()))
+                let runner = Runner::new(name.clone(), Arc::clone(sandbox), 0);
+                ctx.spawn(wrap_future::<_, Self>(watch_one(runner, self.scheduler.clone())).map(|_, _, _| ()))
             });
         }
         let sources = self.settings.sources.iter().zip(&self.found);
-        let unresolved = sources.filter_map(|(source, found)| match source {
-            Source::GoJudge { authority, .. } if found.is_empty() => Some(authority.clone()),
+        let unresolved = sources.filter_map(|(source, found)| match &source.place {
+            Place::GoJudge { authority, .. } if found.is_empty() => Some(authority.clone()),
             _ => None,
         });
         let sending = self.scheduler.send(Found { sandboxes, unresolved: unresolved.collect() });
@@ -95,48 +108,65 @@ impl Supervised for SandboxMonitor {}
 
 /// The sandboxes that a source stands for now; none if the lookup fails.
 pub async fn look_up(source: &Source) -> Sandboxes {
-    let (authority, access) = match source {
-        Source::Local(sandbox) => return Sandboxes::from([("local".to_owned(), Arc::clone(sandbox) as _)]),
-        Source::GoJudge { authority, access } => (authority, access),
+    let with_slots = |sandbox: Arc<dyn Sandbox>| FoundSandbox { sandbox, slots: source.slots };
+    let (authority, access) = match &source.place {
+        Place::Local(sandbox) => return Sandboxes::from([(LOCAL.to_owned(), with_slots(Arc::clone(sandbox) as _))]),
+        Place::GoJudge { authority, access } => (authority, access),
     };
     let found = timeout(LOOKUP_INTERVAL, tokio::net::lookup_host(authority)).await;
     let addresses: Vec<SocketAddr> = found.into_iter().flatten().flatten().collect();
     // A server with an address of each family must not count twice.
     let has_ipv4 = addresses.iter().any(SocketAddr::is_ipv4);
     let addresses = addresses.into_iter().filter(|address| address.is_ipv4() == has_ipv4);
-    addresses.map(|address| (address.to_string(), Arc::new(GoJudge::new(address, access.clone())) as _)).collect()
+    addresses
+        .map(|address| (address.to_string(), with_slots(Arc::new(GoJudge::new(address, access.clone())))))
+        .collect()
 }
 
 /// Ends only with JobScheduler.
-async fn watch_one(name: String, sandbox: Arc<dyn Sandbox>, scheduler: Addr<JobScheduler>) -> Result<(), MailboxError> {
-    let runner = Runner::new(name.clone(), Arc::clone(&sandbox), 0);
-    let checked = |fault: Option<SandboxError>| Checked { sandbox: name.clone(), fault };
+async fn watch_one(runner: Runner, scheduler: Addr<JobScheduler>) -> Result<(), MailboxError> {
     loop {
-        for language in scheduler.send(checked(sandbox.check().await.err())).await? {
-            let test = async { Ok((runner.test(&language).await?, runner.warnings().await?)) };
-            let result = tokio::select! {
-                result = test => result,
-                fault = until_fault(&*sandbox) => Err(fault),
-            };
-            match result {
-                Ok((result, warnings)) => {
-                    scheduler.send(Tested { sandbox: name.clone(), language, result, warnings }).await?
-                }
-                Err(fault) => {
-                    scheduler.send(checked(Some(fault))).await?;
-                    break;
-                }
-            }
-        }
+        let fault = watch_until_fault(&runner, &scheduler).await?;
+        scheduler.send(Checked { sandbox: runner.name.clone(), fault: Some(fault) }).await?;
         sleep(CHECK_INTERVAL).await;
     }
 }
 
-async fn until_fault(sandbox: &dyn Sandbox) -> SandboxError {
+/// Self-tests run one after the other. Those that jobs wait for start at once.
+async fn watch_until_fault(runner: &Runner, scheduler: &Addr<JobScheduler>) -> Result<SandboxError, MailboxError> {
+    let mut tests = FuturesUnordered::new();
+    let mut being_tested = BTreeSet::new();
     loop {
-        sleep(CHECK_INTERVAL).await;
-        if let Err(fault) = sandbox.check().await {
-            return fault;
+        if let Err(fault) = runner.sandbox.check().await {
+            return Ok(fault);
+        }
+        let mut due = scheduler.send(Checked { sandbox: runner.name.clone(), fault: None }).await?;
+        // The sandbox counts as working from its first test on, so the quick ones come first.
+        due.sort_by_cached_key(|test| (!test.is_awaited, has_compiler(&test.language)));
+        for DueTest { language, is_awaited } in due {
+            let may_start = tests.is_empty() || (is_awaited && tests.len() < TESTS_MAX);
+            if may_start && being_tested.insert(language.name.clone()) {
+                tests.push(self_test(runner, language));
+            }
+        }
+        match timeout(TESTING_INTERVAL, tests.next()).await {
+            Ok(Some(Ok(tested))) => {
+                being_tested.remove(&tested.language.name);
+                scheduler.send(tested).await?;
+            }
+            Ok(Some(Err(fault))) => return Ok(fault),
+            Ok(None) => sleep(CHECK_INTERVAL).await,
+            Err(_still_running) => {}
         }
     }
+}
+
+fn has_compiler(language: &Arc<Language>) -> bool {
+    language.known_good().is_ok_and(|recipe| !recipe.compile.is_empty())
+}
+
+async fn self_test(runner: &Runner, language: Arc<Language>) -> Result<Tested, SandboxError> {
+    let result = runner.test(&language).await?;
+    let warnings = runner.warnings().await?;
+    Ok(Tested { sandbox: runner.name.clone(), language, result, warnings })
 }

@@ -7,7 +7,8 @@ use judge_relay_protocol::job::result::CompilerResult;
 use judge_relay_protocol::problem::language_of_extension;
 
 use super::confirmation::{ExtraTime, Symptom};
-use super::{Runner, cut};
+use super::headers::Purpose;
+use super::{Runner, cut, killed_pass};
 use crate::content::Content;
 use crate::job::{AdmittedProgram, Role};
 use crate::languages::{Recipe, header};
@@ -15,8 +16,6 @@ use crate::sandbox::{Command, Descriptor, End, File, Limits, PROGRAM, SandboxErr
 
 const MESSAGE_BYTES_MAX: usize = 10 << 10;
 const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
-/// How gcc, rustc and go report that one of their own processes was killed.
-const KILLED_PASS: [&str; 4] = ["Killed signal terminated program", "signal 9 [Killed]", "signal: 9", "signal: killed"];
 
 /// The files from which a program is made.
 pub struct Sources {
@@ -38,6 +37,29 @@ pub struct Compilation {
     /// `None` for a language without a compiler.
     pub report: Option<CompilerResult>,
     pub symptom: Option<Symptom>,
+}
+
+impl Compilation {
+    /// Whether no other flags are tried. They would only use up the time again, or hide a fault of the sandbox.
+    fn is_final(&self) -> bool {
+        matches!(self.result, Ok(_) | Err(End::CpuLimit)) || self.symptom.is_some_and(Symptom::is_transient)
+    }
+
+    fn may_be_headers_fault(&self) -> bool {
+        match self.result {
+            Ok(_) | Err(End::CpuLimit | End::WallLimit) => false,
+            Err(End::Exited(_)) => self.report.as_ref().is_none_or(|report| header::may_have_caused(&report.message)),
+            Err(End::Signalled(_) | End::MemoryLimit | End::OutputLimit) => true,
+        }
+    }
+
+    /// Puts a note before the message, and cuts both to the length that the job allows.
+    fn for_user(mut self, note: &str, program: &AdmittedProgram) -> Compilation {
+        if let Some(CompilerResult { message, .. }) = &mut self.report {
+            *message = cut(&format!("{note}{message}"), program.spec.message_bytes.min(MESSAGE_BYTES_MAX)).to_owned();
+        }
+        self
+    }
 }
 
 pub struct Compiled {
@@ -144,28 +166,45 @@ impl Runner {
         sources: &Sources,
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
-        let may_be_fault = |compilation: &Compilation| compilation.symptom.is_some_and(Symptom::is_transient);
-        let recipe = recipe_for(program, sources).await?;
-        // Only a success with the header counts, so the header can neither cause a compile error nor change its message.
-        if program.role == Role::User
-            && let Some(header) = self.header_for(&recipe).await
-        {
-            match self.compile_once(program, &recipe, sources, Some(&header), extra_time).await {
-                Ok(Compilation { result: Err(_), .. }) | Err(SandboxError::TooLarge(_)) => {}
-                other => return other,
-            }
-        }
-        let first = self.compile_once(program, &recipe, sources, None, extra_time).await?;
-        if first.result.is_ok() || may_be_fault(&first) {
+        let mut recipe = recipe_for(program, sources).await?;
+        let first = self.try_recipe(program, &recipe, sources, Purpose::FirstTry, extra_time).await?;
+        let first = first.for_user("", program);
+        if first.is_final() {
             return Ok(first);
         }
-        for fallback in std::iter::successors(recipe.fallback.as_deref(), |recipe| recipe.fallback.as_deref()) {
-            let next = self.compile_once(program, fallback, sources, None, extra_time).await?;
-            if next.result.is_ok() || may_be_fault(&next) {
-                return Ok(next);
+        for retry in std::mem::take(&mut recipe.retries) {
+            recipe.compile = retry.compile;
+            let next = self.try_recipe(program, &recipe, sources, Purpose::Retry, extra_time).await?;
+            match next.result {
+                Ok(_) => return Ok(next.for_user(retry.note, program)),
+                Err(End::CpuLimit) => break,
+                Err(_) if next.is_final() => return Ok(next.for_user("", program)),
+                Err(_) => {}
             }
         }
         Ok(first)
+    }
+
+    /// Uses the precompiled header if that is ready.
+    async fn try_recipe(
+        &self,
+        program: &AdmittedProgram,
+        recipe: &Recipe,
+        sources: &Sources,
+        purpose: Purpose,
+        extra_time: ExtraTime,
+    ) -> Result<Compilation, SandboxError> {
+        if program.role == Role::User
+            && recipe.can_use_header
+            && let Some(header) = self.header_for(recipe, purpose)
+        {
+            match self.compile_once(program, recipe, sources, Some(&header), extra_time).await {
+                Ok(compilation) if compilation.may_be_headers_fault() => {}
+                Err(SandboxError::TooLarge(_)) => {}
+                other => return other,
+            }
+        }
+        self.compile_once(program, recipe, sources, None, extra_time).await
     }
 
     async fn compile_once(
@@ -216,12 +255,12 @@ impl Runner {
             outcome.kept_file.take().filter(|_| outcome.end == End::Exited(0)).map(compiled).ok_or(outcome.end);
         let symptom = match result {
             Ok(_) => None,
-            Err(End::Exited(_)) if KILLED_PASS.iter().any(|sign| message.contains(sign)) => {
+            // A source cannot choose its compiler's exit code, so 137 is a shell's report of a kill.
+            Err(end @ End::Exited(_)) if end.is_kill() || killed_pass::is_reported(&message) => {
                 Some(Symptom::Killed { memory: outcome.memory })
             }
             Err(_) => Symptom::of_end(&outcome).or(Some(Symptom::Error)),
         };
-        let message = cut(&message, program.spec.message_bytes.min(MESSAGE_BYTES_MAX)).to_owned();
         Ok(Compilation { result, report: Some(CompilerResult { time: outcome.milliseconds(), message }), symptom })
     }
 }

@@ -1,12 +1,13 @@
-//! The precompiled headers of one sandbox. The first job that can use one builds it there, for its compiler flags.
+//! The precompiled headers of one sandbox. The first job that could use one starts its build, and no job waits for it.
 
-use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use judge_relay_protocol::job::Limits;
-use tokio::sync::OnceCell;
+use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::Runner;
@@ -21,51 +22,100 @@ const MESSAGE_BYTES: usize = 300;
 /// How long no header is built after a failed build, or after the sandbox has lacked room.
 const PAUSE: Duration = Duration::from_secs(30 * 60);
 
-type Header = OnceCell<Rc<File>>;
+/// The compiler's environment and arguments.
+type Flags = Vec<String>;
+
+#[derive(Clone, Copy)]
+pub enum Purpose {
+    FirstTry,
+    /// Its header only makes compile errors quicker, so it never takes the last place.
+    Retry,
+}
 
 #[derive(Default)]
 pub struct Headers {
-    /// By the compiler's environment and arguments.
-    built: RefCell<HashMap<Vec<String>, Rc<Header>>>,
-    paused_until: Cell<Option<Instant>>,
+    built: HashMap<Flags, Rc<File>>,
+    /// A build runs beside the slots, so there is only one at a time.
+    build: Option<Build>,
+    paused_until: Option<Instant>,
+    is_forbidden: bool,
+}
+
+/// Dropping this ends the compiler.
+struct Build {
+    flags: Flags,
+    task: JoinHandle<Result<Option<File>, SandboxError>>,
+}
+
+impl Drop for Build {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
 }
 
 impl Headers {
-    pub fn clear(&self) {
-        self.built.borrow_mut().clear();
+    pub fn clear(&mut self) {
+        self.build = None;
+        self.built.clear();
     }
 
-    pub fn pause(&self) {
-        self.paused_until.set(Some(Instant::now() + PAUSE));
+    pub fn pause(&mut self) {
+        self.paused_until = Some(Instant::now() + PAUSE);
     }
 
-    fn place_for(&self, recipe: &Recipe) -> Option<Rc<Header>> {
-        let key = [&recipe.environment[..], &recipe.compile].concat();
-        let mut built = self.built.borrow_mut();
-        // A build that has failed or was abandoned keeps no place.
-        built.retain(|_, header| header.initialized() || Rc::strong_count(header) > 1);
-        (built.len() < HEADERS_MAX || built.contains_key(&key)).then(|| Rc::clone(built.entry(key).or_default()))
+    fn take_finished_build(&mut self) {
+        let Some(build) = &mut self.build else { return };
+        match (&mut build.task).now_or_never() {
+            None => return,
+            Some(Ok(Ok(file))) => self.built.extend(file.map(|file| (build.flags.clone(), Rc::new(file)))),
+            Some(_) => self.pause(),
+        }
+        self.build = None;
+    }
+
+    fn may_build(&self, purpose: Purpose) -> bool {
+        let places = match purpose {
+            Purpose::FirstTry => HEADERS_MAX,
+            Purpose::Retry => HEADERS_MAX - 1,
+        };
+        let is_paused = self.paused_until.is_some_and(|end| Instant::now() < end);
+        !is_paused && !self.is_forbidden && self.build.is_none() && self.built.len() < places
     }
 }
 
 impl Runner {
     /// `None` if the source must be compiled without a header. That is never an error.
-    pub(super) async fn header_for(&self, recipe: &Recipe) -> Option<Rc<File>> {
-        if !recipe.can_use_header {
-            return None;
+    pub(super) fn header_for(&self, recipe: &Recipe, purpose: Purpose) -> Option<Rc<File>> {
+        let flags = [&recipe.environment[..], &recipe.compile].concat();
+        let mut headers = self.headers.borrow_mut();
+        headers.take_finished_build();
+        let header = headers.built.get(&flags).cloned();
+        if header.is_none() && headers.may_build(purpose) {
+            headers.build = Some(self.start_build(flags, recipe.clone()));
         }
-        let build = async || {
-            if self.headers.paused_until.get().is_some_and(|end| Instant::now() < end) {
-                return Err(());
-            }
-            let built = self.build_header(recipe).await.unwrap_or_else(|error| {
-                log::warn!("sandbox {} cannot precompile bits/stdc++.h, so C++ compiles slower: {error}", self.name);
-                self.headers.pause();
-                None
-            });
-            built.map(Rc::new).ok_or(())
-        };
-        self.headers.place_for(recipe)?.get_or_try_init(build).await.ok().cloned()
+        header
+    }
+
+    /// Forbidding ends the running build. A later job starts it again.
+    pub fn forbid_header_builds(&self, is_forbidden: bool) {
+        let mut headers = self.headers.borrow_mut();
+        headers.is_forbidden = is_forbidden;
+        headers.build.take_if(|build| is_forbidden && !build.task.is_finished());
+    }
+
+    pub fn is_building_header(&self) -> bool {
+        self.headers.borrow().build.as_ref().is_some_and(|build| !build.task.is_finished())
+    }
+
+    fn start_build(&self, flags: Flags, recipe: Recipe) -> Build {
+        let runner = Runner::new(self.name.clone(), Arc::clone(&self.sandbox), 0);
+        #[expect(clippy::disallowed_methods, reason = "`Build` owns the task, and a panic counts as a failed build")]
+        let task = actix::spawn(async move {
+            runner.build_header(&recipe).await.inspect_err(|error| {
+                log::warn!("sandbox {} cannot precompile bits/stdc++.h, so C++ compiles slower: {error}", runner.name);
+            })
+        });
+        Build { flags, task }
     }
 
     /// `None` if the compiler does not know a flag, which says nothing of the sandbox.

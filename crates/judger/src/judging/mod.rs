@@ -15,6 +15,7 @@ mod explained_cases;
 mod explanation;
 mod headers;
 mod icpc;
+mod killed_pass;
 mod known_good;
 mod progress;
 mod rulings;
@@ -165,6 +166,7 @@ impl Judging {
             job: Rc::clone(&self.job),
             runner: Rc::clone(runner),
             conditions: self.conditions,
+            repeated: self.repeated.clone(),
             archive: self.archive.clone(),
             programs: self.programs.get(&runner.name).cloned().unwrap_or_default(),
             context,

@@ -1,5 +1,6 @@
 //! One sandbox, with the test data and the compiled programs that it keeps for later jobs.
 
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ pub struct Runner {
     pub sandbox: Arc<dyn Sandbox>,
     uploads: Cache<Rc<File>>,
     pub(super) programs: Cache<Compilation>,
-    pub(super) headers: Headers,
+    pub(super) headers: RefCell<Headers>,
 }
 
 impl Runner {
@@ -31,20 +32,20 @@ impl Runner {
             sandbox,
             uploads: Cache::new(cache_bytes),
             programs: Cache::new(PROGRAMS_MAX * ENTRY_BYTES_MIN),
-            headers: Headers::default(),
+            headers: RefCell::default(),
         }
     }
 
     pub fn forget_files(&self) {
         self.uploads.clear();
         self.programs.clear();
-        self.headers.clear();
+        self.headers.borrow_mut().clear();
     }
 
     /// Deletes all cached files, and fails if the store is still full. Nothing else may run in the sandbox.
     pub(super) async fn make_room(&self) -> Result<(), SandboxError> {
         self.forget_files();
-        self.headers.pause();
+        self.headers.borrow_mut().pause();
         self.sandbox.check().await?;
         self.check_room(ROOM_MIN).await
     }

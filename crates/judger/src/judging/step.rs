@@ -38,6 +38,8 @@ pub struct Task {
     pub(super) job: Rc<AdmittedJob>,
     pub(super) runner: Rc<Runner>,
     pub(super) conditions: Conditions,
+    /// The job's runs that did not count.
+    pub(super) repeated: Vec<Run>,
     pub(super) archive: Option<Rc<Archive>>,
     /// In the order of [`AdmittedJob::programs`].
     pub(super) programs: Vec<Rc<Compiled>>,
@@ -176,9 +178,13 @@ impl Task {
         run.is_time_out = matches!(kind, Kind::TimeLimitExceeded | Kind::SystemTimeLimitExceed);
         let explanation =
             if self.context.is_explained(kind) { Some(case_run.explain(index, &outcome).await?) } else { None };
-        // A syntax error already fails the first case.
-        let may_be_syntax = index == 0 && kind != Kind::Accepted && matches!(outcome.run.end, End::Exited(_));
-        let syntax_error = if may_be_syntax { case_run.user.syntax_error(&self.runner).await } else { None };
+        // A syntax error already fails the first case, and only a problem's driver can catch it.
+        let may_be_syntax = match outcome.run.end {
+            End::Exited(0) => kind != Kind::Accepted && case_run.user.program.spec.included.is_some(),
+            end => matches!(end, End::Exited(_)),
+        };
+        let checks_syntax = index == 0 && may_be_syntax && decide(&run, &self.repeated) == Decision::Count;
+        let syntax_error = if checks_syntax { case_run.user.syntax_error(&self.runner).await } else { None };
         Ok(JudgedCase { result: outcome.result(), explanation, syntax_error, run, end: Some(outcome.run.end) })
     }
 
@@ -214,7 +220,7 @@ impl Task {
             is_time_out: false,
             evidence: Evidence::default(),
         };
-        if let Decision::Check(check) = decide(&run, &[]) {
+        if let Decision::Check(check) = decide(&run, &self.repeated) {
             let checked = self.check_sandbox(check).await;
             run.evidence.check = Some(checked.inspect_err(|_| Counter::UnconfirmedFailures.count(&run.sandbox))?);
         }

@@ -28,8 +28,8 @@ pub async fn judge_directly(options: &Options, request: &str, jobs: usize) -> an
     job.callbacks = Callbacks { update: UNUSED_URL.to_owned(), finish: UNUSED_URL.to_owned() };
     let job = Rc::new(AdmittedJob::new(job, &settings.languages).map_err(anyhow::Error::msg)?);
     let mut sandboxes = look_up(settings.sources.first().context("--sandbox is missing")?).await;
-    let (name, sandbox) = sandboxes.pop_first().context("--sandbox has no address")?;
-    let runner = Rc::new(Runner::new(name, sandbox, options.sandbox_cache_bytes));
+    let (name, found) = sandboxes.pop_first().context("--sandbox has no address")?;
+    let runner = Rc::new(Runner::new(name, found.sandbox, options.sandbox_cache_bytes));
     let data = TestData::new(&settings);
     let judge_one = async |_| {
         let mut judging = Judging::new(Rc::clone(&job));
@@ -44,7 +44,7 @@ pub async fn judge_directly(options: &Options, request: &str, jobs: usize) -> an
         Ok(())
     };
     let began = Instant::now();
-    stream::iter(0..jobs).map(Ok).try_for_each_concurrent(settings.slots, judge_one).await?;
+    stream::iter(0..jobs).map(Ok).try_for_each_concurrent(found.slots, judge_one).await?;
     let took = began.elapsed();
     runner.forget_files();
     runner.sandbox.check().await?;

@@ -3,6 +3,7 @@
 pub mod header;
 mod java;
 mod recipe;
+mod retry;
 mod table;
 
 use std::path::PathBuf;

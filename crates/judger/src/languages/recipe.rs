@@ -8,6 +8,7 @@ use judge_relay_protocol::problem::Included;
 use judge_relay_protocol::problem::stored::LanguageOptions;
 use serde_json::Value;
 
+use super::retry::{Commands, ONLINE_JUDGE, Retry};
 use super::table::Table;
 use super::{Language, header, java};
 use crate::content::Content;
@@ -17,7 +18,6 @@ const MIB: u64 = 1 << 20;
 const LONG_FORM_STACK_BYTES: u64 = 64 * MIB;
 /// The least memory that a Java virtual machine needs beside its heap.
 const JVM_BYTES: u64 = 16 * MIB;
-const ONLINE_JUDGE: &str = "ONLINE_JUDGE";
 const SOURCE: &str = "{source}";
 const CLASS_OPTION: &str = "className";
 const OWN_PIPES: &str = include_str!("own_pipes.bash");
@@ -49,8 +49,8 @@ pub struct Recipe {
     pub stack_bytes: u64,
     /// The bytes that the run may use above the memory limit.
     pub extra_memory: u64,
-    /// What to try after a compile error. It differs only in `compile`, and may have a fallback itself.
-    pub fallback: Option<Box<Recipe>>,
+    /// What to try in place of `compile` after a compile error.
+    pub retries: Vec<Retry>,
 }
 
 impl Recipe {
@@ -109,16 +109,19 @@ impl<'a> Request<'a> {
             run.push(OUTPUT_PATHS.iter().any(is_named).to_string());
         }
         run.extend(placeholders.fill_all(&table.run));
-        // Interpreters skip a byte order mark themselves, and in plain text it is a part of the output.
-        let without_mark = self.text.strip_prefix('\u{feff}').filter(|_| !table.compile.is_empty());
+        // In the long form, a byte order mark in plain text is a part of the output.
+        let drops_mark = self.defaults != Defaults::Heng || !table.compile.is_empty();
+        let without_mark = self.text.strip_prefix('\u{feff}').filter(|_| drops_mark);
         let source = self.source_name(&placeholders);
         // Here the placeholder is the submission, even if a driver starts it.
         let syntax_check: Vec<String> = table.syntax_check.iter().map(|part| part.replace(SOURCE, &source)).collect();
-        let mut recipe = Recipe {
+        let compile = placeholders.fill_all(&table.compile);
+        Ok(Recipe {
             language: Arc::clone(self.language),
             source,
             text: without_mark.map(str::to_owned),
-            compile: placeholders.fill_all(&table.compile),
+            retries: self.retries(&compile)?,
+            compile,
             // A header is kept for one command, and the names of a problem's sources would be a part of that.
             can_use_header: self.included.is_none() && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
             run,
@@ -128,14 +131,7 @@ impl<'a> Request<'a> {
             testlib: self.testlib.cloned(),
             stack_bytes: self.stack_bytes(),
             extra_memory: u64::from(table.extra_memory_mib) * MIB,
-            fallback: None,
-        };
-        for compile in self.older_compile_commands()?.into_iter().rev() {
-            if compile != recipe.compile {
-                recipe.fallback = Some(Box::new(Recipe { compile, ..recipe.clone() }));
-            }
-        }
-        Ok(recipe)
+        })
     }
 
     /// The driver, if an interpreter starts it.
@@ -188,17 +184,13 @@ impl<'a> Request<'a> {
         arguments
     }
 
-    /// The commands for a source that compiles only as in the long form: by an older standard, or without the macro.
-    fn older_compile_commands(&self) -> Result<Vec<Vec<String>>, String> {
+    fn retries(&self, first: &[String]) -> Result<Vec<Retry>, String> {
         let template = &self.table().compile;
         let mut placeholders = self.placeholders(&self.language.tables.long_form)?;
-        let mut commands = vec![placeholders.fill_all(template)];
-        if self.text.contains(ONLINE_JUDGE) {
-            placeholders.values.remove("online_judge");
-            commands.push(placeholders.fill_all(template));
-        }
-        commands.dedup();
-        Ok(commands)
+        let older = placeholders.fill_all(template);
+        placeholders.values.remove("online_judge");
+        let commands = Commands { first: first.to_vec(), older, older_without_macro: placeholders.fill_all(template) };
+        Ok(commands.retries(self.text))
     }
 
     fn table(&self) -> &'a Table {

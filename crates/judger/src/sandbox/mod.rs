@@ -15,6 +15,8 @@ use crate::content::Content;
 
 /// The file that a compiler must write. [`go_judge`] recognises its own files by this beginning.
 pub const PROGRAM: &str = "judge-relay-program";
+/// The name of the local sandbox.
+pub const LOCAL: &str = "local";
 const STACK_BYTES: u64 = 64 << 20;
 /// Processes and threads of one command.
 const TASKS_MAX: u64 = 128;
@@ -50,9 +52,14 @@ pub trait Sandbox: Send + Sync {
     async fn run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError>;
 }
 
-/// What `--sandbox` names.
-#[derive(Clone)]
-pub enum Source {
+/// One entry of `--sandbox`.
+pub struct Source {
+    pub place: Place,
+    /// Of each sandbox there.
+    pub slots: usize,
+}
+
+pub enum Place {
     Local(Arc<local::LocalSandbox>),
     /// `host:port`, where the host may have several addresses.
     GoJudge {

@@ -57,7 +57,7 @@ fn a_job_waits_for_a_sandbox_with_memory() {
     sandboxes[1].server.impair(Some(Impairment::LowMemory));
     let in_healthy = rig.submit(&with(obeying(&[("time.sleep(999)", "")]), CPU, 60_000));
     let waiting = rig.submit(&three("print(3)"));
-    until(|| (state(&rig, waiting) == Some(JobState::Yielded)).then_some(()));
+    until(|| state(&rig, waiting), |seen| *seen == Some(JobState::Yielded));
     withdraw(&rig, in_healthy);
     assert_eq!(kinds_of(&rig.result(waiting)), "Accepted");
 }
@@ -79,7 +79,7 @@ fn jobs_wait_for_a_broken_toolchain() {
     sandbox.server.impair(Some(Impairment::BrokenToolchains));
     let interpreted = rig.submit(&three("print(3)"));
     let compiled = rig.submit(&job("c", "int main() {}", &[("", "")]));
-    until(|| (rig.status().sandboxes[0].failed_languages.len() == 2).then_some(()));
+    until(|| rig.status().sandboxes.remove(0).failed_languages, |all| all.len() == 2);
     let later = rig.submit(&three("print(3)"));
     assert_eq!(state(&rig, later), Some(JobState::Blocked));
     assert_eq!(json!(rig.status().waiting_languages), json!({"c": 1, "python": 2}));
@@ -115,15 +115,15 @@ fn a_case_that_does_not_fit_fails_only_its_job() {
 fn real_failures_count_at_a_bounded_cost() {
     let sandbox = GoJudge::start();
     let rig = judger(&[&sandbox], "python", &[]).ready();
-    // The last number counts the repetitions, the runs of the known good program, and a syntax check each time that the
-    // first case exits and fails.
+    // The last number counts the repetitions, the runs of the known good program, and one syntax check if the first
+    // case exits with an error.
     for (code, kind, further_runs) in [
         ("print(3)", "Accepted", 0),
-        ("print(4)", "WrongAnswer", 1),
+        ("print(4)", "WrongAnswer", 0),
         ("1 / 0", "RuntimeError", 2),
         ("os.kill(os.getpid(), 9)", "RuntimeError", 2),
-        ("sys.exit(137)", "RuntimeError", 5),
-        ("", "WrongAnswer", 5),
+        ("sys.exit(137)", "RuntimeError", 4),
+        ("", "WrongAnswer", 3),
     ] {
         let before = sandbox.server.runs_of("src.py");
         rig.expect(&obeying(&[(code, "3"); 4]), &[kind; 4].join(" "));
@@ -146,5 +146,19 @@ fn a_file_that_cannot_be_executed() {
         let rig = Rig::new(sandbox, "c", &["--languages", languages.path().to_str().unwrap()]);
         rig.expect(&job("c", "int solution;", &[("", ""); 2]), "RuntimeError RuntimeError");
         assert_eq!(rig.status().sandboxes[0].fault, None);
+    }
+}
+
+#[test]
+fn own_pipes_keep_a_programs_end() {
+    for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
+        let rig = Rig::new(sandbox, "python", &[]);
+        for (end, message) in [
+            ("exit(137)", "exited with code 137"),
+            ("os.kill(os.getpid(), 9)", "signal 9"),
+            ("os.kill(os.getpid(), 11)", "signal 11"),
+        ] {
+            rig.expect_message(&three(&format!("import os; open('/dev/stdout', 'w'); {end}")), "RuntimeError", message);
+        }
     }
 }

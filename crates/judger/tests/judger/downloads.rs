@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::harness::{JUDGES, Rig, Sandbox, by_url, kinds_of, plain, until, with};
+use crate::harness::{JUDGES, Rig, Sandbox, by_url, kinds_of, plain, with};
 use crate::typed;
 use crate::web::{Web, answer};
 
@@ -125,7 +125,7 @@ fn of_the_service_only_the_files_of_problems_are_exempt_from_the_address_rules()
         let urls = json!({"update": rig.web.url("/update"), "finish": rig.web.url(&finish)});
         let request = with(expecting(by_url(&url)), "/callbackUrls", urls);
         assert_eq!(rig.signed("POST", JUDGES, &request.to_string()).word(), "201");
-        kinds_of(&until(|| rig.web.requests(&finish).pop()).json()["result"])
+        kinds_of(&rig.web.until_request(&finish).json()["result"])
     };
     assert_eq!(kinds("a", rig.web.file("/relay/heng/file/0-1/ab?ticket=1", "3")), "Accepted");
     rig.web.file("/relay/metrics", "3");
@@ -183,7 +183,7 @@ fn a_download_that_fails_is_a_system_error_with_its_reason_and_without_secrets()
 fn a_server_that_hangs_frees_the_slot() {
     let rig = judger(&["--download-ms", "200"]);
     let web = rig.web.clone();
-    let url = rig.web.on("/hangs", move |_| until(|| web.requests("/job/1/finish").pop()).body.into_bytes());
+    let url = rig.web.on("/hangs", move |_| web.until_request("/job/1/finish").body.into_bytes());
     rig.expect_message(&expecting(by_url(&url)), "SystemError", "--download-ms");
 }
 
@@ -216,7 +216,7 @@ fn a_cached_file_of_the_service_needs_a_ticket() {
         let finish = format!("/heng/finish/{ticket}");
         let urls = json!({"update": rig.web.url("/update"), "finish": rig.web.url(&finish)});
         rig.signed("POST", JUDGES, &with(expecting(hashed(&url, "3")), "/callbackUrls", urls).to_string());
-        assert_eq!(kinds_of(&until(|| rig.web.requests(&finish).pop()).json()["result"]), kind);
+        assert_eq!(kinds_of(&rig.web.until_request(&finish).json()["result"]), kind);
     }
 }
 

@@ -1,6 +1,7 @@
 //! A judger on a thread of its own, with a client that acts as the service, and builders of requests.
 
 use std::cell::Cell;
+use std::fmt::Debug;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::{Mutex, MutexGuard, PoisonError, mpsc};
 use std::thread::{self, JoinHandle};
@@ -13,6 +14,7 @@ use judge_relay_protocol::heng::signing::{Credentials, sign};
 use judge_relay_protocol::judger_status::JudgerStatus;
 use judge_relay_supervision::Registry;
 use serde_json::{Value, json};
+use tempfile::{NamedTempFile, TempPath};
 use tokio::sync::oneshot;
 
 use crate::web::{self, Message, Web};
@@ -23,16 +25,24 @@ pub const JOBS: &str = "/c/v1/jobs";
 /// Only ends a test that has failed.
 const LIMIT: Duration = Duration::from_secs(120);
 
+/// Returns the first value for which the condition holds. A failure shows the last value.
 #[track_caller]
-pub fn until<T>(mut condition: impl FnMut() -> Option<T>) -> T {
+pub fn until<T: Debug>(mut look: impl FnMut() -> T, holds: impl Fn(&T) -> bool) -> T {
     let began = Instant::now();
     loop {
-        if let Some(found) = condition() {
-            return found;
+        let value = look();
+        if holds(&value) {
+            return value;
         }
-        assert!(began.elapsed() < LIMIT, "the condition never held");
+        assert!(began.elapsed() < LIMIT, "the condition never held; the last value was {value:#?}");
         thread::sleep(Duration::from_millis(40));
     }
+}
+
+pub fn languages_file(text: &str) -> TempPath {
+    let path = NamedTempFile::new().unwrap().into_temp_path();
+    std::fs::write(&path, text).unwrap();
+    path
 }
 
 /// A stand-in for go-judge that wants [`TOKEN`].
@@ -47,7 +57,7 @@ impl GoJudge {
     }
 
     pub fn at(address: SocketAddr, traits: Traits) -> GoJudge {
-        let listener = until(|| TcpListener::bind(address).ok());
+        let listener = until(|| TcpListener::bind(address), Result::is_ok).unwrap();
         GoJudge { address: listener.local_addr().unwrap(), server: stand_in::serve_as(listener, traits).unwrap() }
     }
 
@@ -143,7 +153,7 @@ impl Rig {
     }
 
     pub fn ready(self) -> Rig {
-        until(|| (self.get("/readyz").word() == "200").then_some(()));
+        until(|| self.get("/readyz"), |answer| answer.word() == "200");
         self
     }
 
@@ -200,7 +210,7 @@ impl Rig {
 
     #[track_caller]
     pub fn finish(&self, job: u32) -> Value {
-        until(|| self.web.requests(&format!("/job/{job}/finish")).pop()).json()
+        self.web.until_request(&format!("/job/{job}/finish")).json()
     }
 
     /// The states that a job has gone through so far. A long job reports each several times.

@@ -33,6 +33,9 @@ fn a_script_with_a_driver(sandbox: Sandbox) {
     assert_eq!(finish["result"]["extra"], Value::Null);
     let broken = rig.expect(&with(job.clone(), SOURCE, "def triple(n)"), "RuntimeError RuntimeError");
     assert!(broken["extra"]["user"]["compileMessage"].as_str().unwrap().contains("SyntaxError"), "{broken}");
+    let catching = [("main.py", "try: import solution\nexcept Exception: print('failed')")];
+    let caught = rig.expect(&exercise("python", "solution.py", "def triple(n)", &catching), "WrongAnswer WrongAnswer");
+    assert!(caught["extra"].to_string().contains("SyntaxError"), "{caught}");
     rig.expect_refusal(&with(job, "/program/included/submission", "../a.py"), "the name of the source");
 }
 

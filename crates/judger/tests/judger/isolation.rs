@@ -147,9 +147,9 @@ fn no_process_stays_behind() {
         assert!(!is_running(&seconds));
 
         let waiting = rig.submit(&with(obeying(&[(&format!("{forgets_child}.wait()"), "")]), CPU, 60_000));
-        until(|| is_running(&seconds).then_some(()));
+        until(|| is_running(&seconds), |runs| *runs);
         withdraw(&rig, waiting);
-        until(|| (!is_running(&seconds)).then_some(()));
+        until(|| is_running(&seconds), |runs| !runs);
     }
 }
 

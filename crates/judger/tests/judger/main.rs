@@ -1,6 +1,7 @@
 //! The judger in-process, with real compilers and programs.
 #![allow(clippy::panic, clippy::expect_used, clippy::unwrap_used, reason = "all of it is tests")]
 
+mod compilers;
 mod confirmation;
 mod contract;
 mod downloads;

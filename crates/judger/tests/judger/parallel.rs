@@ -80,7 +80,7 @@ fn a_new_job_gets_the_borrowed_slot() {
     let markers = [996, 997, 998].map(|seconds| format!("{seconds}.{}", std::process::id()));
     let [first, second, other] = markers.each_ref().map(|seconds| format!("os.execlp('sleep', 'sleep', '{seconds}')"));
     let until_running =
-        |wanted| until(|| (markers.each_ref().map(|marker| is_running(marker)) == wanted).then_some(()));
+        |wanted: [bool; 3]| until(|| markers.each_ref().map(|marker| is_running(marker)), |seen| *seen == wanted);
 
     rig.submit(&stopping_at_failure(&[(&first, ""), (&second, "")]));
     until_running([true, true, false]);
@@ -97,9 +97,9 @@ fn another_job_borrows_nothing_beside_a_repetition() {
     let sleep = "time.sleep(999)";
     let by_url = json!({"remote": {"url": rig.web.file("/borrowing", sleep)}});
     rig.submit(&with(stopping_at_failure(&[(sleep, ""); 2]), "/files/2.in", by_url));
-    until(|| rig.web.requests("/borrowing").pop());
+    rig.web.until_request("/borrowing");
 
     assert_eq!(starts(&rig, [SPIN], "TimeLimitExceeded"), [2]);
     // The case in the borrowed slot was ended, and now starts again.
-    until(|| (rig.web.requests("/borrowing").len() == 2).then_some(()));
+    until(|| rig.web.requests("/borrowing"), |all| all.len() == 2);
 }

@@ -78,7 +78,7 @@ fn jobs_start_in_order_and_say_preparing_only_in_a_slot() {
     let rig = one_slot();
     let (first, gate) = gated(&rig);
     let jobs = [first, plain(), plain(), plain()].map(|request| rig.submit(&request));
-    until(|| rig.web.requests("/source").pop());
+    rig.web.until_request("/source");
     let status = rig.status();
     assert_eq!((status.queued, status.running, status.sandboxes[0].load), (3, 1, 1));
     assert!(jobs[1..].iter().all(|job| rig.updates(*job).is_empty()));
@@ -101,13 +101,14 @@ fn a_finish_is_repeated_until_it_is_confirmed_and_delays_no_other() {
     rig.web.on("/job/1/finish", move |_| if seen.load(Ordering::Relaxed) { answer(204, "", b"") } else { Vec::new() });
     rig.submit(&plain());
     rig.expect(&plain(), "Accepted");
-    until(|| (rig.web.requests("/job/1/finish").len() >= 2 && rig.status().undelivered == 1).then_some(()));
+    until(|| rig.web.requests("/job/1/finish"), |requests| requests.len() >= 2);
+    until(|| rig.status(), |status| status.undelivered == 1);
 
     rig.registry.inject("callback-sender", InjectedFault::Panic);
-    until(|| (rig.registry.status("callback-sender")?.restarts == 1).then_some(()));
+    until(|| rig.registry.status("callback-sender").map(|status| status.restarts), |restarts| *restarts == Some(1));
     assert_eq!(rig.status().undelivered, 1);
     is_up.store(true, Ordering::Relaxed);
-    until(|| (rig.status().undelivered == 0).then_some(()));
+    until(|| rig.status().undelivered, |seen| *seen == 0);
 }
 
 #[test]
@@ -118,7 +119,7 @@ fn a_drain_finishes_what_runs_and_takes_nothing_else() {
     let (first, gate) = gated(&rig);
     let (running, queued) = (rig.submit(&first), rig.submit(&plain()));
     rig.begin_drain();
-    until(|| rig.status().draining.then_some(()));
+    until(|| rig.status(), |status| status.draining);
     let refused = rig.post(&plain());
     assert_eq!((refused.word(), refused.header("retry-after")), ("503", Some("1")));
     assert_eq!((rig.get("/readyz").word(), rig.get("/healthz").word()), ("503", "200"));
@@ -152,7 +153,7 @@ fn a_crash_of_an_actor_loses_no_job() {
     let jobs = [rig.submit(&first), rig.submit(&plain())];
     for actor in ["job-scheduler", "sandbox-monitor"] {
         assert!(rig.registry.inject(actor, InjectedFault::Panic));
-        until(|| (rig.registry.status(actor)?.restarts == 1).then_some(()));
+        until(|| rig.registry.status(actor).map(|status| status.restarts), |restarts| *restarts == Some(1));
     }
     gate.set(()).unwrap();
     assert_eq!(jobs.map(|job| kinds_of(&rig.result(job))), ["Accepted"; 2]);
@@ -164,7 +165,10 @@ fn a_wrong_configuration_names_its_flag() {
     let path = file.path().to_str().unwrap();
     for (flags, toml, message) in [
         (&["--sandbox", "local", "--listen", "0.0.0.0:0"][..], "", "--allow-public-local"),
-        (&["--sandbox", "local,http://127.0.0.1:1"], "", "`local` alone"),
+        (&["--sandbox", "local,local=2"], "", "only once"),
+        (&["--sandbox", "http://127.0.0.1:1=0"], "", "from 1 to 256"),
+        (&["--sandbox", "http://127.0.0.1:1?token=hidden"], "", "JUDGER_SANDBOX_TOKEN"),
+        (&["--sandbox", "http://127.0.0.1:1,local=1", "--listen", "0.0.0.0:0"], "", "--allow-public-local"),
         (&["--sandbox", "http://user:hidden@127.0.0.1:1"], "", "JUDGER_SANDBOX_TOKEN"),
         (&["--sandbox", "local", "--only-languages", "cobol"], "", "--only-languages: cobol is unknown"),
         (&["--sandbox", "local", "--download-allow", "all"], "", "--download-allow must list"),

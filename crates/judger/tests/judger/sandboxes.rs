@@ -3,10 +3,14 @@
 use std::fs;
 
 use judge_relay_judger::stand_in::Traits;
+use judge_relay_protocol::judger_status::SandboxStatus;
 use serde_json::Value;
 use tempfile::NamedTempFile;
 
-use crate::harness::{GoJudge, Rig, Sandbox, TOKEN, kinds_of, plain, program, request, special, sum, until};
+use crate::harness::{
+    GoJudge, Rig, Sandbox, TOKEN, kinds_of, languages_file, plain, program, request, special, sum, until, with,
+};
+use crate::typed::{CPU, three};
 
 pub fn judger(sandboxes: &[&GoJudge], languages: &str, flags: &[&str]) -> Rig {
     let urls = sandboxes.iter().map(|sandbox| sandbox.url()).collect::<Vec<_>>().join(",");
@@ -14,11 +18,11 @@ pub fn judger(sandboxes: &[&GoJudge], languages: &str, flags: &[&str]) -> Rig {
 }
 
 pub fn until_working(rig: &Rig, count: usize) {
-    until(|| (rig.status().sandboxes.iter().filter(|one| one.fault.is_none()).count() == count).then_some(()));
+    until(|| rig.status().sandboxes, |all| all.iter().filter(|one| one.fault.is_none()).count() == count);
 }
 
 pub fn until_fault(rig: &Rig, text: &str) {
-    until(|| rig.status().sandboxes.pop()?.fault.filter(|fault| fault.contains(text)));
+    until(|| rig.status().sandboxes.pop()?.fault, |fault| fault.as_ref().is_some_and(|fault| fault.contains(text)));
 }
 
 fn slow() -> Value {
@@ -136,7 +140,7 @@ fn a_checker_is_compiled_once_and_again_after_the_sandbox_has_lost_it() {
     let job = special(plain(), program("c", "#include <stdio.h>\nint main() { puts(\"ok\"); }"));
     let judged_with = || {
         rig.expect(&job, "Accepted");
-        until(|| <[String; 1]>::try_from(sandbox.files("judge-relay-program")).ok())
+        until(|| sandbox.files("judge-relay-program"), |files| files.len() == 1)
     };
     let first = judged_with();
     assert_eq!(judged_with(), first);
@@ -159,10 +163,36 @@ fn nothing_stays_in_a_file_cache_without_a_bound() {
         &request(program("plaintext", ""), &["a", "b", "c", "d"].map(|input| (input, ""))),
         &["Accepted"; 4].join(" "),
     );
-    until(|| {
-        (sandbox.files("judge-relay-output").is_empty() && sandbox.files("judge-relay-").len() == 2).then_some(())
-    });
+    until(|| ["judge-relay-output", "judge-relay-"].map(|name| sandbox.files(name).len()), |counts| *counts == [0, 2]);
     drop(rig);
     assert_eq!(sandbox.files(""), sandbox.files("foreign"));
     assert_eq!(sandbox.files("foreign").len(), 1);
+}
+
+#[test]
+fn local_stands_beside_go_judge() {
+    let remote = GoJudge::start();
+    let both = format!("local, {}=2", remote.url());
+    let flags = ["--sandbox", &both, "--slots", "1", "--only-languages", "python", "--drain-ms", "0"];
+    let rig = Rig::start(&flags, TOKEN).unwrap();
+    until_working(&rig, 2);
+    for _ in 0..4 {
+        rig.submit(&with(three("import time; time.sleep(999)"), CPU, 60_000));
+    }
+    let status = rig.status();
+    let is_warned = |one: &SandboxStatus| one.warnings.concat().contains("beside its data");
+    let seen: Vec<_> = status.sandboxes.iter().map(|one| (&*one.name, one.slots, one.load, is_warned(one))).collect();
+    assert_eq!(seen, [(&*remote.address.to_string(), 2, 2, false), ("local", 1, 1, true)]);
+    assert_eq!(status.queued, 1);
+}
+
+#[test]
+fn a_slow_self_test_delays_no_other_language() {
+    let languages = languages_file("heavy = { source = 'a.sh', run = ['sh', '{source}'], test = 'sleep 999' }");
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "heavy,plaintext", &["--languages", languages.to_str().unwrap()]);
+    // The source of the slow test.
+    until(|| sandbox.files("judge-relay-upload"), |files| !files.is_empty());
+    rig.expect(&plain(), "Accepted");
+    assert_eq!(sandbox.server.runs_of("a.sh"), 0);
 }

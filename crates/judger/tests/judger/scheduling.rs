@@ -40,7 +40,7 @@ fn reports(rig: &Rig, job: u32) -> usize {
 fn a_withdrawn_job_frees_its_slot(sandbox: Sandbox) {
     let rig = one_slot(sandbox);
     let [running, waiting, last] = [endless(), endless(), three("print(3)")].map(|job| rig.submit(&job));
-    until(|| (reports(&rig, running) > 0).then_some(()));
+    until(|| reports(&rig, running), |seen| *seen > 0);
     assert_eq!(state(&rig, waiting), Some(JobState::Queued));
     withdraw(&rig, waiting);
     withdraw(&rig, running);
@@ -68,20 +68,20 @@ fn a_long_job_yields_to_another_lane() {
     // Each run of a case asks for its input again.
     let by_url = json!({"remote": {"url": rig.web.file("/first", "")}});
     let practice = rig.submit(&with(obeying(&[("time.sleep(0.5)", ""); 500]), "/files/1.in", by_url));
-    until(|| rig.web.requests("/first").pop());
+    rig.web.until_request("/first");
     let contest = rig.submit(&in_lane(with(three(SLEEP), CPU, 60_000), "contest", 8));
-    until(|| (rig.updates(contest).len() == 2).then_some(()));
+    until(|| rig.updates(contest), |all| all.len() == 2);
 
     // The waiting job keeps its deadline alive.
     let updates = || rig.web.requests(&format!("/job/{practice}/update"));
     let before = updates().len();
-    until(|| (updates().len() > before + 1).then_some(()));
+    until(updates, |all| all.len() > before + 1);
     assert_eq!(state(&rig, practice), Some(JobState::Yielded));
 
     let cases_done = || updates().pop()?.json()["cases_done"].as_u64();
     let paused_at = cases_done();
     withdraw(&rig, contest);
-    until(|| (cases_done() > paused_at).then_some(()));
+    until(cases_done, |seen| *seen > paused_at);
     assert_eq!(rig.web.requests("/first").len(), 1);
 }
 

@@ -1,12 +1,14 @@
 //! A plain HTTP client, and the server that receives callbacks and offers downloads.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 use std::thread;
 
 use serde_json::Value;
+
+use crate::harness::until;
 
 /// A request or an answer.
 #[derive(Clone, Debug)]
@@ -100,6 +102,14 @@ impl Web {
     pub fn file(&self, path: &str, bytes: impl Into<Vec<u8>>) -> String {
         let bytes = bytes.into();
         self.on(path, move |_| answer(200, "", &bytes))
+    }
+
+    /// Waits for a request whose path begins so, and returns the last one. A failure shows the paths that came.
+    #[track_caller]
+    pub fn until_request(&self, path: &str) -> Message {
+        let paths = || self.requests.lock().unwrap().iter().map(|request| request.word().to_owned()).collect();
+        until(paths, |paths: &BTreeSet<String>| paths.iter().any(|seen| seen.starts_with(path)));
+        self.requests(path).pop().unwrap()
     }
 
     /// The requests whose path begins so, in order.

@@ -1,5 +1,6 @@
 //! The messages of JobScheduler, and what it does for each.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use actix::fut::wrap_future;
@@ -10,7 +11,7 @@ use uuid::Uuid;
 
 use super::sandbox_state::SandboxState;
 use super::{JobScheduler, OpenJob, UNRESOLVED};
-use crate::actors::sandbox_monitor::Sandboxes;
+use crate::actors::sandbox_monitor::{FoundSandbox, Sandboxes};
 use crate::job::AdmittedJob;
 use crate::judging::{PassedTest, Runner};
 use crate::languages::Language;
@@ -91,12 +92,12 @@ impl Handler<Found> for JobScheduler {
             self.take_back(&name);
         }
         let cache_bytes = self.settings.options.sandbox_cache_bytes;
-        for (name, sandbox) in sandboxes {
+        for (name, FoundSandbox { sandbox, slots }) in sandboxes {
             // An alert sees no increase in a series that begins at 1.
             Counter::UnconfirmedFailures.add(&name, 0.0);
             self.sandboxes
                 .entry(name.clone())
-                .or_insert_with(|| SandboxState::new(Runner::new(name, sandbox, cache_bytes)));
+                .or_insert_with(|| SandboxState::new(Runner::new(name, sandbox, cache_bytes), slots));
         }
         for host in unresolved.iter().filter(|host| !self.unresolved.contains(host)) {
             log::warn!("sandbox {host}: {UNRESOLVED}");
@@ -107,21 +108,30 @@ impl Handler<Found> for JobScheduler {
     }
 }
 
-/// The result of a check. The answer lists the languages whose self-test is due.
+/// The result of a check. The answer lists the self-tests that are due.
 #[derive(Message)]
-#[rtype("Vec<Arc<Language>>")]
+#[rtype("Vec<DueTest>")]
 pub struct Checked {
     pub sandbox: String,
     pub fault: Option<SandboxError>,
 }
 
+pub struct DueTest {
+    pub language: Arc<Language>,
+    /// Whether a job needs the language.
+    pub is_awaited: bool,
+}
+
 impl Handler<Checked> for JobScheduler {
-    type Result = Vec<Arc<Language>>;
+    type Result = Vec<DueTest>;
 
     fn handle(&mut self, Checked { sandbox, fault }: Checked, ctx: &mut Context<Self>) -> Self::Result {
         let Some(state) = self.sandboxes.get_mut(&sandbox) else { return Vec::new() };
         let Some(fault) = fault else {
-            return self.settings.languages.all().iter().filter(|one| state.is_due(&one.name)).cloned().collect();
+            let due = self.settings.languages.all().iter().filter(|language| state.is_due(&language.name));
+            let awaited: BTreeSet<_> = self.jobs.values().flat_map(|open| open.job().languages()).collect();
+            let tests = due.cloned().map(|language| DueTest { is_awaited: awaited.contains(&language.name), language });
+            return tests.collect();
         };
         state.fail(fault.to_string());
         if matches!(fault, SandboxError::WorkDiskFull) {

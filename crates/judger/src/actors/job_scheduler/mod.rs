@@ -24,7 +24,7 @@ use anyhow::anyhow;
 use futures_util::future::abortable;
 use judge_relay_protocol::job::result::{Finish, Kind};
 use judge_relay_supervision::catch_item;
-pub use messages::{Checked, Close, Drain, Found, GetStatus, Refusal, Submit, Tested, Withdraw};
+pub use messages::{Checked, Close, Drain, DueTest, Found, GetStatus, Refusal, Submit, Tested, Withdraw};
 use open_job::{OpenJob, RunningStep};
 use sandbox_state::SandboxState;
 use tokio::time::Instant;
@@ -34,7 +34,7 @@ use super::callback_sender::{Callback, CallbackSender};
 use crate::job::AdmittedJob;
 use crate::judging::{Output, Step, StepError, deciding_kind, system_error};
 use crate::metrics::Counter;
-use crate::scheduling::{Capacity, Demands, JobNumber, Schedule};
+use crate::scheduling::{Capacity, Demands, JobNumber, Neighbours, Schedule};
 use crate::settings::Settings;
 use crate::test_data::TestData;
 
@@ -101,8 +101,22 @@ impl JobScheduler {
         for (number, step) in starting {
             self.start_step(number, step, ctx);
         }
+        self.note_borrowers();
+    }
+
+    /// Marks the steps that run beside a borrower.
+    fn note_borrowers(&mut self) {
         let borrowers = self.jobs.values().filter(|open| open.running.len() > 1);
-        let lending: BTreeSet<_> = borrowers.map(|open| open.sandbox.clone()).collect();
+        let mut lending: BTreeSet<_> = borrowers.map(|open| open.sandbox.clone()).collect();
+        // The build of a header slows its neighbours as a borrower does, so the same rules apply to it.
+        let sensitive = self.jobs.values().filter(|open| open.judging.neighbours() != Neighbours::Any);
+        let kept_clear: BTreeSet<_> = sensitive.filter_map(|open| open.sandbox.clone()).collect();
+        for (name, state) in &self.sandboxes {
+            state.runner.forbid_header_builds(kept_clear.contains(name));
+            if state.runner.is_building_header() {
+                lending.insert(Some(name.clone()));
+            }
+        }
         for open in self.jobs.values_mut().filter(|open| lending.contains(&open.sandbox)) {
             open.running.values_mut().for_each(|step| step.had_borrower = true);
         }
@@ -110,8 +124,9 @@ impl JobScheduler {
 
     fn plan(&mut self) {
         let working = || self.sandboxes.values().filter(|state| !state.has_fault());
-        let capacity: Capacity<'_> = working().map(|state| (&*state.name, self.settings.slots)).collect();
-        let borrowed_max = if self.settings.options.parallel_cases { self.settings.slots - 1 } else { 0 };
+        let capacity: Capacity<'_> = working().map(|state| (&*state.name, state.slots)).collect();
+        let most_slots = capacity.values().copied().max().unwrap_or(1);
+        let borrowed_max = if self.settings.options.parallel_cases { most_slots - 1 } else { 0 };
         let mut demands = Demands::new();
         for (number, open) in self.jobs.iter().filter(|(_, open)| !self.is_draining || open.updates.has_started()) {
             let able = working().filter(|state| state.can_judge(open.job())).map(|state| &*state.name);

@@ -21,6 +21,7 @@ const IMPAIRED_FOR: Duration = Duration::from_secs(60);
 
 pub struct SandboxState {
     pub name: String,
+    pub slots: usize,
     pub runner: Rc<Runner>,
     pub warnings: Vec<String>,
     /// Ends with the next self-test that runs to its end.
@@ -37,9 +38,10 @@ enum SelfTest {
 }
 
 impl SandboxState {
-    pub fn new(runner: Runner) -> SandboxState {
+    pub fn new(runner: Runner, slots: usize) -> SandboxState {
         SandboxState {
             name: runner.name.clone(),
+            slots,
             runner: Rc::new(runner),
             warnings: Vec::new(),
             fault: Some("it has not been tested yet".to_owned()),
@@ -147,10 +149,10 @@ impl SandboxState {
         }
     }
 
-    pub fn status(&self, slots: usize, load: usize) -> SandboxStatus {
+    pub fn status(&self, load: usize) -> SandboxStatus {
         let mut status = SandboxStatus {
             name: self.name.clone(),
-            slots,
+            slots: self.slots,
             load,
             fault: self.fault.clone(),
             protections: self.runner.sandbox.protections(),

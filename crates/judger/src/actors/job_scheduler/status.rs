@@ -8,10 +8,11 @@ use super::sandbox_state::SandboxState;
 use super::{JobScheduler, UNRESOLVED};
 use crate::job::AdmittedJob;
 use crate::languages::Language;
+use crate::sandbox::LOCAL;
 
 impl JobScheduler {
     pub(super) fn status(&self) -> JudgerStatus {
-        let sandboxes = self.sandboxes.values().map(|state| state.status(self.settings.slots, self.load(state)));
+        let sandboxes = self.sandboxes.values().map(|state| self.sandbox_status(state));
         let unresolved = self.unresolved.iter().map(|host| SandboxStatus {
             name: host.clone(),
             fault: Some(UNRESOLVED.to_owned()),
@@ -31,7 +32,7 @@ impl JobScheduler {
             status.jobs.push(HeldJob { id: job.spec.id, state: JobState::Running });
         }
         let working = || self.sandboxes.values().filter(|state| !state.has_fault());
-        let mut candidates: Vec<_> = working().filter(|state| self.load(state) < self.settings.slots).collect();
+        let mut candidates: Vec<_> = working().filter(|state| self.load(state) < state.slots).collect();
         if candidates.is_empty() {
             candidates = working().collect();
         }
@@ -46,6 +47,14 @@ impl JobScheduler {
                 None => JobState::Queued,
             };
             status.jobs.push(HeldJob { id: open.job().spec.id, state });
+        }
+        status
+    }
+
+    fn sandbox_status(&self, state: &SandboxState) -> SandboxStatus {
+        let mut status = state.status(self.load(state));
+        if state.name == LOCAL {
+            status.warnings.extend(self.settings.local_warning.map(str::to_owned));
         }
         status
     }

@@ -103,7 +103,8 @@ impl Sandbox for GoJudge {
         let kept_files = commands.iter().filter_map(|command| command.kept_file);
         locked(&self.files).output_names.extend(kept_files.map(str::to_owned));
         // With a proxy, what one side writes after the other has ended is discarded. A direct pipe would be faster, but
-        // would end the writer with SIGPIPE, and so turn a wrong answer into a crash.
+        // would end the writer with SIGPIPE, and so turn a wrong answer into a crash. No wrapper can prevent that: while
+        // it reads on, go-judge holds its output open too, so the other side would never get the end of its input.
         let pipe = |from, to| json!({"in": {"index": from, "fd": 1}, "out": {"index": to, "fd": 0}, "proxy": true});
         let pipes = if commands.len() == 2 { vec![pipe(0, 1), pipe(1, 0)] } else { Vec::new() };
         let request = json!({"cmd": commands.iter().map(wire::encoded).collect::<Vec<_>>(), "pipeMapping": pipes});

@@ -1,0 +1,65 @@
+//! How often a failing source is compiled, and what counts as a killed compiler.
+
+use serde_json::{Value, json};
+
+use crate::harness::{GoJudge, Rig, Sandbox, languages_file, with};
+use crate::sandboxes::judger;
+use crate::typed::job;
+
+/// The flag `-O0` tells its compilations from those of the known good program.
+fn unoptimised(language: &str, source: &str) -> Value {
+    with(job(language, source, &[("", "")]), "/program/options", json!({"o2": false}))
+}
+
+#[test]
+fn retries_are_few() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "cpp", &[]).ready();
+    let opens_file = "#ifndef ONLINE_JUDGE\nfreopen(\"in\", \"r\", stdin);\n#endif";
+    for (body, kind, compilations, has_note) in [
+        (&*format!("{opens_file}\nreturn 0"), "CompileError", 2, false),
+        (&format!("{opens_file}\nint concept;"), "Accepted", 2, false),
+        ("#ifdef ONLINE_JUDGE\nmistake\n#endif", "Accepted", 3, true),
+    ] {
+        let before = sandbox.server.runs_of("-O0");
+        let result = rig.expect(&unoptimised("cpp", &format!("int main() {{\n{body}\n}}")), kind);
+        assert_eq!(sandbox.server.runs_of("-O0") - before, compilations, "{body}");
+        assert_eq!(result["extra"].to_string().contains("only without ONLINE_JUDGE"), has_note, "{result}");
+    }
+}
+
+#[test]
+fn a_time_out_gets_no_other_flags() {
+    let compiler = "while grep -q endless {source}; do :; done; gcc --std={version} {o2} {source} -o {program}";
+    let languages = languages_file(&format!("c.compile = ['sh', '-c', '{compiler}']"));
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "c", &["--languages", languages.to_str().unwrap()]).ready();
+    rig.expect(&with(unoptimised("c", "endless"), "/program/compiler_limits/cpu_ms", 200), "CompileTimeLimitExceeded");
+    assert_eq!(sandbox.server.runs_of("c99 -O0"), 0);
+}
+
+#[test]
+fn only_a_real_kill_counts_as_one() {
+    let languages = languages_file(
+        r#"c.compile = ["sh", "-c", '''
+        grep -q kill_compiler {source} && { sh -c 'kill -9 $$'; exit; }
+        gcc -wrapper 'sh,-c,grep -q kill_pass {source} && kill -9 $$; exec "$@",sh' {source} -o {program}''']"#,
+    );
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "c", &["--languages", languages.to_str().unwrap()]).ready();
+    for (source, memory_checks) in [
+        ("kill_compiler", 1),
+        ("kill_pass", 1),
+        ("#error signal: 9", 0),
+        ("#error gcc: fatal error: Killed signal terminated program cc1", 0),
+    ] {
+        let before = sandbox.server.runs_of("dd if=");
+        rig.expect(&job("c", source, &[("", "")]), "CompileError");
+        assert_eq!(sandbox.server.runs_of("dd if=") - before, memory_checks, "{source}");
+    }
+}
+
+#[test]
+fn plain_text_loses_its_byte_order_mark() {
+    Rig::new(Sandbox::Local, "plaintext", &[]).expect(&job("plaintext", "\u{feff}3", &[("", "3")]), "Accepted");
+}
