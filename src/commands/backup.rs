@@ -4,8 +4,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use judge_relay_cli::out;
 use judge_relay_cli::output::fail;
+use judge_relay_cli::{err, out};
 use judge_relay_stack::DATA_VARIABLE;
 use judge_relay_stack::backup::{Purpose, create};
 
@@ -55,8 +55,12 @@ pub(super) fn backup(options: &BackupOptions) -> ExitCode {
 
 pub(super) fn restore(options: &RestoreOptions) -> ExitCode {
     let purpose = if options.copy { Purpose::TrialCopy } else { Purpose::Replacement };
-    if let Err(error) = judge_relay_stack::backup::restore(&options.backup, &options.data, purpose) {
-        return fail(&format!("nothing was restored: {error:#}"));
+    let paths_outside = match judge_relay_stack::backup::restore(&options.backup, &options.data, purpose) {
+        Ok(names) => names,
+        Err(error) => return fail(&format!("nothing was restored: {error:#}")),
+    };
+    for name in paths_outside {
+        err!("warning: {name} in settings.env leads out of the new folder. If it names the old one, make it relative.");
     }
     let start = super::installation::start_command(&options.data);
     match purpose {

@@ -34,8 +34,7 @@ pub(super) fn apply_variables() -> anyhow::Result<()> {
     }
     variables.add_defaults(published);
     let mut again = Command::new(env::current_exe()?);
-    // The empty value stands for no folder, not even the system's.
-    again.args(env::args_os().skip(1)).envs(variables.into_pairs()).env(DATA_VARIABLE, "");
+    again.args(env::args_os().skip(1)).envs(variables.into_pairs()).env_remove(DATA_VARIABLE);
     Err(again.exec()).context("this program cannot execute itself")
 }
 
@@ -59,7 +58,9 @@ fn folder() -> Option<PathBuf> {
     if names_a_server(&words) || STORE_VARIABLES.iter().any(|name| env::var_os(name).is_some()) {
         return None;
     }
-    DataFolder::published(Path::new(SYSTEM_FOLDER)).is_ok().then(|| SYSTEM_FOLDER.into())
+    // With that URL set, the repeated command does not get here again.
+    let published = DataFolder::published(Path::new(SYSTEM_FOLDER)).ok()?;
+    published.get("DATABASE_URL").map(|_| SYSTEM_FOLDER.into())
 }
 
 fn works_on_an_installation(words: &[&str]) -> bool {

@@ -53,7 +53,7 @@ impl DataFolder {
         let owner = fs::metadata(&path)?.uid();
         ensure!(
             owner == rustix::process::geteuid().as_raw(),
-            "the folder belongs to the user with id {owner}; run the command as that user"
+            "the folder belongs to the user with id {owner}; run the command as that user: sudo --user '#{owner}' …"
         );
         let opened = lock(&path)?;
         ensure!(

@@ -42,10 +42,19 @@ pub fn remove_unknown(variables: &mut Variables) -> Vec<String> {
     warnings
 }
 
+fn paths(settings: &Variables) -> Vec<(String, String)> {
+    settings.only(|name| PATH_ENDINGS.iter().any(|ending| name.ends_with(ending))).into_pairs()
+}
+
+/// The names of the settings with an absolute path that is not in the data folder.
+pub(crate) fn paths_outside(settings: &Variables, folder: &Path) -> Vec<String> {
+    let is_outside = |path: &Path| path.is_absolute() && !path.starts_with(folder);
+    paths(settings).into_iter().filter(|(_, path)| is_outside(Path::new(path))).map(|(name, _)| name).collect()
+}
+
 /// Points each relative path that the working directory lacks into the data folder, if it exists there.
 pub(crate) fn resolve_paths(settings: &mut Variables, folder: &Path) {
-    let paths = settings.only(|name| PATH_ENDINGS.iter().any(|ending| name.ends_with(ending)));
-    for (name, path) in paths.into_pairs() {
+    for (name, path) in paths(settings) {
         let in_folder = folder.join(&path);
         if !Path::new(&path).exists() && in_folder.exists() {
             settings.set(&name, in_folder.to_string_lossy());

@@ -4,18 +4,21 @@ use std::io::{self, IsTerminal};
 
 use anyhow::{Context, ensure};
 use judge_relay_cli::err;
-use judge_relay_stack::Variables;
+use judge_relay_stack::{DataFolder, Variables};
 use judge_relay_store::copies::foreign;
 use judge_relay_store::pool;
 
 /// Fails unless the operator agrees. Without a terminal, it asks nothing.
-pub(super) fn confirm(variables: &Variables) -> anyhow::Result<()> {
+pub(super) fn confirm(variables: &Variables, folder: &DataFolder) -> anyhow::Result<()> {
     if variables.get("DATABASE_URL").is_none() || !io::stdin().is_terminal() || !io::stderr().is_terminal() {
         return Ok(());
     }
+    let latest_start = DataFolder::published(folder.path()).unwrap_or_default();
     let finding = match inspect(variables) {
         Ok(None) => return Ok(()),
         Ok(Some(name)) => format!("names the database {name:?}, which has other tables and none of judge-relay"),
+        // After a boot, the usual database may not be up yet.
+        Err(_) if latest_start.get("DATABASE_URL") == variables.get("DATABASE_URL") => return Ok(()),
         // The service would wait for that database, and then migrate it.
         Err(error) => format!("names a database that cannot be inspected now ({error:#})"),
     };

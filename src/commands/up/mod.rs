@@ -78,7 +78,7 @@ fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
         err!("\nOnly the stores are up, until Ctrl-C. In another terminal: {source}");
         return Ok((folder, stack));
     }
-    foreign_database::confirm(&variables)?;
+    foreign_database::confirm(&variables, &folder)?;
     let warning = local_sandbox::choose(&mut variables, Isolation::DEFAULT)
         .map_err(|why| anyhow!("{why}\nOr use a go-judge: --judge http://HOST:5050"))?;
     let stack = PrivateStack::start(&storage, variables)?;

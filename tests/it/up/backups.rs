@@ -40,12 +40,13 @@ fn a_backup_made_by_hand_becomes_a_copy() {
         r#"judge-relay migrate
         judge-relay webhooks create site --url "$RELAY/hook"
         mkdir backup && cp "$JUDGE_RELAY_DATA/settings.env" backup
+        echo "JUDGER_WORK_DIR=$PWD" >>backup/settings.env
         printf JUDGER_SANDBOX=%s "$RELAY" >>backup/settings.env
         pg_dumpall --dbname "$DATABASE_URL" --file backup/dump.sql"#,
     );
     installation.end(Signal::TERM);
 
-    installation.restore("backup --copy");
+    assert!(installation.restore("backup --copy").contains("JUDGER_WORK_DIR in settings.env leads out"));
     installation.start(&["--stores-only"]);
 
     assert!(installation.shell("judge-relay webhooks list").contains("disabled"));
@@ -59,6 +60,8 @@ fn a_refusal_leaves_nothing_behind() {
     installation.start(&["--stores-only"]);
     installation.shell(
         r#"judge-relay backup whole.tar
+        mkdir unpacked && tar -xf whole.tar -C unpacked
+        mkdir -p moved/postgres/data && touch moved/settings.env && echo DATABASE_URL=postgres://db >moved/current.env
         head -c 700 whole.tar >cut.tar
         mkdir new cut && tar -xf whole.tar -C cut && gunzip cut/dump.sql.gz && truncate -s -60 cut/dump.sql"#,
     );
@@ -67,6 +70,8 @@ fn a_refusal_leaves_nothing_behind() {
         (r#"backup "$JUDGE_RELAY_DATA/inside.tar""#, "outside it"),
         ("backup new/b.tar --data nowhere", "must name a folder of"),
         (r#"restore whole.tar --data "$JUDGE_RELAY_DATA""#, "new or empty folder"),
+        ("backup new/b.tar --data moved", "no PostgreSQL of its own"),
+        ("restore unpacked --data new", "name its tar file"),
         ("restore cut.tar --data new", "is damaged"),
         ("restore cut/dump.sql --data new", "was not made by"),
         ("restore cut --data new", "is damaged"),

@@ -93,11 +93,11 @@ impl Installation {
         String::from_utf8_lossy(&output.stdout).trim().to_owned()
     }
 
-    /// Replaces the folder with a backup.
-    pub fn restore(&self, arguments: &str) {
+    /// Replaces the folder with a backup, and returns the messages.
+    pub fn restore(&self, arguments: &str) -> String {
         self.shell(&format!(
-            r#"rm -r "$JUDGE_RELAY_DATA"; judge-relay restore {arguments} --data "$JUDGE_RELAY_DATA""#
-        ));
+            r#"rm -r "$JUDGE_RELAY_DATA"; judge-relay restore {arguments} --data "$JUDGE_RELAY_DATA" 2>&1"#
+        ))
     }
 
     /// Sends a signal to `up` alone, and waits until it and its parts have ended. Returns its exit code.

@@ -19,7 +19,7 @@ pub fn create(folder: &Path, file: &Path) -> anyhow::Result<()> {
     let folder = std::path::absolute(folder)?;
     let settings = folder::read(&folder.join(SETTINGS))
         .context("--data must name a folder of `judge-relay up`, and you must be its owner or root")?;
-    ensure!(settings.get("DATABASE_URL").is_none() && folder.join(POSTGRES).join("data").exists(), OTHER_SERVER);
+    ensure!(settings.get("DATABASE_URL").is_none() && has_own_postgres(&folder), OTHER_SERVER);
 
     let file = std::path::absolute(file)?;
     ensure!(!file.exists(), "{} exists; name a new file", file.display());
@@ -36,6 +36,14 @@ pub fn create(folder: &Path, file: &Path) -> anyhow::Result<()> {
     unfinished.as_file().sync_all().with_context(cannot_write)?;
     unfinished.persist_noclobber(&file).with_context(cannot_write)?;
     Ok(File::open(parent)?.sync_all()?)
+}
+
+/// Whether the latest start used the folder's PostgreSQL. After a move to another server, the data there is stale.
+fn has_own_postgres(folder: &Path) -> bool {
+    // Only the end of the socket's path counts, because the folder may have been moved since.
+    let is_own = |url: &str| url.contains(&format!("%2F{POSTGRES}:"));
+    let latest = DataFolder::published(folder).unwrap_or_default();
+    folder.join(POSTGRES).join("data").exists() && latest.get("DATABASE_URL").is_none_or(is_own)
 }
 
 /// Starts the folder's PostgreSQL for the time of `work`, unless `up` runs.
@@ -61,11 +69,19 @@ fn write_archive(folder: &Path, file: &File) -> anyhow::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         if folder::belongs_to_operator(&entry.file_name()) {
-            append_tree(&mut archive, &entry.path(), &Path::new(FILES).join(entry.file_name()))?;
+            append_if_present(&mut archive, &entry.path(), &Path::new(FILES).join(entry.file_name()))?;
         }
     }
     append_file(&mut archive, &folder.join(SETTINGS), Path::new(SETTINGS))?;
     Ok(archive.finish()?)
+}
+
+/// Leaves out what is deleted meanwhile, such as a rotated log.
+fn append_if_present(archive: &mut Builder<&File>, path: &Path, name: &Path) -> anyhow::Result<()> {
+    match append_tree(archive, path, name) {
+        Err(error) if error.downcast_ref().map(io::Error::kind) == Some(io::ErrorKind::NotFound) => Ok(()),
+        appended => appended,
+    }
 }
 
 /// Symbolic links stay links. Sockets and pipes are left out.
@@ -80,7 +96,7 @@ fn append_tree(archive: &mut Builder<&File>, path: &Path, name: &Path) -> anyhow
     if kind.is_dir() {
         for entry in fs::read_dir(path).with_context(failed)? {
             let entry = entry?;
-            append_tree(archive, &entry.path(), &name.join(entry.file_name()))?;
+            append_if_present(archive, &entry.path(), &name.join(entry.file_name()))?;
         }
     }
     Ok(())

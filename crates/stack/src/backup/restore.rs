@@ -12,6 +12,7 @@ use super::{DUMP, FILES, OTHER_SERVER, dump};
 use crate::folder::{self, POSTGRES, SETTINGS};
 use crate::parts::LISTEN;
 use crate::ports::free_port;
+use crate::settings::paths_outside;
 use crate::stores::{PrivatePostgres, ends_with_owner};
 use crate::{DataFolder, Storage, Variables};
 
@@ -31,8 +32,10 @@ pub enum Purpose {
 }
 
 /// `backup` is an archive, or a folder with `settings.env` and `dump.sql`. `target` must be new or empty.
-pub fn restore(backup: &Path, target: &Path, purpose: Purpose) -> anyhow::Result<()> {
+/// Returns the settings whose paths lead out of `target`, perhaps into the old folder.
+pub fn restore(backup: &Path, target: &Path, purpose: Purpose) -> anyhow::Result<Vec<String>> {
     let file = File::open(backup).with_context(|| format!("cannot read {}", backup.display()))?;
+    ensure!(!backup.join(DUMP).exists(), "{} is an unpacked backup; name its tar file", backup.display());
     ensure!(folder::is_empty(target), "{} has files; give --data a new or empty folder", target.display());
     let folder = DataFolder::open(target).with_context(|| format!("--data {}", target.display()))?;
 
@@ -59,7 +62,8 @@ pub fn restore(backup: &Path, target: &Path, purpose: Purpose) -> anyhow::Result
     unpacked.close()?;
     rustix::fs::syncfs(File::open(folder.path())?)?;
     // `up` refuses the folder until it has this file, so an interrupted restore cannot be started.
-    folder.write(SETTINGS, &settings)
+    folder.write(SETTINGS, &settings)?;
+    Ok(paths_outside(&Variables::parse(&settings)?, folder.path()))
 }
 
 fn unpack(archive: File, directory: &Path) -> anyhow::Result<()> {

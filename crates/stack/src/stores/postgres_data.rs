@@ -42,6 +42,8 @@ pub(crate) fn postgres_client(directory: &Path, program: &'static str) -> Result
     let port = lock_file.lines().nth(3).unwrap_or_default();
     let mut command = ends_with_owner(&client)?;
     command.env("PGHOST", directory).env("PGPORT", port).env("PGUSER", "postgres");
+    // After `sudo --user`, the working directory may be closed to this user.
+    command.current_dir("/");
     Ok(command)
 }
 
