@@ -31,35 +31,35 @@ with entry as (
     where $8 and counts and {in_scope}
 ),
 
-oldest_first as (
-    select *
+-- Each entry with all those of its cell, the oldest first. Unlike `group by`, a window orders all arrays with one sort.
+with_cell as (
+    select
+        user_id, problem_id,
+        row_number() over cell as place,
+        max(score) over cell as score,
+        min(submitted_at) filter (where is_accepted) over cell as solved_at,
+        bool_or(is_unjudged) over cell as is_unjudged,
+        array_agg(id) over cell as ids,
+        array_agg(case when is_stored then id end) over cell as stored_ids,
+        array_agg(submitted_at) over cell as times,
+        array_agg(max_score) over cell as max_scores,
+        array_agg(is_attempt) over cell as are_attempts,
+        count(*) over cell as newest,
+        -- The place of the earliest entry with the best score, or else of the earliest accepted one.
+        case
+            when row_number() over cell > 1 then null
+            when max(score) over cell is not null then array_position(array_agg(score) over cell, max(score) over cell)
+            else array_position(array_agg(is_accepted) over cell, true)
+        end as best
     from entry
     where ($6::text is null or problem_id = $6)
         and ($7::timestamptz is null or submitted_at < $7)
         and ($9::text is null or user_id <= $9)
-    order by user_id, problem_id, submitted_at, id, is_stored
-),
-
--- The arrays keep that order as long as nothing is joined here. An `order by` in each would sort once for each.
-cell as (
-    select
-        user_id, problem_id,
-        max(score) as score,
-        min(submitted_at) filter (where is_accepted) as solved_at,
-        bool_or(is_unjudged) as is_unjudged,
-        array_agg(id) as ids,
-        array_agg(case when is_stored then id end) as stored_ids,
-        array_agg(submitted_at) as times,
-        array_agg(max_score) as max_scores,
-        array_agg(is_attempt) as are_attempts,
-        count(*) as newest,
-        -- The place of the earliest entry with the best score, or else of the earliest accepted one.
-        case
-            when max(score) is not null then array_position(array_agg(score), max(score))
-            else array_position(array_agg(is_accepted), true)
-        end as best
-    from oldest_first
-    group by user_id, problem_id
+    window cell as (
+        partition by user_id, problem_id
+        order by submitted_at, id, is_stored
+        rows between unbounded preceding and unbounded following
+    )
 )
 
 select
@@ -70,4 +70,5 @@ select
     is_unjudged,
     stored_ids[newest] as last_submission_id,
     best is not null and (ids[best] = any(stored_ids)) is not true as is_expired
-from cell
+from with_cell
+where place = 1

@@ -115,6 +115,7 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
 
     let mut expired = Vec::new();
     if has_expired {
+        connection.batch_execute("set local enable_indexscan = on").await?;
         let counts = query.scoped::<(Text, BigInt)>(template!("expired.sql", in_scope = IN_SCOPE, counted = COUNTED));
         expired = counts.bind::<Nullable<Text>, _>(last_user.as_deref()).load(connection).await?;
     }
