@@ -27,8 +27,8 @@ impl Signs {
         // The usual validate.h defines this function, whether the validator calls it or not.
         let definition = "void accept_with_score(";
         let is_call = |line: &str| line.contains("accept_with_score(") && !line.contains(definition);
-        let names_file = has("score.txt") || has("score_multiplier.txt");
-        self.score_file |= programs::code_lines(source).any(is_call) || (names_file && !has(definition));
+        let names_file = has("score_multiplier.txt") || (has("score.txt") && !has(definition));
+        self.score_file |= programs::code_lines(source).any(is_call) || names_file;
     }
 }
 
