@@ -40,7 +40,10 @@ fn each_failed_group_is_explained() {
 #[test]
 fn a_late_sample_is_explained() {
     let rig = Rig::new(Sandbox::Local, "plaintext", &[]);
-    let group = |first: usize| json!({"name": first.to_string(), "points": 1, "rule": "each", "cases": [first, 10], "requires": []});
+    let group = |first: usize| {
+        let name = first.to_string();
+        json!({"name": name, "points": 1, "rule": "each", "cases": [first, 10], "requires": []})
+    };
     let job = with(job("plaintext", "3", &[("", "4"); 11]), "/groups", Value::from_iter((0..10).map(group)));
     let all = explained(&rig, &with(job, "/cases/10/is_sample", true), &["WrongAnswer"; 11].join(" "));
     assert_eq!(all.iter().map(|one| one.case).collect::<Vec<_>>(), [1, 2, 3, 4, 5, 6, 7, 8, 9, 11]);

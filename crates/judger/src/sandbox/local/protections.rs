@@ -76,8 +76,8 @@ pub fn warnings(isolation: Isolation, protections: &[Protection]) -> Vec<String>
 
 fn private_library() -> Option<String> {
     Some(format!(
-        "programs do not run as root and cannot read {}, so those that use it fail; if it is a library, run \
-         `chmod -R a+rX` on it, and restart judge-relay",
+        "programs do not run as root and cannot read {}, so those that use it fail; run `chmod -R a+rX` on it if it is \
+         a library, or else move it out of that folder, and restart judge-relay",
         user::PRIVATE_LIBRARY.as_ref()?.display()
     ))
 }
