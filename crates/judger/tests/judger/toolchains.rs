@@ -12,6 +12,8 @@ use crate::typed::three;
 
 const RECIPE: &str = include_str!("../../../../docs/examples/numpy.toml");
 const MANUAL: &str = include_str!("../../../../docs/languages.md");
+/// `TMPDIR` may be below /dev, where every path of a language is refused.
+const PARENT: &str = "/tmp";
 
 fn start(folder: &Path, changes: &str, flags: &[&str]) -> Result<Rig, String> {
     let file = folder.join("languages.toml");
@@ -23,7 +25,7 @@ fn start(folder: &Path, changes: &str, flags: &[&str]) -> Result<Rig, String> {
 #[test]
 fn a_virtual_environment_is_readable() {
     assert!(MANUAL.contains(RECIPE));
-    let folder = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir().unwrap();
+    let folder = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir_in(PARENT).unwrap();
     let install = "umask 022; /usr/bin/python3 -m venv --without-pip real; ln -s real linked
         cd real/lib/*/site-packages; echo 'THREE = 3' >numpy.py; chmod 666 numpy.py";
     assert!(Command::new("sh").args(["-ec", install]).current_dir(&folder).status().unwrap().success());
@@ -40,7 +42,7 @@ fn a_virtual_environment_is_readable() {
 
 #[test]
 fn bad_paths_and_extensions_are_refused() {
-    let folder = tempfile::tempdir().unwrap();
+    let folder = tempfile::tempdir_in(PARENT).unwrap();
     let work = folder.path().join("work");
     fs::create_dir(&work).unwrap();
     symlink(&work, folder.path().join("link")).unwrap();
