@@ -66,6 +66,8 @@ fn the_manual_lists_every_route() {
     assert!(served.remove("GET /dashboard/{page:.*}"));
     for line in include_str!("../../../crates/dashboard/src/pages/mod.rs").lines() {
         let Some((pattern, _)) = line.trim().strip_prefix('[').and_then(|arm| arm.split_once(']')) else { continue };
+        // The binding `ref id @ ..` takes the rest of the path.
+        let pattern = pattern.replace("ref ", "").replace(" @ ..", "");
         let part = |part: &str| if part.starts_with('"') { part.replace('"', "") } else { format!("{{{part}}}") };
         served.insert(format!("GET /dashboard/{}", pattern.split(", ").map(part).collect::<Vec<_>>().join("/")));
     }
