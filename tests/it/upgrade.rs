@@ -61,7 +61,7 @@ async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
                         'event_replays', 'api_tokens', 'operator_actions', 'lanes', 'event_log', 'feed_readers', 'own_events',
                         'webhook_endpoints', 'webhook_deliveries', 'imported_submissions', 'submission_keys', 'cutover_rules',
                         'display_names', 'my_cursor', 'my_board', 'problem_versions', 'problem_files',
-                        'problem_file_chunks') group by table_name";
+                        'problem_file_chunks', 'counted_scores', 'my_grades') group by table_name";
     let contents = database.rows(contents).await.join(";");
     // A migration adds this lane.
     let contents = contents.replace("from lanes", "from lanes where name <> 'run'");
@@ -137,14 +137,10 @@ async fn a_database_of_the_second_release_keeps_its_data_and_its_consumers_conti
         ("JUDGE_RELAY_KEEP_HISTORY_DAYS", "0"),
     ];
     let service = Service::start(&variables, "judge_relay=info").await;
-    let operate = |command: &str| {
-        let output = run(&database, &command.split(' ').collect::<Vec<_>>());
-        assert!(output.status.success(), "{command}: {output:?}");
-    };
 
-    operate("lanes resume default");
+    operate(&database, "lanes resume default");
     let batch = database.row("select id from rejudge_batches where state = 'compared'").await;
-    operate(&format!("rejudge --tenant default apply {batch}"));
+    operate(&database, &format!("rejudge --tenant default apply {batch}"));
     until(&database.client, states, "cancelled 1, judged 30, parked 2").await;
     until(&database.client, "select count(*) from rejudge_items where state = 'applied'", "4").await;
     until(&database.client, "select count(*) from event_log", "41").await;
@@ -155,7 +151,7 @@ async fn a_database_of_the_second_release_keeps_its_data_and_its_consumers_conti
     let read: Vec<&str> = page["items"].as_array().unwrap().iter().map(|event| event["id"].as_str().unwrap()).collect();
     assert_eq!(read, database.rows("select id from event_log where position > 5 order by position").await);
 
-    operate("webhooks --tenant default enable backend");
+    operate(&database, "webhooks --tenant default enable backend");
     let mut missed: BTreeSet<String> = database.rows("select id from event_log").await.into_iter().collect();
     while !missed.is_empty() {
         missed.remove(&receiver.answer(200).await.headers["webhook-id"]);
@@ -172,40 +168,69 @@ async fn a_database_of_the_second_release_keeps_its_data_and_its_consumers_conti
     }
 }
 
-/// `format-3.sql.gz` is a dump of a database that version 0.2.0 wrote. It adds uploaded problems and real verdicts.
-#[actix::test]
-async fn the_third_release_keeps_its_verdicts() {
-    let database = TestDatabase::fresh().await;
-    restore_and_migrate(&database, "format-3").await;
-    let operate = |command: &str| {
-        let output = run(&database, &command.split(' ').collect::<Vec<_>>());
-        assert!(output.status.success(), "{command}: {output:?}");
-    };
-    let options = ["--sandbox", "local", "--only-languages", "c,cpp,python,rust"];
+/// Runs a command, which must succeed.
+fn operate(database: &TestDatabase, command: &str) {
+    let output = run(database, &command.split(' ').collect::<Vec<_>>());
+    assert!(output.status.success(), "{command}: {output:?}");
+}
+
+/// Starts a real judger and a service on a restored database.
+async fn start_judging(database: &TestDatabase, languages: &str) -> (PrivateJudger, Service) {
+    let options = ["--sandbox", "local", "--only-languages", languages];
     let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
     judger.until_ready().await.unwrap();
-    operate("database original");
+    operate(database, "database original");
     let variables = [
         ("DATABASE_URL", &*database.stores.database_url),
         ("HENG_BASE_URL", &judger.base_url()),
         ("JUDGE_RELAY_KEEP_EVENTS_DAYS", "0"),
         ("JUDGE_RELAY_KEEP_HISTORY_DAYS", "0"),
     ];
-    let _service = Service::start(&variables, "judge_relay=info").await;
+    let service = Service::start(&variables, "judge_relay=info").await;
+    (judger, service)
+}
 
-    operate("lanes resume default");
+/// `format-3.sql.gz` is a dump of a database that version 0.2.0 wrote. It adds uploaded problems and real verdicts.
+#[actix::test]
+async fn the_third_release_keeps_its_verdicts() {
+    let database = TestDatabase::fresh().await;
+    restore_and_migrate(&database, "format-3").await;
+    let _running = start_judging(&database, "c,cpp,python,rust").await;
+
+    operate(&database, "lanes resume default");
     until(&database.client, "select state from submissions where external_id = 'waits'", "judged").await;
     let batch = database.row("select id from rejudge_batches where state = 'compared'").await;
-    operate(&format!("rejudge --tenant default apply {batch}"));
+    operate(&database, &format!("rejudge --tenant default apply {batch}"));
     until(&database.client, "select state from rejudge_items", "applied").await;
-    operate("problems verify third --tenant default");
+    operate(&database, "problems verify third --tenant default");
 
     let same = "from submissions where external_id like 'same-%'";
     let verdicts = format!("select external_id, verdict {same} order by 1");
     let before = database.rows(&verdicts).await;
     for id in database.rows(&format!("select id {same}")).await {
-        operate(&format!("rejudge --tenant default submission {id}"));
+        operate(&database, &format!("rejudge --tenant default submission {id}"));
     }
     until(&database.client, &format!("select count(*) {same} and verdict_generation = 2"), "8").await;
     assert_eq!(database.rows(&verdicts).await, before);
+}
+
+/// `format-4.sql.gz` is a dump of a database that version 0.3.0 wrote. It adds scores, explanations, a deleted problem
+/// and a user's view of the best scores.
+#[actix::test]
+async fn the_fourth_release_keeps_its_scores() {
+    let database = TestDatabase::fresh().await;
+    restore_and_migrate(&database, "format-4").await;
+    let _running = start_judging(&database, "c,cpp,python").await;
+
+    operate(&database, "lanes resume default");
+    // The default tests install no Java.
+    let same = "from submissions where external_id like 'same-%' and external_id <> 'same-java'";
+    let scores = format!("select external_id, verdict, score {same} order by 1");
+    let before = database.rows(&scores).await;
+    for id in database.rows(&format!("select id {same}")).await {
+        operate(&database, &format!("rejudge --tenant default submission {id}"));
+    }
+    until(&database.client, &format!("select count(*) {same} and verdict_generation = 2"), "5").await;
+    assert_eq!(database.rows(&scores).await, before);
+    until(&database.client, "select score from my_grades where user_id = 'waits'", "100").await;
 }
