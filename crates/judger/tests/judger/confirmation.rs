@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::harness::{GoJudge, Rig, Sandbox, kinds_of, until, with};
 use crate::sandboxes::{judger, until_fault, until_working};
 use crate::scheduling::{state, withdraw};
-use crate::typed::{CPU, job, jury, obeying, three};
+use crate::typed::{CPU, SPIN_LIMIT_MS, job, jury, obeying, three};
 
 fn count(rig: &Rig, metric: &str, sandbox: &GoJudge) -> u32 {
     let series = format!("judge_relay_judger_{metric}_total{{sandbox=\"{}\"}} ", sandbox.address);
@@ -132,7 +132,7 @@ fn real_failures_count_at_a_bounded_cost() {
     let result = rig.expect(&with(obeying(&[("time.sleep(999)", "")]), CPU, 200), "TimeLimitExceeded");
     assert_eq!(result["cases"][0]["limit"], "wall_time");
     assert_eq!(count(&rig, "unconfirmed_failures", &sandbox) + count(&rig, "repeats", &sandbox), 0);
-    let result = rig.expect(&with(three("while True: pass"), CPU, 200), "TimeLimitExceeded");
+    let result = rig.expect(&with(three("while True: pass"), CPU, SPIN_LIMIT_MS), "TimeLimitExceeded");
     assert_eq!(result["cases"][0]["limit"], "cpu_time");
 }
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::harness::{Rig, Sandbox, in_both_sandboxes, until, with};
 use crate::isolation::is_running;
 use crate::scheduling::withdraw;
-use crate::typed::{CPU, obeying};
+use crate::typed::{CPU, SPIN_LIMIT_MS, obeying};
 
 in_both_sandboxes!(the_first_failing_case_decides);
 
@@ -15,12 +15,14 @@ fn two_slots(sandbox: Sandbox, flags: &[&str]) -> Rig {
     Rig::new(sandbox, "python", &[&["--slots", "2", "--drain-ms", "0", "--download-allow", "loopback"], flags].concat())
 }
 
-/// Judges these cases with a short time limit, and returns how often each was started: every run downloads its input.
-fn starts<const N: usize>(rig: &Rig, codes: [&str; N], kinds: &str) -> [usize; N] {
-    starts_in(rig, with(obeying(&[("", ""); N]), CPU, 500), codes, kinds)
+/// Judges cases that all time out, and returns how often each was started.
+fn starts_of_spinning<const N: usize>(rig: &Rig) -> [usize; N] {
+    let job = with(obeying(&[("", ""); N]), CPU, SPIN_LIMIT_MS);
+    starts(rig, job, [SPIN; N], &["TimeLimitExceeded"; N].join(" "))
 }
 
-fn starts_in<const N: usize>(rig: &Rig, mut job: Value, codes: [&str; N], kinds: &str) -> [usize; N] {
+/// Judges these cases, and returns how often each was started: every run downloads its input.
+fn starts<const N: usize>(rig: &Rig, mut job: Value, codes: [&str; N], kinds: &str) -> [usize; N] {
     for (index, code) in codes.iter().enumerate() {
         let url = rig.web.file(&format!("/case/{index}"), *code);
         job["files"][format!("{}.in", index + 1)] = json!({"remote": {"url": url}});
@@ -51,13 +53,14 @@ fn the_first_failing_case_decides(sandbox: Sandbox) {
 fn a_time_out_is_repeated_alone() {
     let rig = two_slots(Sandbox::Local, &[]);
     // The first two start together. From then on each case runs alone, so one run of it is enough.
-    assert_eq!(starts(&rig, [SPIN; 3], &["TimeLimitExceeded"; 3].join(" ")), [2, 2, 1]);
+    assert_eq!(starts_of_spinning::<3>(&rig), [2, 2, 1]);
 }
 
 #[test]
 fn other_failures_get_no_second_chance() {
     let rig = two_slots(Sandbox::Local, &[]);
-    assert_eq!(starts(&rig, ["print(4)", "1 / 0", "pass"], "WrongAnswer RuntimeError Accepted"), [1; 3]);
+    let job = obeying(&[("", ""); 3]);
+    assert_eq!(starts(&rig, job, ["print(4)", "1 / 0", "pass"], "WrongAnswer RuntimeError Accepted"), [1; 3]);
 }
 
 #[test]
@@ -65,13 +68,13 @@ fn empty_outputs_get_two_second_chances() {
     let rig = two_slots(Sandbox::Local, &["--parallel-cases", "false"]);
     let group = json!({"name": "all", "points": 100, "rule": "each", "cases": [0, 1, 2, 3], "requires": []});
     let scored = with(obeying(&[("", "3"); 4]), "/groups", json!([group]));
-    assert_eq!(starts_in(&rig, scored, ["pass"; 4], &["WrongAnswer"; 4].join(" ")), [2, 2, 1, 1]);
+    assert_eq!(starts(&rig, scored, ["pass"; 4], &["WrongAnswer"; 4].join(" ")), [2, 2, 1, 1]);
 }
 
 #[test]
 fn a_setting_turns_it_off() {
     let rig = two_slots(Sandbox::Local, &["--parallel-cases", "false"]);
-    assert_eq!(starts(&rig, [SPIN; 2], "TimeLimitExceeded TimeLimitExceeded"), [1; 2]);
+    assert_eq!(starts_of_spinning::<2>(&rig), [1; 2]);
 }
 
 #[test]
@@ -99,7 +102,7 @@ fn another_job_borrows_nothing_beside_a_repetition() {
     rig.submit(&with(stopping_at_failure(&[(sleep, ""); 2]), "/files/2.in", by_url));
     rig.web.until_request("/borrowing");
 
-    assert_eq!(starts(&rig, [SPIN], "TimeLimitExceeded"), [2]);
+    assert_eq!(starts_of_spinning::<1>(&rig), [2]);
     // The case in the borrowed slot was ended, and now starts again.
     until(|| rig.web.requests("/borrowing"), |all| all.len() == 2);
 }

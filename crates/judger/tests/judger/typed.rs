@@ -3,6 +3,8 @@
 use serde_json::{Map, Value, json};
 
 pub const CPU: &str = "/program/limits/cpu_ms";
+/// A program that spins reaches this CPU limit before its wall limit, even with a hundredth of a core.
+pub const SPIN_LIMIT_MS: u64 = 10;
 
 pub fn program(language: &str, source: &str) -> Value {
     json!({
