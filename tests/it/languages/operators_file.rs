@@ -44,7 +44,8 @@ async fn own_defaults_and_languages_are_kept() {
 
 #[actix::test]
 async fn a_path_in_the_data_folder_is_refused() {
-    let data = tempfile::tempdir().unwrap();
+    // TMPDIR may be in /dev/shm, and all of /dev is refused.
+    let data = tempfile::tempdir_in("/tmp").unwrap();
     let file = data.path().join("languages.toml");
     fs::write(&file, format!("plaintext.paths = ['{}']", file.display())).unwrap();
     let options = ["--sandbox", "local", "--only-languages", "plaintext", "--languages", file.to_str().unwrap()];
