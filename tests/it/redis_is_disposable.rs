@@ -362,7 +362,7 @@ fn entries_that_were_acked_and_are_there_again_are_acked_as_needless() {
             restore(&mut redis, &key, copy).await;
             redis_is_another_one(relay).await;
             relay.reconcile().await;
-            relay.process.reaper.reap_all().await.unwrap();
+            relay.reap().await;
             relay.dispatch().await;
             let depth = relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap();
             assert_eq!((depth.length, depth.pending), (0, 0));

@@ -45,8 +45,9 @@ fn who_paused_a_lane_is_found_in_two_clicks() {
         for action in ["default:pause", "default:resume", "contest:pause"] {
             dashboard.call(&format!("/v1/admin/lanes/{action}"), &Value::Null).await;
         }
+        // The dates are in the future, because retention would remove old entries.
         let people = "update operator_actions set actor = case target when 'contest' then 'Ann' else 'Bo' end,
-                          at = case target when 'contest' then '2020-03-02 01:00Z' else '2020-03-01 15:00Z' end::timestamptz";
+                          at = case target when 'contest' then '2090-03-02 01:00Z' else '2090-03-01 15:00Z' end::timestamptz";
         rows(&database, people).await;
         dashboard.go("").await;
         browser.clicks();
@@ -66,10 +67,10 @@ fn who_paused_a_lane_is_found_in_two_clicks() {
         dashboard.go("look?language=zh&zone=Asia/Shanghai&to=audit").await;
         browser.write("main [name=q]", "暂停\n").await;
         until_entries(dashboard, "Ann contest, Bo default").await;
-        browser.run("document.querySelector('[name=to]').value = '2020-03-02T00:00'").await;
+        browser.run("document.querySelector('[name=to]').value = '2090-03-02T00:00'").await;
         browser.press("main form button").await;
         until_entries(dashboard, "Bo default").await;
-        browser.until_it_says("2020-03-01 23:00 UTC+8").await;
+        browser.until_it_says("2090-03-01 23:00 UTC+8").await;
         browser.until_it_says("结束时间 (Asia/Shanghai)").await;
     });
 }

@@ -6,19 +6,17 @@ mod outages;
 mod self_test;
 mod storm;
 
-use std::time::Duration;
-
 use awc::http::StatusCode;
 use judge_relay_protocol::{CallbackKind, SubmissionId};
 
 use crate::harness::database::{connect, rows};
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::engine::{Options, PATIENCE, Relay, on_relay};
 use crate::harness::seed::{CASES, finish_body};
 use crate::harness::wait::Wait;
 
 /// A client that waits longer than any answer may take, so that a late answer is seen as one.
 fn client() -> awc::Client {
-    awc::Client::builder().timeout(Duration::from_secs(30)).disable_redirects().finish()
+    awc::Client::builder().timeout(PATIENCE).disable_redirects().finish()
 }
 
 /// Status and body of an answer.

@@ -34,7 +34,7 @@ fn one_pass_scans_the_whole_pending_list_page_by_page() {
         let mut redis = relay.raw_redis().await;
         let trim = [&relay.engine().streams.key(LANE), "MAXLEN", "0"];
         let _: usize = redis::cmd("XTRIM").arg(&trim).query_async(&mut redis).await.unwrap();
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.reap().await;
         assert_eq!(pending(relay).await, 0);
     });
 }
@@ -49,11 +49,11 @@ fn an_entry_that_was_dead_lettered_and_not_acked_stays_one_dead_letter() {
         let key = relay.engine().streams.key(LANE);
         let copy = format!("{key}:copy");
         let _: bool = redis::cmd("COPY").arg(&key).arg(&copy).query_async(&mut redis).await.unwrap();
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.reap().await;
         assert_eq!((pending(relay).await, relay.database.row(DEAD_LETTERS).await), (0, "3 3".to_owned()));
         let _: () = redis::cmd("RENAME").arg(&copy).arg(&key).query_async(&mut redis).await.unwrap();
         assert_eq!(pending(relay).await, 3);
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.reap().await;
         assert_eq!((pending(relay).await, relay.database.row(DEAD_LETTERS).await), (0, "3 3".to_owned()));
     });
 }

@@ -13,8 +13,8 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::harness::SCHEMA;
-use crate::harness::engine::PATIENCE;
 use crate::harness::process::GENEROUS_TIMEOUTS;
+use crate::harness::socket::patient_client;
 use crate::harness::stores::TestStores;
 use crate::harness::wait::Wait;
 
@@ -78,7 +78,7 @@ impl Service {
     }
 
     pub async fn call(&self, method: &str, path: &str, headers: &[(&str, &str)], body: &str) -> Option<Answer> {
-        let client = awc::Client::builder().timeout(PATIENCE).finish();
+        let client = patient_client();
         let url = if path.starts_with("http") { path.to_owned() } else { format!("{}{path}", self.base) };
         let mut request = client.request(method.parse().unwrap(), url).bearer_auth(ADMIN_TOKEN);
         for header in headers {

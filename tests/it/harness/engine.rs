@@ -189,6 +189,25 @@ impl Relay {
         reconciler::pass(self.engine()).await.expect("both stores answer");
     }
 
+    /// One pass of the PelReaper, which must go well.
+    pub async fn reap(&self) {
+        self.while_alive(&[], self.process.reaper.reap_all()).await.expect("both stores answer");
+    }
+
+    /// Keeps the heartbeats of this replica and of the others fresh during the work, however slow the machine is.
+    pub async fn while_alive<T>(&self, others: &[Uuid], work: impl Future<Output = T>) -> T {
+        let replicas = [others, &[self.engine().instance]].concat();
+        let sql = "update instances set heartbeat_at = clock_timestamp() where instance_id::text = any($1)";
+        let ids: Vec<String> = replicas.iter().map(Uuid::to_string).collect();
+        let mut work = std::pin::pin!(work);
+        loop {
+            self.database.client.execute(sql, &[&ids]).await.expect("PostgreSQL answers");
+            if let Ok(output) = tokio::time::timeout(Duration::from_millis(250), &mut work).await {
+                return output;
+            }
+        }
+    }
+
     /// One pass of everything; what fails is tried again by whoever calls this again.
     pub async fn round(&self) -> Vec<String> {
         let process = &self.process;

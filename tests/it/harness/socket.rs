@@ -71,5 +71,5 @@ pub async fn follow(base: &str, path: &str, token: &str) -> Socket {
 
 /// An HTTP client that waits long enough for a busy machine.
 pub fn patient_client() -> awc::Client {
-    awc::Client::builder().timeout(PATIENCE).finish()
+    awc::Client::builder().connector(awc::Connector::new().timeout(PATIENCE)).timeout(PATIENCE).finish()
 }

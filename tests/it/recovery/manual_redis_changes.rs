@@ -64,8 +64,7 @@ fn entries_that_lost_their_consumer_are_taken_over_by_the_next_pass_and_no_other
             }
             redis_command::<()>(engine, &command.replace("KEY", &engine.streams.key(&Destination::of_lane("default"))))
                 .await;
-            relay.database.execute("update instances set heartbeat_at = clock_timestamp()").await;
-            relay.process.reaper.reap_all().await.unwrap();
+            relay.reap().await;
             assert_eq!(relay.jobs(), orphans, "{command}");
             relay.run_until_settled().await;
             assert_eq!(relay.jobs(), 4, "{command}");

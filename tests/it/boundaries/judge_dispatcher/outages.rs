@@ -28,7 +28,7 @@ fn a_process_that_dies_while_it_sends_leaves_an_entry_that_another_one_takes_ove
         drop(pass);
         assert_eq!(relay.database.row(ATTEMPTS).await, "sending ∅ ∅");
         relay.die().await;
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.reap().await;
         assert_eq!(relay.database.rows(ATTEMPTS).await, ["closed sender_died ∅", "accepted ∅ 201"]);
         let used = format!("select attempts_used, rescues_used from submissions where id = '{}'", id.0);
         assert_eq!(relay.database.row(&used).await, "1 1", "a rescue, not an attempt");

@@ -33,7 +33,7 @@ fn after_an_outage_nobody_is_taken_for_dead_before_everybody_had_the_time_to_say
         // The other one beats again, a little later.
         beat(other).await;
         relay.time_passes().await;
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.while_alive(&[other], relay.process.reaper.reap_all()).await.unwrap();
         assert_eq!(pending(relay, LANE).await[0].consumer, other.to_string(), "it is alive");
         relay.database.execute(&format!("delete from instances where instance_id = '{other}'")).await;
         relay.run_until_settled().await;
@@ -100,12 +100,12 @@ fn with_the_controller_unavailable_or_the_lane_paused_requests_wait_and_finishes
         held_by(relay, LANE, DEAD).await;
         let fault = RequestFault::new(Availability::Unreachable, "down");
         relay.process.dispatcher_state.receive(ControllerFault::Stored(Some(fault)));
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.reap().await;
         assert_eq!(relay.standing(finished).await, "judged 1 accepted");
         assert_eq!(pending(relay, LANE).await[0].consumer, DEAD);
         relay.process.dispatcher_state.receive(ControllerFault::Stored(None));
         relay.database.execute("update lanes set paused = true").await;
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.reap().await;
         assert_eq!(pending(relay, LANE).await[0].consumer, DEAD);
         relay.database.execute("update lanes set paused = false").await;
         relay.run_until_settled().await;

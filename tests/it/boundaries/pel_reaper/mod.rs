@@ -92,7 +92,7 @@ fn what_a_dead_process_held_is_handled_and_what_a_live_one_holds_is_left() {
         held_by(relay, LANE, DEAD).await;
         let theirs = published(relay).await;
         held_by(relay, LANE, &live.to_string()).await;
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.while_alive(&[live], relay.process.reaper.reap_all()).await.unwrap();
         assert_eq!(relay.standing(finished).await, "judged 1 accepted");
         assert_ne!(relay.standing(requested).await, "pending 0 ∅");
         assert!(pending(relay, &Destination::RESULTS).await.is_empty());
@@ -123,7 +123,7 @@ fn a_head_that_cannot_be_dead_lettered_does_not_stop_what_is_behind_it() {
         let (finished, requested) = (buffered_behind(relay).await, published(relay).await);
         held_by(relay, &Destination::RESULTS, DEAD).await;
         held_by(relay, LANE, DEAD).await;
-        assert!(relay.process.reaper.reap_all().await.is_err(), "and it is said");
+        assert!(relay.while_alive(&[], relay.process.reaper.reap_all()).await.is_err(), "and it is said");
         assert_eq!(relay.standing(finished).await, "judged 1 accepted");
         assert_ne!(relay.standing(requested).await, "pending 0 ∅");
         assert_eq!((pending(relay, &Destination::RESULTS).await.len(), pending(relay, LANE).await.len()), (1, 1));
@@ -148,7 +148,7 @@ fn a_finish_is_applied_however_often_it_was_handed_out() {
         for _ in 0..5 {
             takes_and_dies(relay, &Destination::RESULTS).await;
         }
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.reap().await;
         assert_eq!(relay.standing(id).await, "judged 1 accepted");
         assert!(relay.database.rows(DEAD_LETTERS).await.is_empty());
         relay.run_until_settled().await;
@@ -161,7 +161,7 @@ fn a_finish_that_postgresql_refuses_is_the_appliers_dead_letter() {
         let id = buffered(relay).await;
         relay.database.execute("alter table results add constraint no check (via <> 'stream')").await;
         held_by(relay, &Destination::RESULTS, DEAD).await;
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.reap().await;
         assert_eq!(relay.standing(id).await, "parked 1 ∅");
         assert_eq!(relay.database.rows(DEAD_LETTERS).await, ["ResultApplier result_refused"]);
         relay.run_until_settled().await;
@@ -188,7 +188,7 @@ fn an_outage_that_outlives_every_process_parks_nothing() {
         // Heartbeats and lanes go through, attempts do not.
         relay.database.execute("alter table judge_requests rename to away").await;
         for _ in 0..5 {
-            relay.process.reaper.reap_all().await.unwrap();
+            relay.reap().await;
             assert_eq!(pending(relay, LANE).await[0].consumer, relay.engine().consumer());
             relay.die().await;
         }
@@ -211,7 +211,7 @@ fn a_judging_that_nobody_survives_is_parked_and_a_needless_one_acked() {
         for _ in 0..2 {
             takes_and_dies(relay, LANE).await;
         }
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.reap().await;
         assert!(pending(relay, LANE).await.is_empty());
         assert_eq!(relay.standing(poison).await, "parked 0 ∅");
         assert_eq!(relay.standing(needless).await, "cancelled 0 ∅");
@@ -232,7 +232,7 @@ fn entries_of_a_newer_version_are_left_to_a_newer_process_whatever_happened_to_t
             }
         }
         for _ in 0..3 {
-            relay.process.reaper.reap_all().await.unwrap();
+            relay.reap().await;
         }
         for destination in [&Destination::RESULTS, LANE] {
             let left = pending(relay, destination).await;
@@ -250,7 +250,7 @@ fn an_entry_whose_body_is_gone_leaves_the_pending_list() {
         let entry = held_by(relay, LANE, DEAD).await.remove(0);
         let mut redis = relay.raw_redis().await;
         let _: u8 = redis::cmd("XDEL").arg(&entry.key).arg(&entry.id).query_async(&mut redis).await.unwrap();
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.reap().await;
         assert!(pending(relay, LANE).await.is_empty());
     });
 }
@@ -272,7 +272,7 @@ fn consumers_without_entries_are_deleted_and_those_with_entries_never() {
                 redis::cmd("XINFO").arg("CONSUMERS").arg(&key).arg(GROUP).query_async(&mut redis).await.unwrap();
             found.consumers.into_iter().map(|consumer| consumer.name).collect::<Vec<_>>()
         };
-        relay.process.reaper.reap_all().await.unwrap();
+        relay.while_alive(&[live], relay.process.reaper.reap_all()).await.unwrap();
         assert_eq!(consumers().await.len(), 2, "nobody has idled for long");
         let dispatcher = &relay.process.dispatcher;
         let reaper = judge_relay::actors::recovery::pel_reaper::PelReaper::new(
@@ -281,11 +281,11 @@ fn consumers_without_entries_are_deleted_and_those_with_entries_never() {
             relay.process.applier.clone(),
         )
         .deleting_consumers_after(Duration::ZERO);
-        reaper.reap_all().await.unwrap();
+        relay.while_alive(&[live], reaper.reap_all()).await.unwrap();
         assert_eq!(consumers().await, std::slice::from_ref(&alive), "with an entry");
         // It is dead, and still has its entry; who takes that over is alive.
         relay.database.execute(&format!("delete from instances where instance_id = '{live}'")).await;
-        reaper.reap_all().await.unwrap();
+        relay.while_alive(&[], reaper.reap_all()).await.unwrap();
         assert_eq!(consumers().await, [relay.engine().consumer()]);
         relay.run_until_settled().await;
     });
@@ -308,12 +308,11 @@ fn a_controller_that_hangs_keeps_no_pass_beyond_its_limit_and_no_finish_waiting(
         let limit = periodic::supervised::<PelReaper>(&relay.engine().config).unwrap().get().passes.limit;
         let mut left = 21;
         while left > 0 {
-            tokio::time::timeout(limit, relay.process.reaper.reap_all()).await.expect("within its limit").unwrap();
+            tokio::time::timeout(limit, relay.reap()).await.expect("within its limit");
             assert_eq!(relay.standing(finished).await, "judged 1 accepted");
             let dead = pending(relay, LANE).await.iter().filter(|entry| entry.consumer == DEAD).count();
             assert!(dead < left, "the next pass goes on");
             left = dead;
-            instances::heartbeat(&relay.engine().pool, relay.engine().instance, "test").await.unwrap();
             relay.time_passes().await;
         }
     });

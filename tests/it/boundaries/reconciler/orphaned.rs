@@ -53,6 +53,11 @@ async fn last_heard_of(relay: &Relay, instance: Uuid, seconds: i32) {
     relay.database.execute(&sql).await;
 }
 
+/// One pass of a replica whose own heartbeat is fresh.
+async fn reconcile(relay: &Relay) {
+    relay.while_alive(&[], relay.reconcile()).await;
+}
+
 /// A replica whose own heartbeats had a gap declares nobody dead, and a slow round of a test makes such a gap.
 async fn never_silent(relay: &Relay) {
     let sql = format!(
@@ -70,12 +75,12 @@ fn what_a_dead_process_was_sending_is_sent_again_when_its_entry_is_gone() {
         begun_by(relay, DEAD, id).await;
         last_heard_of(relay, DEAD, 10).await;
         relay.flush_redis().await;
-        relay.reconcile().await;
+        reconcile(relay).await;
         assert_eq!(relay.database.row(USED).await, "pending 0 1");
         assert_eq!(relay.database.rows(INTENTS).await, ["1 submit t f", "2 loss f f"]);
         let attempt = "select state, close_reason, finished_at is not null from judge_attempts";
         assert_eq!(relay.database.rows(attempt).await, ["closed sender_died t"]);
-        relay.reconcile().await;
+        reconcile(relay).await;
         assert_eq!(relay.database.rows(INTENTS).await.len(), 2, "once");
         settles_as(relay, id, "judged 1 accepted").await;
         assert_eq!(relay.database.row(USED).await, "judged 1 1");
@@ -89,23 +94,23 @@ fn it_is_left_alone_while_its_sender_lives_or_its_entry_is_there_or_nobody_may_s
         let id = relay.submit("// verdict: ac").await;
         begun_by(relay, DEAD, id).await;
         last_heard_of(relay, DEAD, 10).await;
-        relay.reconcile().await;
+        reconcile(relay).await;
         assert_eq!(relay.database.row(USED).await, "judging 1 0", "the entry is there: the reaper takes it over");
 
         delete_stream(relay, "judge:default").await;
-        last_heard_of(relay, DEAD, 5).await;
-        relay.reconcile().await;
+        relay.while_alive(&[DEAD], relay.reconcile()).await;
         assert_eq!(relay.database.row(USED).await, "judging 1 0", "the sender lives");
 
         last_heard_of(relay, DEAD, 10).await;
         let own = relay.engine().instance;
-        let young = format!("update instances set started_at = clock_timestamp() where instance_id = '{own}'");
+        let young =
+            format!("update instances set started_at = now() + interval '30 seconds' where instance_id = '{own}'");
         relay.database.execute(&young).await;
-        relay.reconcile().await;
+        reconcile(relay).await;
         assert_eq!(relay.database.row(USED).await, "judging 1 0", "who has just come takes nobody for dead");
 
         relay.time_passes().await;
-        relay.reconcile().await;
+        reconcile(relay).await;
         assert_eq!(relay.database.row(USED).await, "pending 0 1");
         settles_as(relay, id, "judged 1 accepted").await;
     });
@@ -118,13 +123,13 @@ fn what_has_no_rescue_left_waits_for_its_deadline_and_is_counted() {
         begun_by(relay, DEAD, id).await;
         last_heard_of(relay, DEAD, 10).await;
         delete_stream(relay, "judge:default").await;
-        relay.reconcile().await;
+        reconcile(relay).await;
         begun_by(relay, DEAD, id).await;
         delete_stream(relay, "judge:default").await;
-        relay.reconcile().await;
+        reconcile(relay).await;
         assert_eq!(relay.database.row(USED).await, "judging 1 1");
         relay.deadlines_pass(true).await;
-        relay.reconcile().await;
+        reconcile(relay).await;
         assert_eq!(relay.database.row(USED).await, "pending 1 1");
         relay.time_passes().await;
         settles_as(relay, id, "judged 2 accepted").await;
@@ -143,7 +148,7 @@ fn a_post_that_had_arrived_after_all_still_counts_and_counts_once() {
         assert_eq!(relay.jobs(), 1);
         last_heard_of(relay, DEAD, 10).await;
         relay.flush_redis().await;
-        relay.reconcile().await;
+        reconcile(relay).await;
         relay.publish().await;
         assert_eq!(relay.dispatch().await, 1);
         relay.fake.set(|s| s.judge_seconds = 0.0);
@@ -169,8 +174,7 @@ fn a_pass_that_is_cut_anywhere_or_runs_twice_at_once_makes_it_due_once() {
             let done = polled(passes, polls).await;
             // A pass skips what is locked, and a cut one keeps its locks until PostgreSQL has seen its connection close.
             relay.database.execute(&format!("select from submissions where id = '{}' for update", id.0)).await;
-            never_silent(relay).await;
-            relay.reconcile().await;
+            reconcile(relay).await;
             let intents = format!("{CAUSES} and aggregate_id = '{}' order by aggregate_sequence", id.0);
             assert_eq!(relay.database.rows(&intents).await, ["1 submit", "2 loss"], "{polls}");
             settles_as(relay, id, "judged 1 accepted").await;
