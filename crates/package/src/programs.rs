@@ -46,6 +46,11 @@ pub fn extension_of(language: &str) -> &str {
     }
 }
 
+/// Whether this is one of the judger's own programming languages.
+pub fn is_built_in(language: &str) -> bool {
+    extension_of(language) != "txt"
+}
+
 /// Whether a file begins with `#!` and names one of these interpreters.
 pub fn is_script(tree: &Tree, path: &str, interpreters: &[&str]) -> bool {
     let head = tree.head(path);

@@ -34,7 +34,14 @@ fn modules_imply_no_language() {
     let named = format!("{files}languages: [c, python3]");
     assert_eq!(json!(read(&named).definition.languages), json!(["c", "pypy", "python"]));
     assert!(read_with(&named, json!({"languages": "all"})).definition.languages.is_empty());
-    assert_refused(&format!("{files}@include/kotlin/Main.kt"), json!({}), "kotlin asks for included sources");
+    assert_refused(&format!("{files}@include/kotlin/Main.kt"), json!({}), "remove those for kotlin");
+}
+
+#[test]
+fn pairs_include_files_for_every_language() {
+    let package = read(&format!("{}@include/ruby/words.txt\n", cases("1")));
+    assert!(package.definition.included_for("ruby").unwrap().files.contains_key("words.txt"));
+    assert_refused(&format!("{}@include/kotlin/Main.kt\n", cases("1")), json!({}), "remove those for kotlin");
 }
 
 #[test]

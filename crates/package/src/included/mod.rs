@@ -11,7 +11,7 @@ use crate::draft::Draft;
 use crate::spool::Spool;
 use crate::text::{self, DataConverter};
 use crate::tree::{Tree, split_extension};
-use crate::{Error, languages, programs, refuse, some_of, unsupported};
+use crate::{Error, languages, programs, refuse, some_of};
 
 pub const FOLDER: &str = "include/";
 
@@ -22,7 +22,7 @@ pub type ByLanguage = BTreeMap<String, Included<String>>;
 
 /// Whether a path is in a folder such as `include/cpp/`. Beside pairs, other folders may hold a checker's headers.
 pub fn is_for_built_in_language(path: &str) -> bool {
-    language_and_name(path).is_some_and(|(language, _)| language == DEFAULT || languages::is_for_jury(&language))
+    language_and_name(path).is_some_and(|(language, _)| language == DEFAULT || programs::is_built_in(&language))
 }
 
 fn language_and_name(path: &str) -> Option<(String, &str)> {
@@ -84,10 +84,7 @@ pub fn leave_out(unusable: &[&str], included: &ByLanguage, warnings: &mut Vec<St
     }
     let names = some_of(unusable.iter().copied());
     if included.values().all(|files| files.driver.is_none()) {
-        return Err(unsupported(
-            &names,
-            "included sources in other languages than C, C++, Java, Python and JavaScript",
-        ));
+        refuse!("included sources work only in C, C++, Java, Python and JavaScript; remove those for {names}");
     }
     warnings.push(format!("drivers work only in C, C++, Java, Python and JavaScript, so these are left out: {names}"));
     Ok(())
