@@ -176,6 +176,22 @@ async fn rows_are_due_after_the_clock_is_set_back() {
 }
 
 #[tokio::test]
+async fn a_redriven_row_stays_due_after_the_clock_is_set_back() {
+    let database = TestDatabase::fresh().await;
+    let submission = database.submit(1).await[0];
+    let shift = async |by: &str| {
+        let times = ["occurred_at", "available_at"].map(|column| format!("{column} = {column} + interval '{by}'"));
+        database.execute(&format!("update outbox_events set {}", times.join(", "))).await;
+    };
+    shift("-2 hours").await;
+    database.execute("update outbox_events set quarantined_at = clock_timestamp()").await;
+    database.redrive(submission).await;
+    shift("30 minutes").await;
+
+    assert_eq!(database.claim(ONE, 9).await.len(), 1);
+}
+
+#[tokio::test]
 async fn two_claimers_never_get_the_same_row() {
     let database = TestDatabase::fresh().await;
     database.submit_all(&(0..200).map(|n| of_user(&format!("user {}", n % 7), n)).collect::<Vec<_>>()).await;

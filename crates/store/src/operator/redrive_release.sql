@@ -9,7 +9,8 @@ set
     claim_fence = claim_fence + 1,
     claimed_by = null,
     claim_until = null,
-    available_at = clock_timestamp(),
+    -- An earlier time stays due if the clock is set back.
+    available_at = least(available_at, clock_timestamp()),
     -- An unknown destination is replaced by the one that fits the row's type.
     destination = case
         when event_type <> 'JudgeRequested' then 'events'

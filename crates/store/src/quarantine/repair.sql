@@ -21,5 +21,6 @@ set
     claim_fence = claim_fence + 1,
     claimed_by = null,
     claim_until = null,
-    available_at = clock_timestamp()
+    -- An earlier time stays due if the clock is set back.
+    available_at = least(available_at, clock_timestamp())
 where event_id = $1

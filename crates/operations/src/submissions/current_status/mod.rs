@@ -184,8 +184,8 @@ fn pending(journey: &Journey) -> CurrentStatus {
         return quarantine(intent, quarantined);
     }
     let now = journey.now;
-    let was_clock_set_back = intent.claimed_at.unwrap_or(intent.occurred_at) > now;
-    if was_clock_set_back {
+    // A claim or a row from the future shows that the clock was set back. The times that it set then count as over.
+    if intent.claimed_at.is_some_and(|at| at > now) {
         return waiting(journey, intent);
     }
     let lease = intent.claim_until.filter(|end| *end > now && *end <= now + Duration::hours(LEASE_HOURS_MAX));
@@ -197,7 +197,8 @@ fn pending(journey: &Journey) -> CurrentStatus {
             next_at: Some(end),
         };
     }
-    if intent.available_at > now && intent.available_at <= now + Duration::days(DUE_DAYS_MAX) {
+    let is_due_later = intent.available_at > now && intent.available_at <= now + Duration::days(DUE_DAYS_MAX);
+    if is_due_later && intent.occurred_at <= now {
         let because = Argument::phrase(T::Because, [cause(&intent.cause)]);
         let next = if intent.cause == "streak" { T::NextHeld } else { T::NextRetry };
         return CurrentStatus {
