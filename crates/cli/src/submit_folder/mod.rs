@@ -94,7 +94,7 @@ async fn wait_for_all(session: Session<'_>, submitted: &[(Program, Receipt)]) ->
         let status = wait(session, receipt.id.0).await?;
         let verdict = status.verdict.as_ref().filter(|_| status.state == State::Judged);
         unjudged += usize::from(verdict.is_none());
-        let outcome = verdict.map_or_else(|| status.state.to_string(), ToString::to_string);
+        let outcome = verdict.map_or_else(|| format!("{} as {}", status.state, receipt.id.0), ToString::to_string);
         let note = if receipt.replayed { " (unchanged)" } else { "" };
         err!("[{}/{}] {}: {outcome}{note}", index + 1, submitted.len(), visible::line(&program.user));
     }
@@ -134,7 +134,10 @@ async fn report(
     let mut text =
         format!("{} submitted, {unchanged} unchanged, {} skipped", submitted.len() - unchanged, skipped.len());
     if unjudged > 0 {
-        text += &format!("\n{unjudged} parked or cancelled; see `judge-relay status`");
+        text += &format!("\n{unjudged} parked or cancelled; see `judge-relay status`, or rejudge them by their ids");
+    }
+    if unchanged > 0 {
+        text += "\nUnchanged files keep their verdicts. After a change of the problem, use `rejudge batch --outdated`.";
     }
     text += &format!("\n\n{}", super::results::text(&results));
 
