@@ -97,7 +97,7 @@ impl Languages {
         let language = self.find(name).ok_or_else(|| format!("language {}", self.unknown(name)))?;
         let mut testlib = None;
         if language.tables.long_form.testlib && program.options.get("testlib") == Some(&Value::Bool(true)) {
-            let missing = "options.testlib needs a testlib.h; start the judger with --testlib FILE";
+            let missing = "options.testlib needs a testlib.h; start the judger with JUDGER_TESTLIB=FILE";
             testlib = Some(self.testlib.as_ref().ok_or(missing)?);
         }
         let text = match &program.source {

@@ -65,7 +65,7 @@ fn a_request_that_cannot_be_judged_is_refused_with_its_field() {
         &options(json!({"version": "c++17 -O3"})),
         "judge.user.environment.options.version must be one word",
     );
-    rig.expect_refusal(&options(json!({"testlib": true})), "--testlib");
+    rig.expect_refusal(&options(json!({"testlib": true})), "JUDGER_TESTLIB");
     rig.expect_refusal(&with(plain(), "/judge/user/limit/runtime/cpuTime", 1), "cpuTime must not be less than 200");
     rig.expect_refusal(&with(plain(), "/test/cases", json!({"input": "a", "output": "b"})), "test has the wrong form");
     assert_eq!(rig.status().queued, 0);
