@@ -23,7 +23,7 @@ mod runner;
 mod step;
 mod testlib;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use compiler::{Compilation, Compiled};
@@ -52,6 +52,8 @@ pub struct Judging {
     archive: Option<Rc<Archive>>,
     /// By sandbox: the programs that are compiled there, in the order of [`AdmittedJob::programs`].
     programs: BTreeMap<String, Vec<Rc<Compiled>>>,
+    /// The sandboxes whose compiler rejects a program that another sandbox has compiled.
+    unsuited: BTreeSet<String>,
     /// The cases that have ended and do not count yet. An error is the job's fault.
     ended: BTreeMap<usize, anyhow::Result<JudgedCase>>,
     /// The runs that did not count.
@@ -78,6 +80,7 @@ impl Judging {
             progress: Progress::default(),
             archive: None,
             programs: BTreeMap::new(),
+            unsuited: BTreeSet::new(),
             ended: BTreeMap::new(),
             repeated: Vec::new(),
             conditions: Conditions::default(),
@@ -93,6 +96,10 @@ impl Judging {
 
     /// Of the sandboxes that have the job's languages, those that may run its next step.
     pub fn choose_sandboxes<'a>(&self, mut able: Vec<&'a str>) -> Vec<(&'a str, Preference)> {
+        let is_suited = |name: &&str| !self.unsuited.contains(*name);
+        if able.iter().any(is_suited) {
+            able.retain(is_suited);
+        }
         // The job empties the sandbox that had no room for it. Then it rather waits for another one than return there.
         if let Some(Shortage { sandbox, needs_emptying }) = &self.shortage {
             let is_wanted = |name: &&str| (name == sandbox) == *needs_emptying;
@@ -217,15 +224,20 @@ impl Judging {
         }
         // In another sandbox, the program is compiled and confirmed anew.
         self.repeated.retain(|earlier| earlier.step != run.step);
+        let sandbox = &run.sandbox;
+        let compiled_here = self.programs.get(sandbox).map_or(0, Vec::len);
+        let has_compiled = self.cases_done() > 0 || self.programs.values().any(|other| other.len() > compiled_here);
+        if compilation.result.is_err() && has_compiled && self.unsuited.insert(sandbox.clone()) {
+            return None;
+        }
         self.progress.add_compiler_result(role, compilation.report);
         let job = &self.job.spec;
-        let sandbox = &run.sandbox;
         match compilation.result {
             Ok(compiled) => {
                 self.programs.entry(sandbox.clone()).or_default().push(compiled);
                 self.count_cases(sandbox)
             }
-            Err(_) if self.cases_done() > 0 => {
+            Err(_) if has_compiled => {
                 let why = format!(
                     "a program that has compiled before does not compile in {sandbox}; give all sandboxes the same \
                      compilers"
