@@ -1,6 +1,6 @@
 //! The checked options, with the files that they name and the judger's private folder.
 
-use std::path::{Path, PathBuf};
+use std::path::{self, Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use std::{fs, thread};
@@ -122,9 +122,12 @@ fn local_sandbox(folder: &Path, options: &Options, languages: &Languages) -> any
 fn toolchains(work_folder: &Path, languages: &Languages) -> anyhow::Result<Toolchains> {
     let probes = languages.all().iter().filter_map(probe).collect();
     let mut toolchains = Toolchains::find(languages.find("rust").is_some(), probes);
-    // `up` passes its data folder.
-    let data_folder = std::env::var_os("JUDGE_RELAY_DATA").filter(|folder| !folder.is_empty());
-    let data: Vec<_> = data_folder.map(PathBuf::from).into_iter().chain([work_folder.to_owned()]).collect();
+    let mut recipes = languages.all().iter().filter_map(|language| language.known_good().ok());
+    toolchains.makes_32_bit_programs = recipes.any(|recipe| recipe.compile.iter().any(|word| word.contains("-m32")));
+    // `up` passes these variables.
+    let named = ["JUDGE_RELAY_DATA", "JUDGE_RELAY_ARCHIVE_DIRECTORY"].into_iter().filter_map(std::env::var_os);
+    let mut data: Vec<PathBuf> = named.filter_map(|folder| path::absolute(folder).ok()).collect();
+    data.push(work_folder.to_owned());
     for language in languages.all() {
         for path in &language.paths {
             let refusal = |rule| anyhow!("--languages: language {}: paths: {} {rule}", language.name, path.display());

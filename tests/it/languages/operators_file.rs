@@ -49,9 +49,11 @@ async fn a_path_in_the_data_folder_is_refused() {
     let file = data.path().join("languages.toml");
     fs::write(&file, format!("plaintext.paths = ['{}']", file.display())).unwrap();
     let options = ["--sandbox", "local", "--only-languages", "plaintext", "--languages", file.to_str().unwrap()];
-    let variables = vec![("JUDGE_RELAY_DATA".to_owned(), data.path().display().to_string())];
-    let program = env!("CARGO_BIN_EXE_judge-relay").into();
-    let mut judger = PrivateJudger::start_with(program, &options, variables, None).unwrap();
-    let error = format!("{:#}", judger.until_ready().await.unwrap_err());
-    assert!(error.contains("would show programs the data"), "{error}");
+    for variable in ["JUDGE_RELAY_DATA", "JUDGE_RELAY_ARCHIVE_DIRECTORY"] {
+        let variables = vec![(variable.to_owned(), data.path().display().to_string())];
+        let program = env!("CARGO_BIN_EXE_judge-relay").into();
+        let mut judger = PrivateJudger::start_with(program, &options, variables, None).unwrap();
+        let error = format!("{:#}", judger.until_ready().await.unwrap_err());
+        assert!(error.contains("would show programs the data"), "{variable}: {error}");
+    }
 }

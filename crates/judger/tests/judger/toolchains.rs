@@ -5,10 +5,12 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::process::Command;
 
+use judge_relay_judger::stand_in::Impairment;
 use judge_relay_judger::{Isolation, check_local_sandbox};
 
-use crate::harness::{Rig, TOKEN};
-use crate::typed::three;
+use crate::harness::{GoJudge, Rig, TOKEN, languages_file};
+use crate::sandboxes::{judger, until_working};
+use crate::typed::{job, three};
 
 const RECIPE: &str = include_str!("../../../../docs/examples/numpy.toml");
 const MANUAL: &str = include_str!("../../../../docs/languages.md");
@@ -67,4 +69,33 @@ fn the_status_shows_advice_on_the_setup() {
     let changes = "plaintext.setup_check = ['echo', 'prepare it']\npython.setup_check = ['true']";
     let warnings = start(folder.path(), changes, &[]).unwrap().status().sandboxes.remove(0).warnings;
     assert!(warnings.contains(&"prepare it".to_owned()) && !warnings.contains(&String::new()), "{warnings:?}");
+}
+
+#[test]
+fn a_job_returns_to_the_compiler_that_took_it() {
+    if check_local_sandbox(&[Isolation::Bubblewrap]).is_err() {
+        return;
+    }
+    // Only the local sandbox shows this header, and so only its compiler rejects the source.
+    let header = tempfile::Builder::new().permissions(Permissions::from_mode(0o644)).tempfile_in(PARENT).unwrap();
+    let path = header.path().display();
+    let languages = languages_file(&format!("c.paths = ['{path}']"));
+    let source = format!("#if __has_include(\"{path}\")\n#error\n#endif\nint main() {{}}");
+    let first = GoJudge::start();
+    let rig = judger(&[&first], "c", &["--sandbox", "local", "--languages", languages.to_str().unwrap()]);
+    until_working(&rig, 2);
+    first.server.impair(Some(Impairment::KillOnce));
+    assert_eq!(rig.expect(&job("c", &source, &[("", "")]), "Accepted")["sandbox"], first.address.to_string());
+}
+
+#[test]
+fn programs_of_32_bits_get_no_filter() {
+    if check_local_sandbox(&[Isolation::Bubblewrap]).is_err() {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let changes = "python.compile = ['gcc', '-m32', '{source}', '-o', '{program}']";
+    let status = start(folder.path(), changes, &["--isolation", "bubblewrap"]).unwrap().status().sandboxes.remove(0);
+    assert!(!status.protections.contains(&"system_call_filter".to_owned()), "{status:?}");
+    assert!(status.warnings.iter().any(|warning| warning.contains("64-bit toolchains")), "{status:?}");
 }

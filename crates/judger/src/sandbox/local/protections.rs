@@ -56,10 +56,11 @@ impl Protection {
 pub fn warnings(isolation: Isolation, protections: &[Protection]) -> Vec<String> {
     let lacks = |protection| !protections.contains(&protection);
     let is_bubblewrap = isolation == Isolation::Bubblewrap;
+    let runs_as_root = isolation != Isolation::None && user::is_root() && lacks(Protection::OwnUser);
     let conditions = [
         (isolation == Isolation::None, NO_ISOLATION),
         (isolation == Isolation::Landlock, ONLY_LANDLOCK),
-        (isolation != Isolation::None && user::is_root() && lacks(Protection::OwnUser), ROOT),
+        (runs_as_root, ROOT),
         (is_bubblewrap && lacks(Protection::FileLimit) && lacks(Protection::Cgroup), NO_FILE_LIMIT),
         (is_bubblewrap && lacks(Protection::SystemCallFilter), NO_FILTER),
         (lacks(Protection::ProcessLimit), NO_PROCESS_LIMIT),
@@ -70,14 +71,14 @@ pub fn warnings(isolation: Isolation, protections: &[Protection]) -> Vec<String>
     if isolation == Isolation::Landlock && lacks(Protection::OwnUser) {
         warnings.extend(restriction::landlock_gaps());
     }
-    let library = protections.contains(&Protection::OwnUser).then(private_library).flatten();
+    let library = runs_as_root.then(private_library).flatten();
     warnings.into_iter().map(str::to_owned).chain(low_stack()).chain(library).collect()
 }
 
 fn private_library() -> Option<String> {
     Some(format!(
-        "programs do not run as root and cannot read {}, so those that use it fail; run `chmod -R a+rX` on it if it is \
-         a library, or else move it out of that folder, and restart judge-relay",
+        "programs stay root, because other users cannot read the library {}; run `chmod -R a+rX` on it or remove it, \
+         and restart judge-relay",
         user::PRIVATE_LIBRARY.as_ref()?.display()
     ))
 }

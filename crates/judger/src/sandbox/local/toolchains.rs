@@ -20,6 +20,8 @@ pub struct Toolchains {
     /// The toolchain of rustup, which is in a home folder.
     pub rust: Option<PathBuf>,
     pub probes: Vec<Probe>,
+    /// A compiler's version does not show that, and compiling a program here would delay the start.
+    pub makes_32_bit_programs: bool,
 }
 
 /// A quick command that prints the same first line whenever one toolchain is within reach, such as its version.
@@ -32,7 +34,7 @@ pub struct Probe {
 impl Toolchains {
     pub fn find(with_rust: bool, probes: Vec<Probe>) -> Toolchains {
         let paths = SYSTEM.into_iter().map(PathBuf::from).chain(configuration()).collect();
-        Toolchains { paths, rust: with_rust.then(rust_toolchain).flatten(), probes }
+        Toolchains { paths, rust: with_rust.then(rust_toolchain).flatten(), probes, makes_32_bit_programs: false }
     }
 
     /// Adds one of a language's `paths`. `data` lists the folders of this installation.

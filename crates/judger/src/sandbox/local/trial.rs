@@ -63,11 +63,14 @@ impl Trial<'_> {
     /// The protections that must be asked for.
     fn candidates(&self) -> Vec<Protection> {
         let mut candidates = Vec::new();
-        if self.isolation != Isolation::None && User::can_change() {
+        if self.isolation != Isolation::None && User::can_change() && user::PRIVATE_LIBRARY.is_none() {
             candidates.push(Protection::OwnUser);
         }
         if self.isolation == Isolation::Bubblewrap {
-            candidates.extend([Protection::SystemCallFilter, Protection::FileLimit]);
+            if !self.toolchains.makes_32_bit_programs {
+                candidates.push(Protection::SystemCallFilter);
+            }
+            candidates.push(Protection::FileLimit);
         }
         candidates.extend(self.cgroups.map(|_| Protection::Cgroup));
         candidates

@@ -65,7 +65,7 @@ fn first_private(path: &Path, depth: usize) -> Option<PathBuf> {
     let metadata = path.symlink_metadata().ok()?;
     let for_others = if metadata.is_dir() { 0o005 } else { 0o004 };
     if metadata.permissions().mode() & for_others != for_others {
-        return Some(path.to_owned());
+        return is_library(path).then(|| path.to_owned());
     }
     if depth == 0 || !metadata.is_dir() {
         return None;
@@ -73,6 +73,13 @@ fn first_private(path: &Path, depth: usize) -> Option<PathBuf> {
     // Python does without a cache that it cannot read.
     let mut entries = fs::read_dir(path).ok()?.flatten().filter(|entry| entry.file_name() != "__pycache__");
     entries.find_map(|entry| first_private(&entry.path(), depth - 1))
+}
+
+/// Other private files, such as an administrator's scripts, are no reason to run programs as root.
+fn is_library(path: &Path) -> bool {
+    let text = path.to_string_lossy();
+    let is_linkable = path.extension().is_some_and(|end| end == "so" || end == "a") || text.contains(".so.");
+    is_linkable || ["/python3", "/pypy", "/include"].iter().any(|folder| text.contains(folder))
 }
 
 #[cfg(test)]
@@ -92,6 +99,7 @@ mod tests {
             make(name, 0o755);
         }
         make("python3/__pycache__", 0o700);
+        make("backup-scripts", 0o700);
         assert_eq!(first_private(libraries.path(), LIBRARY_DEPTH), None);
         let numpy = make("python3/dist-packages/numpy", 0o750);
         assert_eq!(first_private(libraries.path(), LIBRARY_DEPTH), Some(numpy));
