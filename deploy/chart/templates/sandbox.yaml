@@ -40,7 +40,7 @@ spec:
           # cgroup namespace, which go-judge needs under cgroup v2.
           securityContext: { privileged: true }
           # The judger tests languages and precompiles a header beside its slots.
-          args: [-http-addr, ":5050", -parallelism, {{ add $sandbox.slots 2 | quote }}, -file-timeout, 24h,
+          args: [-http-addr, ":5050", -parallelism, {{ add $sandbox.slots 4 | quote }}, -file-timeout, 24h,
                  -no-fallback, -container-cred-start, "40000"]
           env:
             - name: ES_AUTH_TOKEN
