@@ -52,6 +52,8 @@ pub struct Judging {
     archive: Option<Rc<Archive>>,
     /// By sandbox: the programs that are compiled there, in the order of [`AdmittedJob::programs`].
     programs: BTreeMap<String, Vec<Rc<Compiled>>>,
+    /// The programs that any sandbox has compiled, also one that has since lost them.
+    ever_compiled: BTreeSet<Role>,
     /// The sandboxes whose compiler rejects a program that another sandbox has compiled.
     unsuited: BTreeSet<String>,
     /// The cases that have ended and do not count yet. An error is the job's fault.
@@ -80,6 +82,7 @@ impl Judging {
             progress: Progress::default(),
             archive: None,
             programs: BTreeMap::new(),
+            ever_compiled: BTreeSet::new(),
             unsuited: BTreeSet::new(),
             ended: BTreeMap::new(),
             repeated: Vec::new(),
@@ -225,8 +228,7 @@ impl Judging {
         // In another sandbox, the program is compiled and confirmed anew.
         self.repeated.retain(|earlier| earlier.step != run.step);
         let sandbox = &run.sandbox;
-        let compiled_here = self.programs.get(sandbox).map_or(0, Vec::len);
-        let has_compiled = self.cases_done() > 0 || self.programs.values().any(|other| other.len() > compiled_here);
+        let has_compiled = self.ever_compiled.contains(&role);
         if compilation.result.is_err() && has_compiled && self.unsuited.insert(sandbox.clone()) {
             return None;
         }
@@ -234,6 +236,7 @@ impl Judging {
         let job = &self.job.spec;
         match compilation.result {
             Ok(compiled) => {
+                self.ever_compiled.insert(role);
                 self.programs.entry(sandbox.clone()).or_default().push(compiled);
                 self.count_cases(sandbox)
             }
