@@ -23,6 +23,9 @@ pub const CAPABILITIES: CapabilitySet = CapabilitySet::SETUID
 
 /// pip and `make install` put libraries here, with the umask of whoever runs them.
 const ADDED_LIBRARIES: [&str; 3] = ["/usr/local/lib", "/usr/local/lib64", "/usr/local/include"];
+/// Parts of the paths at which toolchains look for libraries.
+const LIBRARY_FOLDERS: [&str; 8] =
+    ["/python3", "/pypy", "/include", "/lib64", "-linux-gnu", "ruby", "/php", "/node_modules"];
 /// Reaches `python3.11/dist-packages/numpy`.
 const LIBRARY_DEPTH: usize = 3;
 
@@ -79,7 +82,7 @@ fn first_private(path: &Path, depth: usize) -> Option<PathBuf> {
 fn is_library(path: &Path) -> bool {
     let text = path.to_string_lossy();
     let is_linkable = path.extension().is_some_and(|end| end == "so" || end == "a") || text.contains(".so.");
-    is_linkable || ["/python3", "/pypy", "/include"].iter().any(|folder| text.contains(folder))
+    is_linkable || LIBRARY_FOLDERS.iter().any(|folder| text.contains(folder))
 }
 
 #[cfg(test)]
