@@ -71,5 +71,7 @@ fn with_drivers(included: &ByLanguage) -> Option<BTreeSet<String>> {
     let driven = included.iter().filter(|(language, files)| {
         files.driver.is_some() || (matches!(language.as_str(), "c" | "cpp") && !files.compiled.is_empty())
     });
-    Some(with_pypy(driven.map(|(language, _)| language.clone()).collect()))
+    let driven = driven.map(|(language, _)| language.clone()).collect();
+    // PyPy gets Python's files only if it has none of its own.
+    Some(if included.contains_key("pypy") { driven } else { with_pypy(driven) })
 }

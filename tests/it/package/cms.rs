@@ -3,7 +3,7 @@
 use judge_relay_protocol::problem::{Convention, Judging, Limits};
 use serde_json::json;
 
-use super::{assert_refused, assert_warns, groups, jury_source, read};
+use super::{assert_refused, assert_warns, groups, jury_source, read, read_with};
 
 const FILES: &str = include_str!("../../../fuzz/corpus/package/cms");
 const GROUPS: &str = include_str!("../../../fuzz/corpus/package/cms-groups");
@@ -23,6 +23,12 @@ fn a_task_is_read() {
     assert!(definition.included["cpp"].files.contains_key("add.h"));
     assert!(package.details.samples.is_empty() && !package.details.is_open && !package.details.include_in_runs);
     assert_warns(&package, "left out: sol/grader.pas");
+}
+
+#[test]
+fn a_named_checker_follows_cms() {
+    let package = read_with(&format!("{GROUPS}@checker.cpp\nchecker\n"), json!({"checker": "checker.cpp"}));
+    assert_eq!(package.definition.judging.convention(), Convention::Cms);
 }
 
 #[test]

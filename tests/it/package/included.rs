@@ -23,6 +23,7 @@ fn drivers_imply_languages() {
     assert_warns(&read(&FILES.replace("main.py", "run.py")), "is not started");
     assert_warns(&read_with(FILES, json!({"submission_name": "add"})), "does not mention the submission");
     assert_eq!(json!(read_with(FILES, json!({"languages": "py3"})).definition.languages), json!(["python"]));
+    assert!(!read(&format!("{FILES}@include/pypy/notes.txt\n")).definition.takes("pypy"));
 }
 
 #[test]

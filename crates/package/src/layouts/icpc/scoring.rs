@@ -183,21 +183,22 @@ fn legacy(tree: &Tree, mut groups: Vec<StatedGroup>, has_validator_scores: bool)
         }
     }
     if has_validator_scores {
-        check_total(&groups, &data)?;
+        check_total(groups.iter(), &data)?;
+        check_total(groups.iter().filter(|group| group.name != "sample"), &secret)?;
     }
     Ok(groups)
 }
 
-/// A group that inherits the range of the whole problem is worth less than that, but nothing says how much.
-fn check_total(groups: &[StatedGroup], data: &Grader) -> Result<(), Error> {
+/// A group that inherits the range of its parent is worth less than that, but nothing says how much.
+fn check_total<'a>(groups: impl Iterator<Item = &'a StatedGroup>, parent: &Grader) -> Result<(), Error> {
     let points = |group: &StatedGroup| match &group.worth {
         Worth::Together(_, points) | Worth::PassFail(points) => *points,
         Worth::ByCase(points) => points.iter().copied().sum(),
     };
-    let total: Points = groups.iter().map(points).sum();
-    match data.most.as_ref().and_then(|most| most.parse::<f64>().ok()) {
+    let total: Points = groups.map(points).sum();
+    match parent.most.as_ref().and_then(|most| most.parse::<f64>().ok()) {
         Some(most) if most < f64::from(total) => {
-            refuse!("the ranges of the groups add up to {total}, but {} allows {most}; give each its own", data.path)
+            refuse!("the ranges of the groups add up to {total}, but {} allows {most}; give each its own", parent.path)
         }
         _ => Ok(()),
     }
