@@ -76,7 +76,7 @@ fn real_programs_get_their_verdicts_once_while_the_judger_a_sandbox_and_a_replic
     let drill = &report["drills"][0];
     // The drill itself checks that all have a verdict, apart from the hanging ones that it cancels.
     assert!(output.status.success() && drill["submissions"] == 275, "{drill:#}\n{said}");
-    assert_eq!(drill["faults"].as_array().unwrap().len(), 13);
+    assert_eq!(drill["faults"].as_array().unwrap().len(), 14);
     assert!(drill["duplicates_of_judging"].as_u64() > Some(0), "the judger died with jobs: {drill:#}");
 }
 
