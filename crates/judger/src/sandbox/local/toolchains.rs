@@ -20,7 +20,7 @@ pub struct Toolchains {
     /// The toolchain of rustup, which is in a home folder.
     pub rust: Option<PathBuf>,
     pub probes: Vec<Probe>,
-    /// A compiler's version does not show that, and compiling a program here would delay the start.
+    /// Whether a language compiles with `-m32`. No probe shows that, because compiling would delay the start.
     pub makes_32_bit_programs: bool,
 }
 
