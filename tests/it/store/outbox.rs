@@ -9,12 +9,13 @@ use judge_relay_protocol::{Destination, Fence};
 use judge_relay_store::outbox::{
     Leased, Published, Unpublished, claim_events, claim_lanes, mark_published, release, release_all,
 };
+use judge_relay_store::quarantine::{self, Repair};
 use judge_relay_store::statement::statement;
 use judge_relay_store::submissions::NewSubmission;
 use uuid::Uuid;
 
 use crate::harness::database::{TestDatabase, pool};
-use crate::harness::seed::new_submission;
+use crate::harness::seed::{TENANT, new_submission};
 
 const LEASE: Duration = Duration::from_secs(30);
 const ONE: Uuid = Uuid::from_u128(1);
@@ -176,19 +177,22 @@ async fn rows_are_due_after_the_clock_is_set_back() {
 }
 
 #[tokio::test]
-async fn a_redriven_row_stays_due_after_the_clock_is_set_back() {
+async fn rows_from_quarantine_stay_due_after_the_clock_is_set_back() {
     let database = TestDatabase::fresh().await;
-    let submission = database.submit(1).await[0];
+    let redriven = database.submit(2).await[0];
     let shift = async |by: &str| {
         let times = ["occurred_at", "available_at"].map(|column| format!("{column} = {column} + interval '{by}'"));
         database.execute(&format!("update outbox_events set {}", times.join(", "))).await;
     };
     shift("-2 hours").await;
     database.execute("update outbox_events set quarantined_at = clock_timestamp()").await;
-    database.redrive(submission).await;
+    database.redrive(redriven).await;
+    let other = database.row("select event_id from outbox_events where quarantined_at is not null").await;
+    let repair = Repair { tenant: TENANT, by: "ann", event_id: other.parse().unwrap(), payload: "{}", reason: None };
+    quarantine::repair(&database.pool, &repair).await.unwrap().unwrap();
     shift("30 minutes").await;
 
-    assert_eq!(database.claim(ONE, 9).await.len(), 1);
+    assert_eq!(database.claim(ONE, 9).await.len(), 2);
 }
 
 #[tokio::test]

@@ -7,10 +7,12 @@ use std::process::Command;
 
 use judge_relay_judger::stand_in::Impairment;
 use judge_relay_judger::{Isolation, check_local_sandbox};
+use serde_json::{Value, json};
+use tempfile::NamedTempFile;
 
-use crate::harness::{GoJudge, Rig, TOKEN, languages_file};
+use crate::harness::{GoJudge, Rig, TOKEN, kinds_of, languages_file, until, with};
 use crate::sandboxes::{judger, until_working};
-use crate::typed::{job, three};
+use crate::typed::{CPU, job, three};
 
 const RECIPE: &str = include_str!("../../../../docs/examples/numpy.toml");
 const MANUAL: &str = include_str!("../../../../docs/languages.md");
@@ -71,21 +73,52 @@ fn the_status_shows_advice_on_the_setup() {
     assert!(warnings.contains(&"prepare it".to_owned()) && !warnings.contains(&String::new()), "{warnings:?}");
 }
 
+/// A judger with a go-judge and, after it, a local sandbox.
+struct UnequalCompilers {
+    rig: Rig,
+    go_judge: GoJudge,
+    /// Only the local sandbox shows this file.
+    header: NamedTempFile,
+}
+
+impl UnequalCompilers {
+    /// `None` without bubblewrap, which hides the header from the go-judge.
+    fn start() -> Option<UnequalCompilers> {
+        check_local_sandbox(&[Isolation::Bubblewrap]).ok()?;
+        let header = tempfile::Builder::new().permissions(Permissions::from_mode(0o644)).tempfile_in(PARENT).unwrap();
+        let languages = languages_file(&format!("c.paths = ['{}']", header.path().display()));
+        let go_judge = GoJudge::start();
+        let rig = judger(&[&go_judge], "c", &["--sandbox", "local", "--languages", languages.to_str().unwrap()]);
+        until_working(&rig, 2);
+        Some(UnequalCompilers { rig, go_judge, header })
+    }
+
+    /// A job that compiles only in the go-judge.
+    fn job(&self, source: &str) -> Value {
+        let header = self.header.path().display();
+        job("c", &format!("#if __has_include(\"{header}\")\n#error\n#endif\n{source}"), &[("", "")])
+    }
+}
+
 #[test]
 fn a_job_returns_to_the_compiler_that_took_it() {
-    if check_local_sandbox(&[Isolation::Bubblewrap]).is_err() {
-        return;
-    }
-    // Only the local sandbox shows this header, and so only its compiler rejects the source.
-    let header = tempfile::Builder::new().permissions(Permissions::from_mode(0o644)).tempfile_in(PARENT).unwrap();
-    let path = header.path().display();
-    let languages = languages_file(&format!("c.paths = ['{path}']"));
-    let source = format!("#if __has_include(\"{path}\")\n#error\n#endif\nint main() {{}}");
-    let first = GoJudge::start();
-    let rig = judger(&[&first], "c", &["--sandbox", "local", "--languages", languages.to_str().unwrap()]);
-    until_working(&rig, 2);
-    first.server.impair(Some(Impairment::KillOnce));
-    assert_eq!(rig.expect(&job("c", &source, &[("", "")]), "Accepted")["sandbox"], first.address.to_string());
+    let Some(setup) = UnequalCompilers::start() else { return };
+    setup.go_judge.server.impair(Some(Impairment::KillOnce));
+    let result = setup.rig.expect(&setup.job("int main() {}"), "Accepted");
+    assert_eq!(result["sandbox"], setup.go_judge.address.to_string());
+}
+
+#[test]
+fn a_lost_sandbox_causes_no_compile_error() {
+    let Some(setup) = UnequalCompilers::start() else { return };
+    let endless = with(setup.job("#include <unistd.h>\nint main() { pause(); }"), CPU, 60_000);
+    let job = setup.rig.submit(&endless);
+    until(|| setup.rig.updates(job), |states| states.contains(&json!("judging")));
+    drop(setup.go_judge);
+
+    let result = setup.rig.result(job);
+    assert_eq!(kinds_of(&result), "SystemError", "{result}");
+    assert!(result.to_string().contains("give all sandboxes the same compilers"), "{result}");
 }
 
 #[test]

@@ -61,6 +61,19 @@ fn a_retry_says_when_it_is_due_and_why() {
 }
 
 #[test]
+fn times_from_before_the_clock_was_set_back_are_over() {
+    let stage_of = |row| stage(&Journey { intents: vec![row], ..journey("pending") });
+    let from_the_future = || IntentRow { occurred_at: later(600), available_at: later(660), ..intent("judge:default") };
+    let leased = |at| IntentRow { claimed_at: Some(later(at)), claim_until: Some(later(at + 30)), ..from_the_future() };
+
+    assert_eq!(stage_of(from_the_future()), Stage::WaitingInOutbox);
+    assert_eq!(stage_of(leased(700)), Stage::WaitingInOutbox);
+    assert_eq!(stage_of(leased(-1)), Stage::BeingPublished, "a new lease holds");
+    let released = IntentRow { claim_until: None, ..leased(-1) };
+    assert_eq!(stage_of(released), Stage::WaitingInOutbox);
+}
+
+#[test]
 fn a_published_intent_is_found_by_its_entry() {
     let mut journey = journey("pending");
     let mut published = intent("judge:default");
