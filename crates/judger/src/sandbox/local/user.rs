@@ -24,8 +24,8 @@ pub const CAPABILITIES: CapabilitySet = CapabilitySet::SETUID
 /// pip and `make install` put libraries here, with the umask of whoever runs them.
 const ADDED_LIBRARIES: [&str; 3] = ["/usr/local/lib", "/usr/local/lib64", "/usr/local/include"];
 /// Parts of the paths at which toolchains look for libraries.
-const LIBRARY_FOLDERS: [&str; 8] =
-    ["/python3", "/pypy", "/include", "/lib64", "-linux-gnu", "ruby", "/php", "/node_modules"];
+const LIBRARY_FOLDERS: [&str; 9] =
+    ["/python3", "/pypy", "/include", "/lib64", "-linux-gnu", "/ruby/", "/site_ruby/", "/php/", "/node_modules"];
 /// Reaches `python3.11/dist-packages/numpy`.
 const LIBRARY_DEPTH: usize = 3;
 
@@ -80,7 +80,7 @@ fn first_private(path: &Path, depth: usize) -> Option<PathBuf> {
 
 /// Other private files, such as an administrator's scripts, are no reason to run programs as root.
 fn is_library(path: &Path) -> bool {
-    let text = path.to_string_lossy();
+    let text = format!("{}/", path.display());
     let is_linkable = path.extension().is_some_and(|end| end == "so" || end == "a") || text.contains(".so.");
     is_linkable || LIBRARY_FOLDERS.iter().any(|folder| text.contains(folder))
 }
@@ -106,5 +106,16 @@ mod tests {
         assert_eq!(first_private(libraries.path(), LIBRARY_DEPTH), None);
         let numpy = make("python3/dist-packages/numpy", 0o750);
         assert_eq!(first_private(libraries.path(), LIBRARY_DEPTH), Some(numpy));
+    }
+
+    #[test]
+    fn scripts_and_settings_are_no_libraries() {
+        let parent = Path::new("/usr/local/lib");
+        for name in ["ruby", "site_ruby/3.1.0", "php/extensions", "node_modules", "x86_64-linux-gnu", "libgmp.so.10"] {
+            assert!(is_library(&parent.join(name)), "{name}");
+        }
+        for name in ["php.ini", "ruby-backup.sh"] {
+            assert!(!is_library(&parent.join(name)), "{name}");
+        }
     }
 }
