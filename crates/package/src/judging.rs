@@ -177,7 +177,9 @@ fn choose(own: &Way, options: &UploadOptions) -> Result<Way, Error> {
         (Way::Checker(own), Some(checker)) if own.convention == Some(Convention::Cms) => {
             checker.convention = checker.convention.or(own.convention);
         }
-        (Way::CmsComparison, Some(checker)) => checker.convention = checker.convention.or(Some(Convention::Cms)),
+        (Way::CmsComparison, Some(checker)) if options.interactor.is_none() => {
+            checker.convention = checker.convention.or(Some(Convention::Cms));
+        }
         // A checker that was found beside pairs follows the interactor of the options.
         (Way::Checker(found), None) if found.convention.is_none() => checker = Some(found.clone()),
         _ => {}

@@ -32,6 +32,14 @@ fn a_named_checker_follows_cms() {
 }
 
 #[test]
+fn a_checker_after_an_interactor_does_not_follow_cms() {
+    let task = "@task.yaml\nname: sum\nn_input: 1\ntime_limit: 1\nmemory_limit: 64\ninfile: ''\noutfile: ''\n";
+    let files = "@input/input0.txt\n1\n@output/output0.txt\n1\n@checker.cpp\nchecker\n@talk.cpp\ninteractor\n";
+    let package = read_with(&format!("{task}{files}"), json!({"checker": "checker.cpp", "interactor": "talk.cpp"}));
+    assert!(matches!(package.definition.judging, Judging::Interactor(_)));
+}
+
+#[test]
 fn points_in_the_settings() {
     let package = read(GROUPS);
     assert_eq!(package.definition.judging, Judging::CmsComparison);
