@@ -109,7 +109,7 @@ fn a_job_returns_to_the_compiler_that_took_it() {
 }
 
 #[test]
-fn a_lost_sandbox_causes_no_compile_error() {
+fn a_job_that_loses_its_compiler_is_a_system_error() {
     let Some(setup) = UnequalCompilers::start() else { return };
     let endless = with(setup.job("#include <unistd.h>\nint main() { pause(); }"), CPU, 60_000);
     let job = setup.rig.submit(&endless);
