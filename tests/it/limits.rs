@@ -112,6 +112,7 @@ async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
     let parked = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
                   select gen_random_uuid(), 'w' || n % 2, n, sha256(''), 'u', 'p', 'default', 'parked' from generate_series(1, 2000) n
                   returning '/v1/submissions/' || id || '?wait=60&tenant=' || tenant";
+    let without_waits = service.peak_memory_mib();
     let mut waits = Vec::new();
     for paths in rows(&database, parked).await.chunks(250) {
         for path in paths {
@@ -122,6 +123,8 @@ async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
         until_metric(&service, "http_waits_open", waits.len()).await;
     }
     let with_waits = service.peak_memory_mib();
+    // The formula has 64 KiB for a wait. One with a second request takes about 70 in an unoptimised build.
+    assert!(with_waits < without_waits + 2_000 * 96 / 1024, "from {without_waits} to {with_waits} MiB");
 
     let extra = json!({"user": {"compileMessage": "x".repeat(10 * MIB - 200)}});
     let result = json!({"result": {"cases": [{"kind": "WrongAnswer"}], "extra": extra}}).to_string();
@@ -130,7 +133,8 @@ async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
     let finishes = finishes.iter().flatten().filter(|answer| answer.status == 200).count();
     let peak = service.peak_memory_mib();
     println!(
-        "{with_waits} MiB with the waits, {peak} MiB with all; {batches} batches and {finishes} finishes were stored"
+        "{without_waits} MiB at first, {with_waits} MiB with the waits, {peak} MiB with all; \
+         {batches} batches and {finishes} finishes were stored"
     );
     let manual = include_str!("../../docs/performance.md").split_once("| sum | | ").unwrap().1;
     assert!(peak + saved_mib < manual.split(' ').next().unwrap().replace(',', "").parse().unwrap(), "{peak} MiB");
