@@ -376,22 +376,18 @@ fn entries_that_were_acked_and_are_there_again_are_acked_as_needless() {
 
 #[test]
 fn finishes_that_waited_in_redis_and_are_gone_are_judged_again_after_their_deadline() {
-    on_relay_with_short(
-        &[Timer::PostgresConnect],
-        Options { has_results_loop: false, ..Options::default() },
-        async |relay| {
-            hold_judging(relay);
-            let id = relay.send("// verdict: ac").await;
-            // PostgreSQL is silent; the finish goes to Redis and is answered 2xx.
-            relay.postgresql.cut();
-            let_judging_begin(relay).await;
-            let buffered = async || Some(relay.engine().streams.depth(&Destination::RESULTS).await.ok()?.length);
-            until_equal("finishes in Redis", Some(1), buffered).await;
-            relay.flush_redis().await;
-            relay.postgresql.restore();
-            relay.deadlines_pass(true).await;
-            relay.run_until_settled().await;
-            assert_eq!(relay.standing(id).await, "judged 2 accepted");
-        },
-    );
+    on_relay_with_short(&[Timer::PostgresConnect], Options::without_results_loop(), async |relay| {
+        hold_judging(relay);
+        let id = relay.send("// verdict: ac").await;
+        // PostgreSQL is silent; the finish goes to Redis and is answered 2xx.
+        relay.postgresql.cut();
+        let_judging_begin(relay).await;
+        let buffered = async || Some(relay.engine().streams.depth(&Destination::RESULTS).await.ok()?.length);
+        until_equal("finishes in Redis", Some(1), buffered).await;
+        relay.flush_redis().await;
+        relay.postgresql.restore();
+        relay.deadlines_pass(true).await;
+        relay.run_until_settled().await;
+        assert_eq!(relay.standing(id).await, "judged 2 accepted");
+    });
 }

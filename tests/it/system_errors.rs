@@ -20,7 +20,7 @@ use crate::harness::engine::{Options, Relay, on_relay, with_source};
 use crate::harness::seed::{CASES, TENANT, finish, finish_body, result_rules, unknown_attempt};
 use crate::harness::settled::violations;
 use crate::harness::sweep::{cut_points, polled};
-use crate::harness::wait::Wait;
+use crate::harness::wait::{Wait, until_equal};
 
 const STATE: &str = "select state from controller_state";
 const HELD: &str = "select count(*) from outbox_events where cause = 'streak' and published_at is null
@@ -416,7 +416,7 @@ async fn buffer_finish(relay: &Relay, attempt: &ToSend, kind: &str) {
         judge_id: attempt.judge_id,
         body: finish_body(&[kind; CASES]).into(),
     };
-    relay.engine().streams.buffer_finish(&finish, 1_000).await.unwrap();
+    relay.buffer_finish(&finish).await;
 }
 
 /// A submission at the controller, which never calls back, and its attempt.
@@ -442,7 +442,7 @@ async fn never_called_back(relay: &Relay) -> ToSend {
 #[test]
 #[ignore = "slow"]
 fn a_crash_at_any_await_of_the_pass_counts_no_failure_twice_and_leaves_none_out() {
-    on_relay(Options { has_results_loop: false, ..Options::default() }, async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         relay.fake.set(|s| s.judge_updates = false);
         for polls in cut_points() {
             relay.database.execute("update controller_state set model = '{}'").await;
@@ -462,16 +462,15 @@ fn a_crash_at_any_await_of_the_pass_counts_no_failure_twice_and_leaves_none_out(
             let before = relay.database.row("select count(*) from dead_letters").await;
             let open = "select count(*) from submissions where state in ('pending', 'judging')";
             assert_eq!((relay.database.row(open).await, before), ("4".to_owned(), "0".to_owned()));
-            for _ in 0..200 {
+            until_equal(JUDGING, "0", async || {
                 // Nothing is sent: what is counted may be due again soon.
                 instances::heartbeat(&relay.engine().pool, relay.engine().instance, "test").await.unwrap();
                 relay.database.execute("update instances set started_at = started_at - interval '1 minute'").await;
                 relay.process.reaper.reap_all().await.unwrap();
                 relay.process.apply_queue.pass().await.unwrap();
-                if relay.database.row(JUDGING).await == "0" {
-                    break;
-                }
-            }
+                relay.database.row(JUDGING).await
+            })
+            .await;
             let used = "select sum(attempts_used) from submissions where state = 'pending'";
             assert_eq!(relay.database.row(used).await, "2", "cut after {polls} polls");
             assert_eq!(relay.database.row(STATE).await, "failing", "cut after {polls} polls");

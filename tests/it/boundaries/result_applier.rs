@@ -11,7 +11,7 @@ use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, on_relay_with_s
 use crate::harness::process::Timer;
 use crate::harness::seed::{CASES, finish, finish_body};
 use crate::harness::sweep::{cut_points, polled};
-use crate::harness::wait::Wait;
+use crate::harness::wait::{Wait, until_equal};
 
 const DEAD_LETTERS: &str = "select count(*) from dead_letters";
 const REFUSED: &str = "select cause_class, stream, payload is not null, submission_id is not null from dead_letters";
@@ -55,7 +55,7 @@ async fn buffer_finish(relay: &Relay, attempt: &ToSend, kind: &str) {
         judge_id: attempt.judge_id,
         body: finish_body(&[kind; CASES]).into(),
     };
-    relay.engine().streams.buffer_finish(&finish, 1_000).await.unwrap();
+    relay.buffer_finish(&finish).await;
 }
 
 /// Entries in the stream, and how many of them somebody holds.
@@ -81,16 +81,13 @@ async fn the_pause_is_over() {
     tokio::time::resume();
 }
 
-/// Passes, each a look at the stream of its own, until a query's single row is this.
+/// Passes until a query's single row is this.
 async fn passes_until(relay: &Relay, sql: &str, expected: &str) {
-    for _ in 0..200 {
+    until_equal(sql, expected, async || {
         passes(relay).await;
-        if relay.database.row(sql).await == expected {
-            return;
-        }
-        the_pause_is_over().await;
-    }
-    panic!("{sql}: {}, not {expected}", relay.database.row(sql).await);
+        relay.database.row(sql).await
+    })
+    .await;
 }
 
 async fn is(relay: &Relay, id: SubmissionId, expected: &str) {
@@ -99,7 +96,7 @@ async fn is(relay: &Relay, id: SubmissionId, expected: &str) {
 
 #[test]
 fn finishes_that_waited_are_applied_together_and_acked() {
-    on_relay(Options::default(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         let attempts = [at_controller(relay).await, at_controller(relay).await];
         buffer_finish(relay, &attempts[0], "Accepted").await;
         buffer_finish(relay, &attempts[1], "WrongAnswer").await;
@@ -115,7 +112,7 @@ fn finishes_that_waited_are_applied_together_and_acked() {
 
 #[test]
 fn a_finish_that_is_refused_is_one_dead_letter_however_it_comes_and_its_neighbours_are_applied() {
-    on_relay(Options::default(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         let (good, bad) = (at_controller(relay).await, at_controller(relay).await);
         let check = "alter table results add constraint no check (submission_id <> ";
         relay.database.execute(&format!("{check}'{}')", bad.submission.0)).await;
@@ -141,7 +138,7 @@ fn a_finish_that_is_refused_is_one_dead_letter_however_it_comes_and_its_neighbou
 
 #[test]
 fn a_finish_that_a_trigger_refuses_holds_up_nobody_and_is_a_dead_letter_at_once() {
-    on_relay(Options::default(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         let (good, bad) = (at_controller(relay).await, at_controller(relay).await);
         raise(relay, "results", "P0001", &format!("new.submission_id = '{}'", bad.submission.0)).await;
         buffer_finish(relay, &bad, "Accepted").await;
@@ -162,7 +159,7 @@ fn a_finish_that_a_trigger_refuses_holds_up_nobody_and_is_a_dead_letter_at_once(
 
 #[test]
 fn a_temporary_refusal_is_never_a_dead_letter_however_often_others_get_through() {
-    on_relay(Options::default(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         let attempt = at_controller(relay).await;
         raise(relay, "results", "40P01", &format!("new.submission_id = '{}'", attempt.submission.0)).await;
         for _ in 0..6 {
@@ -180,7 +177,7 @@ fn a_temporary_refusal_is_never_a_dead_letter_however_often_others_get_through()
 
 #[test]
 fn when_every_finish_fails_for_no_reason_none_is_dead_lettered() {
-    on_relay(Options::default(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         raise(relay, "results", "XX000", "true").await;
         let mut attempts = Vec::new();
         for _ in 0..5 {
@@ -202,7 +199,7 @@ fn when_every_finish_fails_for_no_reason_none_is_dead_lettered() {
 
 #[test]
 fn a_submission_that_cannot_even_be_parked_does_not_keep_its_finish_from_being_dead_lettered() {
-    on_relay(Options::default(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         let (good, bad) = (at_controller(relay).await, at_controller(relay).await);
         raise(relay, "submissions", "P0001", &format!("new.id = '{}'", bad.submission.0)).await;
         buffer_finish(relay, &bad, "Accepted").await;
@@ -217,7 +214,7 @@ fn a_submission_that_cannot_even_be_parked_does_not_keep_its_finish_from_being_d
 
 #[test]
 fn a_submission_that_somebody_has_locked_holds_up_its_own_finish_alone() {
-    on_relay(Options::default(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         let (good, locked) = (at_controller(relay).await, at_controller(relay).await);
         let other = connect(&relay.database.stores.database_url).await;
         let lock = format!("begin; select id from submissions where id = '{}' for update", locked.submission.0);
@@ -236,7 +233,7 @@ fn a_submission_that_somebody_has_locked_holds_up_its_own_finish_alone() {
 
 #[test]
 fn an_entry_of_a_newer_version_and_a_broken_one_stand_in_nobodys_way() {
-    on_relay(Options::default(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         let mut redis = relay.raw_redis().await;
         for version in ["2", "none"] {
             let key = relay.engine().streams.results_key();
@@ -262,7 +259,7 @@ fn an_entry_of_a_newer_version_and_a_broken_one_stand_in_nobodys_way() {
 #[test]
 fn with_postgresql_away_nothing_is_acked_nor_dead_lettered() {
     for hangs in [false, true] {
-        on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
+        on_relay_with_short(&[Timer::PostgresConnect], Options::without_results_loop(), async |relay| {
             started(relay).await;
             let attempt = at_controller(relay).await;
             buffer_finish(relay, &attempt, "Accepted").await;
@@ -286,29 +283,32 @@ fn with_postgresql_away_nothing_is_acked_nor_dead_lettered() {
 #[test]
 fn with_redis_away_what_needs_only_postgresql_is_applied() {
     for hangs in [false, true] {
-        on_relay_with_short(&[Timer::RedisConnect, Timer::RedisResponse], Options::default(), async |relay| {
-            let (direct, buffered) = (at_controller(relay).await, at_controller(relay).await);
-            buffer_finish(relay, &buffered, "WrongAnswer").await;
-            if hangs {
-                relay.redis.hang()
-            } else {
-                relay.redis.cut()
-            }
-            assert_eq!(relay.process.apply_queue.pass().await.unwrap(), Progress::Idle, "no error of this actor");
-            relay.process.apply_queue.apply(&[finish(&direct, "Accepted")]).await.unwrap();
-            is(relay, direct.submission, "judged 1 accepted").await;
-            relay.redis.restore();
-            relay.run_until_settled().await;
-            is(relay, buffered.submission, "judged 1 wrong_answer").await;
-        });
+        on_relay_with_short(
+            &[Timer::RedisConnect, Timer::RedisResponse],
+            Options::without_results_loop(),
+            async |relay| {
+                let (direct, buffered) = (at_controller(relay).await, at_controller(relay).await);
+                buffer_finish(relay, &buffered, "WrongAnswer").await;
+                if hangs {
+                    relay.redis.hang()
+                } else {
+                    relay.redis.cut()
+                }
+                assert_eq!(relay.process.apply_queue.pass().await.unwrap(), Progress::Idle, "no error of this actor");
+                relay.process.apply_queue.apply(&[finish(&direct, "Accepted")]).await.unwrap();
+                is(relay, direct.submission, "judged 1 accepted").await;
+                relay.redis.restore();
+                relay.run_until_settled().await;
+                is(relay, buffered.submission, "judged 1 wrong_answer").await;
+            },
+        );
     }
 }
 
 /// Redis may not return 200 large bodies in time, so repeating the same read would fail for ever.
 #[test]
 fn after_looks_that_ended_badly_fewer_entries_are_read_at_once() {
-    let options =
-        Options { variables: vec![("JUDGE_RELAY_BATCH", "4")], has_results_loop: false, ..Options::default() };
+    let options = Options { variables: vec![("JUDGE_RELAY_BATCH", "4")], ..Options::without_results_loop() };
     on_relay_with_short(&[Timer::PostgresConnect], options, async |relay| {
         let mut attempts = Vec::new();
         for _ in 0..5 {
@@ -337,7 +337,7 @@ fn after_looks_that_ended_badly_fewer_entries_are_read_at_once() {
 
 #[test]
 fn with_redis_gone_before_the_ack_the_finish_is_met_again_and_has_no_second_effect() {
-    on_relay_with_short(&[Timer::RedisConnect], Options::default(), async |relay| {
+    on_relay_with_short(&[Timer::RedisConnect], Options::without_results_loop(), async |relay| {
         started(relay).await;
         let attempt = at_controller(relay).await;
         buffer_finish(relay, &attempt, "Accepted").await;
@@ -369,8 +369,7 @@ async fn waiting_without_proxy(relay: &Relay) -> u64 {
 #[test]
 #[ignore = "slow"]
 fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another() {
-    // A loop beside the pass would now and then take what the pass is to take.
-    on_relay(Options { has_results_loop: false, ..Options::default() }, async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         for polls in cut_points() {
             relay.restart_actors().await;
             started(relay).await;
@@ -405,7 +404,7 @@ fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another
 
 #[test]
 fn each_sender_gets_its_own_answer() {
-    on_relay(Options::default(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         let good = at_controller(relay).await;
         let bad = at_controller(relay).await;
         raise(relay, "results", "23514", &format!("new.submission_id = '{}'", bad.submission.0)).await;

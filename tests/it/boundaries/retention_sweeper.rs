@@ -128,7 +128,7 @@ fn an_old_result_has_no_effect_although_its_inbox_row_is_gone() {
 #[test]
 fn old_events_leave_their_stream_and_young_ones_and_work_of_any_age_stay() {
     let variables = vec![("JUDGE_RELAY_EVENTS_AGE_MS", "60000")];
-    on_relay(Options { variables, has_results_loop: false, ..Options::default() }, async |relay| {
+    on_relay(Options { variables, ..Options::without_results_loop() }, async |relay| {
         let mut redis = relay.raw_redis().await;
         let now: (u64, u64) = redis::cmd("TIME").query_async(&mut redis).await.unwrap();
         // Trimming takes whole nodes of a stream, a hundred entries each.

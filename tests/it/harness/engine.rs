@@ -19,6 +19,7 @@ use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_store::controller::status::{self, ControllerStatus};
 use judge_relay_store::instances;
 use judge_relay_store::submissions::NewSubmission;
+use judge_relay_stream::BufferedFinish;
 use judge_relay_supervision::Registry;
 use uuid::Uuid;
 
@@ -60,6 +61,13 @@ impl Default for Options {
     }
 }
 
+impl Options {
+    /// For tests that read the results stream themselves. The endpoint's ResultApplier would race them for its entries.
+    pub fn without_results_loop() -> Options {
+        Options { has_results_loop: false, ..Options::default() }
+    }
+}
+
 /// Everything that a submission needs for its journey. Passes run when a test says so.
 pub struct Relay {
     /// The process under test.
@@ -76,6 +84,7 @@ pub struct Relay {
     pub to_controller: Proxy,
     endpoint: ServerHandle,
     silent: Registry,
+    has_results_loop: bool,
 }
 
 /// Runs a test on a relay of its own.
@@ -128,11 +137,12 @@ impl Relay {
         let silent = Registry::new(|name, why| panic!("{name}: {why}"));
         silent.drain();
         let loops = Registry::new(|name, why| panic!("{name}: {why}"));
-        let verifier = front(&engine, if options.has_results_loop { &loops } else { &silent });
+        let has_results_loop = options.has_results_loop;
+        let verifier = front(&engine, if has_results_loop { &loops } else { &silent });
         let endpoint = serve(listener, &config, verifier);
         let process = Process::start(engine, &silent).await;
         database.execute(LONG_ALIVE).await;
-        Relay { process, database, fake, postgresql, redis, to_controller, endpoint, silent }
+        Relay { process, database, fake, postgresql, redis, to_controller, endpoint, silent, has_results_loop }
     }
 
     /// Kills the process and starts another.
@@ -153,6 +163,12 @@ impl Relay {
     /// What the actors share.
     pub fn engine(&self) -> &Arc<Engine> {
         &self.process.engine
+    }
+
+    /// Appends a finish to the results stream, where it stays until the test runs a pass.
+    pub async fn buffer_finish(&self, finish: &BufferedFinish) {
+        assert!(!self.has_results_loop, "another applier may take this finish; use Options::without_results_loop()");
+        self.engine().streams.buffer_finish(finish, 1_000).await.expect("Redis answers");
     }
 
     /// One pass of the OutboxPoller, which must go well.

@@ -20,6 +20,7 @@ use serde_json::Value;
 use crate::harness::command::json_of;
 use crate::harness::engine::Relay;
 use crate::harness::seed::TENANT;
+use crate::harness::wait::until_equal;
 
 /// SQL that publishes `count` events of one order.
 fn events(order: &str, count: usize) -> String {
@@ -54,15 +55,13 @@ fn command(relay: &Relay, line: &str, code: i32) -> Value {
 }
 
 async fn finish_replays(relay: &Relay) {
-    for _ in 0..50 {
+    until_equal("unfinished replays", "0", async || {
         rejudge_runner::pass(relay.engine()).await.unwrap();
         relay.publish().await;
         deliver(relay).await;
-        if relay.database.rows("select id from event_replays where finished_at is null").await.is_empty() {
-            return;
-        }
-    }
-    panic!("a replay does not finish");
+        relay.database.row("select count(*) from event_replays where finished_at is null").await
+    })
+    .await;
 }
 
 /// Slots belong to a whole server, so their tests have their own.

@@ -193,25 +193,21 @@ fn confirmed_finishes_are_judged_again_at_once_even_if_no_watermark_was_lost() {
 
 #[test]
 fn a_finish_that_still_waits_in_redis_is_not_judged_again_until_redis_has_lost_it() {
-    on_relay_with_short(
-        &[Timer::PostgresConnect],
-        Options { has_results_loop: false, ..Options::default() },
-        async |relay| {
-            relay.fake.set(|s| s.judge_updates = false);
-            let id = relay.send("// verdict: never").await;
-            detect(relay.engine()).await;
-            relay.postgresql.cut();
-            finish(url_of(relay, id).await).await;
-            relay.postgresql.restore();
-            until_contains("true", async || relay.engine().pool.answers().await.to_string()).await;
-            relay.database.execute("update watermarks set timeline = 0").await;
-            detect(relay.engine()).await;
-            assert_eq!(relay.database.row("select resent from data_losses").await, "0");
-            relay.flush_redis().await;
-            detect(relay.engine()).await;
-            assert_eq!(relay.database.row("select is_confirmed, resent from data_losses").await, "f 1");
-        },
-    );
+    on_relay_with_short(&[Timer::PostgresConnect], Options::without_results_loop(), async |relay| {
+        relay.fake.set(|s| s.judge_updates = false);
+        let id = relay.send("// verdict: never").await;
+        detect(relay.engine()).await;
+        relay.postgresql.cut();
+        finish(url_of(relay, id).await).await;
+        relay.postgresql.restore();
+        until_contains("true", async || relay.engine().pool.answers().await.to_string()).await;
+        relay.database.execute("update watermarks set timeline = 0").await;
+        detect(relay.engine()).await;
+        assert_eq!(relay.database.row("select resent from data_losses").await, "0");
+        relay.flush_redis().await;
+        detect(relay.engine()).await;
+        assert_eq!(relay.database.row("select is_confirmed, resent from data_losses").await, "f 1");
+    });
 }
 
 #[tokio::test(start_paused = true)]

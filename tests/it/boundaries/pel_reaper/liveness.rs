@@ -9,7 +9,7 @@ use judge_relay_protocol::controller::answer::RequestFault;
 use judge_relay_store::instances;
 use uuid::Uuid;
 
-use super::{DEAD, LANE, buffered, held_by, pending, published, without_results_loop};
+use super::{DEAD, LANE, buffered, held_by, pending, published};
 use crate::harness::engine::{Options, on_relay};
 
 /// All heartbeats are old, as when PostgreSQL comes back.
@@ -58,7 +58,7 @@ fn a_process_that_has_just_started_takes_nobody_for_dead() {
 #[test]
 fn with_postgresql_or_redis_away_nothing_is_taken_over_and_nothing_is_lost() {
     for (is_postgresql, hangs) in [(true, false), (true, true), (false, false), (false, true)] {
-        on_relay(without_results_loop(), async |relay| {
+        on_relay(Options::without_results_loop(), async |relay| {
             let (finished, requested) = (buffered(relay).await, published(relay).await);
             held_by(relay, &Destination::RESULTS, DEAD).await;
             held_by(relay, LANE, DEAD).await;
@@ -94,7 +94,7 @@ fn with_postgresql_or_redis_away_nothing_is_taken_over_and_nothing_is_lost() {
 
 #[test]
 fn with_the_controller_unavailable_or_the_lane_paused_requests_wait_and_finishes_do_not() {
-    on_relay(without_results_loop(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         let (finished, requested) = (buffered(relay).await, published(relay).await);
         held_by(relay, &Destination::RESULTS, DEAD).await;
         held_by(relay, LANE, DEAD).await;

@@ -17,11 +17,6 @@ const LANE: &Destination = &Destination::from_static("judge:default");
 const DEAD: &str = "somebody who died";
 const DEAD_LETTERS: &str = "select boundary, cause_class from dead_letters order by cause_class";
 
-/// For tests with a [`buffered`] finish: the endpoint's own ResultApplier would race them for its entry.
-fn without_results_loop() -> Options {
-    Options { has_results_loop: false, ..Options::default() }
-}
-
 /// A submission whose entry waits in its stream.
 async fn published(relay: &Relay) -> SubmissionId {
     let id = relay.submit("// verdict: ac").await;
@@ -43,7 +38,7 @@ async fn buffered(relay: &Relay) -> SubmissionId {
         judge_id: judge_id.parse().ok().unwrap(),
         body: finish_body(&["Accepted"; CASES]).into(),
     };
-    relay.engine().streams.buffer_finish(&finish, 1_000).await.unwrap();
+    relay.buffer_finish(&finish).await;
     id
 }
 
@@ -79,12 +74,12 @@ async fn takes_and_dies(relay: &Relay, destination: &Destination) {
 }
 
 fn few_deliveries() -> Options {
-    Options { variables: vec![("JUDGE_RELAY_DELIVERIES_MAX", "2")], ..without_results_loop() }
+    Options { variables: vec![("JUDGE_RELAY_DELIVERIES_MAX", "2")], ..Options::without_results_loop() }
 }
 
 #[test]
 fn what_a_dead_process_held_is_handled_and_what_a_live_one_holds_is_left() {
-    on_relay(without_results_loop(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         let live = Uuid::new_v4();
         instances::heartbeat(&relay.engine().pool, live, "other").await.unwrap();
         let (finished, requested) = (buffered(relay).await, published(relay).await);
@@ -109,7 +104,7 @@ fn what_a_dead_process_held_is_handled_and_what_a_live_one_holds_is_left() {
 
 #[test]
 fn a_head_that_cannot_be_dead_lettered_does_not_stop_what_is_behind_it() {
-    on_relay(without_results_loop(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         relay
             .database
             .execute(
@@ -294,7 +289,7 @@ fn consumers_without_entries_are_deleted_and_those_with_entries_never() {
 #[test]
 fn a_controller_that_hangs_keeps_no_pass_beyond_its_limit_and_no_finish_waiting() {
     let variables = vec![("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "60000")];
-    on_relay(Options { variables, ..without_results_loop() }, async |relay| {
+    on_relay(Options { variables, ..Options::without_results_loop() }, async |relay| {
         let finished = buffered(relay).await;
         for _ in 0..20 {
             relay.submit("// verdict: ac").await;
@@ -321,7 +316,7 @@ fn a_controller_that_hangs_keeps_no_pass_beyond_its_limit_and_no_finish_waiting(
 #[test]
 #[ignore = "slow"]
 fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_another() {
-    on_relay(without_results_loop(), async |relay| {
+    on_relay(Options::without_results_loop(), async |relay| {
         for polls in cut_points() {
             buffered(relay).await;
             held_by(relay, &Destination::RESULTS, DEAD).await;

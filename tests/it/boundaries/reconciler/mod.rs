@@ -8,6 +8,7 @@ use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_supervision::Progress;
 
 use crate::harness::engine::{Options, Relay, STREAMS, on_relay};
+use crate::harness::wait::until_ok;
 
 const INTENTS: &str = "select aggregate_sequence, cause, published_at is not null, superseded_at is not null
                        from outbox_events where destination <> 'events' order by aggregate_id, aggregate_sequence";
@@ -37,13 +38,8 @@ pub async fn delete_stream(relay: &Relay, destination: &str) {
 }
 
 /// Repeats passes until one is good: connections that were cut fail once more.
-pub async fn passes_again(mut pass: impl AsyncFnMut() -> anyhow::Result<Progress>) {
-    for _ in 0..20 {
-        if pass().await.is_ok() {
-            return;
-        }
-    }
-    pass().await.expect("both stores are there again");
+pub async fn passes_again(pass: impl AsyncFnMut() -> anyhow::Result<Progress>) {
+    until_ok(pass).await;
 }
 
 async fn settles_as(relay: &Relay, id: SubmissionId, expected: &str) {
