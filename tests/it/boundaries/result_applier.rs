@@ -125,7 +125,9 @@ fn a_finish_that_is_refused_is_one_dead_letter_however_it_comes_and_its_neighbou
         assert_eq!(relay.database.row(REFUSED).await, "result_refused callback t t");
         // The same again, by both ways.
         buffer_finish(relay, &bad, "Accepted").await;
+        the_pause_is_over().await;
         passes(relay).await;
+        assert_eq!(waiting(relay).await, (0, 0));
         let again = relay.process.apply_queue.apply(&[finish(&bad, "Accepted")]).await.unwrap();
         assert_eq!(again, [Some(Effect::DeadLettered)]);
         assert_eq!(relay.database.row(DEAD_LETTERS).await, "1");
