@@ -7,9 +7,9 @@ use bytes::Bytes;
 use judge_relay_protocol::callback_url::AuthenticCallback;
 use judge_relay_protocol::controller::answer::RequestFault;
 use judge_relay_protocol::controller::limit::News;
-use judge_relay_protocol::controller::waiting_jobs::FurtherJob;
+use judge_relay_protocol::fair_order::JudgerLoad;
 use judge_relay_protocol::submission::Applied;
-use judge_relay_store::outbox::{Heads, Leased};
+use judge_relay_store::outbox::{FoundRow, Leased};
 use judge_relay_store::results::Incoming;
 use judge_relay_stream::Entry;
 // All actors use tokio's clock, which tests can pause and advance.
@@ -160,8 +160,8 @@ pub struct DispatcherStatus {
     pub is_blocked: bool,
     /// The limit on unstarted jobs.
     pub limit: usize,
-    /// The jobs that wait in the judger behind another job of their user. Those users get no further place.
-    pub deferred: Vec<FurtherJob>,
+    /// `None` unless the judge lists its jobs and chooses among them.
+    pub judger: Option<JudgerLoad>,
     /// Jobs of any replica were in flight at the last count.
     pub has_jobs: bool,
 }
@@ -171,10 +171,10 @@ pub struct DispatcherStatus {
 #[rtype(result = "()")]
 pub struct PostTimedOut;
 
-/// The result of a scan of the outbox from its start.
+/// A page of Reconciler's scan of the waiting outbox rows.
 #[derive(Message, Debug)]
 #[rtype(result = "()")]
-pub struct OutboxScanned(pub Heads);
+pub struct OutboxScanned(pub Vec<FoundRow>);
 
 /// Whether more than a batch of intents waits in a lane. Other work then yields to judging.
 #[derive(Message, Debug)]

@@ -190,7 +190,6 @@ async fn the_first_retry_keeps_its_place_and_later_ones_wait_behind_first_attemp
     let claimed = outbox::claim_lanes(&database.pool, uuid::Uuid::nil(), lease, &rooms).await.unwrap();
     let order: Vec<_> = claimed.iter().map(|row| SubmissionId(row.aggregate_id)).collect();
     assert_eq!(order, [ids[1], fresh[0], fresh[1], ids[0]]);
-    assert_eq!(database.row("select virtual_tag from lane_clocks where lane = 'default'").await, "4");
 }
 
 #[test]

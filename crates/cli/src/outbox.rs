@@ -28,7 +28,7 @@ pub struct Arguments {
 enum Verb {
     /// Count the unpublished rows of all tenants, per lane and for events: due, leased, later, held, quarantined.
     Summary,
-    /// List unpublished rows in publishing order, or all rows of a submission.
+    /// List unpublished rows, user by user, or all rows of a submission.
     List {
         /// `judge:<lane>`, or `events`.
         #[arg(value_parser = parse_id, required_unless_present = "submission", conflicts_with = "submission")]

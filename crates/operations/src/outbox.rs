@@ -14,7 +14,7 @@ pub struct OutboxFilter<'a> {
     pub after: Option<Uuid>,
 }
 
-/// A page of rows in publishing order. The rows of a submission are always one page.
+/// A page of rows, user by user. The rows of a submission are always one page.
 pub async fn list(session: Session<'_>, filter: OutboxFilter<'_>, limit: i64) -> Outcome<OutboxPage> {
     let Session { pool, tenant, .. } = session;
     match filter {

@@ -15,6 +15,7 @@ pub mod deadline;
 
 pub mod controller;
 
+pub mod fair_order;
 pub mod shares;
 
 pub mod outgoing;

@@ -9,6 +9,8 @@ use std::time::Duration;
 pub enum RetryPlace {
     /// At the submission's previous position.
     Kept,
+    /// At the end of its user's queue, like a new submission.
+    New,
     /// Behind all first attempts, also those that arrive later.
     Behind,
 }

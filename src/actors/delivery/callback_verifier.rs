@@ -187,6 +187,7 @@ impl VerifierState {
         if !progressed.starts.is_empty() {
             self.report(News { starts: progressed.starts, ..News::default() });
             self.engine.addresses.dispatcher.wake();
+            self.engine.addresses.poller.wake();
         }
         let mut waiting = self.progress.borrow_mut();
         for stored in unwritten.iter().filter(|progress| !progressed.locked.contains(&progress.judge_id)) {

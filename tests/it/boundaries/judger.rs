@@ -12,8 +12,9 @@ use judge_relay_lab::judger::PrivateJudger;
 use judge_relay_operations::redaction::Clearance;
 use judge_relay_operations::status::Facts;
 use judge_relay_store::dead_letters::TenantScope;
+use judge_relay_store::submissions::NewSubmission;
 
-use crate::harness::engine::{Options, PATIENCE, Relay, on_relay};
+use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, with_source};
 use crate::harness::problems::upload_pairs;
 use crate::harness::seed::TENANT;
 use crate::harness::wait::Wait;
@@ -57,7 +58,8 @@ async fn has_problem(relay: &Relay, code: &str) -> bool {
 fn the_jobs_of_an_earlier_start_are_sent_again_and_cost_no_attempt() {
     let (judger, _sandbox) = without_working_sandbox();
     before(judger, async |relay, judger| {
-        let (accepted, unanswered) = (relay.submit("").await, relay.submit("").await);
+        let accepted = relay.submit("").await;
+        let unanswered = relay.submit_item(NewSubmission { user_id: "another".to_owned(), ..with_source("") }).await;
         relay.rounds_until("select count(*) from judge_attempts where state = 'accepted'", "2").await;
         let ambiguous = "update judge_attempts set state = 'ambiguous', answered_at = clock_timestamp()";
         let sql = format!("{ambiguous} where submission_id = '{unanswered}'");

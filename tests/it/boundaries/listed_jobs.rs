@@ -28,12 +28,14 @@ async fn report(relay: &Relay, mut status: Value) {
 
 /// Reports all jobs in this state, and returns how many more the dispatcher sends then.
 async fn send_beside(relay: &Relay, state: &str) -> usize {
-    relay.publish().await;
     let ids = relay.database.rows("select judge_id from judge_attempts where finished_at is null").await;
     let jobs: Vec<Value> = ids.iter().map(|id| json!({"id": id, "state": state})).collect();
     let dispatcher = relay.process.fresh_dispatcher_state();
     report(relay, json!({"queued": jobs.len(), "jobs": jobs})).await;
-    dispatcher.pass().await.unwrap()
+    // This pass tells the poller of the report.
+    let sent = dispatcher.pass().await.unwrap();
+    relay.publish().await;
+    sent + dispatcher.pass().await.unwrap()
 }
 
 async fn submit_five(relay: &Relay, lane: &str) {

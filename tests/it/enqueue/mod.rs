@@ -121,11 +121,8 @@ async fn users_take_turns_and_contests_have_their_lane_as_by_http() {
     database.submit(2).await;
     enqueued(&database.client, &call("sql", "x", "")).await;
     enqueued(&database.client, &call("contest", "x", ", contest_id => 'spring'")).await;
-    let tags = "select lane || ' ' || fair_tag from submissions order by lane, fair_tag";
-    assert_eq!(database.rows(tags).await, ["contest 1", "default 1", "default 2", "default 3"]);
-    let intents = "select destination || ' ' || fair_tag from outbox_events order by 1";
-    let expected = ["judge:contest 1", "judge:default 1", "judge:default 2", "judge:default 3"];
-    assert_eq!(database.rows(intents).await, expected);
+    let queues = "select destination, count(*) from outbox_events group by destination, fair_tag order by 1";
+    assert_eq!(database.rows(queues).await, ["judge:contest 1", "judge:default 3"]);
 }
 
 #[tokio::test]

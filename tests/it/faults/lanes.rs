@@ -10,7 +10,7 @@ use crate::harness::engine::{Options, on_relay, with_source};
 /// Twenty thousand jobs of one user, waiting.
 const MANY: &str = "
     insert into outbox_events (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, fair_tag)
-    select gen_random_uuid(), gen_random_uuid(), 1, 1, 'judge:default', 'JudgeRequested', 'submit', n
+    select gen_random_uuid(), gen_random_uuid(), 1, 1, 'judge:default', 'JudgeRequested', 'submit', 1
     from generate_series(1, 20000) n;
     analyze outbox_events";
 
@@ -18,7 +18,6 @@ const MANY: &str = "
 fn one_job_of_another_user_leaves_with_the_next_claim_however_many_wait_before_it() {
     on_relay(Options::default(), async |relay| {
         relay.database.execute(MANY).await;
-        relay.database.execute("update lane_clocks set virtual_tag = 40 where lane = 'default'").await;
         let mut item = with_source("// verdict: ac");
         item.user_id = "another".to_owned();
         let id = relay.submit_item(item).await;

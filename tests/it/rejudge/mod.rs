@@ -16,14 +16,15 @@ mod unfinished;
 mod versions;
 
 use judge_relay_protocol::submission::Applied;
-use judge_relay_protocol::{Generation, SubmissionId, Verdict};
+use judge_relay_protocol::{Destination, Generation, SubmissionId, Verdict};
 use judge_relay_store::attempts;
 use judge_relay_store::operator::Answered;
+use judge_relay_store::outbox::claim_lanes;
 use judge_relay_store::rejudge::{self, RejudgeItem};
 use judge_relay_store::submissions::NewSubmission;
 
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, on_relay};
+use crate::harness::engine::{Options, PATIENCE, on_relay};
 use crate::harness::seed::{TENANT, attempt_rules, finish, new_submission, request_text, unknown_attempt};
 use crate::harness::settled::violations;
 
@@ -243,7 +244,6 @@ async fn a_submission_that_waits_for_its_first_verdict_keeps_its_place() {
     let database = TestDatabase::fresh().await;
     let mut waiting = Vec::new();
     for second in 0..6 {
-        // Different users have the same fair tag: the time in their ids decides.
         let mut item = new_submission(&second.to_string());
         item.id.0 = uuid::Uuid::new_v7(uuid::Timestamp::from_unix(uuid::NoContext, 1_700_000_000 + second, 0));
         (item.user_id, item.lane) = (second.to_string(), "contest".to_owned());
@@ -252,7 +252,21 @@ async fn a_submission_that_waits_for_its_first_verdict_keeps_its_place() {
     for id in waiting[..3].iter().rev() {
         database.rejudge(*id).await;
     }
-    let order = "select aggregate_id from outbox_events where destination = 'judge:contest' and superseded_at is null
-                 order by fair_tag, event_id";
-    assert_eq!(database.rows(order).await, waiting.iter().map(ToString::to_string).collect::<Vec<_>>());
+    assert_eq!(order_in(&database, "contest").await, waiting);
+}
+
+#[tokio::test]
+async fn a_rejudge_waits_behind_its_users_submissions() {
+    let database = TestDatabase::fresh().await;
+    let old = database.judged(new_submission("old"), "Accepted").await.submission;
+    let new = database.submit_all(&[NewSubmission { lane: "rejudge".to_owned(), ..new_submission("new") }]).await[0];
+    database.rejudge(old).await;
+    assert_eq!(order_in(&database, "rejudge").await, [new, old]);
+}
+
+/// The order in which the submissions of a lane leave.
+async fn order_in(database: &TestDatabase, lane: &str) -> Vec<SubmissionId> {
+    let rooms = [(Destination::of_lane(lane), 99)];
+    let claimed = claim_lanes(&database.pool, uuid::Uuid::nil(), PATIENCE, &rooms).await.unwrap();
+    claimed.iter().map(|row| SubmissionId(row.aggregate_id)).collect()
 }

@@ -4,8 +4,8 @@
 mod attempts;
 mod counters;
 mod errors;
-mod heads;
 mod instances;
+mod lines;
 mod new_tables;
 mod open_transactions;
 mod outbox;

@@ -73,14 +73,12 @@ async fn a_user_with_a_thousand_jobs_does_not_delay_anothers_one() {
     users.sort();
     assert_eq!(users, ["many", "single"]);
 
-    // The clock has moved with what left: who comes now stands behind it, and before the thousand.
     database.claim(ONE, 100).await;
     database.submit_all(&[of_user("late", 0)]).await;
     let next = database.claim(ONE, 2).await;
     let mut users = [database.user_of(&next[0]).await, database.user_of(&next[1]).await];
     users.sort();
     assert_eq!(users, ["late", "many"]);
-    assert_eq!(database.row("select virtual_tag from lane_clocks where lane = 'default'").await, "102");
 }
 
 #[tokio::test]

@@ -2,7 +2,7 @@
 
 use judge_relay_protocol::Destination;
 use judge_relay_store::attempts::{self, SendOutcome};
-use judge_relay_store::outbox::Heads;
+use judge_relay_store::outbox::claim_lanes;
 use uuid::Uuid;
 
 use crate::harness::database::TestDatabase;
@@ -22,12 +22,8 @@ async fn claimed_rows_stay_on_their_pages() {
     let database = TestDatabase::fresh().await;
     database.submit(ROWS).await;
     let before = pages(&database, "outbox_events", "event_id").await;
-    let mut heads = Heads::default();
-    heads.refresh(&database.pool, ROWS).await.unwrap();
-    let claimed = heads
-        .claim(&database.pool, Uuid::new_v4(), PATIENCE, &[(&Destination::of_lane("default"), ROWS)])
-        .await
-        .unwrap();
+    let rooms = [(Destination::of_lane("default"), ROWS as i32)];
+    let claimed = claim_lanes(&database.pool, Uuid::new_v4(), PATIENCE, &rooms).await.unwrap();
     assert_eq!(claimed.len(), ROWS);
     assert_eq!(pages(&database, "outbox_events", "event_id").await, before);
 }

@@ -69,7 +69,7 @@ pub async fn asked_for(api: &Api, caller: &Caller, query: &Query) -> Result<Outb
     Ok(caller.view(outbox::list(api.session(caller), filter, limit).await?))
 }
 
-/// Lists unpublished rows in publishing order, or all rows of a submission.
+/// Lists unpublished rows, user by user, or all rows of a submission.
 #[utoipa::path(
     get, path = "/v1/admin/outbox/rows", tag = "operators", security(("bearer" = [])),
     params(

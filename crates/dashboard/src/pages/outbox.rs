@@ -1,4 +1,4 @@
-//! Unpublished outbox rows in publishing order, and the details of one row.
+//! Unpublished outbox rows, user by user, and the details of one row.
 
 use judge_relay_api::admin::outbox::{asked_for, whole};
 use judge_relay_api::error::ApiError;

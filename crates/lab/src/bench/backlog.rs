@@ -6,7 +6,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use judge_relay_protocol::Destination;
-use judge_relay_store::outbox::{self, Published};
+use judge_relay_protocol::fair_order::Admission;
+use judge_relay_store::outbox::{self, Claim, Lines, Published};
 use judge_relay_store::{Pool, migrations};
 use uuid::Uuid;
 
@@ -22,7 +23,7 @@ use crate::sql::baseline::{self, ROWS_OF_FINISHED, SeedStage};
 const CROWD: &str = "crowd";
 const LANE: &str = "judge:default";
 /// Rows of one claim: the service's own default.
-const CLAIM: i32 = 200;
+const CLAIM: usize = 200;
 const LEASE: Duration = Duration::from_secs(600);
 /// Submissions made by one statement.
 const FILL: usize = 50_000;
@@ -144,10 +145,14 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
 /// Errors: a row was claimed twice, or too few were there.
 pub(super) async fn claim(pool: &Pool, count: usize) -> anyhow::Result<Vec<f64>> {
     let (owner, mut seen, mut taken) = (Uuid::new_v4(), HashSet::new(), Vec::new());
+    let mut lines = Lines::scanned(pool).await?;
     while seen.len() < count {
         let began = Instant::now();
-        let room = CLAIM.min(i32::try_from(count - seen.len())?);
-        let rows = outbox::claim_lanes(pool, owner, LEASE, &[(Destination::named(LANE), room)]).await?;
+        let admission = Admission::of_any(CLAIM.min(count - seen.len()));
+        let mut claim = Claim::new(owner, LEASE);
+        lines.refresh(pool).await?;
+        claim.take(pool, &mut lines, &[(Destination::named(LANE), admission)]).await?;
+        let rows = claim.into_rows();
         ensure!(!rows.is_empty(), "{} rows were claimed, and then no more", seen.len());
         let published: Vec<Published> = rows
             .iter()

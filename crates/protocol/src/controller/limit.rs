@@ -240,6 +240,11 @@ impl Room {
         self.unstarted.contains(&judge_id)
     }
 
+    /// All jobs that are believed to wait for the next free slot.
+    pub fn queued(&self) -> impl Iterator<Item = Uuid> {
+        self.unstarted.iter().copied()
+    }
+
     /// This replica sends a job.
     pub fn sent(&mut self, judge_id: Uuid) {
         self.has_probe = false;

@@ -1,16 +1,11 @@
 //! The jobs that wait in `judge-relay judger`. It does not start them in order, so only its own list can tell.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{Time, elapsed};
 use crate::judger_status::{HeldJob, JobState};
-
-/// While further jobs start within this time, they are in nobody's way.
-const DEFERRED_AFTER: Duration = Duration::from_millis(500);
 
 /// The jobs that had not started at the judger's last status.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,24 +31,4 @@ impl WaitingJobs {
         }
         waiting
     }
-}
-
-/// An unstarted job whose user has a started one in the same lane. The judger lets the jobs of other users pass it.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-pub struct FurtherJob {
-    pub judge_id: Uuid,
-    pub submission_id: Uuid,
-    pub lane: String,
-    pub sent_at: Time,
-}
-
-/// The further jobs of the lanes in which one has waited for long.
-///
-/// These *deferred* jobs leave their places under the limit on unstarted jobs to other users. In return, the backlog of
-/// their own users stays in PostgreSQL.
-pub fn deferred(mut further: Vec<FurtherJob>, now: Time) -> Vec<FurtherJob> {
-    let late = further.iter().filter(|job| elapsed(job.sent_at, now) >= DEFERRED_AFTER);
-    let lanes: BTreeSet<String> = late.map(|job| job.lane.clone()).collect();
-    further.retain(|job| lanes.contains(&job.lane));
-    further
 }

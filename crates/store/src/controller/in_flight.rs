@@ -1,12 +1,12 @@
 //! The jobs that the controller has, as far as PostgreSQL knows.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use diesel::sql_types::{Bool, Nullable, Text, Timestamptz};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::controller::Time;
 use judge_relay_protocol::controller::limit::Unstarted;
-use judge_relay_protocol::controller::waiting_jobs::FurtherJob;
+use judge_relay_protocol::fair_order::FairTag;
 use serde::Deserialize;
 use uuid::Uuid;
 
@@ -29,8 +29,8 @@ pub struct JobsInFlight {
     pub unstarted: Vec<Unstarted>,
     /// The lanes of the unstarted jobs.
     pub lane_of: HashMap<Uuid, String>,
-    /// The unstarted jobs whose user has a started one.
-    pub further: Vec<FurtherJob>,
+    /// By lane, the users who have a started job.
+    pub active_users: BTreeMap<String, BTreeSet<FairTag>>,
 }
 
 /// Counts the jobs. The unstarted ones are listed only `with_unstarted`, and without those answered before `started_until`.

@@ -4,7 +4,7 @@
 -- $2: leave out unstarted jobs that were answered before this time, or null
 
 with job as materialized (
-    select judge_id, submission_id, s.lane, s.tenant, s.user_id, started_at as sent_at, answered_at, progress_at
+    select judge_id, s.lane, s.tenant, s.user_id, started_at as sent_at, answered_at, progress_at
     from (
         {jobs}
     ) a
@@ -22,16 +22,14 @@ select json_build_object(
     'lane_of', (
         select coalesce(json_object_agg(judge_id, lane), json_build_object()) from job where $1 and progress_at is null
     ),
-    'further', (
-        select coalesce(json_agg(f), '[]')
+    'active_users', (
+        select coalesce(json_object_agg(lane, users), json_build_object())
         from (
-            select
-                judge_id, submission_id, lane, sent_at, progress_at,
-                count(progress_at) over (partition by lane, tenant, user_id) as started_of_user
+            select lane, array_agg(user_tag(tenant, user_id)) as users
             from job
-            where $1
-        ) f
-        where progress_at is null and started_of_user > 0
+            where $1 and progress_at is not null
+            group by 1
+        ) l
     ),
     'unstarted', (
         select coalesce(json_agg(u order by sent_at), '[]')

@@ -105,7 +105,7 @@ pub struct OldestWaiting {
     pub created_at: DateTime<Utc>,
 }
 
-/// Finds it among the next 5,000 submissions of each lane, so that a backlog does not make the search slow.
+/// Finds it among the next submissions of 5,000 users in each lane, so that a backlog does not make the search slow.
 pub async fn oldest_waiting(pool: &Pool) -> StoreResult<Option<OldestWaiting>> {
     let query = statement::<(diesel::sql_types::Uuid, Text, Timestamptz)>(include_str!("oldest_waiting.sql"));
     Ok(query.bind::<BigInt, _>(5_000).load(&mut pool.get().await?).await?.pop())

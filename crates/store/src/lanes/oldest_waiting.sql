@@ -3,28 +3,37 @@
 --
 -- The inner orders and limits keep the planner on the indexes.
 --
--- $1: maximum number of intents that are read at the head of each queue
+-- $1: maximum number of users, and of published intents, that are read in each lane
 
-with lane as (
+with recursive lane as (
     select 'judge:' || l.name as destination, coalesce(m.settled_until, '-infinity') as settled_until
     from lanes l
     left join stream_marks m on m.destination = 'judge:' || l.name
     where l.name <> 'rejudge'
 ),
 
-candidate as (
-    select due.aggregate_id as id
-    from lane
+-- The first waiting intent of each user.
+first_intent (destination, fair_tag, id, number) as (
+    select destination, -1::bigint, null::uuid, 0 from lane
+    union all
+    select previous.destination, next.fair_tag, next.aggregate_id, previous.number + 1
+    from first_intent previous
     cross join lateral (
-        select o.aggregate_id
+        select o.fair_tag, o.aggregate_id
         from outbox_events o
-        where o.destination = lane.destination
+        where o.destination = previous.destination
+            and o.fair_tag > previous.fair_tag
             and o.published_at is null
             and o.superseded_at is null
             and o.quarantined_at is null
-        order by o.fair_tag
-        limit $1
-    ) due
+        order by o.fair_tag, o.event_id
+        limit 1
+    ) next
+    where previous.number < $1
+),
+
+candidate as (
+    select id from first_intent
     union
     select sent.aggregate_id
     from lane

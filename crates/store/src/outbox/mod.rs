@@ -3,21 +3,25 @@
 //! A row is inserted in the transaction of the change that it reports. It is then leased, and finally published,
 //! released, superseded or quarantined.
 
-mod heads;
+mod claim;
+mod lines;
+mod scan;
+mod under_way;
 
 use std::time::Duration;
 
 use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, SmallInt, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::fair_order::Admission;
 use judge_relay_protocol::{Destination, Fence, Generation};
 use uuid::Uuid;
 
-pub use self::heads::{Head, Heads};
+pub use self::claim::Claim;
+pub use self::lines::{DestinationLine, Lines, REFRESH_ROWS};
+pub use self::scan::{FoundRow, Scan};
+pub use self::under_way::jobs_by_user;
 use super::statement::command;
 use super::{Pool, StoreResult};
-
-/// An intent whose fair tag is this far above its lane's clock waits behind all others. Its claim does not move the clock.
-pub(super) const BEHIND: i64 = 1 << 40;
 
 /// A row that this process may publish until its lease ends.
 #[derive(Clone, Debug, PartialEq)]
@@ -85,27 +89,20 @@ impl From<LeasedRow> for Leased {
     }
 }
 
-/// Leases up to `room` due rows of each destination, after a scan from the start. Repeated claims should keep their [`Heads`].
+/// Leases up to `room` due rows of each destination, after a whole scan. Repeated claims must keep their [`Lines`],
+/// which remember whose turn it is.
 pub async fn claim_lanes(
     pool: &Pool,
     owner: Uuid,
     lease: Duration,
     rooms: &[(Destination, i32)],
 ) -> StoreResult<Vec<Leased>> {
-    let mut limits: Vec<_> =
-        rooms.iter().map(|(destination, room)| (destination, room.unsigned_abs() as usize)).collect();
-    let (mut heads, mut claimed) = (Heads::default(), Vec::new());
-    loop {
-        heads.refresh(pool, limits.iter().map(|(_, limit)| *limit).max().unwrap_or_default()).await?;
-        let rows = heads.claim(pool, owner, lease, &limits).await?;
-        for (destination, limit) in &mut limits {
-            *limit -= rows.iter().filter(|row| row.destination == **destination).count();
-        }
-        claimed.extend(rows);
-        if !heads.may_hide_due_rows() {
-            return Ok(claimed);
-        }
-    }
+    let mut lines = Lines::scanned(pool).await?;
+    let admissions: Vec<_> =
+        rooms.iter().map(|(name, room)| (name.clone(), Admission::of_any(room.unsigned_abs() as usize))).collect();
+    let mut claim = Claim::new(owner, lease);
+    claim.take(pool, &mut lines, &admissions).await?;
+    Ok(claim.into_rows())
 }
 
 /// The same for the events.
@@ -171,4 +168,8 @@ pub async fn release_all(pool: &Pool, owner: Uuid) -> StoreResult<usize> {
 /// Milliseconds as SQL's integer; longer than 24 days saturates.
 pub fn milliseconds(duration: Duration) -> i32 {
     i32::try_from(duration.as_millis()).unwrap_or(i32::MAX)
+}
+
+fn bigint(count: usize) -> i64 {
+    i64::try_from(count).unwrap_or(i64::MAX)
 }

@@ -101,7 +101,7 @@ pub struct Condition<'a> {
     pub destination: &'a str,
     /// One of [`WAITING`]; none: all of them.
     pub state: Option<&'a str>,
-    /// Only rows after this one, in publishing order.
+    /// Only rows after this one, in the list's order.
     pub after: Option<Uuid>,
 }
 
@@ -126,7 +126,7 @@ struct Scan {
     scanned: i64,
 }
 
-/// Lists up to `limit` unpublished rows in publishing order.
+/// Lists up to `limit` unpublished rows, queue by queue.
 pub async fn waiting(pool: &Pool, condition: &Condition<'_>, limit: i64) -> StoreResult<OutboxPage> {
     let text: String = statement::<Text>(waiting_sql())
         .bind::<Text, _>(condition.tenant)

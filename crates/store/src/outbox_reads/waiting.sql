@@ -1,4 +1,4 @@
--- Scans a bounded part of a destination's backlog in publishing order. Returns the matching rows and where the scan
+-- Scans a bounded part of a destination's backlog, queue by queue. Returns the matching rows and where the scan
 -- ended, as JSON for `Scan`.
 --
 -- $1: tenant

@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, Integer, Nullable, Text, Uuid as SqlUuid};
+use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::{Patch, RequestFacts};
 use judge_relay_protocol::model::OutboxCause;
+use judge_relay_protocol::retry::RetryPlace;
 use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
@@ -31,7 +32,7 @@ pub async fn rejudge(
     let fact = |pick: fn(RequestFacts) -> u32| planned.iter().map(|item| item.0.fact(pick)).collect::<Vec<_>>();
     let text = |item: &(&RejudgeItem, Generation)| item.0.request.as_ref().map(|request| request.text.clone());
     let sql = template!("rejudge.sql", with_current_version = WITH_CURRENT_VERSION);
-    let started: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(sql)
+    let mut started: Vec<(Uuid, i32, bool)> = statement::<(SqlUuid, Integer, Bool)>(sql)
         .bind::<Array<SqlUuid>, _>(planned.iter().map(|item| item.0.submission.0).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(planned.iter().map(|item| item.0.from.0).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(planned.iter().map(|item| item.1.0).collect::<Vec<_>>())
@@ -44,8 +45,14 @@ pub async fn rejudge(
         .bind::<Array<Text>, _>(command.patch.map(Patch::parts).unwrap_or_default())
         .load(connection)
         .await?;
-    let ids: Vec<Uuid> = started.iter().map(|(id, _)| *id).collect();
+    // Each user's oldest submission is judged first.
+    started.sort_unstable();
+    let ids: Vec<Uuid> = started.iter().map(|(id, ..)| *id).collect();
     super::end_open_work(connection, &ids, "rejudged", command.by).await?;
-    super::requeue(connection, &Requeue::at_once(&ids, OutboxCause::Rejudge, BudgetChange::Reset)).await?;
-    Ok(started.into_iter().map(|(id, generation)| (SubmissionId(id), Generation(generation))).collect())
+    let mut requeues = Requeue::at_once(&ids, OutboxCause::Rejudge, BudgetChange::Reset);
+    for (requeue, (_, _, keeps_place)) in requeues.iter_mut().zip(&started) {
+        requeue.retry.place = if *keeps_place { RetryPlace::Kept } else { RetryPlace::New };
+    }
+    super::requeue(connection, &requeues).await?;
+    Ok(started.into_iter().map(|(id, generation, _)| (SubmissionId(id), Generation(generation))).collect())
 }

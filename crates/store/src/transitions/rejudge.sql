@@ -1,8 +1,8 @@
 -- Starts a new generation with its request. A submission without a request of the previous generation is left out. The
--- submission moves to the lane and gets a fair tag there, like a new one. One that has no verdict yet keeps lane and
--- tag, unless the named lane goes before its own. A batch takes time to reach a submission, so there it is enough to have
--- waited when the batch was created. A batch also leaves the place that a newer rejudge has given. It does move cancelled
--- submissions: nobody waits for them, and many at once would delay those who do.
+-- submission moves to the lane, and waits there like a new one. One that has no verdict yet keeps lane and place,
+-- unless the named lane goes before its own. A batch takes time to reach a submission, so there it is enough to have
+-- waited when the batch was created. A batch also leaves the place that a newer rejudge has given. It does move
+-- cancelled submissions: nobody waits for them, and many at once would delay those who do.
 --
 -- $1: submission ids
 -- $2: previous generations
@@ -23,8 +23,7 @@ with decision as materialized (
 
 item as (
     select
-        item.*, s.tenant, s.user_id,
-        row_number() over (partition by s.user_id order by item.place) as nth,
+        item.*,
         (
             s.verdict is null and (s.state <> 'cancelled' or $9 is null)
             or s.verdict_generation = 1 and s.judged_at > (select at from decision)
@@ -34,16 +33,10 @@ item as (
         )
             and (select position from lanes where name = s.lane) <= (select position from lanes where name = $8)
             as keeps_place
-    from unnest($1, $2, $3, $4, $5, $6, $7) with ordinality
-        as item (id, from_generation, generation, body, case_count, cpu_time_ms, compile_time_ms, place)
+    from unnest($1, $2, $3, $4, $5, $6, $7)
+        as item (id, from_generation, generation, body, case_count, cpu_time_ms, compile_time_ms)
     join submissions s on s.id = item.id and s.generation = item.from_generation
-),
-
-tagged as (
-    select item.*, fair_tag
-    from item
-    join lane_clocks on lane = $8
-    cross join lateral next_fair_tag(virtual_tag, tenant, user_id, lane, nth)
+    where exists (select from lanes where name = $8)
 ),
 
 request as (
@@ -57,7 +50,7 @@ request as (
             select jsonb_object_agg(part, greatest((old.decided_at ->> part)::timestamptz, at))
             from decision, unnest(parts || 'rejudge'::text) as part
         )
-    from tagged t
+    from item t
     join judge_requests old on old.submission_id = t.id and old.generation = t.from_generation
     join submissions s on s.id = t.id
     cross join lateral (
@@ -74,9 +67,8 @@ set
     state = 'pending',
     generation = t.generation,
     last_generation = t.generation,
-    lane = case when t.keeps_place then s.lane else $8 end,
-    fair_tag = case when t.keeps_place then s.fair_tag else t.fair_tag end
-from tagged t
+    lane = case when t.keeps_place then s.lane else $8 end
+from item t
 join request r on r.submission_id = t.id
 where s.id = t.id and s.generation = t.from_generation
-returning s.id, s.generation
+returning s.id, s.generation, t.keeps_place is true

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use diesel::sql_types::{Array, BigInt, Integer, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::fair_order::FairTag;
 use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::retry::{Retry, RetryPlace};
 use uuid::Uuid;
 
 use crate::StoreResult;
-use crate::outbox::{BEHIND, milliseconds};
+use crate::outbox::milliseconds;
 use crate::statement::command;
 
 /// What a requeue does to the budgets. An attempt is counted when it begins.
@@ -42,7 +43,7 @@ impl Requeue {
             .collect()
     }
 
-    /// Intents with the same fair tag leave in the order of their ids. One that keeps its place begins like its submission's id.
+    /// A user's intents leave in the order of their ids. One that keeps its place begins like its submission's id.
     fn event_id(&self) -> Uuid {
         let mut id = Uuid::now_v7().into_bytes();
         if self.retry.place == RetryPlace::Kept {
@@ -64,7 +65,7 @@ pub async fn requeue(connection: &mut AsyncPgConnection, all: &[Requeue]) -> Sto
         BudgetChange::Rescue => "rescue",
         BudgetChange::Reset => "reset",
     };
-    let behind = |one: &Requeue| if one.retry.place == RetryPlace::Behind { BEHIND } else { 0 };
+    let behind = |one: &Requeue| if one.retry.place == RetryPlace::Behind { FairTag::BEHIND } else { 0 };
     let requeued = command(include_str!("requeue.sql"))
         .bind::<Array<SqlUuid>, _>(all.iter().map(|one| one.submission).collect::<Vec<_>>())
         .bind::<Array<SqlUuid>, _>(all.iter().map(Requeue::event_id).collect::<Vec<_>>())

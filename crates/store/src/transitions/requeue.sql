@@ -5,7 +5,7 @@
 -- $3: causes
 -- $4: budget changes
 -- $5: delays in ms
--- $6: distances of the fair tags above the lane's clock; 0 keeps the submission's position
+-- $6: what to add to each user's tag: 0, or `FairTag::BEHIND`
 
 with pending as (
     update submissions s
@@ -28,7 +28,9 @@ with pending as (
     where s.id = any($1)
         and s.id = r.id
         and s.state in ('pending', 'judging', 'parked')
-    returning s.id, s.generation, s.lane, s.fair_tag, s.last_sequence, r.event_id, r.cause, r.delay_ms, r.behind
+    returning
+        s.id, s.generation, s.lane, s.last_sequence, r.event_id, r.cause, r.delay_ms,
+        user_tag(s.tenant, s.user_id) + r.behind as fair_tag
 )
 
 insert into outbox_events (
@@ -36,11 +38,7 @@ insert into outbox_events (
     claim_fence
 )
 select
-    p.event_id, p.id, p.last_sequence, p.generation, 'judge:' || p.lane, 'JudgeRequested', p.cause,
-    case
-        when p.behind = 0 then p.fair_tag
-        else p.behind + (select virtual_tag from lane_clocks where lane = p.lane)
-    end,
+    p.event_id, p.id, p.last_sequence, p.generation, 'judge:' || p.lane, 'JudgeRequested', p.cause, p.fair_tag,
     clock_timestamp() + p.delay_ms * interval '1 ms',
     case
         when p.cause <> 'redrive' then 0

@@ -9,8 +9,9 @@ use std::time::Duration;
 
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::controller::limit::{News, Room, Start};
-use judge_relay_protocol::controller::waiting_jobs::{self, FurtherJob, WaitingJobs};
+use judge_relay_protocol::controller::waiting_jobs::WaitingJobs;
 use judge_relay_protocol::controller::{Model, Time};
+use judge_relay_protocol::fair_order::JudgerLoad;
 use judge_relay_protocol::{Destination, JudgeId};
 use judge_relay_store::clock::DatabaseClock;
 use judge_relay_store::controller::{self, in_flight};
@@ -31,8 +32,9 @@ const COUNT_AGE_MAX: Duration = Duration::from_secs(10);
 const STARTS_MAX: usize = 20_000;
 /// A lane stops once jobs that wait for their language take this part of the global cap, so that other lanes go on.
 const BLOCKED_PART: usize = 4;
-/// Beyond this part of the global cap, the deferred jobs of a lane count towards the limit again.
-const DEFERRED_PART: usize = 4;
+/// A lane's jobs that are queued in the judger may exceed the limit by this part of the global cap. OutboxPoller
+/// normally admits far fewer, and those must not wait in the stream, where the judger cannot choose among them.
+const QUEUED_PART: usize = 4;
 
 /// The dispatcher's view of lanes and jobs.
 #[derive(Debug, Default)]
@@ -51,10 +53,8 @@ pub(super) struct Capacity {
     ended: i64,
     /// The free places under the limit on unstarted jobs; none while only the cap applies.
     room: Option<Room>,
-    /// The jobs that wait in the judger; none unless it lists its jobs and chooses among lanes.
-    waiting: Option<WaitingJobs>,
-    /// Those of them that let other users pass.
-    pub(super) deferred: Vec<FurtherJob>,
+    /// `None` unless the judge lists its jobs and chooses among them.
+    pub(super) judger: Option<JudgerLoad>,
     /// The stream of each job that had not started at the count, or was sent since.
     streams: HashMap<Uuid, String>,
     /// Jobs that were sent or rejected since `room` was last brought up to date. They wait here, because a count that
@@ -144,11 +144,10 @@ impl Capacity {
             kept: positive(i64::from(lane.reserve) - jobs),
             own_queue: 0,
         };
-        if let (Some(room), Some(waiting)) = (&self.room, &self.waiting) {
+        if let (Some(room), Some(JudgerLoad { waiting, .. })) = (&self.room, &self.judger) {
             let own_jobs = || self.streams.iter().filter(|(_, key)| *key == stream).map(|(judge_id, _)| *judge_id);
             let queued = own_jobs().filter(|judge_id| room.is_queued(*judge_id)).count() + positive(taken.unbegun);
-            let deferred = self.deferred.iter().filter(|job| job.lane == lane.name && room.is_queued(job.judge_id));
-            let limit = self.limit + deferred.count().min(cap / DEFERRED_PART);
+            let limit = self.limit + cap / QUEUED_PART;
             places.own_queue = limit.saturating_sub(queued).div_ceil(self.replicas.max(1));
             if own_jobs().filter(|judge_id| waiting.blocked.contains(judge_id)).count() > cap / BLOCKED_PART {
                 places.under_cap = 0;
@@ -248,10 +247,12 @@ impl DispatcherState {
         capacity.room =
             is_limited.then(|| Room::new(model, limit, jobs.unstarted, all, report.as_ref(), replicas, jobs.at));
         capacity.counted = jobs.lanes;
-        let room = capacity.room.as_ref().filter(|_| waiting.is_some());
-        let further = jobs.further.into_iter().filter(|job| room.is_some_and(|room| room.is_queued(job.judge_id)));
-        capacity.deferred = waiting_jobs::deferred(further.collect(), jobs.at);
-        capacity.waiting = waiting;
+        let slots = current.and_then(|report| report.slots()).unwrap_or(0);
+        capacity.judger = capacity.room.as_ref().zip(waiting).map(|(room, waiting)| JudgerLoad {
+            waiting: WaitingJobs { queued: room.queued().collect(), ..waiting },
+            active_users: jobs.active_users,
+            idle_slots: slots.saturating_sub(room.running),
+        });
         let Capacity { streams, changes, .. } = &mut *capacity;
         streams.retain(|judge_id, _| changes.contains(&JobChange::Sent(JudgeId(*judge_id))));
         let stream_of = |lane: String| engine.streams.key(&Destination::of_lane(&lane));

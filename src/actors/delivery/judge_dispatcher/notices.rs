@@ -55,7 +55,7 @@ impl DispatcherState {
             own_fault: faults.own.clone(),
             is_blocked: faults.blocking().is_some(),
             limit: capacity.limit,
-            deferred: capacity.deferred.clone(),
+            judger: capacity.judger.clone(),
             has_jobs: capacity.has_jobs(),
         });
     }

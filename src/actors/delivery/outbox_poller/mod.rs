@@ -1,13 +1,12 @@
 //! OutboxPoller: leases the outbox rows that are due, and hands them to StreamPublisher.
 //!
 //! Boundary: the claim, which decides which replica may publish a row, and until when.
-//! Takes: due rows of `outbox_events`, in fair order, as many as the streams' windows have room for.
+//! Takes: due rows of `outbox_events`, in fair order, as many as `admission` allows.
 //! Leaves: the rows leased (owner, fence, deadline) and a `PublishBatch` on its way.
 //! If it dies here: the leases run out and the rows are claimed again under a higher fence.
 //! Poison: none; the poller does not read payloads.
-//!
-//! A lane's *window* is the number of entries that its stream may hold. Further rows wait in PostgreSQL.
 
+mod admission;
 mod pace;
 
 use std::cell::{Cell, RefCell};
@@ -19,13 +18,14 @@ use actix::Addr;
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_config::Config;
 use judge_relay_protocol::Destination;
-use judge_relay_protocol::controller::waiting_jobs::FurtherJob;
+use judge_relay_protocol::fair_order::{Admission, JudgerLoad};
 use judge_relay_protocol::shares::{Claimant, share};
 use judge_relay_store::StoreResult;
-use judge_relay_store::outbox::{Head, Heads, Leased};
+use judge_relay_store::outbox::{Claim, Leased, Lines};
 use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
+use self::admission::WaitingLane;
 use self::pace::{Claimed, POLL_INTERVAL_MAX, Throttle};
 use crate::actors::delivery::stream_publisher::StreamPublisher;
 use crate::actors::periodic::{Periodic, Schedule};
@@ -33,12 +33,6 @@ use crate::actors::{Backlog, DispatcherStatus, Engine, OutboxScanned, PublishBat
 
 /// The actor's name.
 pub const NAME: &str = "OutboxPoller";
-/// A window holds at most this many entries for each job of the in-flight limit. It is small because the order of a
-/// stream is fixed: a new user's submission cannot overtake the entries in it.
-const WINDOW_PER_JOB: usize = 4;
-/// The smallest window that a lane's weight can give it, so that a lane of little weight does not need a round trip per
-/// entry.
-const WINDOW_MIN: usize = 16;
 /// The time limit for the publisher's answer.
 const PUBLISH_LIMIT: Duration = Duration::from_secs(8);
 
@@ -46,13 +40,13 @@ const PUBLISH_LIMIT: Duration = Duration::from_secs(8);
 pub struct OutboxPoller {
     engine: Arc<Engine>,
     publisher: Addr<StreamPublisher>,
-    /// The first waiting rows of each destination. A pass takes them out of the cell, so after a failed or cancelled
-    /// pass the next one scans from the start.
-    heads: Cell<Heads>,
+    /// Whose turn it is in each destination. A pass takes the lines out of the cell, so the pass after a failed claim
+    /// or a cancelled one begins a new scan.
+    lines: Cell<Lines>,
     /// The dispatcher's limit on unstarted jobs.
     limit: Cell<usize>,
-    /// See [`DispatcherStatus::deferred`].
-    deferred: RefCell<Vec<FurtherJob>>,
+    /// See [`DispatcherStatus::judger`].
+    judger: RefCell<Option<JudgerLoad>>,
     /// Counts the claims, to rotate the lane that goes first when a batch is too small for all.
     turn: Cell<usize>,
     last_batch: Cell<LastBatch>,
@@ -85,15 +79,15 @@ impl Periodic for OutboxPoller {
 impl Receives<DispatcherStatus> for OutboxPoller {
     fn receive(&self, status: DispatcherStatus) {
         self.limit.set(status.limit);
-        self.deferred.replace(status.deferred);
+        self.judger.replace(status.judger);
     }
 }
 
 impl Receives<OutboxScanned> for OutboxPoller {
     fn receive(&self, OutboxScanned(scanned): OutboxScanned) {
-        let mut heads = self.heads.take();
-        heads.replace_with(scanned);
-        self.heads.set(heads);
+        let mut lines = self.lines.take();
+        lines.add_missed(&scanned);
+        self.lines.set(lines);
     }
 }
 
@@ -103,16 +97,16 @@ impl OutboxPoller {
         OutboxPoller {
             engine,
             publisher,
-            heads: Cell::default(),
+            lines: Cell::default(),
             limit: Cell::new(0),
-            deferred: RefCell::default(),
+            judger: RefCell::default(),
             turn: Cell::new(0),
             last_batch: Cell::new(LastBatch::Succeeded),
             throttle: Throttle::default(),
         }
     }
 
-    /// Claims a batch of events and as many intents as the windows have room for, and has them published.
+    /// Claims a batch of events and as many intents as the lanes admit, and has them published.
     pub async fn publish_due(&self) -> anyhow::Result<Progress> {
         let engine = &self.engine;
         let batch = self.engine.config.pace.batch;
@@ -121,79 +115,81 @@ impl OutboxPoller {
             self.last_batch.set(LastBatch::Succeeded);
         }
         let claimed_at = Instant::now();
-        let mut heads = self.heads.take();
-        heads.refresh(&engine.pool, batch).await?;
-        engine.has_backlog.store(heads.has_backlog(), Ordering::Relaxed);
-        engine.addresses.backlog.tell(Backlog(heads.has_backlog()));
-        if heads.is_empty() {
-            self.heads.set(heads);
+        let mut lines = self.lines.take();
+        lines.refresh(&engine.pool).await?;
+        let has_backlog = lines.lanes().any(|lane| lane.line.has_rows(batch));
+        engine.has_backlog.store(has_backlog, Ordering::Relaxed);
+        engine.addresses.backlog.tell(Backlog(has_backlog));
+        if lines.is_empty() {
+            self.lines.set(lines);
             return Ok(Progress::Idle);
         }
-        heads.skip_users_of(self.deferred.borrow().clone());
         // A lane's broken stream must not stop the events, so this error is returned last.
-        let rooms = self.rooms(&heads).await;
-        let rows = self.claim(&mut heads, rooms.as_deref().unwrap_or_default()).await?;
-        let claimed = Claimed::of(rows.len(), batch, &heads);
-        self.heads.set(heads);
-        let published = self.publish(rows, claimed_at).await?;
-        rooms.map(|_| pace::after_batch(claimed, published, claimed_at.elapsed()))
+        let mut lanes = self.waiting_lanes(&lines).await;
+        let mut claim = Claim::new(engine.instance, engine.config.pace.lease);
+        match self.fill(&mut claim, &mut lines, lanes.as_deref_mut().unwrap_or_default()).await {
+            // An error would leave the leased rows unpublished until their leases expire.
+            Err(error) if !claim.rows.is_empty() => {
+                log::warn!("{NAME}: {error}; the rows that were claimed before are published");
+            }
+            filled => filled?,
+        }
+        let rows = claim.rows.len();
+        let published = self.publish_claim(claim, &mut lines, claimed_at).await;
+        let claimed = Claimed::of(rows, batch, &lines);
+        self.lines.set(lines);
+        let progress = pace::after_batch(claimed, published?, claimed_at.elapsed());
+        lanes.map(|_| progress)
     }
 
-    /// How many rows each lane with waiting rows may claim: the free part of its window. The backlog stays in
-    /// PostgreSQL, where it can be seen, ordered, paused and cancelled.
-    async fn rooms(&self, heads: &Heads) -> anyhow::Result<Vec<(Destination, Claimant)>> {
-        let waiting: Vec<&Head> = heads.lanes().filter(|lane| !lane.ids.is_empty()).collect();
-        let destinations: Vec<Destination> = waiting.iter().map(|lane| lane.destination.clone()).collect();
-        let lengths = self.engine.streams.lengths(&destinations).await?;
-        let bounds = self.engine.config.pace.in_flight;
-        let limit = self.limit.get().max(bounds.reserve_min);
-        let weights: usize = heads.lanes().map(|lane| lane.weight as usize).sum();
-        let room = |(lane, length): (&Head, usize)| {
-            let twice_its_share = (2 * bounds.cap * lane.weight as usize).div_ceil(weights);
-            let window = twice_its_share.max(WINDOW_MIN).min(WINDOW_PER_JOB * limit);
-            let free = window.saturating_sub(length);
-            // A window is refilled only when it is half empty, which keeps claims large.
-            Claimant { weight: lane.weight, wants: if 2 * free < window { 0 } else { free.min(lane.ids.len()) } }
-        };
-        Ok(destinations.into_iter().zip(waiting.into_iter().zip(lengths).map(room)).collect())
-    }
-
-    /// Divides a batch among the lanes by weight. What a lane does not use, because its rows are not due, goes to the
-    /// others.
-    async fn claim(&self, heads: &mut Heads, rooms: &[(Destination, Claimant)]) -> StoreResult<Vec<Leased>> {
-        let engine = &self.engine;
-        let pace = &self.engine.config.pace;
-        let turn = self.turn.replace(self.turn.get().wrapping_add(1));
-        let lanes: Vec<&Destination> = rooms.iter().map(|(lane, _)| lane).collect();
-        let mut rooms: Vec<Claimant> = rooms.iter().map(|(_, room)| *room).collect();
-        let mut claimed = Vec::new();
-        let mut left = pace.batch;
-        let mut events = Some((&Destination::EVENTS, pace.batch));
-        loop {
-            let shares = share(left, &rooms, turn);
-            let limits: Vec<_> = lanes.iter().copied().zip(shares.iter().copied()).chain(events.take()).collect();
-            if limits.iter().all(|(_, limit)| *limit == 0) {
-                return Ok(claimed);
-            }
-            let rows = match heads.claim(&engine.pool, engine.instance, pace.lease, &limits).await {
-                // Earlier rounds of this loop have leased rows. An error would leave them unpublished until their
-                // leases expire.
-                Err(error) if !claimed.is_empty() => {
-                    log::warn!("{NAME}: {error}; the rows that were claimed before are published");
-                    return Ok(claimed);
-                }
-                rows => rows?,
-            };
-            for ((lane, room), share) in lanes.iter().zip(&mut rooms).zip(shares) {
-                let got = rows.iter().filter(|row| row.destination == **lane).count();
-                room.wants = if got < share { 0 } else { room.wants - got };
-                left -= got;
-            }
-            for row in rows {
-                KillPoint::Claiming.pass();
-                claimed.push(row);
+    /// Divides a batch among the lanes by weight. What a lane does not use goes to the others.
+    async fn fill(&self, claim: &mut Claim, lines: &mut Lines, lanes: &mut [WaitingLane]) -> StoreResult<()> {
+        for lane in &*lanes {
+            if let Some(line) = lines.line_mut(&lane.destination) {
+                line.hold_back(&lane.admission);
             }
         }
+        let turn = self.turn.replace(self.turn.get().wrapping_add(1));
+        let mut left = self.engine.config.pace.batch;
+        let mut events = Some((Destination::EVENTS, Admission::of_any(left)));
+        loop {
+            let claimants: Vec<_> =
+                lanes.iter().map(|lane| Claimant { weight: lane.weight, wants: lane.admission.room }).collect();
+            let shares = share(left, &claimants, turn);
+            let mut admissions = Vec::from_iter(events.take());
+            for (lane, share) in lanes.iter().zip(&shares).filter(|(_, share)| **share > 0) {
+                admissions.push((lane.destination.clone(), lane.admission.at_most(*share)));
+            }
+            if admissions.is_empty() {
+                return Ok(());
+            }
+            let before = claim.rows.len();
+            claim.take(&self.engine.pool, lines, &admissions).await?;
+            let rows = &claim.rows[before..];
+            for (lane, share) in lanes.iter_mut().zip(shares) {
+                let own: Vec<_> = rows.iter().filter(|(_, row)| row.destination == lane.destination).collect();
+                own.iter().for_each(|(tag, _)| lane.admission.admit(*tag));
+                left = left.saturating_sub(own.len());
+                if own.len() < share {
+                    lane.admission.room = 0;
+                }
+            }
+            rows.iter().for_each(|_| KillPoint::Claiming.pass());
+        }
+    }
+
+    /// Has the rows published. If all of them were, it takes them out of their lines.
+    async fn publish_claim(&self, claim: Claim, lines: &mut Lines, claimed_at: Instant) -> anyhow::Result<usize> {
+        let keys: Vec<_> = claim.rows.iter().map(|(tag, row)| (row.destination.clone(), *tag, row.event_id)).collect();
+        let published = self.publish(claim.into_rows(), claimed_at).await?;
+        if published == keys.len() {
+            for (destination, tag, id) in keys {
+                if let Some(line) = lines.line_mut(&destination) {
+                    line.forget(tag, id);
+                }
+            }
+        }
+        Ok(published)
     }
 
     /// Hands the rows to StreamPublisher. Returns how many it has published or quarantined.

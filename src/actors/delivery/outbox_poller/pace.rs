@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use judge_relay_store::outbox::Heads;
+use judge_relay_store::outbox::Lines;
 use judge_relay_supervision::Progress;
 use tokio::time::Instant;
 
@@ -20,15 +20,15 @@ const NOTHING_PUBLISHED_PAUSE: Duration = Duration::from_millis(250);
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Claimed {
     rows: usize,
-    /// The rows that it chose from.
-    waiting: usize,
+    /// Nothing waits any more.
+    is_drained: bool,
     /// Further rows may be due.
     has_more: bool,
 }
 
 impl Claimed {
-    pub(super) fn of(rows: usize, batch: usize, heads: &Heads) -> Claimed {
-        Claimed { rows, waiting: heads.len(), has_more: rows >= batch || heads.may_hide_due_rows() }
+    pub(super) fn of(rows: usize, batch: usize, lines: &Lines) -> Claimed {
+        Claimed { rows, is_drained: lines.is_empty(), has_more: rows >= batch || lines.is_scanning() }
     }
 }
 
@@ -39,7 +39,7 @@ pub(super) fn after_batch(claimed: Claimed, published: usize, took: Duration) ->
         Claimed { has_more: true, .. } => Progress::More,
         Claimed { rows: 0, .. } => Progress::Done,
         // Nothing else waits, so a pause would only delay the next row.
-        Claimed { rows: 1, waiting: 1, .. } => Progress::Idle,
+        Claimed { rows: 1, is_drained: true, .. } => Progress::Idle,
         // A small batch costs the stores nearly as much as a large one.
         Claimed { .. } => Progress::Little(took.min(GATHER_MAX)),
     }
@@ -75,15 +75,15 @@ mod tests {
 
     #[test]
     fn pause_after_a_batch() {
-        for (rows, waiting, has_more, published, expected) in [
-            (200, 300, true, 200, Progress::More),
-            (0, 100, true, 0, Progress::More),
-            (200, 300, true, 0, Progress::Little(NOTHING_PUBLISHED_PAUSE)),
-            (0, 5, false, 0, Progress::Done),
-            (1, 1, false, 1, Progress::Idle),
-            (1, 5, false, 1, Progress::Little(GATHER_MAX)),
+        for (rows, is_drained, has_more, published, expected) in [
+            (200, false, true, 200, Progress::More),
+            (0, false, true, 0, Progress::More),
+            (200, false, true, 0, Progress::Little(NOTHING_PUBLISHED_PAUSE)),
+            (0, false, false, 0, Progress::Done),
+            (1, true, false, 1, Progress::Idle),
+            (1, false, false, 1, Progress::Little(GATHER_MAX)),
         ] {
-            let claimed = Claimed { rows, waiting, has_more };
+            let claimed = Claimed { rows, is_drained, has_more };
             assert_eq!(after_batch(claimed, published, Duration::from_secs(1)), expected, "{claimed:?}");
         }
     }

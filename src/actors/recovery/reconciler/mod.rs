@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::Destination;
+use judge_relay_store::outbox::Scan;
 use judge_relay_store::recovery::lost_intents::{self, PublishedIntent};
 use judge_relay_store::recovery::stream_losses::{self, Loss};
 use judge_relay_store::{StoreError, lanes};
@@ -48,6 +49,7 @@ pub struct Reconciler {
     listening_since: Cell<Option<Instant>>,
     memory: Memory,
     has_jobs: Cell<bool>,
+    outbox_scan: Cell<Scan>,
 }
 
 impl Periodic for Reconciler {
@@ -67,7 +69,13 @@ impl Receives<DispatcherStatus> for Reconciler {
 impl Reconciler {
     /// The actor of a process that has just started.
     pub fn new(engine: Arc<Engine>) -> Reconciler {
-        Reconciler { engine, listening_since: Cell::new(None), memory: Memory::default(), has_jobs: Cell::new(false) }
+        Reconciler {
+            engine,
+            listening_since: Cell::new(None),
+            memory: Memory::default(),
+            has_jobs: Cell::new(false),
+            outbox_scan: Cell::default(),
+        }
     }
 
     /// The same for a process that has stored callbacks since then.
@@ -88,7 +96,7 @@ impl Reconciler {
         let listening_since = self.listening_since.take().unwrap_or(began);
         let deadlines = deadlines::look(&self.engine, &self.memory, listening_since.elapsed()).await;
         self.listening_since.set(deadlines.is_ok().then_some(listening_since));
-        let streams = restore_streams(&self.engine).await;
+        let streams = restore_streams(&self.engine, &self.outbox_scan).await;
         let is_away = |error: &anyhow::Error| {
             matches!(error.downcast_ref(), Some(StoreError::Unavailable(_) | StoreError::Temporary { .. }))
         };
@@ -110,7 +118,7 @@ impl Reconciler {
 /// not block the other. The first error is returned.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
     let deadlines = deadlines::look(engine, &Memory::default(), Duration::MAX).await;
-    let streams = restore_streams(engine).await;
+    let streams = restore_streams(engine, &Cell::default()).await;
     deadlines.and(streams).map(|_| Progress::Idle)
 }
 
@@ -121,7 +129,7 @@ fn found(kind: &str, count: usize) {
 
 /// Creates what is missing, repairs what was lost, then looks for single entries that are gone. One broken stream does not stop the
 /// others. Returns how much was found.
-async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
+async fn restore_streams(engine: &Engine, outbox_scan: &Cell<Scan>) -> anyhow::Result<usize> {
     outbox::quarantine_unknown(engine).await?;
     let (mut count, mut failure) = (0, None);
     let mut note = |destination: &str, result: anyhow::Result<()>| {
@@ -158,7 +166,7 @@ async fn restore_streams(engine: &Engine) -> anyhow::Result<usize> {
         }
     }
     note("of an attempt", orphaned::rescue(engine).await.map(|orphaned| count += orphaned));
-    outbox::rescan(engine).await;
+    outbox::rescan(engine, &lanes, outbox_scan).await;
     failure.map_or(Ok(count), Err)
 }
 

@@ -1,7 +1,10 @@
 //! The search for outbox rows that no claim would find.
 
+use std::cell::Cell;
+
 use judge_relay_base::telemetry::METRICS;
-use judge_relay_store::outbox::Heads;
+use judge_relay_protocol::Destination;
+use judge_relay_store::outbox::Scan;
 use judge_relay_store::{StoreResult, quarantine};
 
 use crate::actors::{Engine, OutboxScanned};
@@ -15,12 +18,18 @@ pub(super) async fn quarantine_unknown(engine: &Engine) -> StoreResult<()> {
     Ok(())
 }
 
-/// Scans the outbox from its start for the OutboxPoller, which reads only changes. A crash or failover of PostgreSQL can undo a mark
-/// or repeat transaction ids, and neither shows as a change. The scan can be slow, so the poller does not do it itself.
-pub(super) async fn rescan(engine: &Engine) {
-    let mut heads = Heads::default();
-    match heads.refresh(&engine.pool, engine.config.pace.batch).await {
-        Ok(()) => engine.addresses.outbox_scanned.tell(OutboxScanned(heads)),
+/// Reads the next page of an endless scan for OutboxPoller, which reads only changes. A crash or failover of PostgreSQL
+/// can undo a mark or repeat transaction ids, and neither shows as a change. A page can be slow beside an open
+/// transaction, so the poller does not read it itself.
+pub(super) async fn rescan(engine: &Engine, lanes: &[Destination], kept: &Cell<Scan>) {
+    let mut scan = kept.take();
+    for destination in lanes.iter().chain([&Destination::EVENTS]) {
+        scan.include(destination);
+    }
+    let page = scan.next_page(&engine.pool, engine.config.pace.batch).await;
+    kept.set(scan);
+    match page {
+        Ok(rows) => engine.addresses.outbox_scanned.tell(OutboxScanned(rows)),
         Err(error) => log::warn!("{}: the scan of the outbox failed and will be repeated: {error}", super::NAME),
     }
 }

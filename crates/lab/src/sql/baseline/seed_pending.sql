@@ -1,4 +1,4 @@
--- Inserts pending submissions with their requests and intents. The fair tags alternate between users, like real ones.
+-- Inserts pending submissions with their requests and intents.
 --
 -- $1: tenant
 -- $2: first number
@@ -9,6 +9,7 @@
 with item as (
     select
         n,
+        user_tag($1, 'user-' || n % 500) as fair_tag,
         ('01900000-0000-7000-8000-' || lpad(to_hex(n), 12, '0'))::uuid as id,
         ('01900000-0000-7001-8000-' || lpad(to_hex(n), 12, '0'))::uuid as event_id
     from generate_series($2::bigint, $2 + $3 - 1) as n
@@ -16,7 +17,7 @@ with item as (
 
 added as (
     insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, fair_tag)
-    select id, $1, 'made-' || n, sha256(''), 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default', n / 500 + 1
+    select id, $1, 'made-' || n, sha256(''), 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default', fair_tag
     from item
 ),
 
@@ -30,6 +31,6 @@ insert into outbox_events (
     event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, fair_tag, available_at
 )
 select
-    event_id, id, 1, 1, 'judge:default', 'JudgeRequested', 'submit', n / 500 + 1,
+    event_id, id, 1, 1, 'judge:default', 'JudgeRequested', 'submit', fair_tag,
     clock_timestamp() + $5 * interval '1 ms'
 from item

@@ -1,12 +1,14 @@
-//! The heads of the outbox: they equal a scan from the start, and cost the same however many rows are published or wait.
+//! The lines of the outbox: they miss no row, and cost the same however many rows are published or wait.
 
 use std::time::Duration;
 
 use diesel::sql_types::BigInt;
 use diesel_async::SimpleAsyncConnection;
+use judge_relay::actors::recovery::reconciler::Reconciler;
 use judge_relay_protocol::Destination;
+use judge_relay_protocol::fair_order::Admission;
 use judge_relay_store::Pool;
-use judge_relay_store::outbox::{Heads, Leased};
+use judge_relay_store::outbox::{Claim, Leased, Lines, REFRESH_ROWS};
 use judge_relay_store::statement::statement;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -27,21 +29,20 @@ fn insert(destination: &str, count: u32, tag: &str) -> String {
     )
 }
 
-async fn claim(pool: &Pool, heads: &mut Heads) -> Vec<Leased> {
-    heads.refresh(pool, 10).await.unwrap();
-    heads
-        .claim(
-            pool,
-            Uuid::nil(),
-            Duration::from_secs(600),
-            &[(&Destination::named(LANE), 10), (&Destination::EVENTS, 10)],
-        )
-        .await
-        .unwrap()
+async fn claim(pool: &Pool, lines: &mut Lines) -> Vec<Leased> {
+    claim_up_to(pool, lines, 10).await
+}
+
+async fn claim_up_to(pool: &Pool, lines: &mut Lines, room: usize) -> Vec<Leased> {
+    lines.refresh(pool).await.unwrap();
+    let admissions = [Destination::named(LANE), Destination::EVENTS].map(|name| (name, Admission::of_any(room)));
+    let mut claim = Claim::new(Uuid::nil(), Duration::from_secs(600));
+    claim.take(pool, lines, &admissions).await.unwrap();
+    claim.into_rows()
 }
 
 /// A claim, and how many rows and index entries of the outbox it read, dead ones too. The pool must have one connection.
-async fn counted_claim(pool: &Pool, heads: &mut Heads) -> (Vec<Leased>, i64) {
+async fn counted_claim(pool: &Pool, lines: &mut Lines) -> (Vec<Leased>, i64) {
     use diesel_async::RunQueryDsl;
     let sql =
         "select sum(pg_stat_get_xact_tuples_returned(oid))::bigint from pg_class where relname like 'outbox_events%'";
@@ -49,18 +50,18 @@ async fn counted_claim(pool: &Pool, heads: &mut Heads) -> (Vec<Leased>, i64) {
     // Inside a transaction the counts are not flushed.
     pool.get().await.unwrap().batch_execute("begin").await.unwrap();
     let before = read().await;
-    let counted = (claim(pool, heads).await, read().await - before);
+    let counted = (claim(pool, lines).await, read().await - before);
     pool.get().await.unwrap().batch_execute("commit").await.unwrap();
     counted
 }
 
 #[tokio::test]
-async fn a_claim_reads_only_its_heads_whatever_the_history_and_the_backlog_hold() {
+async fn cost_ignores_history_and_backlog() {
     let database = TestDatabase::fresh().await;
     let single = pool(&database.stores.database_url, 1);
     // The plans are made while the table is nearly empty.
     database.execute(&insert(LANE, 1, "0")).await;
-    claim(&single, &mut Heads::default()).await;
+    claim(&single, &mut Lines::default()).await;
     let both = insert(LANE, 10_000, "n") + &insert("events", 10_000, "n");
     database
         .execute(
@@ -70,11 +71,12 @@ async fn a_claim_reads_only_its_heads_whatever_the_history_and_the_backlog_hold(
         )
         .await;
     database.execute(&both).await;
-    let mut heads = Heads::default();
+    database.execute(&insert(LANE, 10_000, "0")).await;
+    let mut lines = Lines::scanned(&single).await.unwrap();
     for _ in 0..3 {
-        let (claimed, read) = counted_claim(&single, &mut heads).await;
+        let (claimed, read) = counted_claim(&single, &mut lines).await;
         assert_eq!(claimed.len(), 20);
-        assert!(read < 1_000, "{read} were read");
+        assert!(read < 250, "{read} were read");
         database.execute("analyze outbox_events").await;
     }
 }
@@ -85,50 +87,88 @@ async fn beside_an_open_snapshot_the_next_claim_finds_a_late_commit_without_read
     let (single, judge) = (pool(&database.stores.database_url, 1), connect(&database.stores.database_url).await);
     judge.batch_execute("begin isolation level repeatable read").await.unwrap();
     let late = rows(&judge, &format!("select enqueue($${}$$, 'user', 'problem', 'key')", request_text(1))).await;
-    let mut heads = Heads::default();
+    let mut lines = Lines::default();
     database.execute(&(insert(LANE, 10_000, "n + 5") + &insert("events", 10_000, "0"))).await;
     database.execute(PUBLISH).await;
     let dump = connect(&database.stores.database_url).await;
     dump.batch_execute("begin isolation level repeatable read; select 1").await.unwrap();
-    let (claimed, read) = counted_claim(&single, &mut heads).await;
+    let (claimed, read) = counted_claim(&single, &mut lines).await;
     assert!(claimed.is_empty() && read >= 20_000, "a scan from the start reads them all, but read {read}");
 
     judge.batch_execute("commit").await.unwrap();
-    let (claimed, read) = counted_claim(&single, &mut heads).await;
+    let (claimed, read) = counted_claim(&single, &mut lines).await;
     assert_eq!(claimed.iter().map(|row| row.aggregate_id.to_string()).collect::<Vec<_>>(), late);
     assert!(read < 100, "{read} were read");
 
     database.execute("update outbox_events set claim_until = now() where claim_until is not null").await;
     database.execute("update outbox_events set published_at = null, stream_id = null where fair_tag = 77").await;
-    let (claimed, read) = counted_claim(&single, &mut heads).await;
+    let (claimed, read) = counted_claim(&single, &mut lines).await;
     assert_eq!(claimed.len(), 2, "the expired lease and the replay");
     assert!(read < 100, "{read} were read");
 }
 
 #[tokio::test]
-async fn a_head_is_what_a_scan_from_the_start_finds_whatever_was_written_in_between() {
+async fn cost_stays_beside_a_dump() {
+    let database = TestDatabase::fresh().await;
+    let single = pool(&database.stores.database_url, 1);
+    database.execute(&(insert(LANE, 11_000, "n % 4") + &insert("events", 11_000, "0"))).await;
+    let delay_first_rows = "
+        update outbox_events set available_at = now() + interval '1 hour'
+        where event_id in (select min(event_id::text)::uuid from outbox_events group by destination, fair_tag)";
+    database.execute(delay_first_rows).await;
+    let dump = connect(&database.stores.database_url).await;
+    dump.batch_execute("begin isolation level repeatable read; select 1").await.unwrap();
+    let mut lines = Lines::scanned(&single).await.unwrap();
+    let (_, at_first) = counted_claim(&single, &mut lines).await;
+    for room in [1_000; 10].into_iter().chain([10]) {
+        assert_eq!(claim_up_to(&single, &mut lines, room).await.len(), 2 * room);
+        database.execute(&format!("{PUBLISH} where claimed_by is not null")).await;
+    }
+    let (claimed, at_last) = counted_claim(&single, &mut lines).await;
+    assert_eq!(claimed.len(), 20);
+    assert!(at_last < 2 * at_first, "{at_first} were read at first, and {at_last} at last");
+}
+
+#[tokio::test]
+async fn no_row_is_missed() {
     let database = TestDatabase::fresh().await;
     let slow = connect(&database.stores.database_url).await;
     slow.batch_execute("begin").await.unwrap();
-    let (mut random, mut heads) = (StdRng::seed_from_u64(1), Heads::default());
-    let scan = "select event_id from outbox_events where published_at is null order by fair_tag, event_id limit 100";
-    for step in 0..150 {
-        let (count, tag) = (random.random_range(1..130), random.random_range(0..60));
+    let mut random = StdRng::seed_from_u64(1);
+    let mut lines = Lines::default();
+    let due = "select count(*) from outbox_events
+               where published_at is null and claim_until is null and available_at <= now()";
+    for step in 0..200 {
+        let count = random.random_range(1..130);
+        let tag = random.random_range(0..20);
         let new_rows = insert(LANE, count, &format!("{tag} + n % 7"));
         let update =
             async |set: &str| database.execute(&format!("update outbox_events set {set} where fair_tag = {tag}")).await;
-        match random.random_range(0..8) {
+        match random.random_range(0..9) {
             0 => database.execute(&new_rows).await,
             1 => slow.batch_execute(&format!("savepoint s; {new_rows}")).await.unwrap(),
             2 => slow.batch_execute("commit; begin").await.unwrap(),
             3 => update("published_at = null, stream_id = null").await,
-            4 => update(&format!("fair_tag = {}", count / 2)).await,
+            4 => update(&format!("fair_tag = {}", count / 7)).await,
+            5 => update("available_at = now() + interval '1 hour'").await,
+            6 | 7 => update("available_at = now(), claimed_by = null, claim_until = null").await,
             _ => database.execute(&format!("{PUBLISH} where fair_tag <= {tag}")).await,
         }
-        heads.refresh(&database.pool, 100).await.unwrap();
-        let head = heads.lanes().find(|head| head.destination.as_str() == LANE).unwrap();
-        assert_eq!(head.ids.iter().map(Uuid::to_string).collect::<Vec<_>>(), database.rows(scan).await, "step {step}");
+        let room = random.random_range(1..50);
+        let expected = database.row(due).await.parse::<usize>().unwrap().min(room);
+        assert_eq!(claim_up_to(&database.pool, &mut lines, room).await.len(), expected, "step {step}");
     }
+}
+
+#[tokio::test]
+async fn a_large_commit_hides_no_user() {
+    let database = TestDatabase::fresh().await;
+    let mut lines = Lines::scanned(&database.pool).await.unwrap();
+    database.execute(&insert(LANE, 3 * REFRESH_ROWS as u32, "0")).await;
+    let newcomer = database.submit(1).await[0];
+    lines.refresh(&database.pool).await.unwrap();
+    assert!(lines.is_scanning());
+    assert_eq!(claim(&database.pool, &mut lines).await[1].aggregate_id, newcomer.0);
 }
 
 #[tokio::test]
@@ -136,12 +176,7 @@ async fn many_rows_that_are_not_due_hide_nothing_behind_them() {
     let database = TestDatabase::fresh().await;
     database.execute(&insert(LANE, 2_001, "n")).await;
     database.execute("update outbox_events set available_at = now() + interval '1 hour' where fair_tag <= 2000").await;
-    let mut heads = Heads::default();
-    for _ in 0..4 {
-        assert!(claim(&database.pool, &mut heads).await.is_empty() && heads.may_hide_due_rows());
-    }
-    assert_eq!(claim(&database.pool, &mut heads).await.len(), 1);
-    assert!(!heads.may_hide_due_rows());
+    assert_eq!(claim(&database.pool, &mut Lines::default()).await.len(), 1);
 }
 
 #[test]
@@ -153,7 +188,14 @@ fn a_mark_that_a_crash_has_undone_is_found_by_the_reconcilers_scan() {
         let undo =
             "set session_replication_role = replica; update outbox_events set published_at = null, stream_id = null";
         relay.database.execute(undo).await;
-        relay.reconcile().await;
+        // More rows than a page has come before it.
+        relay.database.execute(&insert(LANE, relay.engine().config.pace.batch as u32 + 1, "0")).await;
+        let delay = "update outbox_events set available_at = now() + interval '1 hour' where fair_tag = 0";
+        relay.database.execute(delay).await;
+        let reconciler = Reconciler::new(std::sync::Arc::clone(&relay.process.engine));
+        for _ in 0..2 {
+            reconciler.reconcile().await.unwrap();
+        }
         relay.publish().await;
         assert_eq!(relay.database.row("select count(published_at) from outbox_events").await, "1");
     });

@@ -1,0 +1,32 @@
+//! Which waiting rows leave the outbox next.
+//!
+//! The rows of a destination that have the same *fair tag* form a *queue*, in the order of their ids. In a lane, the
+//! tag names a user. The queues take turns in a [`Line`], as far as an [`Admission`] lets them.
+
+mod admission;
+mod line;
+mod queue;
+#[cfg(test)]
+mod tests;
+
+use serde::Deserialize;
+
+pub use self::admission::{Admission, JudgerLoad, UserJobs};
+pub use self::line::{Choice, Line, Rank, WaitingRow};
+pub use self::queue::{QueueRead, ReadRow};
+
+/// Names a queue of a destination. The SQL function `user_tag` gives that of a user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[serde(transparent)]
+pub struct FairTag(pub i64);
+
+impl FairTag {
+    /// Every user's tag is below this. Added to it, this names the user's retries that wait behind all first attempts.
+    pub const BEHIND: i64 = 1 << 52;
+    /// The tag of events that are published for the first time. Replayed ones have a higher tag.
+    const LIVE_EVENTS: FairTag = FairTag(0);
+
+    fn user(self) -> FairTag {
+        FairTag(self.0 % FairTag::BEHIND)
+    }
+}

@@ -1,0 +1,36 @@
+-- The lanes, and the waiting rows that were committed since a snapshot, as JSON for `Changes`.
+--
+-- $1: that snapshot, or null for no rows
+-- $2: maximum number of rows
+
+with new_row as (
+    select e.*
+    -- Transactions that were running in the snapshot, and those that began after it.
+    from (
+        select id::text::bigint, id::text::bigint + 1
+        from pg_snapshot_xip($1::pg_snapshot) id
+        where pg_visible_in_snapshot(id, pg_current_snapshot())
+        union all
+        select pg_snapshot_xmax($1::pg_snapshot)::text::bigint, pg_snapshot_xmax(pg_current_snapshot())::text::bigint
+    ) as transactions (first, until)
+    cross join lateral (
+        select destination, fair_tag, event_id, cause
+        from outbox_events
+        where written_by >= first
+            and written_by < until
+            and published_at is null
+            and superseded_at is null
+            and quarantined_at is null
+        order by written_by
+        offset 0
+    ) e
+    limit $2
+)
+
+select json_build_object(
+    'snapshot', pg_current_snapshot()::text,
+    'lanes', (
+        select coalesce(json_agg(l order by position), '[]') from (select name, weight, paused, position from lanes) l
+    ),
+    'rows', (select coalesce(json_agg(new_row order by event_id), '[]') from new_row)
+)::text

@@ -1,0 +1,50 @@
+-- For each user with a recent turn in a lane: the tag, the jobs under way, the quick starts, and whether a job runs.
+--
+-- It looks up single rows. The index of live attempts would be shorter to write, but beside an open `pg_dump` it keeps
+-- an entry for every attempt that has ended since.
+--
+-- $1: lane
+-- $2: how many of its last published intents to read
+-- $3: attempts that were queued in the judger; their intents may be older
+-- $4: attempts that wait for their language
+
+with turn as (
+    (
+        select aggregate_id as submission_id, aggregate_sequence as sequence, published_at
+        from outbox_events
+        -- After the clock was set back, old rows lie in the future.
+        where destination = 'judge:' || $1 and published_at <= statement_timestamp()
+        order by published_at desc
+        limit $2
+    )
+    union all
+    select submission_id, null, null from judge_attempts where judge_id = any($3)
+),
+
+job as (
+    select
+        s.tenant, s.user_id,
+        t.published_at > statement_timestamp() - interval '1 second' as is_recent,
+        (s.state = 'pending' and s.last_sequence = t.sequence or not a.has_started and not a.is_blocked) is true
+            as is_under_way,
+        a.has_started is true as has_started
+    from (select submission_id, max(sequence) as sequence, max(published_at) as published_at from turn group by 1) t
+    cross join lateral (
+        select tenant, user_id, lane, state, last_sequence from submissions where id = t.submission_id offset 0
+    ) s
+    left join lateral (
+        select progress_at is not null as has_started, judge_id = any($4) as is_blocked
+        from judge_attempts
+        where s.state = 'judging' and submission_id = t.submission_id and finished_at is null
+        offset 0
+    ) a on true
+    where s.lane = $1
+)
+
+select
+    user_tag(tenant, user_id),
+    count(*) filter (where is_under_way),
+    count(*) filter (where is_recent and not is_under_way),
+    bool_or(has_started)
+from job
+group by tenant, user_id
