@@ -89,7 +89,7 @@ pub(crate) fn all(
     starter.periodic(&relay, CounterKeeper::new)?;
     let statistics = starter.periodic(&relay, StatisticsKeeper::new)?;
     let indexer = starter.periodic(&relay, SearchIndexer::new)?;
-    starter.periodic(&relay, RejudgeRunner)?;
+    starter.periodic(&relay, RejudgeRunner::new)?;
     let sweeper = starter.periodic(&relay, RetentionSweeper)?;
     let archive_writer = starter.periodic(&relay, ArchiveWriter)?;
     starter.periodic(&relay, Steward::factory(registry.clone()))?;

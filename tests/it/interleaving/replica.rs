@@ -178,7 +178,7 @@ impl Replica {
         engine.addresses.outbox_scanned.connect(&poller);
         let subscribers = vec![monitor.recipient(), poller.recipient(), reaper.recipient(), reconciler.recipient()];
         engine.addresses.dispatcher_status.connect(subscribers);
-        nursery.periodic(&engine, RejudgeRunner);
+        nursery.periodic(&engine, RejudgeRunner::new);
         nursery.periodic(&engine, CounterKeeper::new);
         nursery.periodic(&engine, EventLogWriter::new);
         nursery.periodic(&engine, RetentionSweeper);

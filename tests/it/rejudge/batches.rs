@@ -1,6 +1,7 @@
 //! RejudgeRunner: what it selects and begins, how it continues after a crash at any await, and what it leaves alone.
 
-use judge_relay::actors::operator::rejudge_runner::pass;
+use judge_relay::actors::operator::rejudge_runner::{RejudgeRunner, pass};
+use judge_relay::actors::periodic::Periodic;
 use judge_relay_protocol::heng::request::Patch;
 use judge_relay_store::operator::Answered;
 use judge_relay_store::rejudge_batches::{BatchRow, Control, NewBatch};
@@ -342,5 +343,22 @@ fn submissions_that_were_queued_get_the_new_tests_first_even_if_they_are_judged_
         assert_eq!(relay.database.rows(generations).await, ["2", "1", "2", "2", "1"]);
         assert_eq!(run_to_the_end(relay, id).await.item_count, 3);
         assert_eq!(relay.database.rows(generations).await, ["3", "1", "2", "2", "1"]);
+    });
+}
+
+#[test]
+fn waiting_batches_hide_no_other() {
+    on_relay(Options::default(), async |relay| {
+        for number in 0..41 {
+            let problem = number.to_string();
+            relay.submit_item(NewSubmission { problem_id: problem.clone(), ..with_source("") }).await;
+            make(relay, for_problem(&problem), Some(PATCH), 1).await;
+        }
+        let mut runner = RejudgeRunner::new(std::sync::Arc::clone(&relay.process.engine));
+        // Three pages are selected, and then begun.
+        for _ in 0..6 {
+            runner.pass().await.unwrap();
+        }
+        assert_eq!(relay.database.row("select count(*) from rejudge_items where state = 'begun'").await, "41");
     });
 }

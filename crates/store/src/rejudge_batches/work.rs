@@ -36,13 +36,12 @@ pub struct OpenBatch {
     pub patch: Option<String>,
 }
 
-/// Lists unfinished batches, oldest first. Active ones come before the others, so that paused batches cannot starve
-/// them.
-pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<OpenBatch>> {
-    let sql = "select id, tenant, state = 'running', is_shadow, repeat > 1, state = 'applying', selected_at is not null, patch
-               from rejudge_batches where finished_at is null order by state not in ('running', 'applying'), id limit $1";
+/// Lists one page of the active batches of each lane, and one of its other unfinished batches. After a group's last page
+/// comes its first again, so counting `page` up reaches every batch.
+pub async fn open(pool: &Pool, page_size: i32, page: u32) -> StoreResult<Vec<OpenBatch>> {
     type Types = (SqlUuid, Text, Bool, Bool, Bool, Bool, Bool, Nullable<Text>);
-    Ok(statement::<Types>(sql).bind::<Integer, _>(limit).load(&mut pool.get().await?).await?)
+    let query = statement::<Types>(include_str!("open.sql"));
+    Ok(query.bind::<Integer, _>(page_size).bind::<BigInt, _>(i64::from(page)).load(&mut pool.get().await?).await?)
 }
 
 /// Adds the next submissions to a running batch and returns their number. `None` if the batch is locked or not running.

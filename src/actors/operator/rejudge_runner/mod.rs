@@ -25,7 +25,9 @@ use crate::actors::periodic::{Periodic, Schedule};
 pub const NAME: &str = "RejudgeRunner";
 /// The interval between idle passes.
 const EVERY: Duration = Duration::from_secs(1);
-/// Batches looked at in one pass.
+/// The interval while there may be more batches than one pass looks at.
+const NEXT_PAGE_AFTER: Duration = Duration::from_millis(250);
+/// How many active batches of each lane one pass looks at.
 const BATCHES: i32 = 20;
 /// Submissions selected in one transaction.
 const SELECTED_TOGETHER: i32 = 1_000;
@@ -35,32 +37,54 @@ const APPLIED_TOGETHER: i32 = 20;
 const WITHDRAWN_TOGETHER: i32 = 500;
 
 /// The actor.
-pub struct RejudgeRunner(pub Arc<Engine>);
+pub struct RejudgeRunner {
+    engine: Arc<Engine>,
+    /// Counts the passes, so that each looks at the next page of batches.
+    page: u32,
+}
+
+impl RejudgeRunner {
+    pub fn new(engine: Arc<Engine>) -> RejudgeRunner {
+        RejudgeRunner { engine, page: 0 }
+    }
+}
 
 impl Periodic for RejudgeRunner {
     const SCHEDULE: Schedule = Schedule::new(NAME, EVERY).idle_up_to(Duration::from_secs(2));
 
     async fn pass(&mut self) -> anyhow::Result<Progress> {
-        pass(&self.0).await
+        let page = self.page;
+        self.page = page.wrapping_add(1);
+        pass_over(&self.engine, page).await
     }
 }
 
-/// One pass over the batches and one over the replays, even if the first fails.
+/// The first pass of a new actor.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
-    let (batches, replays) = (batches(engine).await, replays::pass(engine).await);
-    Ok(if batches? | replays? { Progress::More } else { Progress::Idle })
+    pass_over(engine, 0).await
+}
+
+/// One pass over a page of batches and one over the replays, even if the first fails.
+async fn pass_over(engine: &Engine, page: u32) -> anyhow::Result<Progress> {
+    let batches = batches(engine, page).await;
+    let replays = replays::pass(engine).await;
+    let progress = batches?;
+    Ok(if replays? { Progress::More } else { progress })
 }
 
 /// One step of every batch, so that a long one does not delay a short one. A batch that fails does not stop the others.
-async fn batches(engine: &Engine) -> anyhow::Result<bool> {
-    let (mut moved, mut error) = (false, None);
-    for batch in work::open(&engine.pool, BATCHES).await? {
+async fn batches(engine: &Engine, page: u32) -> anyhow::Result<Progress> {
+    let open = work::open(&engine.pool, BATCHES, page).await?;
+    let mut progress = if open.len() < BATCHES as usize { Progress::Idle } else { Progress::Little(NEXT_PAGE_AFTER) };
+    let mut error = None;
+    for batch in open {
         match step(engine, &batch).await {
-            Ok(has_moved) => moved |= has_moved,
+            Ok(true) => progress = Progress::More,
+            Ok(false) => {}
             Err(failed) => error = error.or(Some(anyhow::anyhow!("batch {}: {failed}", batch.id))),
         }
     }
-    error.map_or(Ok(moved), Err)
+    error.map_or(Ok(progress), Err)
 }
 
 /// Records finished items, then selects or starts the next ones. True: more work may be waiting.
