@@ -28,6 +28,7 @@ mod enqueue;
 mod event_log;
 mod explanations;
 mod failover_drills;
+mod fair_order;
 mod fake_controller;
 mod faults;
 mod feed;

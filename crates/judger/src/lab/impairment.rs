@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use super::held_cases::HeldCases;
 use crate::sandbox::local::LocalSandbox;
 use crate::sandbox::{Command, End, Outcome, Sandbox, SandboxError};
 
@@ -36,12 +37,13 @@ pub enum Impairment {
     CutOutputOnce,
 }
 
-/// The stand-in's impairment, and a count of its commands.
+/// The stand-in's impairment, a count of its commands, and the cases that it holds.
 #[derive(Default)]
 pub struct Condition {
     impairment: Mutex<Option<Impairment>>,
     /// By command line.
     runs: Mutex<HashMap<String, usize>>,
+    pub held_cases: HeldCases,
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

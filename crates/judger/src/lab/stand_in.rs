@@ -18,6 +18,7 @@ use bytes::Bytes;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+pub use super::held_cases::{HELD_PREFIX, HeldCases, HeldEnd};
 use super::impairment::Condition;
 pub use super::impairment::Impairment;
 use crate::sandbox::local::{Isolation, LocalSandbox, Toolchains};
@@ -50,6 +51,10 @@ impl StandIn {
     /// Replaces its impairment. `None` makes it healthy.
     pub fn impair(&self, impairment: Option<Impairment>) {
         self.condition.set(impairment);
+    }
+
+    pub fn held_cases(&self) -> &HeldCases {
+        &self.condition.held_cases
     }
 
     /// How many commands it has run whose arguments contain this text.
@@ -198,6 +203,9 @@ impl State {
             let error = json!({"type": "CopyInCopyContent", "message": "no space left on device"});
             return Ok(cmd.iter().map(|_| json!({"status": "File Error", "fileError": [error]})).collect());
         }
+        if let Some(result) = self.hold(&cmd[0], &commands[0]).await? {
+            return Ok(json!([result]));
+        }
         match self.condition.run(&self.sandbox, &commands).await {
             Ok(outcomes) => Ok(cmd.iter().zip(outcomes).map(|(command, one)| self.result(command, one)).collect()),
             Err(SandboxError::NotStarted(why)) => {
@@ -205,6 +213,24 @@ impl State {
             }
             Err(error) => Err(error.into()),
         }
+    }
+
+    /// Waits for the end of a held case, and returns its result. `None` for any other command.
+    async fn hold(&self, wire: &WireCommand, command: &Command<'_>) -> anyhow::Result<Option<Value>> {
+        let ([("src.in", source)], [output_name]) = (&command.files[..], &wire.copy_out_cached[..]) else {
+            return Ok(None);
+        };
+        let source = self.sandbox.get(source, 100).await?.bytes;
+        let Some(name) = source.strip_prefix(HELD_PREFIX.as_bytes()) else { return Ok(None) };
+        let (status, exit_status, time) = match self.condition.held_cases.hold(str::from_utf8(name)?).await? {
+            HeldEnd::Passes => ("Accepted", 0, 0),
+            HeldEnd::TimesOut => ("Time Limit Exceeded", 9, wire.cpu_limit),
+        };
+        let output = self.keep(output_name, self.sandbox.put(&"ok\n".to_owned().into()).await?);
+        Ok(Some(json!({
+            "status": status, "exitStatus": exit_status, "time": time, "memory": 0, "runTime": time,
+            "fileIds": {output_name: output},
+        })))
     }
 
     fn result(&self, command: &WireCommand, outcome: Outcome) -> Value {
