@@ -21,7 +21,7 @@ static SYSTEM_ROOTS: LazyLock<RootCertStore> = LazyLock::new(|| {
 });
 
 /// How to make a certificate that every client of this process accepts.
-pub const NEW_CERTIFICATE: &str = "make a new one with `openssl req -x509 -key NAME.key -out NAME.crt -days 365 -subj /CN=NAME \
+const NEW_CERTIFICATE: &str = "make a new one with `openssl req -x509 -key NAME.key -out NAME.crt -days 365 -subj /CN=NAME \
      -addext subjectAltName=DNS:NAME -addext basicConstraints=CA:FALSE`, and add `-CA ca.crt -CAkey ca.key` unless it is self-signed";
 
 /// The fault and its fix, if an error of rustls is about a kind of certificate that only OpenSSL's clients accept.
@@ -34,7 +34,7 @@ pub fn certificate_fault(error: &str) -> Option<String> {
     Some(format!("the certificate {fault}; {NEW_CERTIFICATE}"))
 }
 
-/// Trusts the system's certificate authorities and, if given, the authorities and self-signed certificates of a PEM file.
+/// Trusts the system's certificate authorities and, if given, the authorities and server certificates of a PEM file.
 pub fn client_config(ca_file: Option<&Path>) -> anyhow::Result<ClientConfig> {
     let listed = ca_file.map(certificates).transpose()?;
     Ok(trusting(SYSTEM_ROOTS.clone(), listed, false)?.with_no_client_auth())
@@ -52,7 +52,7 @@ pub fn certificates(path: &Path) -> anyhow::Result<Vec<CertificateDer<'static>>>
 }
 
 /// A PEM file without the byte order mark that Windows editors add.
-pub fn without_bom(pem: &[u8]) -> &[u8] {
+fn without_bom(pem: &[u8]) -> &[u8] {
     pem.strip_prefix("\u{feff}".as_bytes()).unwrap_or(pem)
 }
 
@@ -119,7 +119,7 @@ impl StoreTls {
     }
 }
 
-/// The standard verification, with two things that OpenSSL allows: `verify-ca`, and a self-signed certificate as its own authority.
+/// The standard verification, with two additions: `verify-ca`, and trust in a listed certificate of the server itself.
 #[derive(Debug)]
 struct PrivateAuthority {
     standard: Arc<WebPkiServerVerifier>,
@@ -137,8 +137,11 @@ impl ServerCertVerifier for PrivateAuthority {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let verified = match self.standard.verify_server_cert(certificate, intermediates, name, ocsp, now) {
-            // webpki refuses an authority's certificate as a server's, after it has checked the dates.
-            Err(Error::InvalidCertificate(CertificateError::Other(_))) if self.listed.contains(certificate) => {
+            // webpki refuses an authority's certificate as a server's, and one whose issuer it does not know. It has
+            // checked the dates by then.
+            Err(Error::InvalidCertificate(CertificateError::Other(_) | CertificateError::UnknownIssuer))
+                if self.listed.contains(certificate) =>
+            {
                 verify_server_name(&ParsedCertificate::try_from(certificate)?, name)
             }
             other => other.map(drop),

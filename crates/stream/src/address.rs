@@ -5,12 +5,9 @@
 use std::path::PathBuf;
 
 use anyhow::{Context, anyhow, bail, ensure};
-use judge_relay_base::tls::{StoreTls, without_bom};
+use judge_relay_base::tls::StoreTls;
 use percent_encoding::percent_decode_str;
-use redis::{
-    ClientTlsConfig, ConnectionAddr, ConnectionInfo, IntoConnectionInfo, RedisConnectionInfo, RedisResult,
-    TlsCertificates,
-};
+use redis::{ConnectionAddr, ConnectionInfo, IntoConnectionInfo, RedisConnectionInfo, RedisResult};
 
 const SENTINEL_PORT: u16 = 26379;
 const ESCAPES: &str = "in a password, write / as %2F, ? as %3F and # as %23";
@@ -43,7 +40,7 @@ impl Address {
         };
         let tls = StoreTls {
             ca_file: parameter("sslrootcert").filter(|path| path != "system").map(PathBuf::from),
-            ignores_name: false,
+            ignores_name: parameter("sslmode").is_some_and(|mode| mode == "verify-ca"),
             certificate: parameter("sslcert").map(PathBuf::from),
             key: parameter("sslkey").map(PathBuf::from),
         };
@@ -54,21 +51,6 @@ impl Address {
         tls.check().context("cannot be used")?;
         Ok(Address { route, tls })
     }
-}
-
-/// A server with the authorities to trust and the client's certificate. Reads the files at each call, so that renewed ones need no
-/// restart.
-pub(super) fn with_tls(server: ConnectionInfo, tls: &StoreTls) -> RedisResult<ConnectionInfo> {
-    if !tls.has_files() {
-        return Ok(server);
-    }
-    let read = |path: &Option<PathBuf>| {
-        path.as_ref().map(|path| std::fs::read(path).map(|pem| without_bom(&pem).to_vec())).transpose()
-    };
-    let identity = read(&tls.certificate)?.zip(read(&tls.key)?);
-    let client_tls = identity.map(|(client_cert, client_key)| ClientTlsConfig { client_cert, client_key });
-    let client = redis::Client::build_with_tls(server, TlsCertificates { client_tls, root_cert: read(&tls.ca_file)? })?;
-    Ok(client.get_connection_info().clone())
 }
 
 pub(super) fn tcp(host: &str, port: u16, has_tls: bool, login: &RedisConnectionInfo) -> RedisResult<ConnectionInfo> {
@@ -84,7 +66,8 @@ fn server(url: &str) -> anyhow::Result<Route> {
     let url = url::Url::parse(url).map_err(|error| anyhow!("cannot be used: {error}; {ESCAPES}"))?;
     ensure!(
         url.fragment() != Some("insecure"),
-        "cannot have #insecure; name the certificate authority with sslrootcert"
+        "cannot have #insecure; name the server's certificate or its authority with sslrootcert, and add \
+         sslmode=verify-ca if it is for another host name"
     );
     let server = url.into_connection_info();
     let server =

@@ -9,16 +9,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bb8::ManageConnection;
-use bb8_redis::RedisConnectionManager;
 use judge_relay_base::stale_connections::monotonic_ms;
 use redis::aio::{ConnectionLike, MultiplexedConnection};
 use redis::{Cmd, ConnectionInfo, Pipeline, RedisFuture, RedisResult, Value};
 
-use super::address::{Address, Route, tcp, with_tls};
+use super::address::{Address, Route, tcp};
 use super::diagnosis::explain;
 use super::error::{NO_WRITES, unless_forbidden};
 use super::scripts;
 use super::sentinel::{Master, Sentinels};
+use super::transport::{self, Driver};
 
 /// For the whole exchange with one server: TCP, TLS, login and scripts.
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
@@ -103,21 +103,21 @@ impl Connections {
         let made_at = monotonic_ms();
         let (server, generation) = self.server().await?;
         let exchange = async {
-            let manager = RedisConnectionManager::new(with_tls(server.clone(), &self.0.address.tls)?)?;
-            let mut connection = manager.connect().await?;
+            let (mut connection, driver) = transport::connect(&server, &self.0.address.tls).await?;
             connection.set_response_timeout(self.0.response_limit);
             // A restarted server has no scripts. Load them now, so that no batch fails on that.
             scripts::load(&connection).await?;
             let is_usable = matches!(self.0.address.route, Route::Server(_)) || is_master(&mut connection).await?;
-            RedisResult::Ok(is_usable.then_some(connection))
+            RedisResult::Ok(is_usable.then_some((connection, driver)))
         };
-        let inner = tokio::time::timeout(CONNECT_LIMIT, exchange)
+        let (inner, driver) = tokio::time::timeout(CONNECT_LIMIT, exchange)
             .await
             .unwrap_or_else(|elapsed| Err(std::io::Error::from(elapsed).into()))
             .map_err(|error| explain(&server, &error))?
             .ok_or_else(|| format!("{}: the Sentinels name it as master, but it is a replica", server.addr()))?;
         Ok(Pooled {
             connection: Watched { inner, state: State::Ready },
+            _driver: driver,
             generation,
             made_at,
             pinged_at: monotonic_ms(),
@@ -174,6 +174,7 @@ async fn is_master(connection: &mut MultiplexedConnection) -> RedisResult<bool> 
 /// A connection with what its pool knows about it.
 pub(super) struct Pooled {
     connection: Watched,
+    _driver: Driver,
     generation: u64,
     made_at: u64,
     pinged_at: u64,

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use judge_relay_base::tls::{NEW_CERTIFICATE, certificate_fault};
+use judge_relay_base::tls::certificate_fault;
 use redis::{ConnectionAddr, ConnectionInfo, ErrorKind, RedisError};
 
 use super::error::{classify, unless_forbidden};
@@ -16,10 +16,11 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
     let text = error.to_string();
     let has_tls = matches!(server.addr(), ConnectionAddr::TcpTls { .. });
     let says = |words: &[&str]| words.iter().any(|word| text.contains(word));
-    // redis-rs takes no verifier of ours, which could accept it.
-    let self_signed = || format!("its certificate is self-signed and marked as an authority; {NEW_CERTIFICATE}");
-    let fault = certificate_fault(&text).or_else(|| says(&["CaUsedAsEndEntity"]).then(self_signed));
-    let cause = if let Some(fault) = &fault {
+    let fault = certificate_fault(&text);
+    let cause = if says(&["not valid for name"]) {
+        "its TLS certificate is not for this host name; use its name in REDIS_URL, or add \
+         sslmode=verify-ca&sslrootcert=FILE there, with that certificate or its private authority in FILE"
+    } else if let Some(fault) = &fault {
         fault.as_str()
     } else if error.kind() == ErrorKind::AuthenticationFailed || says(&["WRONGPASS"]) {
         "wrong user or password; correct REDIS_URL"
@@ -31,10 +32,11 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
         "it has no such database number; correct the end of REDIS_URL"
     } else if says(&["No such master"]) {
         "it knows no master of that name; correct REDIS_URL"
-    } else if says(&["not valid for name"]) {
-        "its TLS certificate is for another host name; use that name in REDIS_URL"
+    } else if says(&["certificate expired", "certificate not valid yet"]) {
+        "its TLS certificate is not valid now; have it renewed, or correct this machine's clock"
     } else if says(&["peer certificate"]) {
-        "its TLS certificate is not trusted; name its authority with sslrootcert in REDIS_URL or with JUDGE_RELAY_REDIS_CA_FILE"
+        "its TLS certificate is not trusted; name that certificate or its authority with sslrootcert in REDIS_URL or \
+         with JUDGE_RELAY_REDIS_CA_FILE, and add sslmode=verify-ca if it is for another host name"
     } else if says(&["CertificateRequired", "UnknownCA", "BadCertificate"]) {
         "it requires a client certificate that it trusts; name one with sslcert and sslkey in REDIS_URL"
     } else if says(&["NOPERM", "NoPerm"]) {

@@ -16,6 +16,7 @@ mod report;
 mod scripts;
 mod sentinel;
 mod takeover;
+mod transport;
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -13,8 +13,8 @@ use redis::aio::MultiplexedConnection;
 use redis::{ConnectionInfo, RedisResult};
 use tokio::sync::Mutex;
 
-use super::address::with_tls;
 use super::diagnosis::explain;
+use super::transport::{self, Driver};
 
 /// After an answer, the next is waited for this long.
 const OTHERS_LIMIT: Duration = Duration::from_millis(100);
@@ -24,7 +24,7 @@ pub(super) type Master = (String, u16);
 
 /// Connections to the Sentinels, by their position in the URL.
 #[derive(Default)]
-pub(super) struct Sentinels(Mutex<HashMap<usize, MultiplexedConnection>>);
+pub(super) struct Sentinels(Mutex<HashMap<usize, (MultiplexedConnection, Driver)>>);
 
 impl Sentinels {
     pub(super) async fn master(&self, all: &[ConnectionInfo], name: &str, tls: &StoreTls) -> Result<Master, String> {
@@ -56,15 +56,15 @@ impl Sentinels {
     ) -> RedisResult<(u64, Master)> {
         // It is put back only after it has answered.
         let open = self.0.lock().await.remove(&at);
-        let mut connection = match open {
-            Some(connection) => connection,
-            None => redis::Client::open(with_tls(sentinel.clone(), tls)?)?.get_multiplexed_async_connection().await?,
+        let (mut connection, driver) = match open {
+            Some(open) => open,
+            None => transport::connect(sentinel, tls).await?,
         };
         // During a failover only the second command names the promoted replica.
         let mut questions = redis::pipe();
         questions.cmd("SENTINEL").arg("MASTER").arg(name).cmd("SENTINEL").arg("GET-MASTER-ADDR-BY-NAME").arg(name);
         let (state, master): (HashMap<String, String>, Master) = questions.query_async(&mut connection).await?;
-        self.0.lock().await.insert(at, connection);
+        self.0.lock().await.insert(at, (connection, driver));
         Ok((state.get("config-epoch").and_then(|epoch| epoch.parse().ok()).unwrap_or_default(), master))
     }
 }

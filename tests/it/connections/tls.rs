@@ -9,11 +9,13 @@ use judge_relay_store::StoreError;
 use judge_relay_store::connect::{ConnectCause, Connector};
 use tempfile::TempDir;
 
-use super::{Service, connect, judges_one, on_loopback, port_of, redis_answers};
+use super::{Service, connect, judges_one, on_loopback, port_of, redis_answers, streams};
 use crate::harness::database::rows;
+use crate::harness::wait::until_contains;
 
 /// `ca` has signed `server`, which is for localhost only. `other` is self-signed, and so is `leaf`, which is no authority. `ca` has
 /// also signed `nameless`, which has only a common name, and `old`, which has version 1 unless OpenSSL is 3.2 or later.
+/// `expired` is like `server`, but valid only in the second in which it was made.
 struct Certificates(TempDir);
 
 impl Certificates {
@@ -27,6 +29,9 @@ impl Certificates {
             make nameless -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE
             cp server.key old.key
             openssl req -new -key old.key -subj /CN=localhost | openssl x509 -req -days 2 -CA ca.crt -CAkey ca.key -out old.crt
+            cp server.key expired.key
+            openssl req -new -key expired.key -subj /CN=expired -addext subjectAltName=DNS:localhost |
+                openssl x509 -req -copy_extensions copy -days 0 -CA ca.crt -CAkey ca.key -out expired.crt
             { printf '\357\273\277'; cat ca.crt other.crt | sed 's/$/\r/'; } >'windows bundle.crt'
             if [ "$(id -u)" = 0 ]; then chown -R postgres . || chown -R nobody .; fi"#;
         let directory = tempfile::tempdir().unwrap();
@@ -145,11 +150,41 @@ async fn redis_errors_name_the_certificate_that_is_needed() {
     let cases = [
         ("server", "yes", "ca.crt", "sslcert and sslkey"),
         ("old", "no", "ca.crt", "openssl req"),
-        ("other", "no", "other.crt", "self-signed and marked as an authority"),
         ("leaf", "no", "leaf.crt", "Ok("),
     ];
     for (name, asks_for_certificate, trusted, words) in cases {
         let (_server, url) = files.redis(name, asks_for_certificate);
         redis_answers(&format!("{url}?sslrootcert={}", files.path(trusted)), words).await;
     }
+}
+
+#[tokio::test]
+async fn redis_trusts_only_what_the_url_names() {
+    let files = Certificates::new();
+    let cases = [
+        ("other", "localhost", "", "other.crt", "Ok("),
+        ("other", "localhost", "verify-ca", "", "not trusted"),
+        ("other", "127.0.0.1", "", "other.crt", "add sslmode=verify-ca&sslrootcert"),
+        ("other", "127.0.0.1", "verify-ca", "other.crt", "Ok("),
+        ("other", "127.0.0.1", "verify-ca", "leaf.crt", "not trusted"),
+        ("server", "127.0.0.1", "require", "server.crt", "add sslmode=verify-ca&sslrootcert"),
+        ("server", "127.0.0.1", "verify-ca", "server.crt", "Ok("),
+        ("server", "127.0.0.1", "verify-ca", "nameless.crt", "not trusted"),
+        ("nameless", "localhost", "", "ca.crt", "add sslmode=verify-ca&sslrootcert"),
+        ("nameless", "localhost", "verify-ca", "ca.crt", "Ok("),
+    ];
+    let checks = cases.map(|(name, host, mode, trusted, words)| {
+        let (server, url) = files.redis(name, "no");
+        let trusted = if trusted.is_empty() { String::new() } else { files.path(trusted) };
+        (server, format!("{}?sslmode={mode}&sslrootcert={trusted}", url.replace("localhost", host)), words)
+    });
+    futures_util::future::join_all(checks.iter().map(|(_, url, words)| redis_answers(url, words))).await;
+}
+
+#[tokio::test]
+async fn a_listed_certificate_expires() {
+    let files = Certificates::new();
+    let (_server, url) = files.redis("expired", "no");
+    let url = format!("{url}?sslmode=verify-ca&sslrootcert={}", files.path("expired.crt"));
+    until_contains("is not valid now", async || format!("{:?}", streams(&url).now_ms().await)).await;
 }
