@@ -33,6 +33,10 @@ pub fn http_client(
     legacy::Client::builder(TokioExecutor::new())
         .pool_timer(TokioTimer::new())
         .pool_idle_timeout(KEEP_ALIVE)
+        // Like browsers, the client accepts an answer in spite of a malformed header line.
+        .http1_allow_obsolete_multiline_headers_in_responses(true)
+        .http1_allow_spaces_after_header_name_in_responses(true)
+        .http1_ignore_invalid_headers_in_responses(true)
         .build(connector::connector(policy, connect_limit, tls, resolver))
 }
 

@@ -100,6 +100,18 @@ async fn interim_answers_are_skipped() {
 }
 
 #[actix::test]
+async fn malformed_headers_are_tolerated() {
+    let receiver = Receiver::start().await;
+    let request = request(&receiver);
+    for headers in ["Retry-After:\r\n 7\r\n", "Retry-After : 7\r\n", "no colon\r\nA B: c\r\nRetry-After: 7\r\n"] {
+        let client = client("loopback", |_| addresses("127.0.0.1"));
+        let answer = async { receiver.next().await.answer(429, headers).await };
+        let ((outcome, _), _) = tokio::join!(client.send(&request), answer);
+        assert_eq!(outcome, DeliveryOutcome::Answered(429, Some(Duration::from_secs(7))), "{headers:?}");
+    }
+}
+
+#[actix::test]
 async fn the_beginning_of_a_failed_answer_is_kept_as_storable_text() {
     let receiver = Receiver::start().await;
     let (client, request) = (client("loopback", |_| addresses("127.0.0.1")), request(&receiver));
