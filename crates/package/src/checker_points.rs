@@ -40,6 +40,10 @@ pub fn choose(
     context: Context<'_>,
     warnings: &mut Vec<String>,
 ) -> Result<Option<CheckerPoints>, Error> {
+    // The upload then refuses the problem, and names the judge or the replica. No advice from here would help.
+    if context.options.checker_points.is_some() && context.lacks(Feature::CheckerPoints) {
+        return Ok(context.options.checker_points);
+    }
     let expected = expected(draft, rules, context)?;
     if rules.signs.quitp && rules.has_program_of(Convention::Testlib) {
         let is_worthless =

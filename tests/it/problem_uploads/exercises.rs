@@ -72,6 +72,16 @@ async fn an_older_replica_prevents_new_features() {
 }
 
 #[tokio::test]
+async fn refused_checker_points_name_the_judge() {
+    let database = TestDatabase::fresh().await;
+    database.execute("update controller_state set features = '{}'").await;
+    let checker = [("check.cpp", "#include \"testlib.h\"\nquitp(1);")];
+    let options = json!({"checker": "check.cpp", "points": "10", "checker_points": "percent"});
+    let refusal = format!("{:?}", upload(&database, &checker, options).await.unwrap_err());
+    assert!(refusal.contains("needs points from a checker, which heng-controller"), "{refusal}");
+}
+
+#[tokio::test]
 async fn an_unknown_judge_changes_no_rule() {
     let database = TestDatabase::fresh().await;
     let interactor = [("talk.cpp", "#include \"testlib.h\"")];

@@ -53,7 +53,11 @@ impl Support {
                 definition.cases.len()
             )));
         }
-        let Some(feature) = self.judge.clone().unwrap_or_default().missing_for(definition) else { return Ok(None) };
+        let judge = self.judge.clone().unwrap_or_default();
+        // Points from a checker are named first, because no other convention or scoring would help such a problem.
+        let points =
+            Some(Feature::CheckerPoints).filter(|points| points.is_needed_by(definition) && !judge.has(*points));
+        let Some(feature) = points.or_else(|| judge.missing_for(definition)) else { return Ok(None) };
         let needed = feature.description();
         if self.judge.is_none() {
             return Ok(Some(format!(
