@@ -75,7 +75,7 @@ struct Conditions {
     /// In this course.
     course_id: Option<String>,
     /// With this id of the site's own. Repeat the parameter, up to 100 times, to match any of several.
-    #[param(schema_with = one_or_many_ids)]
+    #[param(schema_with = external_ids_schema)]
     external_id: Option<String>,
     /// In this lane.
     lane: Option<String>,
@@ -216,12 +216,10 @@ async fn with_external_ids(api: &Api, tenant: &str, request: &HttpRequest) -> Re
     Ok(list)
 }
 
-/// Not only an array: code that passes one string to a generated client must keep working.
-fn one_or_many_ids() -> utoipa::openapi::Schema {
+/// A plain array, because openapi-generator's Java client does not compile with a choice of string and array.
+fn external_ids_schema() -> utoipa::openapi::Array {
     use utoipa::PartialSchema;
-    use utoipa::openapi::schema::{ArrayBuilder, OneOfBuilder};
-    let many = ArrayBuilder::new().items(String::schema()).max_items(Some(EXTERNAL_IDS_MAX));
-    utoipa::openapi::Schema::OneOf(OneOfBuilder::new().item(String::schema()).item(many).build())
+    utoipa::openapi::ArrayBuilder::new().items(String::schema()).max_items(Some(EXTERNAL_IDS_MAX)).build()
 }
 
 impl Asked {

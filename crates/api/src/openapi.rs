@@ -39,6 +39,7 @@ pub fn document() -> serde_json::Value {
         (name = "operators", description = "Operator actions; each is recorded in the audit log"),
         (name = "tokens", description = "Bearer tokens and their roles"),
         (name = "webhooks", description = "Endpoints that receive events, and their deliveries"),
+        (name = "receiver", description = "The requests that your webhook endpoint gets"),
         (name = "operation", description = "For probes, metrics and people on call"),
         (name = "callbacks", description = "Called by the judge only; authenticated by the signature in the URL"),
     )

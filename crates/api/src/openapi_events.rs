@@ -140,7 +140,8 @@ fn webhook(name: &str, summary: &Value, body: Value) -> Value {
     let header = |name: &str, description: &str| json!({"name": name, "in": "header", "required": true, "description": description, "schema": {"type": "string"}});
     json!({"post": {
         "operationId": format!("on{name}"),
-        "tags": ["webhooks"],
+        // With a tag of any route, openapi-generator would overwrite the class of those routes.
+        "tags": ["receiver"],
         "summary": summary,
         "description": "The service sends this request to your endpoint, signed as Standard Webhooks specifies.",
         "parameters": [

@@ -2,15 +2,40 @@
 
 use std::collections::BTreeSet;
 
+use serde_json::Value;
+
+fn operations(paths: &Value) -> impl Iterator<Item = &Value> {
+    paths.as_object().unwrap().values().flat_map(|item| item.as_object().unwrap().values())
+}
+
 #[test]
 fn every_operation_has_an_id_of_its_own() {
     let (document, mut ids) = (judge_relay_api::document(), BTreeSet::new());
-    for operation in document["paths"].as_object().unwrap().values().flat_map(|item| item.as_object().unwrap().values())
-    {
+    for operation in operations(&document["paths"]) {
         let id = operation["operationId"].as_str().unwrap();
         assert!(ids.insert(id), "two routes are called {id}");
     }
     for id in ["create_submission", "get_submission", "list_submissions", "get_status", "admin_pause_rejudge_batch"] {
         assert!(ids.contains(id), "{id}: {ids:?}");
+    }
+}
+
+/// openapi-generator's Java client does not compile otherwise.
+#[test]
+fn no_parameter_has_a_choice_of_types() {
+    let document = judge_relay_api::document();
+    for parameter in operations(&document["paths"]).filter_map(|route| route["parameters"].as_array()).flatten() {
+        let schema = &parameter["schema"];
+        assert!(["oneOf", "anyOf", "type"].iter().all(|word| !schema[word].is_array()), "{parameter}");
+    }
+}
+
+/// openapi-generator writes a file for each tag of the routes, and then one for each tag of the webhooks.
+#[test]
+fn webhooks_share_no_tag_with_routes() {
+    let document = judge_relay_api::document();
+    let tags = |part: &str| operations(&document[part]).flat_map(|operation| operation["tags"].as_array().unwrap());
+    for tag in tags("webhooks") {
+        assert!(tags("paths").all(|other| other != tag), "{tag}");
     }
 }
