@@ -295,6 +295,12 @@ CREATE TABLE expired_periods (
     CONSTRAINT expired_periods_pkey PRIMARY KEY (tenant)
 );
 
+CREATE TABLE expired_submission_times (
+    submission_id uuid NOT NULL,
+    submitted_at timestamp with time zone NOT NULL,
+    CONSTRAINT expired_submission_times_pkey PRIMARY KEY (submission_id)
+);
+
 CREATE TABLE feed_readers (
     tenant text COLLATE "C" NOT NULL,
     name text COLLATE "C" NOT NULL,

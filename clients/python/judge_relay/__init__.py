@@ -137,7 +137,7 @@ class Relay:
         return cast(CancelAnswer, self._send(request, self.retry_seconds))
 
     def results(self, **filters: str | int) -> Iterator[ResultRow]:
-        """Yields each user's results. Filters: contest_id, course_id, problem_id, user_id and the deadline `to`."""
+        """Yields each user's results. Filters: contest_id, course_id, problem_id, user_id, to, trust_submitted_at."""
         query = {"limit": 1000, **filters}
         while True:
             page: ResultTable = self._send(self._get("/v1/results", **query), self.retry_seconds)

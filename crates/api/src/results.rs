@@ -13,7 +13,7 @@ use crate::paging::Parameters;
 use crate::query::Query;
 
 /// The parameters that say which submissions count.
-pub const FILTERS: &[&str] = &["contest_id", "course_id", "problem_id", "user_id", "to"];
+pub const FILTERS: &[&str] = &["contest_id", "course_id", "problem_id", "user_id", "to", "trust_submitted_at"];
 const PAGE_DEFAULT: u16 = 100;
 
 #[derive(Debug, IntoParams)]
@@ -28,8 +28,10 @@ struct Filters {
     problem_id: Option<String>,
     /// Only this user.
     user_id: Option<String>,
-    /// The deadline: count only what was submitted before this time, such as 2030-01-31T12:00:00Z.
+    /// The deadline: count only what arrived before this time, such as 2030-01-31T12:00:00Z.
     to: Option<String>,
+    /// Also count what arrived after `to`, if its request had a `submitted_at` before it.
+    trust_submitted_at: Option<bool>,
     /// Another tenant; only for the environment's administrator token.
     tenant: Option<String>,
 }
@@ -101,5 +103,6 @@ fn filter_of(parameters: &mut Parameters<'_>) -> ResultFilter {
         problem_id: parameters.id("problem_id"),
         user_id: parameters.id("user_id"),
         to: parameters.time("to"),
+        trust_submitted_at: parameters.flag("trust_submitted_at"),
     }
 }

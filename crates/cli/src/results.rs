@@ -32,9 +32,12 @@ pub struct Arguments {
     /// Only this user.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     user: Option<String>,
-    /// Count only what was submitted before this time: 2030-01-31T20:00:00+08:00. A date means its beginning in UTC.
+    /// Count only what arrived before this time: 2030-01-31T20:00:00+08:00. A date means its beginning in UTC.
     #[arg(long, visible_alias = "deadline", value_name = "TIME", value_parser = values::time)]
     to: Option<DateTime<Utc>>,
+    /// Also count what arrived after the deadline, if its request had a `submitted_at` before it.
+    #[arg(long)]
+    trust_submitted_at: bool,
     /// Write the table to this file for spreadsheets, instead of printing it.
     #[arg(long, value_name = "FILE")]
     csv: Option<PathBuf>,
@@ -49,6 +52,7 @@ pub(super) fn results(arguments: &Arguments) -> ExitCode {
         user_id: arguments.user.clone(),
         problem_id: arguments.problem.clone(),
         to: arguments.to,
+        trust_submitted_at: arguments.trust_submitted_at,
     };
     arguments.operation.operate(async |session| {
         let results = results::whole(session, &filter).await?;

@@ -520,6 +520,7 @@ pub const TABLES: &[&str] = &[
     "event_replay_items",
     "event_replays",
     "expired_periods",
+    "expired_submission_times",
     "feed_readers",
     "first_accepts",
     "import_runs",

@@ -19,7 +19,7 @@ mod many;
 mod names;
 mod openapi;
 mod operation;
-mod operators;
+pub mod operators;
 mod own_events;
 mod quarantine;
 mod reports;

@@ -8,7 +8,8 @@ use judge_relay_store::submissions::NewSubmission;
 use crate::harness::command::run;
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::new_submission;
-use crate::http::{CLIENT, Scene};
+use crate::http::operators::{OPERATOR, scene};
+use crate::http::{CLIENT, Scene, submission};
 
 #[tokio::test]
 async fn the_csv_has_plain_values() {
@@ -38,4 +39,28 @@ async fn bad_parameters_are_named() {
     let answer = scene.get("/v1/results?course=x&to=friday&limit=1001", CLIENT).await;
     assert_eq!(answer.paths(), ["query course", "query to", "query limit"]);
     assert_eq!(scene.get("/v1/results.csv?course_id=a&contest_id=b", CLIENT).await.paths(), ["query course_id"]);
+}
+
+#[actix::test]
+async fn a_late_delivery_counts_only_on_request() {
+    let scene = scene().await;
+    let mut body = submission();
+    body["user_id"] = "punctual".into();
+    body["submitted_at"] = "2020-01-01T00:00:00Z".into();
+    assert_eq!(scene.submit("late", &body).await.status, 202);
+    let session = scene.session(OPERATOR).await;
+    for (query, counts) in [
+        ("to=2020-01-01T00:00:01Z", false),
+        ("to=2020-01-01T00:00:01Z&trust_submitted_at=true", true),
+        ("to=2020-01-01T00:00:00Z&trust_submitted_at=true", false),
+    ] {
+        let json = scene.get(&format!("/v1/results?{query}"), CLIENT).await;
+        let csv = scene.get(&format!("/v1/results.csv?{query}"), CLIENT).await;
+        let page = scene.page(&session, &format!("results?{query}")).await;
+        assert_eq!(page.text.contains("submissions?user_id=punctual\""), counts, "{query}");
+        assert_eq!(page.text.contains("01Z&amp;trust_submitted_at=true\">Download"), counts, "{query}");
+        for answer in [json, csv] {
+            assert_eq!((answer.status, answer.text.contains("punctual")), (200, counts), "{query}");
+        }
+    }
 }

@@ -24,6 +24,8 @@ const RESULTS: [(&str, f64); 5] =
 struct Known {
     id: SubmissionId,
     at: DateTime<Utc>,
+    /// The `submitted_at` of the request.
+    stated_at: Option<DateTime<Utc>>,
     user: &'static str,
     problem: &'static str,
     contest: &'static str,
@@ -37,13 +39,14 @@ struct Known {
 impl Known {
     fn counts_in(&self, filter: &ResultFilter) -> bool {
         let matches = |wanted: &Option<String>, own| wanted.as_ref().is_none_or(|wanted| wanted == own);
+        let trusted = self.stated_at.filter(|_| filter.trust_submitted_at);
         (self.is_open || self.kind.is_some())
             && !self.is_excluded
             && matches(&filter.contest_id, self.contest)
             && matches(&filter.course_id, self.course)
             && matches(&filter.user_id, self.user)
             && matches(&filter.problem_id, self.problem)
-            && filter.to.is_none_or(|deadline| self.at < deadline)
+            && filter.to.is_none_or(|deadline| self.at < deadline || trusted.is_some_and(|at| at < deadline))
     }
 }
 
@@ -74,9 +77,16 @@ impl Class {
         let contest = self.pick(&["a", "b"]);
         let course = self.pick(&["a", "a", "b"]);
         let key = self.known.len();
+        let stated_at = match key % 4 {
+            0 => None,
+            1 => Some("2999-01-01T00:00:00Z".parse().unwrap()),
+            // These fall before, on and after the deadlines of `filters`.
+            _ => Some(self.known[key * 2 / 3].at),
+        };
+        let stated = stated_at.map_or("null".to_owned(), |at| format!("'{}'", at.to_rfc3339()));
         let sql = format!(
             "select enqueue_source('{problem}', '{user}', 'cpp', '', '{key}', '{TENANT}',
-                                   contest_id => '{contest}', course_id => '{course}')"
+                                   contest_id => '{contest}', course_id => '{course}', submitted_at => {stated})"
         );
         let id = SubmissionId(self.database.row(&sql).await.parse().unwrap());
         let at = self.database.row(&format!("select to_json(created_at) from submissions where id = '{id}'")).await;
@@ -84,6 +94,7 @@ impl Class {
         self.known.push(Known {
             id,
             at,
+            stated_at,
             user,
             problem,
             contest,
@@ -131,12 +142,14 @@ impl Class {
         }
     }
 
-    fn filters(&self) -> [ResultFilter; 6] {
+    fn filters(&self) -> [ResultFilter; 8] {
         let all = ResultFilter::default;
         let to = Some(self.known[self.known.len() / 2].at);
         [
             all(),
             ResultFilter { to, ..all() },
+            ResultFilter { to, trust_submitted_at: true, ..all() },
+            ResultFilter { to: Some(self.known[6].at), trust_submitted_at: true, ..all() },
             ResultFilter { course_id: Some("a".into()), ..all() },
             ResultFilter { contest_id: Some("b".into()), to, ..all() },
             ResultFilter { contest_id: Some("a".into()), problem_id: Some("plain".into()), ..all() },

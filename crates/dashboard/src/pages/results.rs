@@ -15,10 +15,11 @@ use crate::parts::{condition, empty, number, pager_with_labels, tenant_field, ti
 
 /// A whole tenant can have thousands of problems.
 const COLUMNS_MAX: usize = 60;
+const TRUST: &str = "trust_submitted_at";
 
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let results = results::page(&context.api, &context.caller, &context.query).await?;
-    let download = context.api(&format!("results.csv?{}", query_with(context, &[])));
+    let download = context.api(&format!("results.csv?{}", query_with(context, &[], &[])));
     let body = html! {
         div.lead {
             div { h1 { (context.label(L::Results)) } p.quiet { (context.label(L::ResultsHelp)) } }
@@ -44,22 +45,31 @@ fn filters(context: &PageContext) -> Markup {
         (chooser::field(context, "problem_id", NameKind::Problem))
         (chooser::field(context, "user_id", NameKind::User))
         (time_input(context, "to", L::SubmittedBefore))
+        label {
+            span { (context.label(L::DeadlineBy)) }
+            select name=(TRUST) {
+                option value="" { (context.label(L::DeadlineByArrival)) }
+                option value="true" selected[context.given(TRUST) == "true"] { (context.label(L::DeadlineBySite)) }
+            }
+        }
         input type="hidden" name="zone" value=(context.preferences.zone.name());
         (tenant_field(context))
         button { (context.label(L::ShowResults)) }
     } }
 }
 
-/// The filters of this page with some more. The download and the list of submissions take the same ones.
-fn query_with(context: &PageContext, more: &[(&str, &str)]) -> String {
-    let kept = FILTERS.iter().filter(|name| more.iter().all(|(other, _)| other != *name));
+/// The filters of this page with some more and without others, for the download and the list of submissions.
+fn query_with(context: &PageContext, more: &[(&str, &str)], without: &[&str]) -> String {
+    let kept = FILTERS.iter().filter(|name| !without.contains(name) && more.iter().all(|(other, _)| other != *name));
     let given = kept.map(|name| (name, context.given(name))).filter(|(_, value)| !value.is_empty());
     Serializer::new(String::new()).extend_pairs(given).extend_pairs(more).finish()
 }
 
 /// The name of a user or problem, as a link to the submissions behind its row or column.
 fn heading(context: &PageContext, filter: &str, id: &str, name: Option<&str>) -> Markup {
-    let list = context.to(&format!("submissions?{}", query_with(context, &[(filter, id)])));
+    // The list filters only by arrival, so its deadline would hide submissions that count by the site's time.
+    let without: &[&str] = if context.given(TRUST) == "true" { &[TRUST, "to"] } else { &[TRUST] };
+    let list = context.to(&format!("submissions?{}", query_with(context, &[(filter, id)], without)));
     html! {
         a.clip.name href=(list) title=(name.unwrap_or(id)) translate="no" { (verbatim(name.unwrap_or(id))) }
         @if name.is_some() { small.below { span.clip { (verbatim(id)) } } }

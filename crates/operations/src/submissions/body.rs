@@ -76,7 +76,8 @@ pub struct SubmissionBody {
     /// A judge request as heng-controller takes it, without `callbackUrls`.
     #[schema(value_type = RequestSchema)]
     pub request: Box<RawValue>,
-    /// When the user submitted it, with an offset. Only the cutover rule and its report use it; the default is now.
+    /// When the user submitted it, with an offset. The default is now. Only a cutover uses it, and the deadline of the
+    /// results with `trust_submitted_at`.
     pub submitted_at: Option<DateTime<Utc>>,
     /// Overrides the cutover rule. `live` also submits the key of a shadow live; a live key stays live.
     pub mode: Option<Mode>,

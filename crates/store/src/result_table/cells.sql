@@ -5,7 +5,8 @@
 -- $6: problem id, or null
 -- $7: deadline (exclusive), or null
 -- $8: whether retention has deleted any verdict
--- $9: the page's last user, or null
+-- $9: whether the `submitted_at` of a request can meet the deadline too
+-- $10: the page's last user, or null
 
 with entry as (
     select
@@ -13,20 +14,21 @@ with entry as (
         verdict is not distinct from 'accepted' as is_accepted,
         not starts_with(verdict, 'compile_') as is_attempt,
         state <> 'judged' as is_unjudged,
-        true as is_stored
+        true as is_stored,
+        idempotency_key as key
     from submissions
     where state <> 'cancelled' and excluded_at is null and {in_scope}
 
     -- Scores and accepts outlive their submissions. Repeating a stored one does no harm, because these are no attempts.
     union all
-    select user_id, problem_id, submission_id, submitted_at, score, max_score, false, false, false, false
+    select user_id, problem_id, submission_id, submitted_at, score, max_score, false, false, false, false, null
     from counted_scores
     where $8 and {in_scope}
 
     union all
     select
         user_id, problem_id, case when not is_reconstructed then submission_id end, submitted_at, null, null,
-        true, false, false, false
+        true, false, false, false, null
     from accepted_submissions
     where $8 and counts and {in_scope}
 ),
@@ -53,8 +55,15 @@ with_cell as (
         end as best
     from entry
     where ($6::text is null or problem_id = $6)
-        and ($7::timestamptz is null or submitted_at < $7)
-        and ($9::text is null or user_id <= $9)
+        and (
+            $7::timestamptz is null
+            or submitted_at < $7
+            or $9 and $7 > coalesce(
+                (select k.submitted_at from submission_keys k where k.tenant = $1 and k.idempotency_key = entry.key),
+                (select t.submitted_at from expired_submission_times t where t.submission_id = entry.id)
+            )
+        )
+        and ($10::text is null or user_id <= $10)
     window cell as (
         partition by user_id, problem_id
         order by submitted_at, id, is_stored

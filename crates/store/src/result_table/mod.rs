@@ -41,6 +41,8 @@ pub struct ResultFilter {
     pub problem_id: Option<String>,
     /// The deadline: only earlier submissions count.
     pub to: Option<DateTime<Utc>>,
+    /// Whether a submission also meets the deadline by the `submitted_at` of its request.
+    pub trust_submitted_at: bool,
 }
 
 /// What one user has reached in one problem.
@@ -133,11 +135,12 @@ impl PageQuery<'_> {
             .bind::<Text, _>(self.after)
     }
 
-    /// Binds `$1` to `$8`.
+    /// Binds `$1` to `$9`.
     fn filtered<Row>(self, sql: &'static str, has_expired: bool) -> Statement<Row, impl PushBinds + Send> {
         self.scoped(sql)
             .bind::<Nullable<Text>, _>(self.filter.problem_id.as_deref())
             .bind::<Nullable<Timestamptz>, _>(self.filter.to)
             .bind::<Bool, _>(has_expired)
+            .bind::<Bool, _>(self.filter.trust_submitted_at)
     }
 }

@@ -6,19 +6,27 @@
 -- $6: problem id, or null
 -- $7: deadline (exclusive), or null
 -- $8: whether retention has deleted any verdict
--- $9: maximum number of users
+-- $9: whether the `submitted_at` of a request can meet the deadline too
+-- $10: maximum number of users
 
 (
     -- The concatenation keeps the planner from reading the whole tenant in the order of its users.
     select distinct case when coalesce($2::text, $6::text) is null then user_id else user_id || '' end as user_id
     from submissions
     where ($6::text is null or problem_id = $6)
-        and ($7::timestamptz is null or created_at < $7)
+        and (
+            $7::timestamptz is null
+            or created_at < $7
+            or $9 and $7 > (
+                select k.submitted_at from submission_keys k
+                where k.tenant = $1 and k.idempotency_key = submissions.idempotency_key
+            )
+        )
         and {in_scope}
     order by user_id
-    limit $9
+    limit $10
 )
 union
 select user_id from ({counted}) counted where $8
 order by user_id
-limit $9
+limit $10

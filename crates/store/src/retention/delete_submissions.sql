@@ -47,7 +47,7 @@ results as (
 deleted as (
     delete from submissions
     where id = any(array(select id from deletable))
-    returning id, tenant, idempotency_key, created_at, verdict
+    returning id, tenant, idempotency_key, created_at, verdict, score
 ),
 
 -- A key that was a shadow's and then became live stays as long as its live submission.
@@ -57,6 +57,16 @@ keys as (
     where k.tenant = regexp_replace(d.tenant, '^~shadow:', '')
         and k.idempotency_key = d.idempotency_key
         and (k.mode = 'shadow') = (d.tenant like '~shadow:%')
+    returning d.id, d.verdict, d.score, k.mode, k.submitted_at
+),
+
+-- Scores and accepts remain, and must still meet the same deadlines.
+times as (
+    insert into expired_submission_times (submission_id, submitted_at)
+    select id, submitted_at
+    from keys
+    where mode = 'live' and submitted_at is not null and (verdict = 'accepted' or score is not null)
+    on conflict do nothing
 ),
 
 -- An import must not count these again.

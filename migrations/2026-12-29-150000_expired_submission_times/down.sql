@@ -1,0 +1,1 @@
+drop table expired_submission_times;
