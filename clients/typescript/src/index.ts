@@ -3,6 +3,7 @@ import { STATUS_CODES } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import createClient, { type Client } from "openapi-fetch";
 import { Webhook } from "standardwebhooks";
+import type { components as payloads } from "./payloads.js";
 import { type ProblemFiles, problemZip } from "./problem-zip.js";
 import type { components, paths } from "./schema.js";
 
@@ -10,8 +11,19 @@ export { WebhookVerificationError } from "standardwebhooks";
 export type { ProblemFiles } from "./problem-zip.js";
 export type Schemas = components["schemas"];
 export type Event = Schemas["Event"];
+/** The payload of each type of event that the service itself sends. */
+export type Payloads = payloads["schemas"]["Payloads"];
+export type EventOf<Type extends keyof Payloads> = Event & { type: Type; data: Payloads[Type] };
 export type UploadOptions = paths["/v1/admin/problems/{problem_id}"]["put"]["parameters"]["query"];
 export type ResultFilters = paths["/v1/results"]["get"]["parameters"]["query"];
+
+/** The OpenAPI document has the parameter `external_id` as a list. A single id makes the same request. */
+type WithSingleId<Part> = {
+  [Key in keyof Part]: Key extends "get" | "parameters" | "query"
+    ? WithSingleId<Part[Key]>
+    : Part[Key] | (Key extends "external_id" ? string : never);
+};
+type Routes = { [Path in keyof paths]: WithSingleId<paths[Path]> };
 
 export interface RelayOptions {
   /** How long a request is repeated after temporary failures; 60 by default. The feed never gives up. */
@@ -41,7 +53,7 @@ export class RelayError extends Error {
     body: unknown,
   ) {
     super(`judge-relay answered ${status}: ${reasonIn(body) ?? STATUS_CODES[status] ?? "no reason was given"}`);
-    if (body instanceof Object) this.problem = body as Schemas["ProblemDetails"];
+    if (typeof body === "object" && body !== null) this.problem = body as Schemas["ProblemDetails"];
   }
 
   /** Whether the fault is in this request's content, so that other requests can still succeed. */
@@ -53,7 +65,7 @@ export class RelayError extends Error {
 /** One tenant's access. */
 export class Relay {
   /** The typed routes of a back end, without retries. */
-  readonly api: Client<paths>;
+  readonly api: Client<Routes>;
 
   constructor(
     url: string,
@@ -61,7 +73,7 @@ export class Relay {
     private readonly options: RelayOptions = {},
   ) {
     if (!/^https?:$/.test(new URL(url).protocol)) throw new TypeError("the URL must begin with http:// or https://");
-    this.api = createClient<paths>({ baseUrl: url, headers: { Authorization: `Bearer ${token.trim()}` } });
+    this.api = createClient<Routes>({ baseUrl: url, headers: { Authorization: `Bearer ${token.trim()}` } });
   }
 
   /** Submits once per `key`, however often it is called. Derive the key from a row that you have committed. */
@@ -235,7 +247,14 @@ function reasonIn(body: unknown): string | undefined {
 /** fetch reports a network error as a TypeError with a cause, and a bad argument as one without. */
 function isTemporary(failure: unknown): boolean {
   if (failure instanceof RelayError) return TEMPORARY_STATUSES.includes(failure.status);
-  return failure instanceof TypeError && failure.cause !== undefined;
+  // Under Jest, fetch has another class TypeError than this module, so `instanceof` would fail.
+  const { name, cause } = (failure ?? {}) as Partial<Error>;
+  return name === "TypeError" && cause !== undefined;
+}
+
+/** Whether the event has this type. If so, the compiler knows the fields of its `data`. */
+export function isEvent<Type extends keyof Payloads>(event: Event, type: Type): event is EventOf<Type> {
+  return event.type === type;
 }
 
 /** The event in a webhook's raw body. Throws a WebhookVerificationError if it is forged or five minutes old. */

@@ -1118,6 +1118,7 @@ export interface operations {
                 problem_id?: string;
                 user_id?: string;
                 to?: string;
+                trust_submitted_at?: boolean;
                 tenant?: string;
                 limit?: number;
                 after?: string;
@@ -1411,7 +1412,7 @@ export interface operations {
                 problem_id?: string;
                 contest_id?: string;
                 course_id?: string;
-                external_id?: string | string[];
+                external_id?: string[];
                 lane?: string;
                 state?: string;
                 verdict?: string;
@@ -1920,7 +1921,7 @@ export interface operations {
                 problem_id?: string;
                 contest_id?: string;
                 course_id?: string;
-                external_id?: string | string[];
+                external_id?: string[];
                 lane?: string;
                 state?: string;
                 verdict?: string;
