@@ -1,0 +1,34 @@
+-- The tables of backend.py. All times are in UTC.
+
+create table submissions (
+    id char(36) primary key,
+    user_id varchar(128) not null,
+    problem_id varchar(128) not null,
+    language varchar(64) not null,
+    source mediumtext not null,
+    submitted_at datetime(6) not null,
+    state varchar(16) not null default 'pending',
+    verdict varchar(64),
+    refusal text,
+    -- The newest event that has been applied.
+    event_at datetime(6) not null default '1970-01-01',
+    event_sequence bigint not null default 0
+) character set utf8mb4 collate utf8mb4_bin;
+
+-- The submissions that judge-relay has not confirmed yet.
+create table outbox (
+    position bigint auto_increment primary key,
+    submission_id char(36) not null
+) character set utf8mb4 collate utf8mb4_bin;
+
+-- Stands for whatever your site must do once for each verdict.
+create table notifications (
+    id bigint auto_increment primary key,
+    submission_id char(36) not null,
+    verdict varchar(64) not null
+) character set utf8mb4 collate utf8mb4_bin;
+
+create table seen_events (id char(36) primary key);
+
+create table feed (id int primary key, next_cursor text not null);
+insert into feed values (1, '');

@@ -1,0 +1,144 @@
+"""The example site of docs/mysql.md, on a MariaDB and a `judge-relay up` of its own."""
+
+import getpass
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from collections.abc import Callable
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any
+
+import pymysql
+from judge_relay import Relay
+
+EXAMPLES = Path("../../docs/examples").resolve()
+BACKEND = EXAMPLES / "mysql/backend.py"
+SOLUTION = EXAMPLES / "sum/submissions/accepted/sum.py"
+LIMIT_SECONDS = 300
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return int(listener.getsockname()[1])
+
+
+def stop(process: subprocess.Popen[bytes]) -> None:
+    process.terminate()
+    process.wait(LIMIT_SECONDS)
+
+
+class Site(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        # Root's PostgreSQL runs as another user.
+        self.folder.chmod(0o711)
+        address = f"127.0.0.1:{free_port()}"
+        inherited = ["PATH", "PYTHONPATH", "TMPDIR", "JUDGER_ISOLATION"]
+        self.variables = {name: os.environ[name] for name in inherited if name in os.environ} | {
+            "JUDGE_RELAY_DATA": f"{self.folder}/relay",
+            "JUDGE_RELAY_LISTEN": address,
+            "JUDGE_RELAY_STORE_TIMEOUT_FACTOR": "10",
+            "MYSQL_OPTIONS": f"{self.folder}/my.cnf",
+            "RELAY": f"http://{address}",
+        }
+        self.start_mariadb()
+        self.start_service()
+        self.variables["TOKEN"] = self.command("bash", "-c", 'source "$JUDGE_RELAY_DATA/env.sh" && echo "$TOKEN"')
+        self.relay = self.enterContext(Relay(self.variables["RELAY"], self.variables["TOKEN"]))
+        self.relay.upload_problem("sum", [("1 2", "3")])
+
+    def start_mariadb(self) -> None:
+        data = self.folder / "mariadb"
+        data.mkdir(0o700)
+        program = shutil.which("mariadbd") or "/usr/sbin/mariadbd"
+        options = ["--no-defaults", "--skip-networking", "--skip-grant-tables", "--innodb-log-file-size=16M"]
+        places = [f"--user={getpass.getuser()}", f"--datadir={data}", f"--socket={data}/socket"]
+        self.start("ready for connections", program, *options, *places)
+        self.database = self.enterContext(pymysql.connect(unix_socket=f"{data}/socket", autocommit=True))
+        schema = (EXAMPLES / "mysql/schema.sql").read_text().split(";")[:-1]
+        for statement in ["create database site", "use site", *schema]:
+            self.column(statement)
+        Path(self.variables["MYSQL_OPTIONS"]).write_text(f"[client]\nsocket = {data}/socket\ndatabase = site\n")
+
+    def start_service(self) -> None:
+        self.service = self.start("until Ctrl-C", "judge-relay", "up")
+
+    def start(self, awaited_log: str, *command: str | Path) -> subprocess.Popen[bytes]:
+        with tempfile.NamedTemporaryFile(dir=self.folder, delete=False) as output:
+            process = subprocess.Popen(command, env=self.variables, stderr=output)
+        self.addCleanup(stop, process)
+        log = Path(output.name)
+        self.until(lambda: awaited_log in log.read_text() or process.poll() is not None, True)
+        self.assertIsNone(process.poll(), log.read_text())
+        return process
+
+    def command(self, *command: str | Path) -> str:
+        return subprocess.check_output(command, env=self.variables, text=True, timeout=LIMIT_SECONDS).strip()
+
+    def kill_before(self, statement: str, *arguments: str | Path) -> None:
+        with self.assertRaises(subprocess.CalledProcessError) as raised:
+            self.command(sys.executable, "kill_before.py", statement, BACKEND, *arguments)
+        self.assertEqual(raised.exception.returncode, -signal.SIGKILL)
+
+    def store(self, user: str, problem: str = "sum") -> str:
+        return self.command(sys.executable, BACKEND, "store", user, problem, "python", SOLUTION)
+
+    def column(self, statement: str) -> list[Any]:
+        with self.database.cursor() as cursor:
+            cursor.execute(statement)
+            return [row[0] for row in cursor.fetchall()]
+
+    def notified(self) -> list[str]:
+        return self.column("select user_id from notifications join submissions s on s.id = submission_id order by 1")
+
+    def until(self, read: Callable[[], object], expected: object) -> None:
+        deadline = time.monotonic() + LIMIT_SECONDS
+        while (found := read()) != expected and time.monotonic() < deadline:
+            time.sleep(0.1)
+        self.assertEqual(found, expected)
+
+    def test_each_verdict_is_applied_once(self) -> None:
+        for statement in ["insert into outbox", "commit"]:
+            self.kill_before(statement, "store", "lost", "sum", "python", SOLUTION)
+        self.assertEqual(self.column("select id from submissions"), [])
+
+        key = self.store("ann")
+        self.kill_before("delete from outbox", "deliver")
+        first = self.relay.find(key)
+        assert first
+        self.relay.wait_for_verdict(first["id"], timeout=LIMIT_SECONDS)
+        for statement in ["update submissions", "insert into notifications", "commit"]:
+            self.kill_before(statement, "receive")
+            self.assertEqual(self.column("select state from submissions"), ["pending"])
+        self.kill_before("update feed", "receive")
+        self.assertEqual(self.notified(), ["ann"])
+
+        # A deadline passes during an outage. Afterwards ann's request and her event are both repeated.
+        stop(self.service)
+        self.store("bob", "unknown")
+        self.store("张三😀")
+        deadline = datetime.now(UTC).isoformat()
+        self.store("dee")
+        for loop in ["deliver", "receive"]:
+            self.start("is repeated", sys.executable, BACKEND, loop)
+        self.start_service()
+        outcomes = "select coalesce(verdict, state) from submissions order by user_id"
+        self.until(lambda: self.column(outcomes), ["accepted", "refused", "accepted", "accepted"])
+        self.until(lambda: self.column("select position from outbox"), [])
+        self.assertEqual(self.notified(), ["ann", "dee", "张三😀"])
+        self.assertEqual(len(self.relay.http.get("/v1/submissions").json()["items"]), 3)
+        in_time = self.relay.results(to=deadline, trust_submitted_at=True)
+        self.assertEqual([row["user_id"] for row in in_time], ["ann", "张三😀"])
+        self.assertIn("张三", self.command("judge-relay", "results", "--to", deadline, "--trust-submitted-at"))
+
+        self.relay.upload_problem("sum", [("1 2", "4")])
+        self.command("judge-relay", "rejudge", "submission", first["id"])
+        self.until(lambda: self.column(outcomes)[0], "wrong_answer")
+        self.assertEqual(self.notified().count("ann"), 2)
