@@ -1,11 +1,14 @@
 -- Leverage's finished submissions, for `judge-relay submissions import`. For MariaDB.
 --
--- It builds requests for C and C++ on problems without a special judge. Adapt the two URLs, the languages, the limits and the
--- checkers, so that a request equals the one that your back end would send.
+-- It builds requests for C and C++ on problems with 1 to 1,000 cases and no checker. Adapt the two URLs, the languages,
+-- the limits and the checkers, so that a request equals the one that your back end would send. If your version has no
+-- column checkerCode, remove that condition.
 select
     s.id, s.userId, s.problemId, s.contestId, s.courseId, s.status, s.createdAt, s.updatedAt as judged_at,
     s.time as time_total_ms, s.memory as memory_bytes, u.username as user_name, p.title as problem_name,
-    case when s.language in (0, 1, 2, 3, 5) and p.spjId is null and m.code is not null then json_object(
+    case when s.language in (0, 1, 2, 3, 5) and m.code is not null
+        and p.spjId is null and coalesce(p.checkerCode, '') = '' and p.cases between 1 and 1000
+    then json_object(
         'data', json_object('type', 'url', 'url', concat('https://files.example.org/tests/', p.id, '.zip')),
         'judge', json_object('type', 'normal', 'user', json_object(
             'source', json_extract(if(
