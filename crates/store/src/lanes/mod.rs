@@ -13,6 +13,7 @@ use super::operator::Answered;
 use super::operator::audit::{self, Action, DONE};
 use super::schema::lanes;
 use super::sql::clock_timestamp;
+use super::sql::template;
 use super::statement::statement;
 use super::{Pool, StoreResult};
 
@@ -90,10 +91,14 @@ pub struct LaneReport {
     pub in_flight: i64,
 }
 
+pub(crate) const OPEN_INTENTS: &str = include_str!("open_intents.sql");
+pub(crate) const WAITING: &str = include_str!("waiting.sql");
+
 /// Lists the lanes with their load, in their configured order.
 pub async fn report(pool: &Pool) -> StoreResult<Vec<LaneReport>> {
     type Types = (Text, Integer, Nullable<Integer>, Integer, Bool, Timestamptz, BigInt, BigInt);
-    Ok(statement::<Types>(include_str!("report.sql")).load(&mut pool.get().await?).await?)
+    let sql = template!("report.sql", open_intents = OPEN_INTENTS, waiting = WAITING);
+    Ok(statement::<Types>(sql).load(&mut pool.get().await?).await?)
 }
 
 /// The submission that has waited longest for its first verdict.

@@ -7,8 +7,9 @@ use diesel::sql_types::{BigInt, Bool, Integer};
 use diesel_async::{AsyncConnection, RunQueryDsl, SimpleAsyncConnection};
 use serde::Serialize;
 
+use super::sql::template;
 use super::statement::{command, statement};
-use super::{Pool, StoreResult};
+use super::{Pool, StoreResult, lanes};
 
 /// The number of submissions in each stage, from one snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, diesel::Queryable)]
@@ -33,9 +34,13 @@ pub struct ReconciliationCounts {
 
 type Types = (BigInt, BigInt, Bool, BigInt, BigInt, BigInt, BigInt, BigInt);
 
+fn read_sql() -> &'static str {
+    template!("read.sql", open_intents = lanes::OPEN_INTENTS, waiting = lanes::WAITING)
+}
+
 /// Reads the counts. They include runs.
 pub async fn read(pool: &Pool) -> StoreResult<ReconciliationCounts> {
-    Ok(statement::<Types>(include_str!("read.sql")).get_result(&mut pool.get().await?).await?)
+    Ok(statement::<Types>(read_sql()).get_result(&mut pool.get().await?).await?)
 }
 
 /// The counts, and the part of them that is runs.
@@ -70,7 +75,7 @@ pub async fn read_by_kind(pool: &Pool) -> StoreResult<CountsByKind> {
     connection
         .transaction(async |connection| {
             connection.batch_execute("set transaction isolation level repeatable read").await?;
-            let all = statement::<Types>(include_str!("read.sql")).get_result(connection).await?;
+            let all = statement::<Types>(read_sql()).get_result(connection).await?;
             let runs = statement::<Types>(include_str!("runs.sql")).get_result(connection).await?;
             Ok(CountsByKind { all, runs })
         })

@@ -6,27 +6,17 @@ with lane as (
     left join stream_marks m on m.destination = 'judge:' || name
 ),
 
--- A submission waits if its intent is unpublished, quarantined or in its lane's stream. Intents published before the
--- lane's mark have started their attempt. The union counts each submission once.
+-- A submission waits if its intent is unpublished, quarantined or in its lane's stream.
 intent as (
-    select o.aggregate_id, o.generation
-    from lane
-    join outbox_events o using (destination)
-    where o.published_at is null
-        and o.superseded_at is null
-        and o.quarantined_at is null
-    union
-    select aggregate_id, generation
+    select destination, aggregate_id, generation, false as is_new
     from outbox_events
     where quarantined_at is not null
         and superseded_at is null
         and destination <> 'events'
-    union
-    select o.aggregate_id, o.generation
+    union all
+    select open.*
     from lane
-    join outbox_events o using (destination)
-    where o.published_at is not null
-        and o.published_at >= lane.settled_until
+    cross join lateral ({open_intents}) open
     limit 100000
 ),
 
@@ -41,16 +31,11 @@ moves as (
 )
 
 select
+    (select count(*) from ({waiting}) waiting),
     (
         select count(*)
-        from intent
-        join submissions s on s.id = aggregate_id and s.generation = intent.generation
-        where s.state = 'pending'
-    ),
-    (
-        select count(distinct s.id)
         from judge_attempts a
-        join submissions s on s.id = a.submission_id
+        cross join lateral (select state from submissions where id = a.submission_id offset 0) s
         where a.finished_at is null
             and a.purpose = 'live'
             and s.state = 'judging'
