@@ -123,14 +123,15 @@ impl Selection {
     }
 
     /// Picks the variant with the most selective index. A generic plan cannot know which parameters are null.
-    fn narrowest(&self, variants: [&'static str; 6]) -> &'static str {
-        let [ids, external_id, user, problem, contest, tenant] = variants;
+    fn narrowest(&self, variants: [&'static str; 7]) -> &'static str {
+        let [ids, external_id, user, problem, contest, course, tenant] = variants;
         match self {
             Selection { ids: Some(_), .. } => ids,
             Selection { external_id: Some(_), .. } => external_id,
             Selection { user_id: Some(_), .. } => user,
             Selection { problem_id: Some(_), .. } => problem,
             Selection { contest_id: Some(_), .. } => contest,
+            Selection { course_id: Some(_), .. } => course,
             _ => tenant,
         }
     }
@@ -163,6 +164,7 @@ macro_rules! for_each_index {
             template!($file, matching = matching("user_id = $3", $scan_limit)),
             template!($file, matching = matching("problem_id = $4", $scan_limit)),
             template!($file, matching = matching("contest_id = $5", $scan_limit)),
+            template!($file, matching = matching("course_id = $6", $scan_limit)),
             template!($file, matching = matching("true", $scan_limit)),
         ]
     }};

@@ -78,6 +78,9 @@ pub(super) async fn scan_end(
         Selection { contest_id: Some(contest), .. } => {
             (template!("scan_end.sql", index_condition = "contest_id = $2"), &**contest)
         }
+        Selection { course_id: Some(course), .. } => {
+            (template!("scan_end.sql", index_condition = "course_id = $2"), &**course)
+        }
         _ => (template!("scan_end.sql", index_condition = "$2 = ''"), ""),
     };
     let found: Vec<Uuid> = statement::<SqlUuid>(sql)

@@ -21,10 +21,10 @@ pub fn range(selection: &Selection, after: Option<Uuid>, before: Option<Uuid>) -
 
 /// Whether an index finds its matches without a scan of the whole tenant.
 pub fn has_index(selection: &Selection) -> bool {
-    let Selection { external_id, user_id, problem_id, contest_id, ids, .. } = selection;
+    let Selection { external_id, user_id, problem_id, contest_id, course_id, ids, .. } = selection;
     ids.is_some()
         || selection.is_open_only()
-        || [external_id, user_id, problem_id, contest_id].iter().any(|id| id.is_some())
+        || [external_id, user_id, problem_id, contest_id, course_id].iter().any(|id| id.is_some())
 }
 
 /// The ids of the matches.
