@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use chrono::TimeDelta;
 use judge_relay_operations::redaction::{Clearance, Redact};
 use judge_relay_store::{Pool, StoreResult};
-use maud::{Markup, html};
+use maud::{Markup, Render, html};
 use tokio::sync::Mutex as Turn;
 use tokio::time::timeout;
 
@@ -123,7 +123,7 @@ impl<T> Panel<T> {
     }
 
     /// The heading, with the age of old data. It has one line in either case.
-    pub(super) fn heading(&self, context: &PageContext, title: &str) -> Markup {
+    pub(super) fn heading(&self, context: &PageContext, title: impl Render) -> Markup {
         let age = self.age.map(|age| span(context.preferences, TimeDelta::from_std(age).unwrap_or_default()));
         html! {
             h2.panel {

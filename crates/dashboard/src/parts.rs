@@ -8,11 +8,17 @@ use judge_relay_operations::phrase::Phrase;
 pub(super) use judge_relay_operations::phrase::number;
 use judge_relay_operations::status::StatusText;
 use judge_relay_protocol::Verdict;
+use judge_relay_store::selection::Count;
 use maud::{Markup, html};
 
 use super::context::PageContext;
 use super::labels::{Label as L, fill};
 use super::preferences::Preferences;
+
+/// A number, with a plus sign if it is a lower bound.
+pub(super) fn at_least(count: Count) -> String {
+    number(count.count) + if count.is_exact { "" } else { "+" }
+}
 
 /// A time with its zone, and how long ago that was or how far off it is.
 pub(super) fn time(context: &PageContext, at: DateTime<Utc>) -> Markup {

@@ -124,7 +124,7 @@ pub(super) fn describe_changes(changes: &[Change]) -> Option<String> {
 pub(super) fn offer_comparison(tenant: &str, problem_id: &str, outdated: Count) -> Option<String> {
     let (more, problem) = (if outdated.is_exact { "" } else { "+" }, option("problem", problem_id));
     let tenant = if tenant == "default" { String::new() } else { format!(" {}", option("tenant", tenant)) };
-    (outdated.count > 0).then(|| {
+    (outdated.count > 0 || !outdated.is_exact).then(|| {
         format!(
             "Verdicts from older versions: {}{more}. To see which would change, fill in the reason and run:\n  \
              judge-relay rejudge batch{tenant} {problem} --outdated --shadow --reason REASON",

@@ -2,31 +2,44 @@
 
 use std::cmp::Reverse;
 
-use judge_relay_api::error::ApiError;
 use judge_relay_operations::problems::report::ProblemReport;
 use judge_relay_operations::submissions::judgings::case_result;
-use judge_relay_store::result_table::activity;
+use judge_relay_store::result_table::activity::{self, Activity};
 use maud::{Markup, html};
 use url::form_urlencoded::Serializer;
 
 use super::problem_case;
 use crate::context::PageContext;
 use crate::labels::Label as L;
-use crate::parts::{number, verbatim};
+use crate::panels;
+use crate::parts::{at_least, verbatim};
 
 const CASES_SHOWN: usize = 5;
 
-pub(super) async fn section(context: &PageContext, report: &ProblemReport) -> Result<Markup, ApiError> {
-    let api = &context.api;
+/// A panel, so that the page and its forms do not depend on these statistics.
+pub(super) async fn section(context: &PageContext, report: &ProblemReport) -> Markup {
+    let tenant = context.caller.tenant.clone();
+    let problem_id = report.shown.problem_id.clone();
+    let version = report.shown.id;
+    let query = Serializer::new(String::new()).append_pair("problem_id", &problem_id).finish();
+    let title = html! { a href=(context.to(&format!("results?{query}"))) { (context.label(L::Results)) } };
+    let panel = panels::load(context, &version.to_string(), async move |pool| {
+        activity::read(pool, &tenant, &problem_id, version).await
+    })
+    .await;
+    html! { section.sheet.stack #activity {
+        (panel.heading(context, title))
+        @if let Some(activity) = panel.last() { (figures(context, report, activity)) }
+    } }
+}
+
+fn figures(context: &PageContext, report: &ProblemReport, activity: &Activity) -> Markup {
     let shown = &report.shown;
-    let activity = api.store(activity::read(&api.pool, &context.caller.tenant, &shown.problem_id, shown.id)).await?;
     let failing = most_failed(&activity.recent_cases, report.cases.len());
-    let query = Serializer::new(String::new()).append_pair("problem_id", &shown.problem_id).finish();
-    Ok(html! { section.sheet.stack #activity {
-        h2 { a href=(context.to(&format!("results?{query}"))) { (context.label(L::Results)) } }
+    html! {
         dl.facts {
-            div { dt { (context.label(L::UsersWhoTried)) } dd { (number(activity.users_who_tried)) } }
-            div { dt { (context.label(L::UsersWhoSolved)) } dd { (number(activity.users_who_solved)) } }
+            div { dt { (context.label(L::UsersWhoTried)) } dd { (at_least(activity.users_who_tried)) } }
+            div { dt { (context.label(L::UsersWhoSolved)) } dd { (at_least(activity.users_who_solved)) } }
         }
         @if !failing.is_empty() {
             div.scroll { table {
@@ -41,7 +54,7 @@ pub(super) async fn section(context: &PageContext, report: &ProblemReport) -> Re
             } }
             small { (context.named(L::AmongRecent, &activity.recent_cases.len().to_string())) }
         }
-    } })
+    }
 }
 
 /// The indexes of the cases that fail most, each with its number of failures. A skipped case has not failed.

@@ -14,7 +14,7 @@ use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::submissions::program_form;
 use crate::pages::{problem_activity, problem_case, problem_changes, problem_form, problems, rejudge_form};
-use crate::parts::{number, verbatim, with_code};
+use crate::parts::{at_least, verbatim, with_code};
 
 /// `id` names a version, or a problem and thus its current version.
 async fn find(session: Session<'_>, id: &str) -> Outcome<ProblemReport> {
@@ -55,7 +55,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
             (facts(context, shown))
             @if shown.time_limit_guessed { p { (with_code(context.label(L::ProblemGuessHelp))) } }
         }
-        (problem_activity::section(context, &report).await?)
+        (problem_activity::section(context, &report).await)
         @if is_current && context.may_operate() { (program_form::for_problem(context, &shown.problem_id).await?) }
         @if !shown.groups.is_empty() { (groups(context, shown)) }
         @if let Some(previous) = report.previous_version.filter(|_| !report.changes.is_empty()) {
@@ -127,8 +127,8 @@ fn cases(context: &PageContext, report: &ProblemReport) -> Markup {
 }
 
 fn outdated(context: &PageContext, problem_id: &str, outdated: Count) -> Markup {
-    let count = number(outdated.count) + if outdated.is_exact { "" } else { "+" };
-    html! { @if outdated.count > 0 {
+    let count = at_least(outdated);
+    html! { @if outdated.count > 0 || !outdated.is_exact {
         section.sheet.bar {
             a href=(submissions(context, problem_id, &[("outdated", "true")])) { (context.named(L::ProblemOutdatedVerdicts, &count)) }
             @if context.may_operate() { (rejudge_form::compare_outdated(context, problem_id)) }

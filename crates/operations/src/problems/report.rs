@@ -251,13 +251,16 @@ async fn report(session: Session<'_>, version: Version) -> Outcome<ProblemReport
         Some(previous) => difference::between(session, previous, &version).await?,
         None => Vec::new(),
     };
+    // A slow count must leave time to show the problem.
+    let brief = Session { store_limit: session.store_limit / 3, ..session };
+    let outdated = brief.store(count_outdated(session.pool, session.tenant, problem_id)).await;
     Ok(ProblemReport {
         options: previous_options::of(&version),
         previous_version: previous.map(|previous| previous.number),
         changes,
         shown: ProblemVersion::from(&version),
         versions: versions.iter().map(ProblemVersion::from).collect(),
-        outdated_verdicts: session.store(count_outdated(session.pool, session.tenant, problem_id)).await?,
+        outdated_verdicts: outdated.unwrap_or(Count { count: 0, is_exact: false }),
         cases: version.definition.cases,
     })
 }

@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::audit::{self, Action, DONE};
 use super::{Answered, Creation, hash_of};
 use crate::schema::{judge_requests, rejudge_keys, submissions};
-use crate::selection::{COUNTED_MAX, Count};
+use crate::selection::{COUNTED_MAX, Count, SCANNED_MAX};
 use crate::statement::statement;
 use crate::{Pool, StoreError, StoreResult, cutover, transitions};
 
@@ -217,11 +217,10 @@ pub async fn request(pool: &Pool, tenant: &str, id: SubmissionId) -> StoreResult
 /// Counts the submissions that have a verdict from an older version of the problem, or wait for one. A batch with the filter
 /// `outdated` rejudges them.
 pub async fn count_outdated(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<Count> {
-    let count: i64 = statement::<BigInt>(include_str!("count_outdated.sql"))
+    let count = statement::<(BigInt, Bool)>(include_str!("count_outdated.sql"))
         .bind::<Text, _>(tenant)
         .bind::<Text, _>(problem_id)
-        .bind::<BigInt, _>(COUNTED_MAX + 1)
-        .get_result(&mut pool.get().await?)
-        .await?;
-    Ok(Count { count, is_exact: count <= COUNTED_MAX })
+        .bind::<BigInt, _>(COUNTED_MAX)
+        .bind::<BigInt, _>(SCANNED_MAX);
+    Ok(count.get_result(&mut pool.get().await?).await?)
 }

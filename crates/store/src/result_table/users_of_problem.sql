@@ -1,16 +1,36 @@
--- Counts the users who have a verdict in a problem, and those who have solved it. Of expired submissions, only scores
--- and accepts are known.
+-- Counts the users who have a verdict in a problem, and those who have solved it. Each count is followed by whether it
+-- is exact. Of expired submissions, only scores and accepts are known.
 --
 -- $1: tenant
 -- $2: problem id
+-- $3: the most rows of a table that are counted exactly
 
-select count(distinct user_id), count(distinct user_id) filter (where is_accepted)
-from (
-    select user_id, false as is_accepted
+with submitted as (
+    select user_id, verdict is not null and excluded_at is null as counts
     from submissions
-    where (tenant, problem_id) = ($1, $2) and verdict is not null and excluded_at is null
+    where (tenant, problem_id) = ($1, $2)
+    limit $3 + 1
+),
+
+scored as (
+    select user_id from counted_scores where (tenant, problem_id) = ($1, $2) limit $3 + 1
+),
+
+accepted as (
+    select user_id, counts from accepted_submissions where (tenant, problem_id) = ($1, $2) limit $3 + 1
+),
+
+tried as (
+    select user_id from submitted where counts
     union
-    select user_id, false from counted_scores where (tenant, problem_id) = ($1, $2)
+    select user_id from scored
     union
-    select user_id, true from accepted_submissions where (tenant, problem_id) = ($1, $2) and counts
-) users
+    select user_id from accepted where counts
+)
+
+select
+    (select count(*) from tried),
+    greatest((select count(*) from submitted), (select count(*) from scored), count(*)) <= $3,
+    count(distinct user_id) filter (where counts),
+    count(*) <= $3
+from accepted

@@ -20,7 +20,7 @@ pub const COUNTED_MAX: i64 = 10_000;
 const EXAMPLES: i64 = 5;
 
 /// A number of submissions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema, diesel::Queryable)]
 pub struct Count {
     /// How many submissions.
     pub count: i64,

@@ -32,7 +32,7 @@ pub(super) fn is_alarm(notice: &Notice) -> bool {
 pub(super) fn list(context: &PageContext, facts: &Panel<Facts>, notices: &[Notice], is_wall: bool) -> Markup {
     let count = if notices.is_empty() { String::new() } else { format!(" ({})", notices.len()) };
     html! {
-        (facts.heading(context, &format!("{}{count}", context.label(L::Notices))))
+        (facts.heading(context, format!("{}{count}", context.label(L::Notices))))
         ul.notices tabindex="0" aria-label=(context.label(L::Notices)) {
             @if notices.is_empty() && facts.current().is_none() { li { b { (context.label(L::NoticesUnknown)) } p { (context.label(L::PanelIsSlow)) } } }
             @else if notices.is_empty() { li.good { b { (context.label(L::AllIsWell)) } p { (context.label(L::AllIsWellMore)) } } }

@@ -8,13 +8,14 @@ use judge_relay_store::names::{self, NameKind};
 use judge_relay_store::search::{Search, choices};
 use judge_relay_store::selection::{Count, EXCLUDED, Group, Selection};
 use maud::{Markup, Render, html};
+use tokio::time::{Instant, timeout_at};
 
 use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::pages::rejudge_form::{version_choice, version_label};
 use crate::pages::submission_parts::{active_filter, facet, name_and_id};
-use crate::parts::{choice, condition, number, tenant_field, time_input};
+use crate::parts::{at_least, choice, condition, tenant_field, time_input};
 
 /// The filters that are folded away, with what can have a name.
 const EXACT: [(&str, L, Option<NameKind>); 8] = [
@@ -90,37 +91,33 @@ pub(super) async fn form(context: &PageContext, lanes: &[String], text: Option<&
     })
 }
 
-/// A number, with a plus sign if it is a lower bound.
-pub(super) fn at_least(count: Count) -> String {
-    number(count.count) + if count.is_exact { "" } else { "+" }
-}
-
 fn is_open(state: &str) -> bool {
     matches!(state, "open" | "pending" | "judging" | "parked")
 }
 
-/// The counts, as links. Each is the number of rows that its link leads to.
-pub(super) async fn counts(
-    context: &PageContext,
-    search: &Search<'_>,
-    selection: &Selection,
-) -> Result<Markup, ApiError> {
+/// The counts, as links. Each is the number of rows that its link leads to. A slow count is left out.
+pub(super) async fn counts(context: &PageContext, search: &Search<'_>, selection: &Selection) -> Markup {
+    let deadline = Instant::now() + context.api.store_limit / 2;
     let count = async |state: Option<&str>| {
         let wider = Selection { state: state.map(str::to_owned), verdict: None, ..selection.clone() };
-        context.api.store(search.count(&wider, None, patience(&context.api) / 2)).await
+        let counting = context.api.store(search.count(&wider, None, patience(&context.api) / 2));
+        timeout_at(deadline, counting).await.ok()?.ok()
     };
     let (state, verdict) = (context.given("state"), context.given("verdict"));
-    let all = count(None).await?;
+    let all = count(None).await;
     // Unfinished submissions are few, and matter however old they are.
-    let open = if all.is_exact { all.clone() } else { count(Some("open")).await? };
-    let excluded = if state == EXCLUDED { Some(count(Some(EXCLUDED)).await?) } else { None };
+    let open = match &all {
+        Some(counts) if !counts.is_exact => count(Some("open")).await,
+        _ => all.clone(),
+    };
+    let excluded = if state == EXCLUDED { count(Some(EXCLUDED)).await } else { None };
     let sum = |state: &str, verdict: &str| {
         let counts = if state == EXCLUDED {
             excluded.as_ref()?
         } else if is_open(state) {
-            &open
+            open.as_ref()?
         } else {
-            &all
+            all.as_ref()?
         };
         let has_state = |group: &Group| {
             matches!(state, "" | EXCLUDED)
@@ -140,7 +137,7 @@ pub(super) async fn counts(
         };
         facet(context, filter, value, &label, count.map(at_least))
     };
-    Ok(html! {
+    html! {
         div.facet-rows {
             div.facets {
                 span { (context.label(L::State)) }
@@ -157,5 +154,5 @@ pub(super) async fn counts(
                 }
             }
         }
-    })
+    }
 }

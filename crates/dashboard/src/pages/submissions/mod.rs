@@ -24,7 +24,7 @@ use crate::csv::{self, Sheet, maybe};
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::scores;
-use crate::parts::{badge, empty, pager, span, time, verbatim};
+use crate::parts::{at_least, badge, empty, pager, span, time, verbatim};
 
 /// With this parameter, the page holds only the number of matches with a higher id. The script polls it.
 const NEWER_THAN: &str = "newer_than";
@@ -52,7 +52,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let search = api.store(Search::start(&api.pool, &context.caller.tenant, &asked.terms, patience(api))).await?;
     if newer_than.is_some() {
         let new = api.store(search.count(&asked.selection, newer_than, patience(api))).await?.sum(|_| true);
-        let text = context.named(L::NewRows, &filters::at_least(new));
+        let text = context.named(L::NewRows, &at_least(new));
         return Ok(Page::still(title, html! { @if new.count > 0 { (text) } }));
     }
     let page = api.store(search.page(&asked.selection, asked.before, asked.limit, patience(api))).await?;
@@ -61,7 +61,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let ids: Vec<Uuid> = rows.iter().map(|row| row.id).collect();
     let outlines = api.store(programs::outlines(&api.pool, &ids)).await?;
     let form = filters::form(context, &lanes, asked.terms.text.as_deref()).await?;
-    let counts = filters::counts(context, &search, &asked.selection).await?;
+    let counts = filters::counts(context, &search, &asked.selection).await;
     let body = html! {
         div.lead { h1 { (title) } @if asked.before.is_none() { (announcement(context, ids.first().copied())) } @if !rows.is_empty() { (csv::link(context)) } }
         (form)
