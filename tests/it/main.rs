@@ -32,6 +32,7 @@ mod fair_order;
 mod fake_controller;
 mod faults;
 mod feed;
+mod growth;
 mod http;
 mod idle;
 mod import;

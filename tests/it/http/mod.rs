@@ -23,7 +23,7 @@ pub mod operators;
 mod own_events;
 mod quarantine;
 mod reports;
-mod rights;
+pub mod rights;
 mod roles;
 mod search;
 mod short_form;

@@ -184,13 +184,19 @@ fn test_data() -> Vec<u8> {
 }
 
 /// Makes one object of each kind in the tenant `judge`, all with the same id.
-async fn objects(database: &Client) -> Uuid {
+pub async fn objects(database: &Client) -> Uuid {
     let id = Uuid::now_v7();
     let sql =
         include_str!("rights.sql").replace("$id", &id.to_string()).replace("$request", &super::request().to_string());
     let sql = sql.replace("$run", &SubmissionId::of_run(id).to_string());
     database.batch_execute(&sql.replace("$zip", &hex::encode(test_data()))).await.unwrap();
     id
+}
+
+/// The address of each GET route and page that a token can read, for the [`objects`] with this id.
+pub fn readable_addresses(id: Uuid) -> impl Iterator<Item = String> {
+    let reads = routes().filter(|route| route.is_plain() && route.method == "GET");
+    reads.filter_map(move |route| route.addresses(id).pop())
 }
 
 impl Route {
