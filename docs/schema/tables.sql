@@ -3,7 +3,7 @@
 
 CREATE TABLE __diesel_schema_migrations (
     version character varying(50) NOT NULL,
-    run_on timestamp without time zone NOT NULL DEFAULT CURRENT_TIMESTAMP,
+    run_on timestamp without time zone NOT NULL DEFAULT clock_timestamp(),
     CONSTRAINT __diesel_schema_migrations_pkey PRIMARY KEY (version)
 );
 

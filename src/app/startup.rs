@@ -169,7 +169,7 @@ async fn migrated(engine: &Engine, registry: &Registry) -> Result<ReadyConnectio
         return Err(NotYet::because("the database is not migrated; run `judge-relay migrate`"));
     }
     NotYet::because("the database is being migrated").hold(engine, registry);
-    match migrations::apply(session).await.map_err(NotYet::from) {
+    match migrations::apply(connector, session, migrations::ALL).await.map_err(NotYet::from) {
         Ok(applied) => {
             if let Some(last) = applied.last() {
                 log::info!("applied {} migrations, up to {last}", applied.len());

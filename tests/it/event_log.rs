@@ -9,6 +9,7 @@ use uuid::Uuid;
 
 use crate::harness::database::{TestDatabase, connect, pool};
 use crate::harness::seed::{TENANT, finish, new_submission};
+use crate::migrations::{apply, before};
 
 /// Writes an outbox event as any version does, without knowing of the log. [`logged`] shows it as `submission.sequence`.
 pub fn event(tenant: &str, submission: u128, sequence: u32) -> String {
@@ -152,17 +153,7 @@ async fn shadows_and_replays_add_nothing_and_judging_events_need_a_subscription(
 async fn the_upgrade_logs_recent_and_unpublished_events_in_order() {
     let database = TestDatabase::fresh().await;
     database.execute("drop schema public cascade; create schema public").await;
-    database
-        .execute("create table __diesel_schema_migrations (version varchar(50) primary key, run_on timestamp)")
-        .await;
-    // Marked as applied, the log's migration and the later ones are left out.
-    for entry in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/migrations")).unwrap() {
-        let version = entry.unwrap().file_name().to_str().unwrap()[..17].replace('-', "");
-        if version.as_str() >= "20261225110000" {
-            database.execute(&format!("insert into __diesel_schema_migrations values ('{version}')")).await;
-        }
-    }
-    migrations::run(&database.stores.database_url).await.unwrap();
+    apply(&database.stores.database_url, before("20261225110000")).await.unwrap();
     for (submission, sequence, state) in [
         (1, 2, "published_at = now() - interval '8 days', stream_id = '1-1'"),
         (1, 3, "published_at = now(), stream_id = '1-2'"),
@@ -173,7 +164,6 @@ async fn the_upgrade_logs_recent_and_unpublished_events_in_order() {
         let update = format!("update outbox_events set {state} where aggregate_sequence = {sequence}");
         database.execute(&(event(TENANT, submission, sequence) + &update)).await;
     }
-    database.execute("delete from __diesel_schema_migrations where version >= '20261225110000'").await;
     migrations::run(&database.stores.database_url).await.unwrap();
     database.execute(&event(TENANT, 1, 7)).await;
     assert_eq!(logged(&database).await, ["1.3", "1.4", "1.7"]);

@@ -42,6 +42,7 @@ mod journey;
 mod keeping;
 mod languages;
 mod limits;
+mod migrations;
 mod operate;
 mod oracle;
 mod own_events;

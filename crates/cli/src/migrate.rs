@@ -39,7 +39,7 @@ pub(super) fn migrate(arguments: &Arguments) -> ExitCode {
         // The first process of a container ignores signals that it does not handle.
         tokio::select! {
             code = run(&connector, arguments) => code,
-            () = asked_to_stop() => fail("stopped; a migration that was running is rolled back"),
+            () = asked_to_stop() => fail("stopped; the next run repeats a migration that was interrupted"),
         }
     })
 }
@@ -82,7 +82,7 @@ async fn apply(connector: &Connector, mut session: ReadyConnection, allows_secon
     if !allows_second && let Some(why) = schemas::overlooked(&mut session).await? {
         return Ok(refuse(&[why]));
     }
-    let applied = migrations::apply(session).await?;
+    let applied = migrations::apply(connector, session, migrations::ALL).await?;
     applied.iter().for_each(|name| out!("applied {name}"));
     if applied.is_empty() {
         out!("nothing to apply: the database is up to date");

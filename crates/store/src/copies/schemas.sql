@@ -4,9 +4,9 @@ with installed as (
     select n.nspname::text as name
     from pg_catalog.pg_class c
     join pg_catalog.pg_namespace n on n.oid = c.relnamespace
-    where c.relname in ('__diesel_schema_migrations', 'judge_attempts', 'outbox_events') and c.relkind = 'r'
+    where c.relname in ('__diesel_schema_migrations', 'judge_relay_migrations', 'judge_attempts', 'outbox_events') and c.relkind = 'r'
     group by n.nspname
-    having count(*) = 3
+    having count(*) >= 3
 )
 
 select

@@ -1,101 +1,94 @@
-//! The migrations, embedded in the binary and applied under an advisory lock, each in one transaction.
+//! The migrations, embedded in the binary. One process at a time applies them, while the other replicas keep working.
+//!
+//! diesel's own runner is not used: it hides a migration's SQL and error code, and its table has a fixed name.
 
-use diesel::Connection;
-use diesel::connection::SimpleConnection;
-use diesel::migration::MigrationSource;
-use diesel::pg::Pg;
-use diesel::sql_types::{Bool, Text};
-use diesel_async::async_connection_wrapper::AsyncConnectionWrapper;
-use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use diesel_migrations::{EmbeddedMigrations, MigrationHarness, embed_migrations};
+mod blockers;
+mod history;
+mod indexes;
+mod runner;
 
-use super::connect::ReadyConnection;
+use std::time::Duration;
+
+use diesel::sql_types::Bool;
+use diesel_async::{AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
+
+use self::history::History;
+use super::connect::{Connector, ReadyConnection};
 use super::statement::statement;
-use super::{StoreError, StoreResult, privileges};
+use super::{StoreError, StoreResult, pool, privileges};
 
-const MIGRATIONS: EmbeddedMigrations = embed_migrations!("../../migrations");
+/// The migrations of this version, oldest first.
+pub const ALL: &[Migration<'static>] = include!(concat!(env!("OUT_DIR"), "/migrations.rs"));
 
 /// Serialises the migrations of replicas that start together. The number is arbitrary.
-const LOCK: &str = "select pg_advisory_lock(7306652951287013153)";
+const TRY_LOCK: &str = "select pg_try_advisory_lock(7306652951287013153)";
 const UNLOCK: &str = "select pg_advisory_unlock(7306652951287013153)";
+const TRY_LOCK_EVERY: Duration = Duration::from_millis(200);
 
-/// Open connections have prepared statements for the old tables. PostgreSQL rejects those permanently if a column's
-/// type or collation has changed, so the connections must be replaced. The pattern spares migrating connections, whose
-/// name has no suffix.
-const CLOSE_OTHERS: &str = "
-    select pg_terminate_backend(pid) from pg_stat_activity
-    where datname = current_database() and application_name like 'judge-relay _%'";
+/// One folder of `migrations`.
+#[derive(Clone, Copy, Debug)]
+pub struct Migration<'a> {
+    /// The folder's name, such as `2026-12-28-130000_results`.
+    pub name: &'a str,
+    /// Its `up.sql`.
+    pub sql: &'a str,
+}
 
-/// Set after the advisory lock is held: another replica's migration is waited for without a limit, a table is not.
-const LOCK_LIMIT: &str = "set lock_timeout = '10min'";
+impl Migration<'_> {
+    /// What the database records, such as `20261228130000`.
+    pub fn version(&self) -> String {
+        self.name.chars().take_while(|character| *character != '_').filter(char::is_ascii_digit).collect()
+    }
 
-/// The one migration that drops views. All others use `create or replace`, which keeps grants and dependent views.
-const REBUILDS_VIEWS: &str = "20261224120000";
-const KEEP_VIEWS: &str = include_str!("keep_views.sql");
-const RESTORE_VIEWS: &str = "do $$ begin execute current_setting('judge_relay.restore'); end $$";
-
-type Blocking = AsyncConnectionWrapper<AsyncPgConnection>;
+    /// Whether it builds or drops indexes concurrently. Every other migration is one transaction.
+    pub fn is_concurrent(&self) -> bool {
+        indexes::changes(self.sql).is_some()
+    }
+}
 
 /// Whether the database has every migration of this version. Those of later versions do not matter.
 pub async fn are_applied(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
-    let has_table = statement::<Bool>("select to_regclass('__diesel_schema_migrations') is not null");
-    if !has_table.get_result::<bool>(connection).await? {
-        return Ok(false);
-    }
-    let applied: Vec<String> =
-        statement::<Text>("select version::text from __diesel_schema_migrations").load(connection).await?;
-    let ours =
-        MigrationSource::<Pg>::migrations(&MIGRATIONS).map_err(|error| StoreError::Refused(error.to_string()))?;
-    Ok(ours.iter().all(|migration| applied.contains(&migration.name().version().to_string())))
+    let Some(history) = History::in_use(connection).await? else { return Ok(false) };
+    Ok(history.pending(connection, ALL).await?.is_empty())
 }
 
-/// Connects and [applies](apply) what is pending.
+/// Connects and [applies](apply) the pending migrations of this version.
 pub async fn run(url: &str) -> StoreResult<Vec<String>> {
-    apply(super::pool::single(url).await?).await
+    let connector = pool::connector(url)?;
+    apply(&connector, connector.single().await?, ALL).await
 }
 
-/// Applies what is pending and returns the versions. Dropping the future closes the connection, which rolls the running migration back.
-pub async fn apply(mut session: ReadyConnection) -> StoreResult<Vec<String>> {
+/// Applies those of `migrations` that are pending, and returns their versions. It waits for locks without a limit.
+/// Dropping the future closes the connection, which ends the running migration; the next call repeats that one.
+pub async fn apply(
+    connector: &Connector,
+    mut session: ReadyConnection,
+    migrations: &[Migration<'_>],
+) -> StoreResult<Vec<String>> {
     let advice = privileges::cannot_migrate(&mut session).await?.map(|why| format!("; {why}")).unwrap_or_default();
-    let connection = session.connection;
-    // The harness blocks its thread, which would stall a single-threaded actix runtime.
-    tokio::task::spawn_blocking(move || run_locked(Blocking::from(connection), &advice))
-        .await
-        .map_err(|error| StoreError::Refused(format!("the migration task failed: {error}")))?
-}
-
-fn run_pending(connection: &mut Blocking) -> diesel::migration::Result<Vec<String>> {
-    let mut applied = Vec::new();
-    for migration in connection.pending_migrations(MIGRATIONS)? {
-        let version = migration.name().version().to_string();
-        if version == REBUILDS_VIEWS {
-            connection.transaction(|connection| -> diesel::migration::Result<()> {
-                connection.batch_execute(KEEP_VIEWS)?;
-                connection.run_migration(&*migration)?;
-                Ok(connection.batch_execute(RESTORE_VIEWS)?)
-            })?;
+    session.batch_execute(include_str!("settings.sql")).await?;
+    lock(&mut session).await?;
+    let applied = runner::apply_pending(connector, &mut session, migrations).await;
+    let is_connected = session.batch_execute(UNLOCK).await.is_ok();
+    applied.map_err(|error| {
+        if is_connected {
+            StoreError::Refused(format!("a migration failed: {}{advice}", error.message()))
         } else {
-            connection.run_migration(&*migration)?;
+            StoreError::Unavailable(format!("the connection was lost during a migration: {}", error.message()))
         }
-        applied.push(version);
-    }
-    Ok(applied)
+    })
 }
 
-/// `advice` follows the error of a failed migration.
-fn run_locked(mut connection: Blocking, advice: &str) -> StoreResult<Vec<String>> {
-    for sql in [include_str!("settings.sql"), LOCK, LOCK_LIMIT] {
-        connection.batch_execute(sql)?;
+/// Polls for the lock. A statement that waited for it would keep a snapshot, and the lock's holder waits for all older
+/// snapshots when it builds an index: the two would deadlock.
+async fn lock(connection: &mut AsyncPgConnection) -> StoreResult<()> {
+    let mut is_logged = false;
+    while !statement::<Bool>(TRY_LOCK).get_result::<bool>(connection).await? {
+        if !is_logged {
+            log::info!("waiting for another process, which is migrating the database");
+            is_logged = true;
+        }
+        tokio::time::sleep(TRY_LOCK_EVERY).await;
     }
-    let applied = run_pending(&mut connection).map_err(|error| match connection.batch_execute(UNLOCK) {
-        Ok(()) => StoreError::Refused(format!("a migration failed: {error}{advice}")),
-        Err(_) => StoreError::Unavailable(format!("the connection was lost during a migration: {error}")),
-    })?;
-    if !applied.is_empty()
-        && let Err(error) = connection.batch_execute(CLOSE_OTHERS)
-    {
-        log::warn!("could not close the connections opened before the migration; restart the other replicas: {error}");
-    }
-    connection.batch_execute(UNLOCK)?;
-    Ok(applied)
+    Ok(())
 }

@@ -1,5 +1,10 @@
 -- Prepares the session that migrates. It has no statement timeout, so building an index can take as long as it needs.
 
+-- DATABASE_URL may have set a lock timeout, which would end an index build.
+set lock_timeout = 0;
+-- `if not exists` would fill the log with notices.
+set client_min_messages = warning;
+
 do $$ begin
     -- This setting exists from PostgreSQL 17.
     perform set_config('transaction_timeout', '0', false) where current_setting('transaction_timeout', true) is not null;

@@ -22,6 +22,7 @@ const OTHER_RELATIONS: &[&str] = &[
     "event_log_head",
     "first_accepts_now",
     "first_solves_now",
+    "judge_relay_migrations",
     "problem_stats_now",
     "scope_user_stats_now",
     "user_stats_now",

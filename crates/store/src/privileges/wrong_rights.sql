@@ -18,6 +18,8 @@ relations as (
     select c.oid, c.relname, c.relkind, c.relowner, c.relacl
     from pg_class c
     where c.relnamespace = (table home) and c.relname = any($1::text[]::name[])
+        -- Beside judge_relay_migrations, diesel's table belongs to another application.
+        and (c.relname <> '__diesel_schema_migrations' or to_regclass('judge_relay_migrations') is null)
 ),
 
 objects (kind, name, owner, acl, default_kind, is_view, is_secret, is_missing) as materialized (
