@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use diesel_async::SimpleAsyncConnection;
+use futures_util::FutureExt;
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use judge_relay_store::connect::{ConnectCause, Connector};
 use judge_relay_store::pool::PoolOptions;
@@ -51,17 +52,31 @@ async fn a_statement_without_a_limit_runs_while_its_server_answers_and_ends_when
 }
 
 #[tokio::test]
-async fn a_connection_that_was_not_waited_for_is_not_reused() {
+async fn an_abandoned_connection_is_reused_only_if_its_statement_ends() {
     let database = TestDatabase::fresh().await;
     let pool = pool(&database.stores.database_url, 1);
     let mut connection = pool.get().await.unwrap();
+    connection.batch_execute("create temporary table mark ()").await.unwrap();
     assert!(connection.batch_execute("select 1 / 0").await.is_err());
     drop(connection);
     assert_eq!(pool.usage(), (1, 1), "an error is an answer");
-    let mut connection = pool.get().await.unwrap();
-    assert!(timeout(Duration::from_millis(10), connection.batch_execute("select pg_sleep(20)")).await.is_err());
-    drop(connection);
-    assert_eq!(pool.usage(), (0, 0));
+    for (sql, is_reused) in [("select 1", true), ("select 1 / 0", true), ("select pg_sleep(3600)", false)] {
+        assert!(pool.get().await.unwrap().batch_execute(sql).now_or_never().is_none());
+        let has_mark = pool.get().await.unwrap().batch_execute("table mark").await.is_ok();
+        assert_eq!(has_mark, is_reused, "{sql}");
+    }
+}
+
+#[tokio::test]
+async fn a_slow_server_gets_one_login_at_a_time() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("postgres://u@{}/d?connect_timeout=600", silent.local_addr().unwrap());
+    let connect_limit = Duration::from_secs(1);
+    let options = PoolOptions { application_name: "test", size: 4, connect_limit, statement_limit: PATIENCE };
+    let pool = Pool::new(&url, &options).unwrap();
+    assert_eq!(futures_util::future::join_all((0..4).map(|_| pool.answers())).await, [false; 4]);
+    silent.set_nonblocking(true).unwrap();
+    assert!(silent.incoming().map_while(Result::ok).count() <= 1);
 }
 
 #[tokio::test]
@@ -76,7 +91,17 @@ async fn a_connection_that_misses_its_limit_is_closed_although_the_server_answer
     let pool = Pool::new(&database.stores.database_url, &options).unwrap();
     let mut connection = pool.get().await.unwrap();
     let never = connection.batch_execute("set statement_timeout = 0; select pg_sleep(3600)");
-    assert!(timeout(PATIENCE, never).await.unwrap().unwrap_err().to_string().contains("closed"));
+    let mut other = pool.connector().single().await.unwrap();
+    let keep_working = async {
+        loop {
+            other.batch_execute("select pg_sleep(0.05)").await.unwrap();
+        }
+    };
+    tokio::select! {
+        ended = timeout(PATIENCE, never) => assert!(ended.unwrap().unwrap_err().to_string().contains("closed")),
+        () = keep_working => {}
+    }
+    other.batch_execute("select 1").await.unwrap();
 }
 
 #[tokio::test]

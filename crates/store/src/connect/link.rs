@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use diesel::connection::InstrumentationEvent;
 use judge_relay_protocol::position::Timeline;
@@ -38,6 +38,8 @@ pub(super) struct State {
     /// Statements that were started and have no answer.
     pub(super) unanswered: usize,
     pub(super) answered_at: Option<Instant>,
+    /// The `statement_timeout` of its present user, if that has set one; otherwise zero.
+    pub(super) raised_limit: Duration,
     /// It is idle in its pool.
     pub(super) is_idle: bool,
     /// It is closed, or will be when it returns to its pool.

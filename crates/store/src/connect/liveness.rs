@@ -1,4 +1,4 @@
-//! Detects a server that has gone silent, and closes all connections to it.
+//! Detects a server that has gone silent, and closes the connections to it.
 //!
 //! Neither TCP keepalive nor `statement_timeout` can: the kernel of a hanging server still answers, and its timers do not run.
 
@@ -22,13 +22,13 @@ const GRACE: Duration = Duration::from_secs(3);
 pub(super) async fn watch(connector: Connector, link: Arc<Link>, limit: Option<Duration>) {
     let overdue = async {
         match limit {
-            Some(limit) => unanswered_for(&link, limit + GRACE).await,
+            Some(limit) => unanswered_for(&link, || limit.max(link.state().raised_limit) + GRACE).await,
             None => std::future::pending().await,
         }
     };
     let unreachable = async {
         loop {
-            unanswered_for(&link, PROBE_AFTER).await;
+            unanswered_for(&link, || PROBE_AFTER).await;
             if is_silent(&connector, link.server).await {
                 return;
             }
@@ -42,18 +42,28 @@ pub(super) async fn watch(connector: Connector, link: Arc<Link>, limit: Option<D
         return link.close();
     }
     let endpoint = &connector.target().endpoints[link.server.endpoint];
-    log::warn!("PostgreSQL at {endpoint} does not answer ({why}); closing all connections to it and connecting again");
-    connector.links().iter().filter(|other| other.server == link.server).for_each(|other| other.close());
+    log::warn!("PostgreSQL at {endpoint} does not answer ({why}); replacing the silent connections");
+    link.close();
+    // A server that still answers on some connections is only slow, and replacing those would slow it further.
+    for other in connector.links() {
+        if other.server == link.server && !has_just_answered(&other) {
+            other.close();
+        }
+    }
+}
+
+fn has_just_answered(link: &Link) -> bool {
+    link.state().answered_at.is_some_and(|at| at.elapsed() < PROBE_AFTER)
 }
 
 /// Returns when the connection has waited this long for one answer.
-async fn unanswered_for(link: &Link, limit: Duration) {
+async fn unanswered_for(link: &Link, limit: impl Fn() -> Duration) {
     let waiting = || {
         let state = link.state();
         (state.unanswered > 0).then_some(state.answered_at)
     };
     let mut waited = Duration::ZERO;
-    while waited < limit {
+    while waited < limit() {
         let (before, began) = (waiting(), Instant::now());
         tokio::time::sleep(TICK).await;
         // At most a tick counts: a pause of this process is not the server's fault.
@@ -63,10 +73,7 @@ async fn unanswered_for(link: &Link, limit: Duration) {
 }
 
 async fn is_silent(connector: &Connector, server: Server) -> bool {
-    let answers_others = || {
-        let is_recent = |at: Instant| at.elapsed() < PROBE_AFTER;
-        connector.links().iter().any(|link| link.server == server && link.state().answered_at.is_some_and(is_recent))
-    };
+    let answers_others = || connector.links().iter().any(|link| link.server == server && has_just_answered(link));
     // The connection budget has room for one probe.
     let Ok(_probing) = connector.0.probing.try_lock() else { return false };
     for _ in 0..PROBES {

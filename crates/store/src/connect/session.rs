@@ -2,11 +2,11 @@
 
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use diesel::connection::InstrumentationEvent;
 use diesel_async::pooled_connection::PoolableConnection;
-use diesel_async::{AsyncConnection, AsyncPgConnection};
+use diesel_async::{AsyncConnection, AsyncPgConnection, SimpleAsyncConnection};
 use judge_relay_base::stale_connections::monotonic_ms;
 use judge_relay_protocol::position::Timeline;
 use tokio::task::JoinSet;
@@ -118,6 +118,7 @@ impl Login {
         let mut connection = AsyncPgConnection::try_from(client)
             .await
             .map_err(|error| ConnectError::new(ConnectCause::Unreachable, error.to_string()))?;
+        link.state().answered_at = Some(Instant::now());
         let observer = Arc::clone(&link);
         connection.set_instrumentation(move |event: InstrumentationEvent<'_>| observer.observe(&event));
         tasks.spawn(liveness::watch(connector.clone(), Arc::clone(&link), limit));
@@ -167,7 +168,26 @@ impl ReadyConnection {
     pub(crate) fn set_idle(&mut self, is_idle: bool) -> bool {
         let mut state = self.link.state();
         state.is_idle = is_idle;
+        state.raised_limit = Duration::ZERO;
         !state.is_retired && state.unanswered == 0 && !self.connection.is_broken()
+    }
+
+    /// Lets a statement take this long, until the connection returns to its pool.
+    pub(crate) fn raise_limit(&self, limit: Duration) {
+        self.link.state().raised_limit = limit;
+    }
+
+    /// Whether its user gave up on an answer, and it is otherwise fit for the next user.
+    pub(crate) fn only_owes_answers(&mut self) -> bool {
+        let state = self.link.state();
+        !state.is_retired && state.unanswered > 0 && !self.connection.is_broken()
+    }
+
+    /// Waits for the outstanding answers. The server answers in order, so they precede that of a new statement.
+    pub(crate) async fn discard_answers(&mut self) {
+        if self.connection.batch_execute("select 1").await.is_ok() {
+            self.link.state().unanswered = 0;
+        }
     }
 }
 

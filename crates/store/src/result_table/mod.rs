@@ -98,6 +98,7 @@ pub struct PageQuery<'a> {
 
 pub async fn read(pool: &Pool, query: PageQuery<'_>) -> StoreResult<CellPage> {
     let mut connection = pool.get().await?;
+    connection.expect_statements_up_to(READ_LIMIT);
     connection.transaction(async |connection| read_in(connection, query).await).await
 }
 

@@ -3,40 +3,26 @@
 //! The thread that opened a connection drives it. If another thread uses it, each answer wakes both threads, which
 //! takes longer than most statements. A pool is therefore divided into parts, and each thread uses only one.
 
-use std::ops::{Deref, DerefMut};
+mod connection;
+
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use diesel::sql_types::Bool;
-use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use diesel_async::RunQueryDsl;
 use judge_relay_base::stale_connections::StaleConnectionCheck;
 use judge_relay_protocol::position::Timeline;
 use thread_local::ThreadLocal;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+pub use self::connection::Connection;
 use super::connect::{ConnectCause, ConnectError, Connector, Owner, Purpose, ReadyConnection};
 use super::statement::{command, statement};
 use super::{StoreError, StoreResult};
 
 /// Connections may lead to a server that a failover has made a standby.
 pub(super) static NO_WRITES: StaleConnectionCheck = StaleConnectionCheck::none();
-
-/// A borrowed connection. When dropped it goes back, or is closed if it is broken or still owes an answer.
-pub struct Connection<'a>(bb8::PooledConnection<'a, Manager>);
-
-impl Deref for Connection<'_> {
-    type Target = AsyncPgConnection;
-
-    fn deref(&self) -> &AsyncPgConnection {
-        &self.0
-    }
-}
-
-impl DerefMut for Connection<'_> {
-    fn deref_mut(&mut self) -> &mut AsyncPgConnection {
-        &mut self.0
-    }
-}
 
 /// How a pool is made.
 #[derive(Clone, Debug)]
@@ -67,7 +53,8 @@ impl Part {
             statement_limit: Some(options.statement_limit),
             owner: Some(Owner { id: PARTS.fetch_add(1, Ordering::Relaxed), is_reserved }),
         };
-        let manager = Manager { connector: connector.clone(), purpose, failure: Arc::default() };
+        let manager =
+            Manager { connector: connector.clone(), purpose, failure: Arc::default(), connecting: Arc::default() };
         Part { manager, options, pool: OnceLock::new() }
     }
 
@@ -86,22 +73,34 @@ impl Part {
 
     /// bb8 itself reports nothing but a time-out.
     fn why_none(&self) -> String {
-        let failure = self.manager.failure.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let PoolOptions { size, connect_limit, .. } = self.options;
-        match failure {
-            _ if self.pool().state().connections == size => format!(
-                "all {size} for this kind of work stayed busy for {connect_limit:?}; look for slow statements, or raise \
-                 JUDGE_RELAY_DATABASE_CONNECTIONS"
-            ),
-            Some(failure) => failure.text,
+        match self.last_failure() {
+            _ if self.pool().state().connections == size => self.all_busy(),
+            Some(failure) => failure,
             None => format!("no answer within {connect_limit:?}"),
         }
+    }
+
+    fn last_failure(&self) -> Option<String> {
+        self.manager.failure.lock().unwrap_or_else(PoisonError::into_inner).clone().map(|failure| failure.text)
+    }
+
+    fn all_busy(&self) -> String {
+        format!(
+            "all for this kind of work stayed busy for {:?}; look for slow statements, or raise \
+             JUDGE_RELAY_DATABASE_CONNECTIONS",
+            self.options.connect_limit
+        )
     }
 }
 
 /// Connections with a limit on every wait. Clones share them.
 #[derive(Clone)]
-pub struct Pool(Arc<Shared>);
+pub struct Pool {
+    shared: Arc<Shared>,
+    /// One for each connection that a [limited](Pool::limited) pool may hold.
+    permits: Option<Arc<Semaphore>>,
+}
 
 struct Shared {
     connector: Connector,
@@ -121,28 +120,47 @@ impl Pool {
     /// A pool of one or more parts, which threads get in turn unless they are [assigned](Pool::assign_thread).
     pub fn divided(connector: &Connector, parts: Vec<Part>, reserved: Option<Pool>) -> Pool {
         let (part_of_thread, next_part) = Default::default();
-        Pool(Arc::new(Shared { connector: connector.clone(), parts, part_of_thread, next_part, reserved }))
+        let shared = Shared { connector: connector.clone(), parts, part_of_thread, next_part, reserved };
+        Pool { shared: Arc::new(shared), permits: None }
+    }
+
+    /// A pool of the same connections that holds at most `most` of them at once.
+    pub fn limited(&self, most: usize) -> Pool {
+        Pool { shared: Arc::clone(&self.shared), permits: Some(Arc::new(Semaphore::new(most))) }
+    }
+
+    /// The most connections of all its parts.
+    pub fn size(&self) -> usize {
+        self.shared.parts.iter().map(|part| part.options.size as usize).sum()
     }
 
     /// Gives this thread that part. Call it before the thread's first use of the pool.
     pub fn assign_thread(&self, part: usize) {
-        self.0.part_of_thread.get_or(|| part);
+        self.shared.part_of_thread.get_or(|| part);
     }
 
     /// The connections that are kept for taking submissions; the pool itself if there are none.
     pub fn reserved(&self) -> &Pool {
-        self.0.reserved.as_ref().unwrap_or(self)
+        self.shared.reserved.as_ref().unwrap_or(self)
     }
 
     /// A connection, within the pool's limit. Never call it while holding one: a part may have only one.
-    pub async fn get(&self) -> StoreResult<Connection<'_>> {
-        let Shared { connector, parts, part_of_thread, next_part, .. } = &*self.0;
+    pub async fn get(&self) -> StoreResult<Connection> {
+        let Shared { connector, parts, part_of_thread, next_part, .. } = &*self.shared;
         let none = |why: String| StoreError::Unavailable(format!("no connection: {why}"));
         if let Some(reason) = connector.on_hold() {
             return Err(none(reason.text));
         }
         let part = &parts[part_of_thread.get_or(|| next_part.fetch_add(1, Ordering::Relaxed)) % parts.len()];
-        part.pool().get().await.map(Connection).map_err(|_| none(part.why_none()))
+        let permit = self.permit(part).await.map_err(none)?;
+        let session = part.pool().get_owned().await.map_err(|_| none(part.why_none()))?;
+        Ok(Connection::new(session, permit))
+    }
+
+    async fn permit(&self, part: &Part) -> Result<Option<OwnedSemaphorePermit>, String> {
+        let Some(permits) = self.permits.clone() else { return Ok(None) };
+        let permit = tokio::time::timeout(part.options.connect_limit, permits.acquire_owned()).await;
+        permit.map(Result::ok).map_err(|_| part.last_failure().unwrap_or_else(|| part.all_busy()))
     }
 
     /// Whether PostgreSQL answers `select 1`.
@@ -153,13 +171,13 @@ impl Pool {
 
     /// Connections open and idle.
     pub fn usage(&self) -> (u32, u32) {
-        let states = self.0.parts.iter().filter_map(|part| part.pool.get()).map(bb8::Pool::state);
+        let states = self.shared.parts.iter().filter_map(|part| part.pool.get()).map(bb8::Pool::state);
         states.fold((0, 0), |(open, idle), state| (open + state.connections, idle + state.idle_connections))
     }
 
     /// What opens its connections.
     pub fn connector(&self) -> &Connector {
-        &self.0.connector
+        &self.shared.connector
     }
 
     /// See [`Connector::require_timeline`].
@@ -189,6 +207,8 @@ struct Manager {
     purpose: Purpose,
     /// Of the last attempt to connect.
     failure: Arc<Mutex<Option<ConnectError>>>,
+    /// A part opens one connection at a time. On a starved server, many logins at once would all miss their time limit.
+    connecting: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl bb8::ManageConnection for Manager {
@@ -196,6 +216,7 @@ impl bb8::ManageConnection for Manager {
     type Error = ConnectCause;
 
     async fn connect(&self) -> Result<ReadyConnection, ConnectCause> {
+        let _turn = self.connecting.lock().await;
         let opened = self.connector.open_pooled(self.purpose).await;
         *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = opened.as_ref().err().cloned();
         let mut session = opened.map_err(|error| error.cause)?;
