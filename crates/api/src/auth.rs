@@ -140,7 +140,7 @@ pub async fn holder(api: &Api, token: &str) -> Result<Caller, ApiError> {
             let (lookups, pool) = if was_valid {
                 (&api.tokens.rechecks, api.pool.reserved())
             } else {
-                (&api.tokens.first_checks, &api.pool)
+                (&api.tokens.first_checks, &api.verdict_pool)
             };
             let row = api.store(lookups.find(pool, hash)).await?;
             let left = row.as_ref().and_then(|row| row.seconds_left);

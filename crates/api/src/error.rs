@@ -85,6 +85,8 @@ pub enum ApiError {
     UploadTooLarge(u64),
     /// 503: this limit on open waits is reached.
     TooManyWaits(usize, &'static str),
+    /// 503: a table of results, a search or an export did not get its turn in time.
+    TooManyReports,
     /// 503: the replica shuts down before it could answer a wait.
     ShuttingDown,
     /// 503: Redis did not answer in time.
@@ -147,6 +149,7 @@ impl ApiError {
             | ApiError::Busy
             | ApiError::TooManyUploads
             | ApiError::TooManyWaits(..)
+            | ApiError::TooManyReports
             | ApiError::ShuttingDown => StatusCode::SERVICE_UNAVAILABLE,
             ApiError::Internal => StatusCode::INTERNAL_SERVER_ERROR,
         }
@@ -168,6 +171,7 @@ impl ApiError {
             ApiError::UrlExpired => ("url-expired", "The signed URL has expired"),
             ApiError::CursorExpired(_) => ("cursor-expired", "The cursor is older than the event log"),
             ApiError::TooManyWaits(..) => ("too-many-waits", "Too many requests are waiting"),
+            ApiError::TooManyReports => ("busy", "Too many reports are waiting"),
             ApiError::TooManyRuns => ("too-many-runs", "Too many runs are waiting"),
             ApiError::ShuttingDown => ("shutting-down", "This replica is shutting down"),
             ApiError::BodyTooSlow => ("body-too-slow", "The body did not arrive in time"),
@@ -204,6 +208,9 @@ impl ApiError {
                 format!("A tenant may have {OPEN_MAX} unfinished runs, and a user {OPEN_OF_USER_MAX}. \
                      Try again in {RETRY_AFTER_SECONDS} seconds.")
             }
+            ApiError::TooManyReports => "Results, searches and exports take turns. Try again in a few seconds. If this \
+                 happens often, read them less often, or raise JUDGE_RELAY_DATABASE_CONNECTIONS."
+                .to_owned(),
             ApiError::ShuttingDown => "Send the request again on a new connection.".to_owned(),
             ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),
             ApiError::Unauthenticated => {
@@ -277,6 +284,7 @@ impl ApiError {
             | ApiError::Busy
             | ApiError::TooManyUploads
             | ApiError::TooManyWaits(..)
+            | ApiError::TooManyReports
             | ApiError::TooManyRuns
             | ApiError::ShuttingDown => retry_after = Some(RETRY_AFTER_SECONDS),
             _ => {}
@@ -306,6 +314,7 @@ impl ApiError {
             | ApiError::Busy
             | ApiError::TooManyUploads
             | ApiError::TooManyWaits(..)
+            | ApiError::TooManyReports
             | ApiError::TooManyRuns
             | ApiError::ShuttingDown => {
                 response.insert_header((RETRY_AFTER, RETRY_AFTER_SECONDS));

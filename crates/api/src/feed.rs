@@ -95,7 +95,7 @@ pub async fn list_events(api: web::Data<Api>, http: HttpRequest) -> Result<HttpR
     let mut request = FeedRequest::parse(&Query::parse(http.query_string())).map_err(ApiError::Invalid)?;
     let deadline = Instant::now() + Duration::from_secs(request.wait.into());
     if request.judging {
-        api.store(feed::subscribe_to_judging(&api.pool, &reader.tenant)).await?;
+        api.store(feed::subscribe_to_judging(&api.verdict_pool, &reader.tenant)).await?;
     }
     loop {
         let (page, cursor) = api.waits.feed_reads.run(&api, read_page(&api, &reader, &request)).await?;
@@ -119,13 +119,13 @@ async fn read_page(api: &Api, caller: &Caller, request: &FeedRequest) -> Result<
     let details_bytes = request.details.then_some(api.events.config.details_bytes);
     let room = details_bytes.and_then(|bytes| u16::try_from(PAGE_DETAILS_BYTES.checked_div(bytes)?).ok());
     let limit = request.limit.min(room.unwrap_or(u16::MAX));
-    let page = api.store(feed::page(&api.pool, &caller.tenant, request.after, limit)).await?;
+    let page = api.store(feed::page(&api.verdict_pool, &caller.tenant, request.after, limit)).await?;
     let mut page = page.map_err(|expired| ApiError::CursorExpired(expired.oldest))?;
     page.events.retain(|event| request.judging || event.event_type != JUDGING);
     if let Some(name) = &request.reader {
         // Only the next request shows that the reader has processed this page.
         let processed = if page.events.is_empty() { page.next.position } else { page.after };
-        if !api.store(feed::note_reader(&api.pool, &caller.tenant, name, processed)).await? {
+        if !api.store(feed::note_reader(&api.verdict_pool, &caller.tenant, name, processed)).await? {
             let rule = format!(
                 "is new, and the tenant already has {READERS_MAX} readers; keep one name across restarts, and remove unused ones \
                  with `judge-relay readers forget`"
@@ -133,7 +133,7 @@ async fn read_page(api: &Api, caller: &Caller, request: &FeedRequest) -> Result<
             return Err(ApiError::Invalid(vec![problem("reader", rule)]));
         }
     }
-    let mut items = api.store(events::render(&api.pool, page.events, details_bytes)).await?;
+    let mut items = api.store(events::render(&api.verdict_pool, page.events, details_bytes)).await?;
     if !caller.may(Permission::Submit) {
         items.iter_mut().filter_map(|event| event.details.as_mut()).for_each(Details::remove_messages);
     }
@@ -165,7 +165,7 @@ pub async fn read_result(
     let (id, generation) = path.into_inner();
     let (submission, generation) = id.parse().ok().zip(generation.parse().ok()).ok_or_else(missing)?;
     let verdict = VerdictKey { tenant: &caller.tenant, submission, generation };
-    let report = api.store(reports::of(&api.pool, &[verdict], usize::MAX)).await?.pop().flatten();
+    let report = api.store(reports::of(&api.verdict_pool, &[verdict], usize::MAX)).await?.pop().flatten();
     let mut details = Details::of(&report.ok_or_else(missing)?);
     if !caller.may(Permission::Submit) {
         details.remove_messages();

@@ -53,6 +53,7 @@ use judge_relay_store::{Pool, StoreError, StoreResult, lanes};
 use judge_relay_stream::Streams;
 use judge_relay_supervision::Registry;
 pub use limits::connections::{Connections, limit_anonymous};
+use limits::read_queue::ReadQueue;
 pub use openapi::{CALLBACK_PATHS, document};
 use recent::Recent;
 pub use routes::{Endpoint, configure, endpoints};
@@ -111,7 +112,14 @@ impl Default for BodyLimits {
 
 /// What every handler works with. One per process, shared by the HTTP workers.
 pub struct Api {
+    /// For every request that has no other pool. It leaves a quarter of its connections to `verdict_pool`.
     pub pool: Pool,
+    /// For what a user or the judger waits for: verdicts, runs, test data, and the tokens of those requests.
+    verdict_pool: Pool,
+    /// The queue for tables of results.
+    result_tables: ReadQueue,
+    /// The queue for searches, counts, and the pages of exported lists.
+    pub searches: ReadQueue,
     pub streams: Streams,
     pub registry: Registry,
     admin_token_hashes: Vec<[u8; 32]>,
@@ -145,10 +153,17 @@ impl fmt::Debug for Api {
 impl Api {
     /// Creates the API, which connects on first use.
     pub fn new(options: ApiOptions) -> Api {
+        let connections = options.pool.size();
+        let shared_connections = (connections * 3 / 4).max(1);
+        // A report can hold a single connection for seconds, so verdicts then use the connections of submissions.
+        let verdict_pool = if connections > 1 { &options.pool } else { options.pool.reserved() };
         Api {
             health: options.health,
             intake: Intake::new(options.pool.reserved().clone(), options.has_backlog),
-            pool: options.pool,
+            pool: options.pool.limited(shared_connections),
+            verdict_pool: verdict_pool.clone(),
+            result_tables: ReadQueue::for_reports(connections),
+            searches: ReadQueue::for_reports(connections),
             streams: options.streams,
             registry: options.registry,
             admin_token_hashes: options.admin_token_hashes,
@@ -167,7 +182,7 @@ impl Api {
             languages: Recent::empty(),
             excerpts: report::Cache::default(),
             events: options.events,
-            waits: waits::Waits::default(),
+            waits: waits::Waits::new(),
             in_flight: in_flight::InFlight::default(),
         }
     }
@@ -185,6 +200,11 @@ impl Api {
     /// For the operations of this caller.
     pub fn session<'a>(&'a self, caller: &'a Caller) -> Session<'a> {
         Session { pool: &self.pool, tenant: &caller.tenant, by: &caller.name, store_limit: self.store_limit }
+    }
+
+    /// The same with the connections for verdicts.
+    fn verdict_session<'a>(&'a self, caller: &'a Caller) -> Session<'a> {
+        Session { pool: &self.verdict_pool, ..self.session(caller) }
     }
 
     /// Runs a store call with the timeout.

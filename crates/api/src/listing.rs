@@ -140,12 +140,22 @@ pub struct Asked {
 )]
 pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Read).await?;
-    let asked = with_external_ids(&api, &caller.tenant, &request).await?;
-    let search = api.store(Search::start(&api.pool, &caller.tenant, &asked.terms, patience(&api))).await?;
-    let patience = if asked.terms.is_empty() { Duration::ZERO } else { patience(&api) };
+    let page = Box::pin(read_page(&api, &caller.tenant, &request));
+    if is_search(&Query::parse(request.query_string())) { api.searches.run(&api, page).await } else { page.await }
+}
+
+/// Whether a list of submissions searches for a text, and so must wait for its turn.
+pub fn is_search(query: &Query) -> bool {
+    ["q", "search"].iter().any(|name| matches!(query.single(name), Ok(Some(_))))
+}
+
+async fn read_page(api: &Api, tenant: &str, request: &HttpRequest) -> Result<HttpResponse, ApiError> {
+    let asked = with_external_ids(api, tenant, request).await?;
+    let search = api.store(Search::start(&api.pool, tenant, &asked.terms, patience(api))).await?;
+    let patience = if asked.terms.is_empty() { Duration::ZERO } else { patience(api) };
     let found = search.page(&asked.selection, asked.before, asked.limit, patience);
     let found = api.store(found).await?;
-    let Paged { rows, next, next_url } = Paged::until(&request, found.rows, found.next.or(asked.search_next));
+    let Paged { rows, next, next_url } = Paged::until(request, found.rows, found.next.or(asked.search_next));
     let items = rows.into_iter().map(SubmissionSummary::from).collect();
     Ok(HttpResponse::Ok().json(SubmissionList {
         items,
@@ -169,12 +179,16 @@ pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpRespo
 )]
 pub async fn count(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Read).await?;
-    let asked = with_external_ids(&api, &caller.tenant, &request).await?;
+    api.searches.run(&api, Box::pin(read_count(&api, &caller.tenant, &request))).await
+}
+
+async fn read_count(api: &Api, tenant: &str, request: &HttpRequest) -> Result<HttpResponse, ApiError> {
+    let asked = with_external_ids(api, tenant, request).await?;
     let mut count = if asked.terms.is_empty() {
-        api.store(selection::count(&api.pool, &caller.tenant, &asked.selection)).await?
+        api.store(selection::count(&api.pool, tenant, &asked.selection)).await?
     } else {
-        let search = api.store(Search::start(&api.pool, &caller.tenant, &asked.terms, patience(&api))).await?;
-        api.store(search.count(&asked.selection, None, patience(&api))).await?.sum(|_| true)
+        let search = api.store(Search::start(&api.pool, tenant, &asked.terms, patience(api))).await?;
+        api.store(search.count(&asked.selection, None, patience(api))).await?.sum(|_| true)
     };
     count.is_exact &= asked.search_next.is_none();
     Ok(HttpResponse::Ok().json(count))

@@ -33,7 +33,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
 async fn own_status(api: &Api, caller: &Caller, id: &str) -> Result<LiveStatus, ApiError> {
     let missing = || ApiError::NotFound("submission");
-    let found = api.store(live_status::read(&api.pool, id.parse().map_err(|_| missing())?)).await?;
+    let found = api.store(live_status::read(&api.verdict_pool, id.parse().map_err(|_| missing())?)).await?;
     let is_own = |tenant: &str| tenant == caller.tenant || tenant == tenant_of_shadows(&caller.tenant);
     found.filter(|(tenant, _)| is_own(tenant)).map(|(_, status)| status).ok_or_else(missing)
 }
@@ -85,7 +85,7 @@ pub async fn sign_url(
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Read).await?;
     let id = SubmissionId(own_status(&api, &caller, &id).await?.id);
-    let expires_at = api.store(clock::now(&api.pool)).await?.trunc_subsecs(0) + URL_LIFETIME;
+    let expires_at = api.store(clock::now(&api.verdict_pool)).await?.trunc_subsecs(0) + URL_LIFETIME;
     let url = format!("/v1/submissions/{id}/live?ticket={}", api.events.keys.ticket(id, expires_at.timestamp()));
     Ok(HttpResponse::Ok().json(LiveUrl { url, expires_at }))
 }
@@ -130,7 +130,7 @@ async fn open_stream(api: &web::Data<Api>, request: &HttpRequest, id: &str) -> R
     let query = Query::parse(request.query_string());
     let ticket = query.single("ticket").ok().flatten().unwrap_or_default();
     let expires = api.events.keys.verify_ticket(SubmissionId(id), ticket).ok_or(ApiError::UrlInvalid)?;
-    let read = async { Ok((clock::now(&api.pool).await?, live_status::read(&api.pool, id).await?)) };
+    let read = async { Ok((clock::now(&api.verdict_pool).await?, live_status::read(&api.verdict_pool, id).await?)) };
     let (now, found) = api.waits.status_reads.run(api, api.store(read)).await?;
     let Ok(seconds_left @ 1..) = u64::try_from(expires - now.timestamp()) else { return Err(ApiError::UrlExpired) };
     let (tenant, status) = found.ok_or(ApiError::UrlInvalid)?;

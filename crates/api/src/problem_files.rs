@@ -46,7 +46,7 @@ pub async fn download_problem_file(
         return Err(ApiError::UrlExpired);
     }
     authenticated(&request);
-    let file = api.store(downloads::find(&api.pool, version, hash)).await?.ok_or(ApiError::UrlInvalid)?;
+    let file = api.store(downloads::find(&api.verdict_pool, version, hash)).await?.ok_or(ApiError::UrlInvalid)?;
     let chunks = stream::iter(0..file.chunks()).then(move |number| {
         let api = api.clone();
         async move {
@@ -67,7 +67,7 @@ fn signed_file(api: &Api, request: &HttpRequest, (version, hash): &(String, Stri
 async fn chunk(api: &Api, file: &StoredFile, number: i32) -> StoreResult<web::Bytes> {
     let mut tries = 1;
     loop {
-        match api.within_limit(files::chunk(&api.pool, file, number)).await {
+        match api.within_limit(files::chunk(&api.verdict_pool, file, number)).await {
             Err(error) if error.is_outage() && tries < CHUNK_TRIES => tries += 1,
             read => return Ok(read?.unwrap_or_default().into()),
         }

@@ -164,6 +164,6 @@ async fn respond(api: &Api, caller: &Caller, id: &str, is_full: bool) -> Result<
 pub async fn journey(api: &Api, caller: &Caller, id: &str) -> Result<Journey, ApiError> {
     let missing = || ApiError::NotFound("submission");
     let id = Uuid::parse_str(id).map_err(|_| missing())?;
-    let journey = api.store(reports::journey(&api.pool, &caller.tenant, id)).await?.ok_or_else(missing)?;
+    let journey = api.store(reports::journey(&api.verdict_pool, &caller.tenant, id)).await?.ok_or_else(missing)?;
     Ok(caller.view(journey))
 }

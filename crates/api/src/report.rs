@@ -80,7 +80,7 @@ pub async fn whole(api: &Api, journey: &Journey) -> Result<Excerpt, ApiError> {
     Ok(match &journey.report {
         None => Excerpt::default(),
         Some(StoredReport { content: Some(report), .. }) => Excerpt::of(report),
-        Some(large) => Excerpt::of(&api.store(reports::report(&api.pool, large.id)).await?.unwrap_or_default()),
+        Some(large) => Excerpt::of(&api.store(reports::report(&api.verdict_pool, large.id)).await?.unwrap_or_default()),
     })
 }
 

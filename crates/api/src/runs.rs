@@ -43,11 +43,11 @@ pub async fn start_run(
     let input = read_command(&api, &request, body).await?;
     // A refused wait must not leave a run behind.
     let wait = Wait::requested(&api, &request, &caller)?;
-    let id = runs::start(api.session(&caller), input, &*api.language_names().await?).await?;
+    let id = runs::start(api.verdict_session(&caller), input, &*api.language_names().await?).await?;
     (api.wake)();
     let run = match wait {
         Some(wait) => wait.until_end(&api, &request, id).await?,
-        None => caller.view(runs::read(api.session(&caller), id).await?),
+        None => caller.view(runs::read(api.verdict_session(&caller), id).await?),
     };
     let mut response = if run.state.is_final() { HttpResponse::Ok() } else { HttpResponse::Accepted() };
     Ok(response.insert_header((LOCATION, format!("/v1/runs/{id}"))).json(run))
@@ -80,7 +80,7 @@ pub async fn read_run(
     let caller = caller(&api, &request, Permission::Submit).await?;
     let wait = Wait::requested(&api, &request, &caller)?;
     let id = id.parse().map_err(|_| ApiError::NotFound("run"))?;
-    let run = caller.view(runs::read(api.session(&caller), id).await?);
+    let run = caller.view(runs::read(api.verdict_session(&caller), id).await?);
     Ok(HttpResponse::Ok().json(match wait {
         Some(wait) if !run.state.is_final() => wait.until_end(&api, &request, id).await?,
         _ => run,
@@ -112,7 +112,7 @@ pub async fn cancel_run(
 ) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Submit).await?;
     let id = id.parse().map_err(|_| ApiError::NotFound("run"))?;
-    Ok(HttpResponse::Ok().json(caller.view(runs::cancel(api.session(&caller), id).await?)))
+    Ok(HttpResponse::Ok().json(caller.view(runs::cancel(api.verdict_session(&caller), id).await?)))
 }
 
 struct Wait {
@@ -132,14 +132,14 @@ impl Wait {
 
     /// Returns the run as it is at its end, or at the deadline.
     async fn until_end(self, api: &web::Data<Api>, request: &HttpRequest, id: Uuid) -> Result<Run, ApiError> {
-        let mut status = api.store(live_status::read(&api.pool, id)).await?.map(|(_, status)| status);
+        let mut status = api.store(live_status::read(&api.verdict_pool, id)).await?.map(|(_, status)| status);
         while let Some(seen) = status.filter(|status| !RunState::of(&status.state).is_final()) {
             let Outcome::Status(changed) = self.permit.wait(Seen::Status(seen), self.deadline).await else { break };
             status = changed;
         }
         // The token may have been revoked meanwhile.
         let caller = caller(api, request, Permission::Submit).await?;
-        let read = async { Ok(caller.view(runs::read(api.session(&caller), id).await?)) };
+        let read = async { Ok(caller.view(runs::read(api.verdict_session(&caller), id).await?)) };
         api.waits.status_reads.run(api, read).await
     }
 }

@@ -270,7 +270,7 @@ async fn with_current_states(api: &Api, mut outcomes: Vec<Outcome>) -> Result<Ve
     let replayed: Vec<&mut AcceptedSubmission> = replayed.collect();
     if !replayed.is_empty() {
         let ids: Vec<_> = replayed.iter().map(|submission| submission.id.0).collect();
-        let states = api.store(states(&api.pool, &ids)).await?;
+        let states = api.store(states(&api.verdict_pool, &ids)).await?;
         for submission in replayed {
             if let Some((generation, state)) = states.get(&submission.id.0) {
                 submission.generation = *generation;

@@ -10,12 +10,13 @@ use judge_relay_config::EventsConfig;
 use judge_relay_protocol::callback_url::CallbackKeys;
 use judge_relay_protocol::cursor::Cursor;
 use judge_relay_store::live_status::{self, LiveStatus, Polled};
-use tokio::sync::{Notify, Semaphore, oneshot};
+use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use uuid::Uuid;
 
 use super::limits::departures::{ConnectionId, Departures};
+use super::limits::read_queue::ReadQueue;
 use super::{Api, ApiError};
 
 /// The largest value of the parameter `wait`.
@@ -38,7 +39,6 @@ pub struct EventOptions {
 }
 
 /// The open waits of one replica.
-#[derive(Default)]
 pub(super) struct Waits {
     state: Mutex<State>,
     pub(super) departures: Departures,
@@ -55,41 +55,17 @@ struct State {
 }
 
 impl Waits {
+    pub(super) fn new() -> Waits {
+        Waits {
+            state: Mutex::default(),
+            departures: Departures::default(),
+            status_reads: ReadQueue::for_waits(),
+            feed_reads: ReadQueue::for_waits(),
+        }
+    }
+
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// Thousands of waits can begin or end together. Their reads queue here, so that other requests still get a connection.
-pub(super) struct ReadQueue(Semaphore);
-
-impl Default for ReadQueue {
-    fn default() -> Self {
-        ReadQueue(Semaphore::new(2))
-    }
-}
-
-impl ReadQueue {
-    const LIMIT: Duration = Duration::from_secs(10);
-    const LIMIT_AT_SHUTDOWN: Duration = Duration::from_millis(300);
-
-    /// Runs `read` when it is its turn.
-    pub(super) async fn run<T>(
-        &self,
-        api: &Api,
-        read: impl Future<Output = Result<T, ApiError>>,
-    ) -> Result<T, ApiError> {
-        let shutdown = async {
-            api.registry.drain_begins().await;
-            sleep(Self::LIMIT_AT_SHUTDOWN).await;
-        };
-        let _turn = tokio::select! {
-            biased;
-            turn = self.0.acquire() => turn,
-            () = shutdown => return Err(ApiError::ShuttingDown),
-            () = sleep(Self::LIMIT) => return Err(ApiError::StoreUnavailable),
-        };
-        read.await
     }
 }
 
@@ -238,7 +214,7 @@ async fn poll_while_needed(api: web::Data<Api>) {
         }
         let (ids, tenants) = (Vec::from_iter(ids), Vec::from_iter(tenants));
         METRICS.http_wait_polls_total.inc();
-        let polled = api.within_limit(live_status::poll(&api.pool, &ids, &tenants)).await;
+        let polled = api.within_limit(live_status::poll(&api.verdict_pool, &ids, &tenants)).await;
         match polled {
             Ok(polled) => waiters = waiters.into_iter().filter_map(|waiter| waiter.unless_answered(&polled)).collect(),
             Err(error) => log::debug!("open waits continue without PostgreSQL: {error}"),

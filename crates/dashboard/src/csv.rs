@@ -79,7 +79,7 @@ async fn sheet_after(context: &mut PageContext, after: Option<&str>) -> Result<S
         .extend_pairs(after.map(|after| ("after", after)))
         .finish();
     context.query = Query::parse(&context.query_text);
-    pages::sheet(context).await
+    context.api.searches.run(&context.api, Box::pin(pages::sheet(context))).await
 }
 
 fn lines(sheet: &Sheet) -> String {

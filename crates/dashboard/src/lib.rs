@@ -27,7 +27,7 @@ use actix_web::http::header::{ACCEPT, CONTENT_TYPE, LOCATION};
 use actix_web::middleware::from_fn;
 use actix_web::{HttpRequest, HttpResponse, Scope, web};
 use judge_relay_api::error::ApiError;
-use judge_relay_api::{Api, routes};
+use judge_relay_api::{Api, listing, routes};
 
 use self::context::PageContext;
 pub use self::panels::Panels;
@@ -108,18 +108,26 @@ fn error_page(request: &HttpRequest, page: &str, error: &ApiError) -> HttpRespon
     html(HttpResponse::build(error.status()), document.into_string())
 }
 
-/// Renders a page. All its queries share the timeout of one API call.
+/// Renders a page.
 async fn rendered(
     api: &web::Data<Api>,
     request: &HttpRequest,
     page: &str,
 ) -> Result<(PageContext, layout::Page), ApiError> {
-    let all = async {
-        let context = PageContext::open(api, request, page).await?;
-        let page = pages::page(&context).await?;
-        Ok((context, page))
+    let context = PageContext::open(api, request, page).await?;
+    let content = Box::pin(pages::page(&context));
+    let content = match page {
+        // This page has the queue and the time limit of its route.
+        "results" => content.await?,
+        "submissions" if listing::is_search(&context.query) => api.searches.run(api, in_time(api, content)).await?,
+        _ => in_time(api, content).await?,
     };
-    match tokio::time::timeout(api.store_limit, all).await {
+    Ok((context, content))
+}
+
+/// Lets all queries of a page share the timeout of one API call.
+async fn in_time<T>(api: &Api, page: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
+    match tokio::time::timeout(api.store_limit, page).await {
         Ok(rendered) => rendered,
         Err(_) => {
             log::warn!("a dashboard page timed out: PostgreSQL did not answer within {:?}", api.store_limit);

@@ -54,28 +54,10 @@ async fn the_smallest_maximum_holds_with_many_threads() {
     tokio::time::timeout(PATIENCE, join_all((0..24).map(submit_and_read))).await.unwrap();
     let database = connect(&service.stores.database_url).await;
     until(&database, "select count(verdict) from submissions", "24").await;
+    // Verdicts are read on the connection of submissions, and a list opens that of the other reads.
+    service.get("/v1/submissions").await;
     let open = "select count(*) from pg_stat_activity where datname = current_database() and application_name like 'judge-relay%'";
     until(&database, open, "6").await;
-}
-
-#[actix::test]
-#[ignore = "slow"]
-async fn submissions_are_taken_while_reads_hold_all_their_connections() {
-    let service = Service::start(&[("JUDGE_RELAY_DATABASE_CONNECTIONS", "7")], "info").await;
-    let database = connect(&service.stores.database_url).await;
-    let holder = connect(&service.stores.database_url).await;
-    rows(&holder, "begin; lock table operator_actions").await;
-    let reader = async |_| while service.get("/v1/admin/audit").await.is_some_and(|answer| answer.status == 503) {};
-    let submitting = async {
-        let waiting = "select count(*) > 0 from pg_stat_activity
-                       where datname = current_database() and application_name = 'judge-relay edge' and wait_event_type = 'Lock'";
-        until(&database, waiting, "t").await;
-        judges_one(&service, &service.stores.database_url).await;
-    };
-    tokio::select! {
-        _ = join_all((0..8).map(reader)) => panic!("the reads were not blocked"),
-        () = submitting => {}
-    }
 }
 
 #[actix::test]

@@ -3,6 +3,7 @@
 mod hanging;
 mod limits;
 mod poolers;
+mod reports;
 mod restricted;
 mod start;
 mod strings;

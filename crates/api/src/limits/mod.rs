@@ -5,6 +5,7 @@ pub mod connections;
 pub(super) mod departures;
 pub mod live;
 pub(super) mod lookups;
+pub mod read_queue;
 pub(super) mod uploads;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -257,9 +257,16 @@ impl Metrics {
         {
             self.callbacks_total.with_label_values(&[*kind, outcome]);
         }
-        for limit in
-            ["body_bytes", "body_time", "anonymous_connections", "anonymous_time", "live_pages", "uploads", "waits"]
-        {
+        for limit in [
+            "body_bytes",
+            "body_time",
+            "anonymous_connections",
+            "anonymous_time",
+            "live_pages",
+            "reports",
+            "uploads",
+            "waits",
+        ] {
             self.http_limited_total.with_label_values(&[limit]);
         }
         self.webhook_requests_total.with_label_values(&["parked"]);

@@ -1,0 +1,110 @@
+//! Slow reads wait for each other, and hold up no verdict.
+
+use std::collections::BTreeSet;
+
+use futures_util::StreamExt;
+use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+use judge_relay_lab::variables::ADMIN_TOKEN;
+use serde_json::json;
+
+use super::{Service, connect, until};
+use crate::harness::database::rows;
+use crate::harness::process::PRODUCTION_TIMEOUTS;
+use crate::harness::site::Site;
+use crate::harness::socket::session_of;
+use crate::harness::wait::until_equal;
+use crate::http::{ADMIN, Scene};
+
+const BLOCKED: &str = "select count(*) from pg_stat_activity
+    where datname = current_database() and application_name <> 'judge-relay engine' and wait_event_type = 'Lock'";
+
+/// Runs `work` while readers of a locked table hold all `connections` that they can get.
+async fn beside_blocked_readers(service: &Service, connections: &str, work: impl Future<Output = ()>) {
+    let database = connect(&service.stores.database_url).await;
+    let holder = connect(&service.stores.database_url).await;
+    rows(&holder, "begin; lock table operator_actions").await;
+    let reader = async |_| while service.get("/v1/admin/audit").await.is_some_and(|answer| answer.status == 503) {};
+    let working = async {
+        until(&database, BLOCKED, connections).await;
+        work.await;
+    };
+    tokio::select! {
+        _ = join_all((0..20).map(reader)) => panic!("the reads were not blocked"),
+        () = working => {}
+    }
+}
+
+#[actix::test]
+async fn verdicts_runs_and_test_data_pass_slow_reads() {
+    let site = Site::start("python").await;
+    let work = async {
+        let id = site.judge("word = input(); print(word, word)").await;
+        assert_eq!(rows(&site.database, "select count(*) from judge_attempts").await, ["1"]);
+        assert_eq!(site.read("client", &format!("/v1/submissions/{id}?wait=1")).await["verdict"], "accepted");
+        site.read("client", "/v1/events").await;
+        let run = json!({"language": "python", "source": "print(1)"});
+        site.post("client", "/v1/runs?wait=60", &run, 200).await;
+    };
+    beside_blocked_readers(&site.service, "3", work).await;
+}
+
+#[actix::test]
+async fn verdicts_pass_slow_reads_with_the_fewest_connections() {
+    let service = Service::start(&[("JUDGE_RELAY_DATABASE_CONNECTIONS", "7")], "info").await;
+    let work = async {
+        let id = service.submit("one", "// verdict: ac").await;
+        until(&connect(&service.stores.database_url).await, "select verdict from submissions", "accepted").await;
+        assert_eq!(service.get(&format!("/v1/submissions/{id}")).await.unwrap().status, 200);
+    };
+    beside_blocked_readers(&service, "1", work).await;
+}
+
+#[actix::test]
+#[ignore = "slow"]
+async fn reports_take_turns_and_the_surplus_is_refused() {
+    let paths = [
+        "api/v1/results",
+        "api/v1/results.csv",
+        "results",
+        "api/v1/submissions?search=ann",
+        "api/v1/submissions:count",
+        "submissions?q=ann",
+        "submissions?format=csv",
+    ];
+    let scene = Scene::set().await;
+    let session = scene.session(ADMIN).await;
+    let holder = scene.database().await;
+    rows(&holder, "begin; lock table submissions, submission_counts").await;
+
+    // Two requests of a path may get a turn: the first table ends at its time limit.
+    let read = async |path: &'static str| (path, scene.page(&session, path).await);
+    let mut answers: FuturesUnordered<_> = paths.repeat(3).into_iter().map(read).collect();
+    let mut not_refused = BTreeSet::from(paths);
+    while !not_refused.is_empty() {
+        let (path, answer) = answers.next().await.unwrap_or_else(|| panic!("not refused: {not_refused:?}"));
+        if answer.status == 503 && answer.text.contains("Too many reports are waiting") {
+            not_refused.remove(path);
+        }
+    }
+    assert_eq!(scene.get("/v1/admin/audit", ADMIN).await.status, 200);
+
+    drop(holder);
+    for (path, answer) in join_all(paths.map(read)).await {
+        assert_eq!(answer.status, 200, "{path}: {answer:?}");
+    }
+}
+
+/// Six seconds are beyond the limit of other pages, and beyond that at which a connection counts as silent.
+#[actix::test]
+#[ignore = "slow"]
+async fn the_page_of_results_may_take_seconds() {
+    let service = Service::start(&[PRODUCTION_TIMEOUTS], "info").await;
+    let slow = "alter table sweeps rename to fast_sweeps;
+                create view sweeps as select * from fast_sweeps
+                where current_setting('application_name') <> 'judge-relay edge' or (select pg_sleep(6)) is not null";
+    rows(&connect(&service.stores.database_url).await, slow).await;
+    let session = session_of(ADMIN_TOKEN);
+    let status = async || service.call("GET", "/dashboard/results", &[("Cookie", &session)], "").await.unwrap().status;
+    until_equal("the page's status", 200, status).await;
+}
