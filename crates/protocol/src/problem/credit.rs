@@ -7,6 +7,8 @@ use crate::named::named_enum;
 
 /// Points that differ from a case's worth by at most this share count as all of it. C++ prints six digits by default.
 const TOLERANCE: f64 = 5e-6;
+/// A fraction this close to 0 or 1 counts as that number. Ten shares of 0.1 do not add up to exactly 1.
+const ROUNDING_ERROR: f64 = 1e-9;
 
 named_enum! {
     /// Which numbers a problem expects from its checker or interactor. For testlib, `_pc` is a percentage, and
@@ -38,6 +40,12 @@ pub enum Credit {
     Fraction(f64),
     Points(f64),
     Whole,
+}
+
+impl Credit {
+    pub fn is_nothing(&self) -> bool {
+        *self == Credit::Nothing
+    }
 }
 
 /// A number as a checker or interactor reports it.
@@ -131,19 +139,24 @@ impl Scale {
         if number > 0.0 && (most == 0.0 || (number - most).abs() <= (most * TOLERANCE).clamp(1e-6, 1e-3)) {
             return Ok(Credit::Whole);
         }
-        share(number, most).map(|_| Credit::Points(number))
+        if !(-ROUNDING_ERROR..=most).contains(&number) {
+            return Err(InvalidNumber::OutOfRange { number, most });
+        }
+        Ok(Credit::Points(number.max(0.0)))
     }
 }
 
 fn share(number: f64, most: f64) -> Result<Credit, InvalidNumber> {
-    if !(0.0..=most).contains(&number) {
-        return Err(InvalidNumber::OutOfRange { number, most });
+    match number / most {
+        fraction if (fraction - 1.0).abs() <= ROUNDING_ERROR => Ok(Credit::Whole),
+        fraction if fraction.abs() <= ROUNDING_ERROR => Ok(Credit::Fraction(0.0)),
+        fraction @ 0.0..1.0 => Ok(Credit::Fraction(fraction)),
+        _ => Err(InvalidNumber::OutOfRange { number, most }),
     }
-    Ok(if number < most { Credit::Fraction(number / most) } else { Credit::Whole })
 }
 
 fn hydro_share(number: f64) -> Result<Credit, InvalidNumber> {
-    share(number, if number > 1.0 { 100.0 } else { 1.0 })
+    share(number, if number > 1.0 + ROUNDING_ERROR { 100.0 } else { 1.0 })
 }
 
 #[cfg(test)]
