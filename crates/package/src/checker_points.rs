@@ -3,7 +3,7 @@
 //! The judger sees the numbers when the program runs. The search of its source only finds trouble earlier.
 
 use judge_relay_protocol::job::Feature;
-use judge_relay_protocol::problem::scoring::{self, Group, Points};
+use judge_relay_protocol::problem::scoring::{self, Group, GroupRule, Points};
 use judge_relay_protocol::problem::{CheckerPoints, Convention, Details};
 
 use crate::draft::Draft;
@@ -69,8 +69,23 @@ pub fn choose(
                        the most that it can get from them";
         warnings.push(warning.to_owned());
     }
+    let is_polygon = draft.checker_points == Some(CheckerPoints::Points) && !draft.is_download;
+    if has_own_scale && is_polygon && context.options.points.is_none() {
+        warnings.extend(complete_group_warning(groups));
+    }
     let is_stated = context.options.checker_points.is_some() || (draft.is_download && expected == draft.checker_points);
     Ok(expected.filter(|expected| is_stated || is_useful(*expected, rules, groups, context)))
+}
+
+/// Polygon defines a `complete-group` only for tests that pass or fail.
+fn complete_group_warning(groups: &[Group]) -> Option<String> {
+    let has_several_tests = |group: &&Group| group.rule == GroupRule::All && group.cases.len() > 1;
+    let Group { name, points, .. } =
+        groups.iter().filter(has_several_tests).find(|group| group.points.millionths > 0)?;
+    Some(format!(
+        "a complete-group earns the least points that the checker or interactor gives to one of its tests, so each \
+         test of the group {name:.64} needs {points} points for the full score; to add them up, use each-test"
+    ))
 }
 
 /// The option, else the package's rule. Where options bring the points or the program, its convention decides.

@@ -30,6 +30,16 @@ fn each_format_has_its_unit() {
 }
 
 #[test]
+fn points_in_a_complete_group_get_a_warning() {
+    let gives_points = POLYGON.replace("@files/testlib.h", "quitp(10);\n@files/testlib.h");
+    assert_warns(&read(&gives_points), "each test of the group a needs 30 points");
+    let gives_percent = gives_points.replace("run-count=\"1\"", "treat-points-from-checker-as-percent='true'");
+    for files in [POLYGON, &gives_percent] {
+        assert!(!read(files).warnings.concat().contains("complete-group"), "{files}");
+    }
+}
+
+#[test]
 fn quitp_needs_a_unit_and_a_worth() {
     let files = format!("{}@chk.cpp\n#include \"testlib.h\"\n", cases("1 2"));
     let unit = |files: &str, fields| read_with(files, fields).definition.checker_points;

@@ -69,3 +69,11 @@ fn refusals_name_their_cause() {
         assert_refused(&files.replace(from, to), json!({}), expected);
     }
 }
+
+#[test]
+fn another_score_mode_gets_a_warning() {
+    let with_mode = |mode| read(&FILES.replace("title: Add", &format!("score_mode: {mode}")));
+    assert_warns(&with_mode("max_subtask"), "score_mode max_subtask is not followed");
+    assert_warns(&with_mode("max_tokened_last"), "is not followed");
+    assert_eq!(with_mode("max").warnings, read(FILES).warnings);
+}

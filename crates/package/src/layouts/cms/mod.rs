@@ -18,7 +18,7 @@ pub const SETTINGS: &str = "task.yaml";
 const OUTPUT_ONLY_KEYS: [&str; 3] = ["output_only", "output_only_testcases", "output_optional_testcases"];
 /// `public_testcases` says whose results a contestant sees. It makes no samples.
 const HARMLESS_KEYS: &str = "feedback_level max_submission_number max_user_test_number min_submission_interval \
-                             min_user_test_interval primary_language public_testcases risultati score_mode \
+                             min_user_test_interval primary_language public_testcases risultati \
                              score_precision version";
 
 pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) -> Result<Draft, Error> {
@@ -49,6 +49,12 @@ pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) ->
         defines_eval: true,
         ..Draft::default()
     };
+    if let Some(mode) = settings.text("score_mode")?.filter(|mode| mode != "max") {
+        warnings.push(format!(
+            "{SETTINGS}: score_mode {mode:.40} is not followed; a user's best score is that of one submission, so \
+             compute other totals from the submissions' groups"
+        ));
+    }
     settings.fields.retain(|key, _| !key.starts_with("token_"));
     yaml::warn_of_unknown(&settings.finish(&[], HARMLESS_KEYS)?, warnings);
     Ok(draft)
