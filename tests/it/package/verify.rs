@@ -108,6 +108,28 @@ async fn a_failing_checker_is_quoted() {
     problems(&service, &["upload", "p", folder.path().to_str().unwrap(), "--checker=v.py", "--convention=icpc"]).await;
     let report = problems(&service, &["verify", "p"]).await;
     assert!(report["solutions"][0]["message"].as_str().unwrap().contains("the jury is beaten"), "{report:#}");
+    assert!(report["warnings"].to_string().contains("check the checker"), "{report:#}");
+
+    let warnings = problems(&service, &["verify", "p", "--timeout=0"]).await["warnings"].to_string();
+    assert!(warnings.contains("not tried") && !warnings.contains("check the checker"), "{warnings}");
+}
+
+#[actix::test]
+async fn a_part_of_the_points_gives_a_limit() {
+    let (_judger, service) = start().await;
+    let package = "@problem.yaml\nproblem_format_version: 2025-09\ntype: scoring\n\
+                   @data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n1\n\
+                   @output_validator/v.py\nif input() != '1': exit(43)\n\
+                   print(0.9, file=open('score_multiplier.txt', 'w'), flush=True)\nexit(42)\n";
+    for (solution, score, passes) in [("print(input())", 45.0, false), ("print(1)", 90.0, true)] {
+        let folder = folder(&files_of(format!("{package}@submissions/accepted/a.py\n{solution}\n").as_bytes()));
+        problems(&service, &["upload", "p", folder.path().to_str().unwrap()]).await;
+        let report = problems(&service, &["verify", "p", "--store-time-limit"]).await;
+        assert_eq!(report["solutions"][0]["score"], score, "{report:#}");
+        assert_eq!(report["stored_version"].is_number(), passes, "{report:#}");
+        assert_eq!(report["passed"], passes, "{report:#}");
+        assert_eq!(report["warnings"].to_string().contains("a part of the points"), passes, "{report:#}");
+    }
 }
 
 /// A service that has the status of its judger.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use utoipa::ToSchema;
 
 use crate::named::named_enum;
@@ -67,9 +67,13 @@ pub struct CaseResult {
     pub limit: Option<ExceededLimit>,
     #[serde(rename = "extraMessage", skip_serializing_if = "String::is_empty")]
     pub message: String,
-    /// What the case earns although it is not accepted. Its message tells that too.
-    #[serde(skip)]
+    /// What the case earns although it is not accepted. The JSON only marks such a case; its message has the amount.
+    #[serde(rename = "isPartial", skip_serializing_if = "Credit::is_nothing", serialize_with = "as_mark")]
     pub part: Credit,
+}
+
+fn as_mark<S: Serializer>(_: &Credit, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_bool(true)
 }
 
 impl CaseResult {

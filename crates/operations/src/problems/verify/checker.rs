@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::stored::{LanguageOptions, StoredRequest};
 use judge_relay_protocol::problem::{Definition, Judging, Label, Limits, MEMORY_MIB, NamedFiles, TIME_MS};
 
-use super::trials::{Entry, Trials};
+use super::trials::{Entry, Trial, Trials};
 use crate::Outcome;
 use crate::problems::cases;
 
@@ -16,6 +17,9 @@ const ANSWER_BYTES_MAX: u64 = 32 << 10;
 pub async fn try_on_answer(trials: &Trials<'_>) -> Outcome<Option<String>> {
     let stored = &trials.version.definition;
     let Judging::Checker(checker) = &stored.judging else { return Ok(None) };
+    if trials.start.elapsed() >= trials.options.timeout {
+        return Ok(Some("the checker was not tried, because the time was up; raise --timeout".to_owned()));
+    }
     let cases::ProblemCase { name, answer, .. } = cases::read(trials.session, trials.version, 1).await?;
     // The judge needs the checker's language anyway.
     let language = checker.program.language.clone();
@@ -34,16 +38,26 @@ pub async fn try_on_answer(trials: &Trials<'_>) -> Outcome<Option<String>> {
         ..stored.clone()
     };
     let request = StoredRequest { version: trials.version.id, language, options: LanguageOptions::new(), source };
-    let entry = Entry { path: name.clone(), label: Label::Accepted, request };
+    let entry = Entry { path: name, label: Label::Accepted, request };
     let failed = trials.judge(&first_case, &[entry]).await?.pop().filter(|trial| !trial.agrees);
-    Ok(failed.map(|trial| {
-        let verdict = trial.verdict.map_or("no verdict", |verdict| verdict.as_str());
+    Ok(failed.as_ref().map(warning))
+}
+
+fn warning(trial: &Trial) -> String {
+    let case = &trial.path;
+    let verdict = trial.verdict.map_or("no verdict", |verdict| verdict.as_str());
+    let message = trial.message.as_deref().unwrap_or("it left no message").trim();
+    let has_rejected = matches!(trial.verdict, Some(Verdict::WrongAnswer | Verdict::PresentationError));
+    if has_rejected || trial.has_checker_failed {
         format!(
-            "the checker gives {verdict} for the jury's answer of {name}; unless that answer is no valid output, \
-             check the checker and its convention: {}",
-            trial.message.as_deref().unwrap_or("it left no message").trim()
+            "the checker gives {verdict} for the jury's answer of {case}; unless that answer is no valid output, \
+             check the checker and its convention: {message}"
         )
-    }))
+    } else {
+        format!(
+            "the checker was not tried, because a program that prints the answer of {case} got {verdict}: {message}"
+        )
+    }
 }
 
 /// The source of a program that prints the text.

@@ -142,6 +142,11 @@ impl<'a> Verification<'a> {
         }
         let share = |one: &&Trial| one.time_ms.unwrap_or(0).saturating_mul(1_000_000) / i64::from(one.time_limit_ms);
         let accepted = verified.solutions.iter().filter(|one| one.expected == Label::Accepted && one.agrees);
+        for Trial { path, .. } in accepted.clone().filter(|one| one.verdict != Some(Verdict::Accepted)) {
+            verified.warnings.push(format!(
+                "the validator accepts {path} with only a part of the points; check it, unless nobody can earn all"
+            ));
+        }
         verified.slowest_accepted = accepted.max_by_key(share).cloned();
         let lacks_limit = options.stores_time_limit && rule.is_some() && verified.stored_version.is_none();
         let agree = verified.solutions.iter().all(|trial| trial.agrees);
@@ -195,8 +200,8 @@ fn derive(definition: &Definition, rule: TimeRule, accepted: &[Trial]) -> Result
         let percent = definition.time_percent.get(&trial.language).copied().unwrap_or(100).max(1);
         u32::try_from(trial.time_ms.unwrap_or(0)).unwrap_or(u32::MAX).saturating_mul(100).div_ceil(percent)
     };
-    let slowest =
-        accepted.iter().filter(|trial| trial.agrees).map(base_ms).max().ok_or("no accepted solution passed")?;
+    let passed = accepted.iter().filter(|trial| trial.has_passed_all_cases);
+    let slowest = passed.map(base_ms).max().ok_or("no accepted solution passed")?;
     let time_ms = rule.limit_ms(slowest);
     let longest = time_ms * u64::from(definition.time_percent.values().copied().fold(100, u32::max)) / 100;
     match u32::try_from(time_ms) {

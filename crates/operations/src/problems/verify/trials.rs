@@ -6,13 +6,14 @@ use std::time::{Duration, Instant};
 use judge_relay_protocol::heng::result::{CasesDecision, parse_finish};
 use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_protocol::problem::stored::StoredRequest;
-use judge_relay_protocol::problem::{Definition, Label};
+use judge_relay_protocol::problem::{CheckerPoints, Definition, Label};
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{SubmissionId, Verdict};
 use judge_relay_store::problems::{Version, trials};
 use judge_relay_store::rejudge_batches::shadows::tenant_of_shadows;
 use judge_relay_store::{cancel, reports, submissions};
 use serde::Serialize;
+use serde_json::Value;
 use uuid::Uuid;
 
 use super::VerifyOptions;
@@ -58,6 +59,11 @@ pub struct Trial {
     pub message: Option<String>,
     /// The shadow, for `submissions show`.
     pub submission_id: SubmissionId,
+    /// Each case was accepted, or earned a part of its points.
+    #[serde(skip)]
+    pub(super) has_passed_all_cases: bool,
+    #[serde(skip)]
+    pub(super) has_checker_failed: bool,
 }
 
 impl Trials<'_> {
@@ -115,11 +121,13 @@ impl Trials<'_> {
             (Some(_), CasesDecision::Failed(first)) => Some(first),
             (stored, _) => stored.and_then(|verdict| verdict.known()),
         };
-        let Details { cases, compile_message, .. } = Details::of(&serde_json::from_str(&report).unwrap_or_default());
+        let report: Value = serde_json::from_str(&report).unwrap_or_default();
+        let Details { cases, compile_message, .. } = Details::of(&report);
+        let has_checker_failed = checker_failure.is_some();
         let mut named_cases = definition.cases.iter().zip(cases);
         let failing = named_cases.find(|(_, case)| case.kind.as_deref() != Some("Accepted"));
         let (failing_case, message) = match (verdict, failing) {
-            (None, _) if checker_failure.is_some() => (None, checker_failure),
+            (None, _) if has_checker_failed => (None, checker_failure),
             (None, _) => (None, Some(format!("it was held by {}", current_status(&journey).holder))),
             (Some(verdict), _) if !verdict.is_eligible() => (None, compile_message),
             (Some(_), Some((name, case))) => (Some(name.clone()), case.extra_message),
@@ -129,6 +137,10 @@ impl Trials<'_> {
         let max_score = journey.submission.max_score;
         let is_partial = score > Some(Points::default()) && score < max_score;
         let has_its_points = is_partial || entry.label != Label::PartiallyAccepted;
+        let has_its_verdict = verdict.is_some_and(|verdict| entry.label.agrees_with(verdict));
+        let has_passed_all_cases = verdict == Some(Verdict::Accepted) || has_credit_in_all_cases(&report);
+        // An ICPC validator accepts whatever it gives points to.
+        let is_accepted_by_icpc = has_passed_all_cases && definition.checker_points.is_some_and(CheckerPoints::is_icpc);
         Ok(Trial {
             path: entry.path.clone(),
             language: entry.request.language.clone(),
@@ -136,12 +148,19 @@ impl Trials<'_> {
             verdict,
             score,
             max_score,
-            agrees: has_its_points && verdict.is_some_and(|verdict| entry.label.agrees_with(verdict)),
+            agrees: (has_its_points && has_its_verdict) || (entry.label == Label::Accepted && is_accepted_by_icpc),
             failing_case,
             time_ms: journey.submission.time_max_ms,
             time_limit_ms: definition.time_ms(&entry.request.language),
             message: message.filter(|text| !text.trim().is_empty()),
             submission_id: id,
+            has_passed_all_cases,
+            has_checker_failed,
         })
     }
+}
+
+fn has_credit_in_all_cases(report: &Value) -> bool {
+    let has_credit = |case: &Value| case["kind"] == "Accepted" || case["isPartial"] == true;
+    report["result"]["cases"].as_array().is_some_and(|cases| !cases.is_empty() && cases.iter().all(has_credit))
 }
