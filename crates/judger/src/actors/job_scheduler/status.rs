@@ -56,7 +56,21 @@ impl JobScheduler {
         if state.name == LOCAL {
             status.warnings.extend(self.settings.local_warning.map(str::to_owned));
         }
+        status.warnings.extend(status.languages.iter().filter_map(|language| self.version_warning(state, language)));
         status
+    }
+
+    /// Compares a sandbox's version of the language with that of the first sandbox that reports one.
+    fn version_warning(&self, state: &SandboxState, language: &str) -> Option<String> {
+        let version = |state: &SandboxState| state.version(language).filter(|version| !version.is_empty()).cloned();
+        let own = version(state)?;
+        let (first, other) = self.sandboxes.values().find_map(|state| Some((&state.name, version(state)?)))?;
+        (own != other).then(|| {
+            format!(
+                "{language} is {own:?} here, but {other:?} in {first}, so a verdict can depend on the sandbox; \
+                 install the same version in both, and restart the judger"
+            )
+        })
     }
 
     fn load(&self, state: &SandboxState) -> usize {
