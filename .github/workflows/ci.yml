@@ -22,10 +22,13 @@ jobs:
     timeout-minutes: 120
     env:
       RUNS_ALL: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
-    # A fresh Debian, on which scripts/test installs what it needs. The container refuses user namespaces.
+    # A fresh Debian, on which scripts/test installs what it needs. An ordinary container refuses user namespaces, so
+    # the full run takes a privileged one, in which bubblewrap works.
     container:
       image: debian:bookworm
-      options: --init --shm-size 5g
+      options: >-
+        --init --shm-size 5g
+        ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '--privileged' || '' }}
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git zstd
       - uses: actions/checkout@v5
@@ -48,7 +51,12 @@ jobs:
       - if: env.RUNS_ALL == 'true'
         uses: azure/setup-helm@v4
       - if: env.RUNS_ALL == 'true'
-        run: scripts/test --all
+        name: Install the tools whose tests would be skipped
+        run: |
+          deploy/go-judge/add-languages csharp kotlin pascal php ruby
+          apt-get install -y --no-install-recommends bubblewrap mono-mcs libmono-system-numerics4.0-cil
+      - if: env.RUNS_ALL == 'true'
+        run: scripts/test --all --no-skips
 
   advisories:
     runs-on: ubuntu-24.04

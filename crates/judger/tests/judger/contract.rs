@@ -1,7 +1,6 @@
 //! The table of programs in `scripts/programs.toml` gets the same verdicts in every sandbox.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use judge_relay_judger::Isolation;
 use serde::Deserialize;
@@ -9,6 +8,7 @@ use serde_json::{Value, json};
 
 use crate::harness::{Rig, Sandbox, kinds_of, with};
 use crate::isolation::rigs;
+use crate::skips::has_command;
 use crate::typed::{CPU, job, jury};
 
 const TABLE: &str = include_str!("../../../../scripts/programs.toml");
@@ -105,7 +105,7 @@ fn holds_in_each_isolation() {
         rigs(Isolation::ANY, languages).for_each(|rig| check_local(&rig, languages));
     }
     for (language, command) in ON_REQUEST {
-        if ["/usr/bin", "/usr/local/bin"].iter().any(|folder| Path::new(folder).join(command).exists()) {
+        if has_command(command) {
             rigs(Isolation::DEFAULT, language).for_each(|rig| check_local(&rig, language));
         }
     }

@@ -11,11 +11,12 @@ use serde_json::json;
 
 use crate::harness::{Rig, Sandbox, TOKEN, until, with};
 use crate::scheduling::withdraw;
+use crate::skips::has_isolation;
 use crate::typed::{CPU, job, jury, obeying, three};
 
 #[expect(clippy::print_stdout, reason = "the output of a failed test must name the isolation")]
 pub fn rigs(isolations: &[Isolation], languages: &str) -> impl Iterator<Item = Rig> {
-    let offered = isolations.iter().filter(|isolation| check_local_sandbox(&[**isolation]).is_ok());
+    let offered = isolations.iter().filter(|isolation| has_isolation(**isolation));
     offered.map(|isolation| {
         println!("isolation: {isolation}");
         Rig::new(Sandbox::Local, languages, &["--isolation", &isolation.to_string()])

@@ -18,6 +18,7 @@ mod points;
 mod protocol;
 mod sandboxes;
 mod scheduling;
+mod skips;
 mod testlib;
 mod toolchains;
 mod typed;

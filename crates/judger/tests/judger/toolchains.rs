@@ -5,13 +5,14 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::process::Command;
 
+use judge_relay_judger::Isolation;
 use judge_relay_judger::stand_in::Impairment;
-use judge_relay_judger::{Isolation, check_local_sandbox};
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 
 use crate::harness::{GoJudge, Rig, TOKEN, kinds_of, languages_file, until, with};
 use crate::sandboxes::{judger, until_working};
+use crate::skips::has_isolation;
 use crate::typed::{CPU, job, three};
 
 const RECIPE: &str = include_str!("../../../../docs/examples/numpy.toml");
@@ -34,7 +35,7 @@ fn a_virtual_environment_is_readable() {
         cd real/lib/*/site-packages; echo 'THREE = 3' >numpy.py; chmod 666 numpy.py";
     assert!(Command::new("sh").args(["-ec", install]).current_dir(&folder).status().unwrap().success());
     let changes = RECIPE.replace("/opt/numpy", folder.path().join("linked").to_str().unwrap());
-    for isolation in Isolation::ANY.iter().filter(|isolation| check_local_sandbox(&[**isolation]).is_ok()) {
+    for isolation in Isolation::ANY.iter().filter(|isolation| has_isolation(**isolation)) {
         let rig = start(folder.path(), &changes, &["--isolation", &isolation.to_string()]).unwrap();
         rig.expect(&three("import numpy; print(numpy.THREE)"), "Accepted");
         if *isolation != Isolation::None {
@@ -73,6 +74,18 @@ fn the_status_shows_advice_on_the_setup() {
     assert!(warnings.contains(&"prepare it".to_owned()) && !warnings.contains(&String::new()), "{warnings:?}");
 }
 
+#[test]
+fn unequal_versions_give_a_warning() {
+    let languages = languages_file("plaintext.version = ['date', '+%s.%N']");
+    let sandboxes = [GoJudge::start(), GoJudge::start()];
+    let rig = judger(&sandboxes.each_ref(), "plaintext,python", &["--languages", languages.to_str().unwrap()]);
+    until_working(&rig, 2);
+    let both = until(|| rig.status().sandboxes, |all| all.iter().all(|one| one.languages.len() == 2));
+    let warnings: Vec<_> = both.iter().flat_map(|one| &one.warnings).collect();
+    assert_eq!(warnings.len(), 1, "{warnings:?}");
+    assert!(warnings[0].starts_with("plaintext is") && warnings[0].contains(&both[0].name), "{warnings:?}");
+}
+
 /// A judger with a go-judge and, after it, a local sandbox.
 struct UnequalCompilers {
     rig: Rig,
@@ -84,7 +97,9 @@ struct UnequalCompilers {
 impl UnequalCompilers {
     /// `None` without bubblewrap, which hides the header from the go-judge.
     fn start() -> Option<UnequalCompilers> {
-        check_local_sandbox(&[Isolation::Bubblewrap]).ok()?;
+        if !has_isolation(Isolation::Bubblewrap) {
+            return None;
+        }
         let header = tempfile::Builder::new().permissions(Permissions::from_mode(0o644)).tempfile_in(PARENT).unwrap();
         let languages = languages_file(&format!("c.paths = ['{}']", header.path().display()));
         let go_judge = GoJudge::start();
@@ -123,7 +138,7 @@ fn a_job_that_loses_its_compiler_is_a_system_error() {
 
 #[test]
 fn programs_of_32_bits_get_no_filter() {
-    if check_local_sandbox(&[Isolation::Bubblewrap]).is_err() {
+    if !has_isolation(Isolation::Bubblewrap) {
         return;
     }
     let folder = tempfile::tempdir().unwrap();

@@ -1,0 +1,34 @@
+//! What a test needs and a machine may lack. Each function reports a skip if its answer is no.
+
+use std::fs::File;
+use std::io::Write;
+use std::path::Path;
+
+use judge_relay_judger::{Isolation, check_local_sandbox};
+
+pub fn has_isolation(isolation: Isolation) -> bool {
+    let works = check_local_sandbox(&[isolation]).is_ok();
+    if !works {
+        report(&format!("the isolation {isolation}"));
+    }
+    works
+}
+
+/// Looks where the sandbox does.
+pub fn has_command(command: &str) -> bool {
+    let exists = ["/usr/bin", "/usr/local/bin"].iter().any(|folder| Path::new(folder).join(command).exists());
+    if !exists {
+        report(&format!("the command {command}"));
+    }
+    exists
+}
+
+/// Test runners hide what a passing test prints, so `scripts/test` collects the skips in a file.
+fn report(missing: &str) {
+    let line = format!("{} skipped what needs {missing}\n", std::thread::current().name().unwrap_or("a test"));
+    let written = match std::env::var_os("TEST_SKIPS_FILE") {
+        Some(path) => File::options().create(true).append(true).open(path).unwrap().write_all(line.as_bytes()),
+        None => std::io::stderr().write_all(line.as_bytes()),
+    };
+    written.unwrap();
+}
