@@ -32,7 +32,8 @@ mount:
   - { type: bind, source: /dev/urandom, target: /dev/urandom }
   - { type: bind, source: /dev/zero, target: /dev/zero }
   # An input and an answer (256 MiB each), an output and a checker (128 MiB each). Only existing files take memory.
-  - { type: tmpfs, target: /w, data: "size=768m,nr_inodes=4k" }
+  # The default mode is sticky, which would keep a program from replacing the files that it is given.
+  - { type: tmpfs, target: /w, data: "size=768m,nr_inodes=4k,mode=0777" }
   - { type: tmpfs, target: /tmp, data: "size=256m,nr_inodes=4k" }
   # For the locks of Python's multiprocessing.
   - { type: tmpfs, target: /dev/shm, data: "size=64m,nr_inodes=4k" }

@@ -6,12 +6,12 @@ use judge_relay_protocol::problem::Convention;
 use super::compiler::Executable;
 use super::confirmation::{ExtraTime, Symptom};
 use super::progress::CaseContext;
-use super::rulings::{self, JURY_ERROR_BYTES, MESSAGE_BYTES, Ruling};
+use super::rulings::{self, MESSAGE_BYTES, Ruling};
 use super::{Runner, comparison, icpc};
 use crate::content::Content;
 use crate::job::AdmittedJob;
 use crate::memory;
-use crate::sandbox::Descriptor::{Discard, ErrorOutput, Message, Output, Read};
+use crate::sandbox::Descriptor::{Discard, ErrorOutput, Log, Message, Output, Read};
 use crate::sandbox::{Command, End, File, Outcome, SandboxError};
 
 /// The names of the files that a checker or interactor gets as arguments.
@@ -22,6 +22,8 @@ pub const ANSWER: &str = "case.answer";
 pub const ERROR_OUTPUT_BYTES: usize = RUN_EXCERPT_BYTES + 4;
 /// An output up to this size is fetched without a reservation of memory.
 const SMALL_OUTPUT_BYTES: u64 = 1 << 20;
+/// A store with this much more room than a checker's log took has not cut that log.
+const ROOM_BEYOND_LOG: usize = 16 << 10;
 
 /// Everything that one run of a case needs.
 pub struct CaseRun<'a> {
@@ -77,9 +79,6 @@ impl CaseRun<'_> {
         let [mut run] = self.runner.run([self.user_command(&input)]).await?;
         let output = run.kept_file.take().or(run.output.take());
         let output = output.ok_or_else(|| SandboxError::Failed("the answer lacks the output".to_owned()))?;
-        if run.error_output.lacks_end && run.end.is_crash() && self.context.is_explained(Kind::RuntimeError) {
-            run.error_output.text = self.error_end(&input).await?;
-        }
         match rulings::of_user(self.user.program, &run) {
             Some(ruling) => Ok(CaseOutcome { symptom: Symptom::of_end(&run), run, output: Some(output), ruling }),
             None => self.judge_output(run, &input, output).await,
@@ -97,11 +96,16 @@ impl CaseRun<'_> {
         Command { kept_file: named.output.as_deref(), ..command }
     }
 
-    /// go-judge keeps only the beginning of an output, and the cause of a crash is at the end. This run only finds that.
-    async fn error_end(&self, input: &File) -> Result<String, SandboxError> {
-        let script = format!(r#""$@" 2>&1 >/dev/null | tail -c {ERROR_OUTPUT_BYTES} >&2"#);
-        let [run] = self.runner.run([self.user_command(input).inside_script(&script)]).await?;
-        Ok(run.error_output.text)
+    /// The ruling of a checker or interactor.
+    pub async fn ruling_of(&self, jury: &Executable<'_>, outcome: &Outcome) -> Result<Ruling, SandboxError> {
+        let ruling = rulings::of_jury(jury.program, outcome, self.context.scale);
+        // Only the message tells testlib's `_pc(0)` from an acceptance, and a full store loses it without an error.
+        let log_bytes = rulings::error_output(outcome).len();
+        let may_be_cut = Symptom::of_size(log_bytes as u64).is_some();
+        if jury.program.convention == Convention::Testlib && ruling.kind == Kind::Accepted && may_be_cut {
+            self.runner.check_room(log_bytes + ROOM_BEYOND_LOG).await?;
+        }
+        Ok(ruling)
     }
 
     /// Judges the output of a program that has ended well.
@@ -151,8 +155,7 @@ impl CaseRun<'_> {
         let command = if checker.program.convention == Convention::Icpc {
             icpc::command(checker, [Read(output), Discard], input, &answer, self.extra_time)
         } else {
-            let descriptors =
-                vec![Read(output), Message(MESSAGE_BYTES), Message(JURY_ERROR_BYTES), Read(input), Read(&answer)];
+            let descriptors = vec![Read(output), Message(MESSAGE_BYTES), Log, Read(input), Read(&answer)];
             let mut command = checker.command(descriptors, self.extra_time);
             command.files.extend([(INPUT, input), (OUTPUT, output), (ANSWER, &*answer)]);
             let is_cms = checker.program.convention == Convention::Cms;
@@ -161,7 +164,7 @@ impl CaseRun<'_> {
             command
         };
         let [outcome] = self.runner.run([command]).await?;
-        let ruling = rulings::of_jury(checker.program, &outcome, self.context.scale);
+        let ruling = self.ruling_of(checker, &outcome).await?;
         if ruling.kind == Kind::Accepted {
             return Ok((ruling, None));
         }

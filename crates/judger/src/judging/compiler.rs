@@ -241,7 +241,7 @@ impl Runner {
             files,
             may_change_files: true,
             kept_file: Some(PROGRAM),
-            ..Command::new(recipe.compile.clone(), vec![Descriptor::Empty, message, message], limits)
+            ..Command::new(recipe.compile.clone(), vec![Descriptor::Empty, message, Descriptor::Log], limits)
         };
         if let Some(precompiled) = precompiled {
             command.files.push((header::PATH, precompiled));

@@ -10,9 +10,8 @@ use judge_relay_protocol::problem::credit::Credit;
 use super::cases::{ANSWER, CaseOutcome, CaseRun, ERROR_OUTPUT_BYTES, INPUT};
 use super::compiler::Executable;
 use super::confirmation::Symptom;
-use super::icpc;
-use super::rulings::{self, JURY_ERROR_BYTES};
-use crate::sandbox::Descriptor::{ErrorOutput, Message, Peer, Read};
+use super::{icpc, rulings};
+use crate::sandbox::Descriptor::{Discard, ErrorOutput, Log, Peer, Read};
 use crate::sandbox::{Command, End, File, Outcome, SandboxError};
 
 /// The file in which an interactor records the dialogue for the check that follows.
@@ -30,7 +29,7 @@ impl CaseRun<'_> {
         let answer = self.runner.upload(self.answer.as_ref().unwrap_or(&String::new().into())).await?;
         let command = || self.interactor_command(interactor, input, &answer);
         let [mut run, mut jury] = self.talk(command(), Duration::MAX).await?;
-        let ruling = rulings::of_jury(interactor.program, &jury, self.context.scale);
+        let ruling = self.ruling_of(interactor, &jury).await?;
         let is_part = ruling.part != Credit::Nothing;
         let is_rejected = ruling.kind != Kind::Accepted && !is_part;
         let jury_symptom = rulings::symptom_of_jury(interactor.program, &jury);
@@ -40,12 +39,18 @@ impl CaseRun<'_> {
             let has_jury_failed_first = if is_icpc {
                 icpc::has_ended_first(&jury)
             } else {
-                rulings::cannot_start(interactor.program, &jury) || has_exceeded_limit(&jury, &run)
+                rulings::cannot_start(interactor.program, &jury) || has_exceeded_limit(&jury, &run, failure.kind)
             };
             if has_jury_failed_first {
                 // An interactor that loses its peer in the middle of its work may end in any way.
                 let has_lost_peer = jury.wall + REACTION_TIME > run.wall;
-                let symptom = waited_for_jury(&run, &jury).filter(|_| has_lost_peer).or(jury_symptom);
+                let symptom = match (jury.end, run.end) {
+                    // An endless program often waits for its reader, so it needs longer to reach its CPU limit.
+                    (End::OutputLimit, End::WallLimit) => {
+                        Some(Symptom::WallLimit { interactor_time: 3 * run.limits.cpu })
+                    }
+                    _ => waited_for_jury(&run, &jury).filter(|_| has_lost_peer).or(jury_symptom),
+                };
                 return Ok(CaseOutcome { run, output: None, ruling, symptom });
             }
             // A part of the points needs the same proof as all of them.
@@ -82,7 +87,7 @@ impl CaseRun<'_> {
     /// who ended first, so the case is repeated with an input that never ends. Returns that run if the program waits.
     async fn repeat_with_open_input(
         &self,
-        interactor: Command<'_>,
+        mut interactor: Command<'_>,
         run: &Outcome,
         jury: &Outcome,
         jury_kind: Kind,
@@ -94,6 +99,8 @@ impl CaseRun<'_> {
         let is_further_rejection = jury_kind != Kind::Accepted && self.context.has_occurred(jury_kind);
         let dialogue_time = if run.end.is_crash() { run.wall } else { jury.wall };
         let wall_max = if is_further_rejection { 2 * dialogue_time + CRASH_TIME } else { Duration::MAX };
+        // Only the program matters here, and a long log would cost a further run.
+        interactor.descriptors[2] = Discard;
         let [again, _] = self.talk(interactor.inside_script(KEEP_OPEN), wall_max).await?;
         let has_spun = again.cpu >= again.limits.cpu.min(again.wall) / 4;
         let has_waited = again.end == End::WallLimit && (run.end.is_crash() || !has_spun);
@@ -104,7 +111,7 @@ impl CaseRun<'_> {
         if interactor.program.convention == Convention::Icpc {
             return icpc::command(interactor, [Peer, Peer], input, answer, self.extra_time);
         }
-        let descriptors = vec![Peer, Peer, Message(JURY_ERROR_BYTES), Read(input), Read(answer)];
+        let descriptors = vec![Peer, Peer, Log, Read(input), Read(answer)];
         let mut command = interactor.command(descriptors, self.extra_time);
         command.kept_file = (!matches!(self.job.spec.check, Check::None)).then_some(RECORD);
         command.files.extend([(INPUT, input), (ANSWER, answer)]);
@@ -124,10 +131,12 @@ impl CaseRun<'_> {
 
 /// Whether a limit or the host ended the interactor. Many an interactor spins at the end of its input, so time that it
 /// used after the program had failed by itself does not excuse that failure.
-fn has_exceeded_limit(jury: &Outcome, run: &Outcome) -> bool {
+fn has_exceeded_limit(jury: &Outcome, run: &Outcome, failure: Kind) -> bool {
     let was_first = jury.wall <= run.wall + REACTION_TIME;
     match jury.end {
-        End::MemoryLimit | End::OutputLimit => true,
+        End::MemoryLimit => true,
+        // A program that prints without end overflows the record.
+        End::OutputLimit => run.end != End::CpuLimit && failure != Kind::MemoryLimitExceeded,
         End::WallLimit => was_first || run.end == End::WallLimit,
         End::CpuLimit => was_first,
         end => end.is_kill() && was_first,

@@ -16,6 +16,8 @@ pub const ACCEPTED: End = End::Exited(42);
 pub const REJECTED: End = End::Exited(43);
 /// The working folder, which is new for each run.
 const FEEDBACK_FOLDER: &str = "./";
+/// How much of a file with points [`WRAPPER`] copies.
+const NUMBER_BYTES: usize = 400;
 
 /// Runs the validator, and copies its message to descriptor 3. Descriptor 4 gets a line for each file with points.
 ///
@@ -67,10 +69,10 @@ fn notes(outcome: &Outcome) -> impl Iterator<Item = &str> {
     outcome.messages.last().into_iter().flat_map(|text| text.lines())
 }
 
-/// A file without a number counts as out of range.
+/// A file without a number, or one that may have been cut, counts as out of range.
 fn reported(note: &str) -> Option<Reported> {
     let (name, text) = note.split_once(' ')?;
-    let number = text.trim().parse().unwrap_or(f64::NAN);
+    let number = text.trim().parse().ok().filter(|_| text.len() < NUMBER_BYTES).unwrap_or(f64::NAN);
     match name {
         "score.txt" => Some(Reported::IcpcScore(number)),
         "score_multiplier.txt" => Some(Reported::IcpcMultiplier(number)),

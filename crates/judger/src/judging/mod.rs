@@ -7,6 +7,7 @@
 //! if its cases had run one by one, and a case that ran ahead in vain leaves no trace.
 
 mod cases;
+mod cms;
 mod comparison;
 mod compiler;
 mod confirmation;

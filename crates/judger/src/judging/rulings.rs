@@ -7,14 +7,12 @@ use judge_relay_protocol::problem::credit::{Credit, Reported, Scale};
 
 use super::confirmation::Symptom;
 use super::testlib::{self, FAIL, OK, UNEXPECTED_END, WRONG_ANSWER, WRONG_FORMAT};
-use super::{cut, icpc};
+use super::{cms, cut, icpc};
 use crate::job::AdmittedProgram;
 use crate::sandbox::{End, Outcome};
 
 /// How much of each output of a checker or interactor is its message.
 pub const MESSAGE_BYTES: usize = 1024;
-/// How much of its error output is read, to find testlib's last words or an interpreter's error.
-pub const JURY_ERROR_BYTES: usize = 64 << 10;
 
 pub struct Ruling {
     pub kind: Kind,
@@ -74,7 +72,8 @@ pub fn of_user(program: &AdmittedProgram, run: &Outcome) -> Option<Ruling> {
 /// For a checker or interactor.
 pub fn of_jury(program: &AdmittedProgram, outcome: &Outcome, scale: Scale) -> Ruling {
     if cannot_start(program, outcome) {
-        let errors = error_output(outcome).trim();
+        let lines = error_output(outcome).trim().split_inclusive('\n');
+        let errors: String = lines.filter(|line| !line.contains(cms::ADMIN_MESSAGE)).collect();
         let last_words = &errors[errors.ceil_char_boundary(errors.len().saturating_sub(MESSAGE_BYTES))..];
         return Ruling::new(Kind::SystemRuntimeError, format!("the checker or interactor cannot start: {last_words}"));
     }
@@ -83,7 +82,10 @@ pub fn of_jury(program: &AdmittedProgram, outcome: &Outcome, scale: Scale) -> Ru
         Convention::Heng => by_heng(outcome.end, message),
         Convention::Testlib => testlib::ruling(outcome.end, error_output(outcome), message, scale),
         Convention::Icpc => icpc::ruling(outcome, scale),
-        Convention::Cms => by_cms(outcome, scale),
+        Convention::Cms => {
+            let output = outcome.messages.first().map_or("", String::as_str);
+            cms::ruling(outcome.end, output, error_output(outcome), scale)
+        }
     }
 }
 
@@ -103,7 +105,7 @@ pub fn symptom_of_jury(program: &AdmittedProgram, outcome: &Outcome) -> Option<S
     }
 }
 
-fn error_output(outcome: &Outcome) -> &str {
+pub fn error_output(outcome: &Outcome) -> &str {
     outcome.messages.last().map_or("", String::as_str)
 }
 
@@ -116,20 +118,6 @@ fn by_heng(end: End, message: String) -> Ruling {
         end => return of_failed_jury(end, &message),
     };
     Ruling::new(kind, message)
-}
-
-fn by_cms(outcome: &Outcome, scale: Scale) -> Ruling {
-    let message = match cut(error_output(outcome), MESSAGE_BYTES).trim() {
-        "translate:success" => "the output is correct",
-        "translate:partial" => "the output is partly correct",
-        "translate:wrong" => "the output is not correct",
-        other => other,
-    };
-    let first_line = outcome.messages.first().and_then(|output| output.lines().next()).unwrap_or_default();
-    match (outcome.end, first_line.trim().parse()) {
-        (End::Exited(OK), Ok(number)) => of_number(Reported::CmsOutcome(number), scale, message),
-        (end, _) => of_failed_jury(end, &format!("It must print a number from 0 to 1, and exit with 0. {message}")),
-    }
 }
 
 /// For a checker or interactor that has reported a number.

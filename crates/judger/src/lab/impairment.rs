@@ -27,6 +27,8 @@ pub enum Impairment {
     LowMemory,
     /// A command's working folder holds only one file.
     SmallWorkingFolder,
+    /// Its `env` lacks the option `--default-signal`.
+    OldEnv,
     /// The next case reaches its wall limit. The server is healthy after it, as with the following ones.
     StallOnce,
     /// The next case is killed below its memory limit.
@@ -82,6 +84,7 @@ impl Condition {
                     }
                 }
                 Some(Impairment::BrokenToolchains) if !command.files.is_empty() => outcome.end = End::Exited(1),
+                Some(Impairment::OldEnv) if line.contains("--default-signal") => outcome.end = End::Exited(125),
                 Some(Impairment::Overloaded) => take_wall_time(outcome, outcome.wall.max(outcome.cpu * SLOWDOWN)),
                 Some(Impairment::StallOnce) => take_wall_time(outcome, command.limits.wall),
                 Some(Impairment::LowMemory | Impairment::KillOnce) if is_case || line.contains("dd if=") => {

@@ -17,6 +17,10 @@ use crate::content::Content;
 pub const PROGRAM: &str = "judge-relay-program";
 /// The name of the local sandbox.
 pub const LOCAL: &str = "local";
+/// How a shell or `env` ends if it finds a program but cannot execute it.
+pub const CANNOT_EXECUTE: End = End::Exited(126);
+/// How much a [`Descriptor::Log`] keeps of its beginning, and of its end.
+const LOG_PART_BYTES: usize = 64 << 10;
 const STACK_BYTES: u64 = 64 << 20;
 /// Processes and threads of one command.
 const TASKS_MAX: u64 = 128;
@@ -34,7 +38,7 @@ pub trait Sandbox: Send + Sync {
         Vec::new()
     }
 
-    /// The protections that this test has found missing, each with its fix.
+    /// What it lacks, such as a protection, each with its fix.
     fn warnings(&self) -> Vec<String> {
         Vec::new()
     }
@@ -129,6 +133,7 @@ impl Drop for File {
 }
 
 /// It runs in a new working folder and with an empty `$TMPDIR` or else `/tmp`, and may write to both.
+#[derive(Clone)]
 pub struct Command<'a> {
     pub arguments: Vec<String>,
     /// `NAME=value`, beside `PATH`.
@@ -170,10 +175,13 @@ pub enum Descriptor<'a> {
     Read(&'a File),
     /// Becomes [`Outcome::output`].
     Output,
-    /// For descriptor 2: this many bytes go to [`Outcome::error_output`].
+    /// For descriptor 2: this many bytes go to [`Outcome::error_output`]. After a crash, they are the last ones.
     ErrorOutput(usize),
     /// At least this many bytes of it go to [`Outcome::messages`].
     Message(usize),
+    /// For descriptor 2: it goes to [`Outcome::messages`], without its middle if it is long. Only a command that does
+    /// not exit by itself may lose the end.
+    Log,
     Discard,
     /// Descriptor 0 reads what the other command writes to descriptor 1. Writing never fails because the other has ended.
     Peer,
@@ -206,7 +214,7 @@ pub struct Outcome {
     pub memory: u64,
     /// Those of the command.
     pub limits: Limits,
-    /// One for each [`Descriptor::Message`].
+    /// One for each [`Descriptor::Message`] and [`Descriptor::Log`].
     pub messages: Vec<String>,
     pub error_output: ErrorOutput,
     pub output: Option<File>,
@@ -216,7 +224,7 @@ pub struct Outcome {
 #[derive(Default)]
 pub struct ErrorOutput {
     pub text: String,
-    /// Of a long error output, the local sandbox keeps the end, and go-judge the beginning.
+    /// Whether go-judge has kept only the beginning of descriptor 2.
     pub lacks_end: bool,
 }
 

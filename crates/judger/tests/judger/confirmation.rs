@@ -4,7 +4,7 @@ use judge_relay_judger::stand_in::Impairment;
 use judge_relay_protocol::judger_status::JobState;
 use serde_json::json;
 
-use crate::harness::{GoJudge, Rig, Sandbox, kinds_of, until, with};
+use crate::harness::{GoJudge, Rig, Sandbox, kinds_of, languages_file, until, with};
 use crate::sandboxes::{judger, until_fault, until_working};
 use crate::scheduling::{state, withdraw};
 use crate::typed::{CPU, SPIN_LIMIT_MS, job, jury, obeying, three};
@@ -161,4 +161,27 @@ fn own_pipes_keep_a_programs_end() {
             rig.expect_message(&three(&format!("import os; open('/dev/stdout', 'w'); {end}")), "RuntimeError", message);
         }
     }
+}
+
+#[test]
+fn a_lost_message_accepts_nobody() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "python", &[]).ready();
+    let checker = jury("testlib", "import sys; sys.stderr.write('partially correct (0) ')");
+    sandbox.server.impair(Some(Impairment::FullStore));
+    let job = rig.submit(&with(three("print(4)"), "/check", json!({"checker": checker})));
+    until_fault(&rig, "full");
+    sandbox.server.impair(None);
+    assert_eq!(kinds_of(&rig.result(job)), "WrongAnswer");
+}
+
+#[test]
+fn a_kill_is_found_after_many_warnings() {
+    let killed = "seq 99999; echo gcc: fatal error: Killed signal terminated program cc1";
+    let compiler = format!("gcc {{source}} -o {{program}} 2>/dev/null && exit; ({killed}) >&2; exit 1");
+    let languages = languages_file(&format!("c.compile = ['sh', '-c', '{compiler}']"));
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "c", &["--languages", languages.to_str().unwrap()]).ready();
+    sandbox.server.impair(Some(Impairment::LowMemory));
+    rig.expect(&job("c", "unfinished", &[("", "")]), "SystemError");
 }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::harness::{Rig, Sandbox, in_both_sandboxes, with};
 use crate::typed::{job, jury};
 
-in_both_sandboxes!(icpc_files_give_points);
+in_both_sandboxes!(icpc_files_give_points, a_long_log_hides_no_ruling);
 
 /// Executes the input of the case.
 const OBEYS: &str = "import sys\n\
@@ -114,4 +114,67 @@ fn a_pass_fail_group_takes_no_part() {
     let job = |second| with(scored("icpc", "icpc", &[half, second]), "/groups", groups.clone());
     assert_eq!(rig.expect(&job("end(42)"), "WrongAnswer Accepted")["score"]["score"], 25.0);
     assert_eq!(rig.expect(&job(half), "SystemRuntimeError SystemRuntimeError")["score"], Value::Null);
+}
+
+fn a_long_log_hides_no_ruling(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "python,plaintext", &[]);
+    // The ruling crosses the end of the first kept part, or of both; or it comes far beyond them.
+    for log_bytes in [(64 << 10) - 8, (128 << 10) - 8, 5 << 20] {
+        for (ruling, kind, score) in [
+            ("end(0, log + 'partially correct (0) ')", "WrongAnswer", Some(0.0)),
+            ("end(7, log + 'points 0.25')", "WrongAnswer", Some(2.5)),
+            ("end(0, log + 'ok')", "Accepted", Some(10.0)),
+            ("end(0, 'partially correct (0) ' + log)", "WrongAnswer", Some(0.0)),
+            ("sys.stderr.write(log); import of_the_jury", FAULT, None),
+        ] {
+            let input = format!("assert input() == '0.25'; log = 'a step.\\n' * {}; {ruling}", log_bytes / 8);
+            check(&rig, "testlib", &[("fraction", input.as_str(), kind, score)]);
+        }
+    }
+    let talks = scored("testlib", "fraction", &["end(7, 'a step\\n' * 99999 + 'points ' + input())"]);
+    let dialogue = with(with(talks, "/check", "none"), "/interactor", jury("testlib", OBEYS));
+    assert_eq!(rig.expect(&dialogue, "WrongAnswer")["score"]["score"], 2.5);
+    check(&rig, "cms", &[("", "print(1); end(0, 'a step\\n' * 99999)", "Accepted", Some(10.0))]);
+}
+
+#[test]
+fn rounding_errors_do_not_decide() {
+    let rig = Rig::new(Sandbox::Local, "python,plaintext", &[]);
+    let fractions = [
+        ("", "print(1 - 9e-10)", "Accepted", Some(10.0)),
+        ("", "print(1 + 9e-10)", "Accepted", Some(10.0)),
+        ("", "print(1 - 2e-9)", "WrongAnswer", Some(10.0)),
+        ("", "print(1 + 2e-9)", FAULT, None),
+        ("", "print(-9e-10)", "WrongAnswer", Some(0.0)),
+        ("", "print(-2e-9)", FAULT, None),
+    ];
+    check(&rig, "cms", &fractions);
+    let other_units = [
+        ("percent", "end(7, 'points 99.99999999')", "Accepted", Some(10.0)),
+        ("hydro", "end(7, 'points 1.0000000002')", "Accepted", Some(10.0)),
+        ("points", "end(7, 'points -1e-15')", "WrongAnswer", Some(0.0)),
+    ];
+    check(&rig, "testlib", &other_units);
+}
+
+#[test]
+fn a_cut_number_does_not_count() {
+    let rig = Rig::new(Sandbox::Local, "python,plaintext", &[]);
+    check(&rig, "cms", &[("", "print('1.' + '0' * 1022 + 'e-1')", FAULT, None)]);
+    check(&rig, "icpc", &[("icpc", "write('score', '1.' + '0' * 398 + 'e-1'); end(42)", FAULT, None)]);
+}
+
+#[test]
+fn cms_shows_only_the_first_line() {
+    let rig = Rig::new(Sandbox::Local, "python,plaintext", &[]);
+    for (input, kind, shown) in [
+        ("print(0); end(0, 'translate:wrong\\nhidden')", "WrongAnswer", "the output is not correct"),
+        ("print(1); end(0, 'fine ADMIN_MESSAGE: hidden')", "Accepted", "fine"),
+        ("print(0); end(0, 'ADMIN_MESSAGE: hidden')", "WrongAnswer", ""),
+        ("end(3, 'broken\\nhidden')", FAULT, "broken"),
+        ("sys.stderr.write('ADMIN_MESSAGE: hidden\\n'); import of_the_jury", FAULT, "of_the_jury"),
+    ] {
+        let result = rig.expect(&scored("cms", "", &[input]), kind).to_string();
+        assert!(result.contains(shown) && !result.contains("hidden"), "{result}");
+    }
 }

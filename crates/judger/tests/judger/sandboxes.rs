@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use judge_relay_judger::stand_in::Traits;
+use judge_relay_judger::stand_in::{Impairment, Traits};
 use judge_relay_protocol::judger_status::SandboxStatus;
 use serde_json::Value;
 use tempfile::NamedTempFile;
@@ -195,4 +195,29 @@ fn a_slow_self_test_delays_no_other_language() {
     until(|| sandbox.files("judge-relay-upload"), |files| !files.is_empty());
     rig.expect(&plain(), "Accepted");
     assert_eq!(sandbox.server.runs_of("a.sh"), 0);
+}
+
+#[test]
+fn a_host_with_an_old_env_judges() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "python", &[]).ready();
+    let is_warned = |rig: &Rig| rig.status().sandboxes[0].warnings.concat().contains("coreutils");
+    rig.expect(&three("exit(125)"), "RuntimeError");
+    assert!(sandbox.server.runs_of("--default-signal python3") > 0 && !is_warned(&rig));
+
+    sandbox.server.impair(Some(Impairment::OldEnv));
+    rig.expect(&three("print(3)"), "Accepted");
+    assert!(is_warned(&rig));
+    drop(rig);
+    judger(&[&sandbox], "python", &[]).ready().expect(&three("print(3)"), "Accepted");
+}
+
+#[test]
+fn a_failed_start_is_no_exit_code() {
+    let languages = languages_file("plaintext.run = ['no-such-command']");
+    let rig = Rig::new(Sandbox::GoJudge, "plaintext,python", &["--languages", languages.to_str().unwrap()]);
+    rig.expect_refusal(&plain(), "cannot be started");
+    for code in [2, 126, 127] {
+        rig.expect_message(&three(&format!("exit({code})")), "RuntimeError", &format!("exited with code {code}"));
+    }
 }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::harness::{Rig, Sandbox, in_both_sandboxes, with};
 use crate::typed::{CPU, job, jury, three};
 
-in_both_sandboxes!(the_interactors_file_is_checked, a_jury_that_cannot_start);
+in_both_sandboxes!(the_interactors_file_is_checked, a_jury_that_cannot_start, the_record_overflows);
 
 fn checked(job: Value, checker: Value) -> Value {
     with(job, "/check", json!({"checker": checker}))
@@ -86,4 +86,18 @@ fn further_rejections_are_quick() {
     let rejects = jury("testlib", "import sys\nprint(open(sys.argv[1]).read(), flush=True)\nexit(1)");
     let reads_on = job("python", "exec(input())", &[("pass", ""), ("input()", ""), ("input()", "")]);
     rig.expect(&with(interactive(reads_on, rejects), CPU, 60_000), "WrongAnswer WrongAnswer WrongAnswer");
+}
+
+fn the_record_overflows(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "python", &[]);
+    let records = jury("testlib", "import sys; open(sys.argv[2], 'w').write(input())");
+    for (then, cpu_ms, kind) in [
+        ("while True: pass", 400, "TimeLimitExceeded"),
+        ("table = b'x' * (200 << 20)", 10_000, "MemoryLimitExceeded"),
+        ("import time; time.sleep(999)", 400, "SystemOutpuLimitExceeded"),
+        ("input()", 10_000, "SystemOutpuLimitExceeded"),
+    ] {
+        let talks = three(&format!("print('3' * (5 << 20), flush=True)\n{then}"));
+        rig.expect(&with(with(talks, CPU, cpu_ms), "/interactor", records.clone()), kind);
+    }
 }

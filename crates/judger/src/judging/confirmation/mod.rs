@@ -111,7 +111,7 @@ fn check_for(symptom: Symptom, conditions: Conditions) -> Check {
         Symptom::Killed { memory } if conditions.is_alone => Check::Memory(memory),
         // Beside neighbours, a further program would only get them killed too.
         Symptom::Killed { .. } => Check::Room,
-        Symptom::Error | Symptom::KillCode | Symptom::MemoryLimit | Symptom::CutOutput => Check::Languages,
+        Symptom::Error | Symptom::ShellCode | Symptom::MemoryLimit | Symptom::CutOutput => Check::Languages,
     }
 }
 
@@ -121,7 +121,7 @@ fn repetition(run: &Run, symptom: Symptom, check: PassedCheck, repeated: &[Run])
     let same = run.conditions;
     match symptom {
         Symptom::Error => None,
-        Symptom::KillCode | Symptom::CutOutput => {
+        Symptom::ShellCode | Symptom::CutOutput => {
             let second_chances = repeated.iter().filter(|earlier| earlier.lacks_sign_of_fault()).count();
             let is_allowed = run.evidence.is_impaired || second_chances < SECOND_CHANCES_MAX;
             (alike.is_empty() && is_allowed).then_some(same)
@@ -158,7 +158,7 @@ impl Run {
             Some(Symptom::WallLimit { interactor_time }) => {
                 interactor_time.is_zero() && self.evidence.check.is_some_and(|check| check.slowdown > SLOWDOWN_HARMLESS)
             }
-            Some(Symptom::Error | Symptom::KillCode | Symptom::MemoryLimit) | None => false,
+            Some(Symptom::Error | Symptom::ShellCode | Symptom::MemoryLimit) | None => false,
         }
     }
 
@@ -169,6 +169,6 @@ impl Run {
     }
 
     fn lacks_sign_of_fault(&self) -> bool {
-        matches!(self.symptom, Some(Symptom::KillCode | Symptom::CutOutput)) && !self.evidence.is_impaired
+        matches!(self.symptom, Some(Symptom::ShellCode | Symptom::CutOutput)) && !self.evidence.is_impaired
     }
 }

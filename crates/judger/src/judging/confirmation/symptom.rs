@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::sandbox::{End, Outcome};
+use crate::sandbox::{CANNOT_EXECUTE, End, Outcome};
 
 /// A full store cuts a file at the end of a block, and the blocks of all common file systems are multiples of this.
 const BLOCK_BYTES: u64 = 1024;
@@ -15,8 +15,9 @@ pub enum Symptom {
     WallLimit { interactor_time: Duration },
     /// The program was killed while it used this much, below its limit. The host may be short of memory.
     Killed { memory: u64 },
-    /// Exit code 137, by which a shell reports a killed child. Any program can exit so.
-    KillCode,
+    /// Exit code 137, by which a shell reports a killed child, or 126 for a file that go-judge still had open.
+    /// Any program can exit so.
+    ShellCode,
     /// The peak is just over the limit, and may include files that were not yet in the page cache.
     MemoryLimit,
     /// A full store may have cut the output, or the message of a checker. Any program can print such an output.
@@ -30,7 +31,8 @@ impl Symptom {
         let killed = Symptom::Killed { memory: outcome.memory };
         match outcome.end {
             End::Exited(0) | End::CpuLimit | End::OutputLimit => None,
-            end @ End::Exited(_) if end.is_kill() => Some(Symptom::KillCode),
+            end @ End::Exited(_) if end.is_kill() => Some(Symptom::ShellCode),
+            CANNOT_EXECUTE => Some(Symptom::ShellCode),
             end if end.is_kill() => Some(killed),
             End::Exited(_) | End::Signalled(_) => Some(Symptom::Error),
             End::WallLimit => Some(Symptom::WallLimit { interactor_time: Duration::ZERO }),
@@ -64,7 +66,7 @@ impl Symptom {
             Symptom::Error => "failed",
             Symptom::WallLimit { .. } => "reached its wall limit",
             Symptom::Killed { .. } => "was killed below its memory limit",
-            Symptom::KillCode => "exited with code 137",
+            Symptom::ShellCode => "exited with code 126 or 137",
             Symptom::MemoryLimit => "just exceeded its memory limit",
             Symptom::CutOutput => "lost a part of its output",
         }

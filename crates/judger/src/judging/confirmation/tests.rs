@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::Symptom::{CutOutput, Error, KillCode, MemoryLimit};
+use super::Symptom::{CutOutput, Error, MemoryLimit, ShellCode};
 use super::{Check, Conditions, Decision, Evidence, ExtraTime, PassedCheck, Run, Step, Symptom, decide};
 use crate::sandbox::{End, ErrorOutput, Limits, Outcome};
 
@@ -63,7 +63,8 @@ fn symptoms_of_ends() {
         (End::OutputLimit, 50, None),
         (End::Exited(1), 50, Some(Error)),
         (End::Signalled(11), 50, Some(Error)),
-        (End::Exited(137), 50, Some(KillCode)),
+        (End::Exited(126), 50, Some(ShellCode)),
+        (End::Exited(137), 50, Some(ShellCode)),
         (End::Signalled(9), 50, Some(KILLED)),
         (End::WallLimit, 50, Some(WALL_LIMIT)),
         (End::MemoryLimit, 50, Some(KILLED)),
@@ -89,7 +90,7 @@ fn symptoms_of_ends() {
 fn evidence_comes_first() {
     for (symptom, is_alone, check) in [
         (Error, false, Check::Languages),
-        (KillCode, false, Check::Languages),
+        (ShellCode, false, Check::Languages),
         (CutOutput, false, Check::Languages),
         (MemoryLimit, false, Check::Languages),
         (WALL_LIMIT, false, Check::Speed),
@@ -108,7 +109,7 @@ fn evidence_comes_first() {
 fn the_second_failure_counts() {
     for (symptom, expected) in [
         (Error, "count count"),
-        (KillCode, "repeat count"),
+        (ShellCode, "repeat count"),
         (CutOutput, "repeat count"),
         (MemoryLimit, "repeat count"),
         (WALL_LIMIT, "repeat count"),
@@ -124,7 +125,7 @@ fn the_second_failure_counts() {
 fn a_job_has_two_second_chances() {
     for (symptoms, expected) in [
         ([CutOutput; 4], "repeat repeat count count"),
-        ([KillCode, CutOutput, KillCode, CutOutput], "repeat repeat count count"),
+        ([ShellCode, CutOutput, ShellCode, CutOutput], "repeat repeat count count"),
         ([WALL_LIMIT, MemoryLimit, CutOutput, CutOutput], "repeat repeat repeat repeat"),
         ([CutOutput, CutOutput, BUSY_INTERACTOR, KILLED], "repeat repeat repeat alone"),
     ] {
@@ -173,7 +174,7 @@ fn borrowers_excuse_only_time_outs() {
 
 #[test]
 fn alerts_need_evidence() {
-    for symptom in [Error, KillCode, CutOutput, MemoryLimit, WALL_LIMIT, BUSY_INTERACTOR] {
+    for symptom in [Error, ShellCode, CutOutput, MemoryLimit, WALL_LIMIT, BUSY_INTERACTOR] {
         assert!(!failed(0, symptom).blames_sandbox(), "{symptom:?}");
     }
     for run in [failed(0, KILLED), slowed(10), impaired(failed(0, CutOutput))] {

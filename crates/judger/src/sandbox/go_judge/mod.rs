@@ -1,5 +1,7 @@
 //! The client of one go-judge server.
 
+mod long_errors;
+mod signals;
 mod wire;
 
 use std::collections::{HashMap, HashSet};
@@ -45,6 +47,8 @@ pub struct GoJudge {
     address: SocketAddr,
     access: Access,
     files: Arc<Mutex<Files>>,
+    /// `None` until a run has tried it.
+    can_reset_signals: Mutex<Option<bool>>,
 }
 
 /// Ids in the server's cache, which deletes nothing by itself.
@@ -58,8 +62,8 @@ struct Files {
     orphans: HashMap<String, Instant>,
 }
 
-fn locked(files: &Mutex<Files>) -> MutexGuard<'_, Files> {
-    files.lock().unwrap_or_else(PoisonError::into_inner)
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[async_trait(?Send)]
@@ -75,6 +79,13 @@ impl Sandbox for GoJudge {
         self.find_orphans(names);
         self.delete_released().await;
         Ok(())
+    }
+
+    fn warnings(&self) -> Vec<String> {
+        match *locked(&self.can_reset_signals) {
+            Some(false) => vec![signals::WARNING.to_owned()],
+            Some(true) | None => Vec::new(),
+        }
     }
 
     fn warning_for_root(&self) -> Option<&'static str> {
@@ -100,6 +111,17 @@ impl Sandbox for GoJudge {
     }
 
     async fn run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
+        // After a failure, another host may answer at this address.
+        self.run_with_error_ends(commands).await.inspect_err(|_| *locked(&self.can_reset_signals) = None)
+    }
+}
+
+impl GoJudge {
+    pub fn new(address: SocketAddr, access: Access) -> GoJudge {
+        GoJudge { address, access, files: Arc::default(), can_reset_signals: Mutex::default() }
+    }
+
+    async fn post_run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
         let kept_files = commands.iter().filter_map(|command| command.kept_file);
         locked(&self.files).output_names.extend(kept_files.map(str::to_owned));
         // With a proxy, what one side writes after the other has ended is discarded. A direct pipe would be faster, but
@@ -113,12 +135,6 @@ impl Sandbox for GoJudge {
         let (answer, ()) = tokio::join!(self.call(Method::POST, "/run", Some(body), limit), self.delete_released());
         let results: Vec<wire::RunResult> = parsed(&answer?)?;
         commands.iter().zip(results).map(|(command, result)| result.outcome(command, |id| self.hold(id))).collect()
-    }
-}
-
-impl GoJudge {
-    pub fn new(address: SocketAddr, access: Access) -> GoJudge {
-        GoJudge { address, access, files: Arc::default() }
     }
 
     /// `body` has its content type.

@@ -6,7 +6,9 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::sandbox::{Command, Descriptor, End, ErrorOutput, File, Outcome, PATH, SIGXFSZ, SandboxError, TASKS_MAX};
+use crate::sandbox::{
+    Command, Descriptor, End, ErrorOutput, File, LOG_PART_BYTES, Outcome, PATH, SIGXFSZ, SandboxError, TASKS_MAX,
+};
 
 /// The name of the collector of [`Descriptor::Output`].
 const OUTPUT: &str = "judge-relay-output";
@@ -42,16 +44,13 @@ impl RunResult {
         let end = self.end(command)?;
         let has_too_much_output = self.has_too_much_output()?;
         let mut messages = Vec::new();
-        let mut error_output = ErrorOutput::default();
+        let lacks_end = self.file_error.iter().any(|error| error.name == collector(2));
+        let mut error_output = ErrorOutput { text: String::new(), lacks_end };
         for (number, descriptor) in command.descriptors.iter().enumerate() {
-            let name = collector(number);
-            let text = self.files.remove(&name).unwrap_or_default();
+            let text = self.files.remove(&collector(number)).unwrap_or_default();
             match descriptor {
-                Descriptor::Message(_) => messages.push(text),
-                Descriptor::ErrorOutput(_) => {
-                    error_output =
-                        ErrorOutput { text, lacks_end: self.file_error.iter().any(|error| error.name == name) };
-                }
+                Descriptor::Message(_) | Descriptor::Log => messages.push(text),
+                Descriptor::ErrorOutput(_) => error_output.text = text,
                 _ => {}
             }
         }
@@ -133,6 +132,7 @@ pub fn encoded(command: &Command<'_>) -> Value {
         Descriptor::Message(bytes) | Descriptor::ErrorOutput(bytes) => {
             json!({"name": collector(number), "max": bytes, "pipe": true})
         }
+        Descriptor::Log => json!({"name": collector(number), "max": 2 * LOG_PART_BYTES, "pipe": true}),
         Descriptor::Discard => json!({"name": collector(number), "max": 0, "pipe": true}),
         Descriptor::Peer => Value::Null,
     });

@@ -36,7 +36,7 @@ pub use toolchains::{Probe, Toolchains};
 use user::User;
 use uuid::Uuid;
 
-use super::{Beginning, Command, Descriptor, End, File, Outcome, SIGXFSZ, Sandbox, SandboxError};
+use super::{Beginning, Command, Descriptor, End, File, LOG_PART_BYTES, Outcome, SIGXFSZ, Sandbox, SandboxError};
 use crate::content::{Content, beginning_of, read_file};
 use crate::work_folder;
 
@@ -186,7 +186,7 @@ impl LocalSandbox {
                     fs::hard_link(self.path(file), &path)?;
                     launch.linked.push(name.into());
                 }
-                Descriptor::Output | Descriptor::Message(_) | Descriptor::ErrorOutput(_) => {
+                Descriptor::Output | Descriptor::Message(_) | Descriptor::Log | Descriptor::ErrorOutput(_) => {
                     launch.pass(&name, launch.owned(fs::File::create(path)?)?);
                 }
             }
@@ -235,6 +235,12 @@ impl LocalSandbox {
                     fs::set_permissions(&written, fs::Permissions::from_mode(READ_ONLY))?;
                     let beginning = beginning_of(&written, *bytes as u64)?;
                     outcome.messages.push(String::from_utf8_lossy(&beginning).into_owned());
+                }
+                Descriptor::Log => {
+                    let saved = beginning_of(&written, SAVED_ERROR_BYTES)?;
+                    let (beginning, rest) = saved.split_at(saved.len().min(LOG_PART_BYTES));
+                    let end = &rest[rest.len().saturating_sub(LOG_PART_BYTES)..];
+                    outcome.messages.push(String::from_utf8_lossy(&[beginning, end].concat()).into_owned());
                 }
                 Descriptor::ErrorOutput(bytes) => {
                     let saved = beginning_of(&written, SAVED_ERROR_BYTES)?;

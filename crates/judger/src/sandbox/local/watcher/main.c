@@ -138,7 +138,8 @@ static const char *own_end(void) {
 }
 
 /* The kernel's peak of the largest process includes short peaks between two measurements, but also mapped files. The
- * input and the output file may be among those, and must not decide the verdict. */
+ * input and the output file may be among those, and must not decide the verdict. Nothing tells afterwards whether they
+ * were mapped, so the program gets the benefit of the doubt. */
 static number kernel_peak(void) {
     struct rusage used;
     getrusage(RUSAGE_CHILDREN, &used);

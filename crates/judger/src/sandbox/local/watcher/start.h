@@ -90,6 +90,8 @@ static void execute(void) {
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
+    /* The judger may have inherited ignored signals, as under nohup. */
+    for (int each = 1; each < NSIG; each++) signal(each, SIG_DFL);
     for (int descriptor = 1; descriptor < 5; descriptor++) {
         int target = descriptor == 2 ? errors.pipe[1] : options.written[descriptor];
         if (target >= 0 && dup2(target, descriptor) < 0) return;

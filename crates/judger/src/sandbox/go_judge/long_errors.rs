@@ -1,0 +1,65 @@
+//! Gets the end of a long error output. go-judge keeps only the beginning, so the run is repeated with a filter.
+
+use super::GoJudge;
+use crate::sandbox::{Command, Descriptor, End, LOG_PART_BYTES, Outcome, SandboxError};
+
+impl GoJudge {
+    pub(super) async fn run_with_error_ends(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
+        let mut outcomes = self.run_with_signals(commands).await?;
+        // A log decides together with the exit code, so both must come from the same run.
+        if let Some(filtered) = with_filters(commands, &outcomes, log_filter) {
+            outcomes = self.run_with_signals(&filtered).await?;
+        }
+        // A program that has crashed gets no second chance. This run only finds the cause.
+        if let Some(filtered) = with_filters(commands, &outcomes, crash_filter) {
+            for (outcome, again) in outcomes.iter_mut().zip(self.run_with_signals(&filtered).await?) {
+                outcome.error_output = again.error_output;
+            }
+        }
+        Ok(outcomes)
+    }
+}
+
+fn log_filter(errors: Descriptor<'_>, end: End) -> Option<String> {
+    match (errors, end) {
+        (Descriptor::Log, End::Exited(_)) => Some(format!("head -c {LOG_PART_BYTES}; tail -c {LOG_PART_BYTES}")),
+        _ => None,
+    }
+}
+
+fn crash_filter(errors: Descriptor<'_>, end: End) -> Option<String> {
+    match errors {
+        Descriptor::ErrorOutput(bytes) if end.is_crash() => Some(format!("tail -c {bytes}")),
+        _ => None,
+    }
+}
+
+/// The commands for the repeated run, or `None` if no command needs a filter.
+fn with_filters<'a>(
+    commands: &[Command<'a>],
+    outcomes: &[Outcome],
+    filter_for: fn(Descriptor<'_>, End) -> Option<String>,
+) -> Option<Vec<Command<'a>>> {
+    let mut filtered = None;
+    for (index, (command, outcome)) in commands.iter().zip(outcomes).enumerate() {
+        if outcome.error_output.lacks_end
+            && let Some(filter) = filter_for(command.descriptors[2], outcome.end)
+        {
+            let all = filtered.get_or_insert_with(|| commands.to_vec());
+            all[index] = command.clone().inside_script(&script(&filter));
+        }
+    }
+    filtered
+}
+
+/// Sends the command's error output through the filter. Its output passes by on descriptor 5, and its exit code on 6.
+/// The code is missing only if the shell was killed.
+fn script(filter: &str) -> String {
+    format!(
+        r#"run() {{ (exec "$@" 2>&1 >&5 5>&- 6>&-); echo $? >&6; }}
+filter() {{ {filter}; }}
+exec 5>&1
+code=$(exec 6>&1; run "$@" 2>/dev/null | filter >&2)
+exit "${{code:-137}}""#
+    )
+}

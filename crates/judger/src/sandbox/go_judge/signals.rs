@@ -1,0 +1,78 @@
+//! Gives commands the default handling of signals.
+//!
+//! go-judge starts a command with SIGTERM and other signals ignored, so it could not end its own children. `env` undoes
+//! that. But go-judge then no longer sees whether the command itself has started.
+
+use std::time::Duration;
+
+use judge_relay_protocol::job::Limits;
+
+use super::{GoJudge, locked};
+use crate::sandbox::Descriptor::{Discard, Empty};
+use crate::sandbox::{CANNOT_EXECUTE, Command, End, Outcome, SandboxError};
+
+pub const WARNING: &str = "programs start with SIGTERM ignored, so Python's multiprocessing.Pool can hang; install GNU \
+                           coreutils 8.31 or later on go-judge's host, and restart the judger";
+
+const ENV: [&str; 2] = ["/usr/bin/env", "--default-signal"];
+const UNKNOWN_OPTION: End = End::Exited(125);
+const NOT_FOUND: End = End::Exited(127);
+/// `env` gives a file of an unknown format to the shell.
+const SHELL_SYNTAX_ERROR: End = End::Exited(2);
+const ENV_TRIAL_LIMITS: Limits = Limits { cpu_ms: 10_000, memory_bytes: 64 << 20, output_bytes: 1 << 20 };
+/// A trial of a start need not run to its end.
+const START_TRIAL_TIME: Duration = Duration::from_millis(50);
+
+impl GoJudge {
+    pub(super) async fn run_with_signals(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
+        let known = *locked(&self.can_reset_signals);
+        let can_reset = match known {
+            Some(can_reset) => can_reset,
+            None => self.try_env().await?,
+        };
+        if !can_reset {
+            return self.post_run(commands).await;
+        }
+        let wrapped: Vec<_> = commands.iter().cloned().map(inside_env).collect();
+        let outcomes = self.post_run(&wrapped).await?;
+        for (command, outcome) in commands.iter().zip(&outcomes) {
+            // Any program can exit with these codes, so they only call for a trial.
+            match outcome.end {
+                UNKNOWN_OPTION if !self.try_env().await? => return self.post_run(commands).await,
+                CANNOT_EXECUTE | NOT_FOUND | SHELL_SYNTAX_ERROR => self.try_start(command).await?,
+                _ => {}
+            }
+        }
+        Ok(outcomes)
+    }
+
+    /// Finds out whether the host's `env` has the option, and remembers that.
+    async fn try_env(&self) -> Result<bool, SandboxError> {
+        let trial = Command::new(vec!["true".to_owned()], vec![Empty, Discard, Discard], ENV_TRIAL_LIMITS.into());
+        let can_reset = match self.post_run(&[inside_env(trial)]).await {
+            Ok(outcomes) => !outcomes.iter().any(|outcome| matches!(outcome.end, End::Exited(1..))),
+            Err(SandboxError::NotStarted(_)) => false,
+            Err(error) => return Err(error),
+        };
+        *locked(&self.can_reset_signals) = Some(can_reset);
+        Ok(can_reset)
+    }
+
+    /// Fails if go-judge itself cannot start the command.
+    async fn try_start(&self, command: &Command<'_>) -> Result<(), SandboxError> {
+        let mut trial = Command { descriptors: vec![Empty, Discard, Discard], kept_file: None, ..command.clone() };
+        trial.limits.cpu = START_TRIAL_TIME;
+        trial.limits.wall = START_TRIAL_TIME;
+        self.post_run(&[trial]).await.map(drop)
+    }
+}
+
+/// Leaves a command as it is if `env` would not find its program: `env` takes a name with `=` for a variable, and
+/// unlike go-judge it does not search the working folder.
+fn inside_env(mut command: Command<'_>) -> Command<'_> {
+    let program = command.arguments.first().map_or("", String::as_str);
+    if !program.contains('=') && command.files.iter().all(|(name, _)| *name != program) {
+        command.arguments.splice(..0, ENV.map(str::to_owned));
+    }
+    command
+}
