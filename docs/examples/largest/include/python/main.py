@@ -1,4 +1,12 @@
-from solution import largest
+import sys
+from contextlib import redirect_stdout
 
 input()
-print(largest([int(word) for word in input().split()]))
+numbers = [int(word) for word in input().split()]
+
+# What the submission prints is no part of the answer.
+with redirect_stdout(sys.stderr):
+    from solution import largest
+
+    answer = largest(numbers)
+print(answer)

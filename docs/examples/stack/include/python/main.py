@@ -1,6 +1,11 @@
-"""Each case names a test and gives its numbers. The test prints what the submission has computed."""
+"""Each case names a test and gives its numbers. The test returns what the submission has computed."""
 
-from solution import Stack
+import sys
+from contextlib import redirect_stdout
+
+# What the submission prints is no part of the answer.
+with redirect_stdout(sys.stderr):
+    from solution import Stack
 
 
 def filled(numbers: list[int]) -> Stack:
@@ -10,20 +15,22 @@ def filled(numbers: list[int]) -> Stack:
     return stack
 
 
-def size(numbers: list[int]) -> None:
-    print(len(Stack()), len(filled(numbers)))
+def size(numbers: list[int]) -> list[int]:
+    return [len(Stack()), len(filled(numbers))]
 
 
-def order(numbers: list[int]) -> None:
+def order(numbers: list[int]) -> list[int]:
     stack = filled(numbers)
-    print(*(stack.pop() for _ in numbers))
+    return [stack.pop() for _ in numbers]
 
 
-def separate(numbers: list[int]) -> None:
+def separate(numbers: list[int]) -> list[int]:
     stacks = [filled([number]) for number in numbers]
-    print(*(stack.pop() for stack in stacks))
+    return [stack.pop() for stack in stacks]
 
 
 TESTS = {"size": size, "order": order, "separate": separate}
 name, *words = input().split()
-TESTS[name]([int(word) for word in words])
+with redirect_stdout(sys.stderr):
+    answer = TESTS[name]([int(word) for word in words])
+print(*answer)
