@@ -172,6 +172,7 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
         included,
         defines_eval: draft.defines_eval,
     };
+    warnings.extend(included::drivers::warning_of_untried(&definition));
     // Settings can spell this character, and PostgreSQL cannot store it.
     if serde_json::json!([definition, details]).to_string().replace(r"\\", "").contains(r"\u0000") {
         refuse!("a name in the settings or the options has the character U+0000; remove it");

@@ -63,3 +63,34 @@ fn refusals_name_their_cause() {
     assert_refused(FILES, json!({"languages": "c/c++"}), "languages must have names");
     assert_refused(FILES, json!({"submission_name": "a.py"}), "without an extension");
 }
+
+#[test]
+fn the_jurys_file_names_the_submission() {
+    let package = |driver: &str, jury: &str| {
+        let solutions: String = jury.split(' ').map(|name| format!("@submissions/accepted/{name}.py\n")).collect();
+        format!("{}@include/python/main.py\n{driver}\n@include/python/tools.py\n{solutions}", cases("1"))
+    };
+    for (driver, jury, expected) in [
+        ("from triple import run", "run triple", "triple.py"),
+        ("# Tests solution.py.\nimport tools, triple as solution", "tools ann/triple", "triple.py"),
+        ("module = __import__('triple')", "triple", "triple.py"),
+        ("import heapq\ntry: import solution", "heapq", "solution.py"),
+        ("os.system('python3 solution.py <in')", "ann", "solution.py"),
+    ] {
+        let definition = read(&package(driver, jury)).definition;
+        assert_eq!(definition.included["python"].submission.as_deref(), Some(expected), "{driver}");
+    }
+    for jury in ["ann", "heapq triple"] {
+        let files = package("import heapq, triple", jury);
+        assert_refused(&files, json!({}), "--submission-name");
+        read_with(&files, json!({"submission_name": "triple"}));
+    }
+}
+
+#[test]
+fn a_driver_needs_a_model_solution() {
+    let files = format!("{FILES}@submissions/accepted/a.py\n@submissions/wrong_answer/b.cpp\n");
+    assert_warns(&read(&files), "no model solution tests the driver for cpp, java, and");
+    let warnings = read_with(&files, json!({"languages": "python"})).warnings;
+    assert!(!warnings.concat().contains("model solution"), "{warnings:?}");
+}

@@ -171,6 +171,9 @@ fn text(tenant: &str, uploaded: &UploadedProblem) -> String {
     lines.push(describe(current));
     lines.extend(describe_changes(changes));
     lines.extend(warnings.iter().map(|warning| format!("warning: {}", visible::line(warning))));
+    if !dry_run && !current.drivers.is_empty() && current.solution_count > 0 {
+        lines.push("Before anybody submits, test the drivers with `judge-relay problems verify`.".to_owned());
+    }
     lines.extend(outdated_verdicts.and_then(|count| offer_comparison(tenant, &current.problem_id, count)));
     lines.join("\n")
 }

@@ -2,12 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use judge_relay_protocol::problem::Included;
 use judge_relay_protocol::problem::included::BYTES_MAX;
+use judge_relay_protocol::problem::{Definition, Included, Label};
 
 use super::Files;
 use crate::tree::{Tree, split_folder, stem_of};
 use crate::{Error, programs, refuse, some_of};
+
+/// The name of the submission's file, without extension, in every language but Java.
+pub const USUAL_NAME: &str = "solution";
 
 /// The text of each source and header, by its path beside the submission.
 type Texts = BTreeMap<String, String>;
@@ -25,7 +28,7 @@ pub fn find(
     warnings: &mut Vec<String>,
 ) -> Result<Included<String>, Error> {
     super::check_size(tree, &files)?;
-    let stem = stem.unwrap_or(if language == "java" { "Solution" } else { "solution" });
+    let stem = stem.unwrap_or(if language == "java" { "Solution" } else { USUAL_NAME });
     let submission = format!("{stem}.{}", programs::extension_of(language));
     let mut texts = Texts::new();
     for (name, path) in files.iter().filter(|(name, _)| super::is_code(name)) {
@@ -39,6 +42,21 @@ pub fn find(
         _ => in_script(&sources, &texts, stem, warnings)?,
     };
     Ok(Included { files, submission: Some(submission), ..found })
+}
+
+/// Only a model solution shows that a driver works.
+pub fn warning_of_untried(definition: &Definition) -> Option<String> {
+    let accepted = definition.solutions.iter().filter(|solution| solution.label == Label::Accepted);
+    let tried: BTreeSet<&str> = accepted.map(|solution| solution.program.language.as_str()).collect();
+    let driven = definition.included.iter().filter(|(_, files)| files.driver.is_some());
+    let languages = driven.map(|(language, _)| language.as_str());
+    let untried = some_of(languages.filter(|language| definition.takes(language) && !tried.contains(language)));
+    (!untried.is_empty()).then(|| {
+        format!(
+            "no model solution tests the driver for {untried}, and a mistake in it would fail every submission; submit \
+             a solution yourself, or add one to submissions/accepted/ and run `problems verify`"
+        )
+    })
 }
 
 /// A source that another file includes is not compiled by itself.
@@ -111,11 +129,11 @@ fn only<'a>(drivers: impl Iterator<Item = &'a String>) -> Result<Option<&'a Stri
     Ok(drivers.first().copied())
 }
 
-fn is_named_main(path: &str) -> bool {
+pub fn is_named_main(path: &str) -> bool {
     matches!(stem_of(path).to_lowercase().as_str(), "main" | "__main__")
 }
 
-fn is_named_driver(path: &str) -> bool {
+pub fn is_named_driver(path: &str) -> bool {
     matches!(stem_of(path).to_lowercase().as_str(), "driver" | "grader")
 }
 

@@ -1,6 +1,7 @@
 //! The files beside a submission: which of them a language gets, and their content.
 
 pub mod drivers;
+mod submission_name;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -50,7 +51,11 @@ pub fn in_folder(
         let mut files = shared.clone();
         files.extend(own);
         if drivers::work_in(language) {
-            let found = drivers::find(tree, language, files, options.submission_name.as_deref(), warnings)?;
+            let name = match options.submission_name.as_deref() {
+                None => submission_name::find(tree, language, &files)?,
+                given => given,
+            };
+            let found = drivers::find(tree, language, files, name, warnings)?;
             included.insert(language.to_owned(), found);
         } else if has_sources && language != DEFAULT {
             unusable.push(language);

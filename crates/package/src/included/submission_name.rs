@@ -1,0 +1,68 @@
+//! Finds the name under which a script's driver loads the submission. Many packages use the name of their task.
+
+use std::collections::BTreeSet;
+
+use judge_relay_protocol::problem::included::BYTES_MAX;
+
+use super::{Files, drivers};
+use crate::tree::{Tree, stem_of};
+use crate::{Error, programs, refuse, solutions};
+
+/// The name of the jury's file that the driver loads, without extension. `None` stands for the usual name.
+pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<&'a str>, Error> {
+    if !matches!(language, "javascript" | "python" | "pypy") {
+        return Ok(None);
+    }
+    super::check_size(tree, files)?;
+    let extension = format!(".{}", programs::extension_of(language));
+    let scripts = || files.iter().filter(|(name, _)| name.ends_with(&extension));
+    if !scripts().any(|(name, _)| drivers::is_named_main(name) || drivers::is_named_driver(name)) {
+        return Ok(None);
+    }
+    let mut text = String::new();
+    for (_, path) in scripts() {
+        text += &tree.text(path, BYTES_MAX as usize)?;
+        text.push('\n');
+    }
+    let lines = || programs::code_lines(&text);
+    let mut loaded: BTreeSet<&str> = lines().flat_map(imported).chain(lines().flat_map(quoted)).collect();
+    let usual_file = format!("{}{extension}", drivers::USUAL_NAME);
+    if loaded.contains(drivers::USUAL_NAME) || lines().any(|line| line.contains(&usual_file)) {
+        return Ok(None);
+    }
+    for (name, _) in scripts() {
+        loaded.remove(stem_of(name));
+    }
+    let of_jury = tree.below(solutions::FOLDER).filter(|path| path.ends_with(&extension)).map(stem_of);
+    let candidates: BTreeSet<&str> = of_jury.filter(|name| loaded.contains(name)).collect();
+    if candidates.len() == 1 {
+        return Ok(candidates.first().copied());
+    }
+    // A file named `grader` may be a module that the submission imports.
+    if let Some((_, path)) = scripts().find(|(name, _)| drivers::is_named_main(name)) {
+        refuse!(
+            "the driver {path} does not import the submission as {}; give the name that it imports in the option \
+             submission_name (--submission-name)",
+            drivers::USUAL_NAME
+        );
+    }
+    Ok(None)
+}
+
+/// The modules that a line of Python imports.
+fn imported(line: &str) -> Vec<&str> {
+    let mut modules = Vec::new();
+    for statement in line.split([';', ':', '#']) {
+        match statement.trim_start().split_once(char::is_whitespace) {
+            Some(("from", rest)) => modules.extend(rest.split_whitespace().next()),
+            Some(("import", list)) => modules.extend(list.split(',').filter_map(|item| item.split_whitespace().next())),
+            _ => {}
+        }
+    }
+    modules
+}
+
+/// The files that the strings of a line may name, as in `require("./triple.js")`.
+fn quoted(line: &str) -> impl Iterator<Item = &str> {
+    line.split(['"', '\'', '`']).skip(1).map(stem_of)
+}
