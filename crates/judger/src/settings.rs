@@ -137,7 +137,8 @@ fn toolchains(work_folder: &Path, languages: &Languages) -> anyhow::Result<Toolc
     Ok(toolchains)
 }
 
-/// Asks for the version of a language's toolchain, or else looks for its compiler or interpreter.
+/// Asks for the version of a language's toolchain, or else looks for its compiler or interpreter. A preferred
+/// toolchain has no probe, so the sandbox gives up no protection for it.
 fn probe(language: &Arc<Language>) -> Option<Probe> {
     let recipe = language.known_good().ok()?;
     let mut arguments = language.version.clone();

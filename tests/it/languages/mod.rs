@@ -1,9 +1,9 @@
 //! Ordinary programs in each language, from `submissions submit` to the verdict of a real judger.
 
 mod defaults;
-mod java_names;
 mod listing;
 mod operators_file;
+mod sources;
 
 use std::fs;
 

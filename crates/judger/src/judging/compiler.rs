@@ -1,6 +1,7 @@
 //! Compiles a program, and makes the command that runs it.
 
 use std::rc::Rc;
+use std::sync::Arc;
 
 use judge_relay_protocol::job;
 use judge_relay_protocol::job::result::CompilerResult;
@@ -8,13 +9,12 @@ use judge_relay_protocol::problem::language_of_extension;
 
 use super::confirmation::{ExtraTime, Symptom};
 use super::headers::Purpose;
-use super::{Runner, cut, killed_pass};
+use super::{Runner, compiler_message, killed_pass};
 use crate::content::Content;
 use crate::job::{AdmittedProgram, Role};
-use crate::languages::{Recipe, header};
+use crate::languages::{Language, Recipe, header};
 use crate::sandbox::{Command, Descriptor, End, File, Limits, PROGRAM, SandboxError};
 
-const MESSAGE_BYTES_MAX: usize = 10 << 10;
 const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
 
 /// The files from which a program is made.
@@ -37,6 +37,8 @@ pub struct Compilation {
     /// `None` for a language without a compiler.
     pub report: Option<CompilerResult>,
     pub symptom: Option<Symptom>,
+    /// See [`Recipe::hint`].
+    pub hint: Option<String>,
 }
 
 impl Compilation {
@@ -53,10 +55,16 @@ impl Compilation {
         }
     }
 
-    /// Puts a note before the message, and cuts both to the length that the job allows.
+    /// Makes the message that the submitter sees.
     fn for_user(mut self, note: &str, program: &AdmittedProgram) -> Compilation {
         if let Some(CompilerResult { message, .. }) = &mut self.report {
-            *message = cut(&format!("{note}{message}"), program.spec.message_bytes.min(MESSAGE_BYTES_MAX)).to_owned();
+            if let Ok(compiled) = &self.result
+                && let Some(included) = &program.spec.included
+                && included.files.keys().any(|path| message.contains(path))
+            {
+                *message = compiler_message::only_about(&compiled.recipe.source, message);
+            }
+            *message = compiler_message::with_note(note, message, &program.spec);
         }
         self
     }
@@ -64,41 +72,21 @@ impl Compilation {
 
 pub struct Compiled {
     /// The compiled program, or the source of a language without a compiler.
-    file: File,
+    pub(super) file: File,
     /// The included files that the program finds when it runs.
-    beside: Vec<(String, Rc<File>)>,
-    recipe: Recipe,
+    pub(super) beside: Vec<(String, Rc<File>)>,
+    pub(super) recipe: Recipe,
 }
 
 /// A program that is ready to run.
 pub struct Executable<'a> {
     pub program: &'a AdmittedProgram,
-    compiled: Rc<Compiled>,
+    pub(super) compiled: Rc<Compiled>,
 }
 
 impl<'p> Executable<'p> {
     pub fn new(program: &'p AdmittedProgram, compiled: Rc<Compiled>) -> Executable<'p> {
         Executable { program, compiled }
-    }
-
-    /// The interpreter's message if the source has a syntax error. The submitter may see it, because the check gets
-    /// no file but the source. A check that fails in itself costs only the message.
-    pub async fn syntax_error(&self, runner: &Runner) -> Option<CompilerResult> {
-        let recipe = &self.compiled.recipe;
-        if recipe.syntax_check.is_empty() || !recipe.compile.is_empty() {
-            return None;
-        }
-        let spec = &self.program.spec;
-        let message = Descriptor::Message(MESSAGE_BYTES_MAX);
-        let descriptors = vec![Descriptor::Empty, message, message];
-        let command = Command {
-            environment: &recipe.environment,
-            files: vec![(&recipe.source, &self.compiled.file)],
-            ..Command::new(recipe.syntax_check.clone(), descriptors, spec.compiler_limits.into())
-        };
-        let [outcome] = runner.run([command]).await.ok()?;
-        let message = cut(&outcome.messages.concat(), spec.message_bytes.min(MESSAGE_BYTES_MAX)).to_owned();
-        matches!(outcome.end, End::Exited(1..)).then(|| CompilerResult { time: outcome.milliseconds(), message })
     }
 
     pub fn command<'a>(&'a self, descriptors: Vec<Descriptor<'a>>, extra_time: ExtraTime) -> Command<'a> {
@@ -117,8 +105,12 @@ impl<'p> Executable<'p> {
     }
 }
 
-/// A recipe depends on the source, which was not at hand when a job with a URL arrived.
-async fn recipe_for(program: &AdmittedProgram, sources: &Sources) -> Result<Recipe, SandboxError> {
+/// A recipe depends on the sandbox's toolchain and on downloaded files, which were unknown when the job arrived.
+async fn recipe_for(
+    program: &AdmittedProgram,
+    toolchain: &Arc<Language>,
+    sources: &Sources,
+) -> Result<Recipe, SandboxError> {
     let source = &sources.own;
     let mut included_text = String::new();
     for (path, content) in &sources.included {
@@ -126,14 +118,14 @@ async fn recipe_for(program: &AdmittedProgram, sources: &Sources) -> Result<Reci
             included_text += &String::from_utf8_lossy(&content.read().await?);
         }
     }
-    if (!matches!(program.spec.source, job::File::Text(_)) || !included_text.is_empty())
-        && source.size <= READ_SOURCE_BYTES_MAX
-        && let Ok(text) = std::str::from_utf8(&source.read().await?)
-        && let Ok(recipe) = program.recipe.for_source(&program.spec, text, &included_text)
-    {
-        return Ok(recipe);
+    let is_known = matches!(program.spec.source, job::File::Text(_)) && included_text.is_empty();
+    if is_known && Arc::ptr_eq(toolchain, &program.recipe.language) {
+        return Ok(program.recipe.clone());
     }
-    Ok(program.recipe.clone())
+    let bytes = if source.size <= READ_SOURCE_BYTES_MAX { source.read().await? } else { Default::default() };
+    let text = std::str::from_utf8(&bytes).unwrap_or_default();
+    let recipe = program.recipe.for_source(&program.spec, toolchain, text, &included_text);
+    Ok(recipe.unwrap_or_else(|_| program.recipe.clone()))
 }
 
 impl Runner {
@@ -159,30 +151,36 @@ impl Runner {
         self.programs.get(&key, renew).await
     }
 
-    /// If every recipe gives a compile error, the user gets the message of the first.
+    /// If every recipe gives a compile error, the user gets the message of the first. An adapted source comes before
+    /// the original there, whose message would blame what the judger has mended.
     pub(super) async fn try_recipes(
         &self,
         program: &AdmittedProgram,
         sources: &Sources,
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
-        let mut recipe = recipe_for(program, sources).await?;
+        let mut recipe = recipe_for(program, &self.toolchain(&program.recipe.language), sources).await?;
         let first = self.try_recipe(program, &recipe, sources, Purpose::FirstTry, extra_time).await?;
         let first = first.for_user("", program);
         if first.is_final() {
             return Ok(first);
         }
+        let mut first_adapted = None;
         for retry in std::mem::take(&mut recipe.retries) {
+            let is_adapted = retry.text.is_some();
+            let mut recipe = recipe.clone();
             recipe.compile = retry.compile;
+            recipe.text = retry.text.or(recipe.text);
             let next = self.try_recipe(program, &recipe, sources, Purpose::Retry, extra_time).await?;
             match next.result {
-                Ok(_) => return Ok(next.for_user(retry.note, program)),
+                Ok(_) => return Ok(next.for_user(&retry.note, program)),
                 Err(End::CpuLimit) => break,
                 Err(_) if next.is_final() => return Ok(next.for_user("", program)),
+                Err(_) if is_adapted => first_adapted = first_adapted.or(Some(next.for_user(&retry.note, program))),
                 Err(_) => {}
             }
         }
-        Ok(first)
+        Ok(first_adapted.unwrap_or(first))
     }
 
     /// Uses the precompiled header if that is ready.
@@ -225,7 +223,12 @@ impl Runner {
         let changed_source = recipe.text.clone().map(Content::from);
         let source = self.sandbox.put(changed_source.as_ref().unwrap_or(&sources.own)).await?;
         if recipe.compile.is_empty() {
-            return Ok(Compilation { result: Ok(compiled(source)), report: None, symptom: None });
+            return Ok(Compilation {
+                result: Ok(compiled(source)),
+                report: None,
+                symptom: None,
+                hint: recipe.hint.clone(),
+            });
         }
         let testlib = match &recipe.testlib {
             Some(content) => Some(self.upload(content).await?),
@@ -234,7 +237,7 @@ impl Runner {
         let mut files = vec![(recipe.source.as_str(), &source)];
         files.extend(testlib.as_deref().map(|file| ("testlib.h", file)));
         files.extend(included.iter().map(|(path, file)| (path.as_str(), &**file)));
-        let message = Descriptor::Message(MESSAGE_BYTES_MAX);
+        let message = Descriptor::Message(compiler_message::BYTES_MAX);
         let limits = extra_time.widen(program.spec.compiler_limits.into());
         let mut command = Command {
             environment: &recipe.environment,
@@ -261,6 +264,7 @@ impl Runner {
             }
             Err(_) => Symptom::of_end(&outcome).or(Some(Symptom::Error)),
         };
-        Ok(Compilation { result, report: Some(CompilerResult { time: outcome.milliseconds(), message }), symptom })
+        let report = Some(CompilerResult { time: outcome.milliseconds(), message });
+        Ok(Compilation { result, report, symptom, hint: recipe.hint.clone() })
     }
 }

@@ -34,17 +34,35 @@ pub struct PassedTest {
     pub version: String,
     /// What the operator should change in its set-up.
     pub warning: Option<String>,
+    pub is_preferred_toolchain: bool,
 }
 
 impl Runner {
-    /// The self-test of a language.
+    /// The self-test of a language, which also chooses its toolchain.
     pub async fn test(&self, language: &Arc<Language>) -> Tested<PassedTest> {
+        let Some(preferred) = &language.preferred else { return self.test_toolchain(language).await };
+        let reason = match self.test_toolchain(preferred).await? {
+            Ok(passed) => {
+                self.use_preferred_toolchain(language);
+                return Ok(Ok(PassedTest { is_preferred_toolchain: true, ..passed }));
+            }
+            Err(reason) if self.uses_preferred_toolchain(language) => return Ok(Err(reason)),
+            Err(reason) => reason,
+        };
+        let result = self.test_toolchain(language).await?;
+        if result.is_ok() {
+            log::info!("sandbox {} does without the preferred toolchain of {}: {reason}", self.name, language.name);
+        }
+        Ok(result.map_err(|other| format!("{reason}; with the other toolchain, {other}")))
+    }
+
+    async fn test_toolchain(&self, language: &Arc<Language>) -> Tested<PassedTest> {
         if let Err(reason) = self.run_known_good(language, true).await? {
             return Ok(Err(reason));
         }
         let version = cut(&self.first_line(language, &language.version).await?, VERSION_BYTES).to_owned();
         let advice = self.first_line(language, &language.setup_check).await?;
-        Ok(Ok(PassedTest { version, warning: (!advice.is_empty()).then_some(advice) }))
+        Ok(Ok(PassedTest { version, warning: (!advice.is_empty()).then_some(advice), is_preferred_toolchain: false }))
     }
 
     /// The first line that a command prints in the language's environment. Empty if the command is empty or fails.

@@ -10,6 +10,7 @@ mod cases;
 mod cms;
 mod comparison;
 mod compiler;
+mod compiler_message;
 mod confirmation;
 mod dialogue;
 mod explained_cases;
@@ -22,6 +23,7 @@ mod progress;
 mod rulings;
 mod runner;
 mod step;
+mod syntax;
 mod testlib;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,11 +33,12 @@ use compiler::{Compilation, Compiled};
 use confirmation::{Conditions, Decision, ExtraTime, Run, decide};
 use judge_relay_protocol::job::result::{Finish, Kind};
 pub use known_good::PassedTest;
-use progress::{CaseContext, Progress};
+use progress::{CaseContext, Progress, all_failed};
 pub use progress::{deciding_kind, system_error};
 pub use runner::Runner;
 use step::JudgedCase;
 pub use step::{Output, Step, StepError, Task};
+use syntax::BrokenDriver;
 
 use crate::job::{AdmittedJob, Role};
 use crate::metrics::Counter;
@@ -234,6 +237,9 @@ impl Judging {
             return None;
         }
         self.progress.add_compiler_result(role, compilation.report);
+        if role == Role::User {
+            self.progress.hint = compilation.hint;
+        }
         let job = &self.job.spec;
         match compilation.result {
             Ok(compiled) => {
@@ -260,6 +266,10 @@ impl Judging {
             self.ended.retain(|ended, _| *ended >= index);
             let mut case = match self.ended.remove(&index)? {
                 Ok(case) => case,
+                // With this kind, the service blames the problem and not the judger.
+                Err(error) if error.is::<BrokenDriver>() => {
+                    return Some(all_failed(&job.spec, Kind::SystemRuntimeError, &error.to_string()));
+                }
                 Err(error) => return Some(system_error(&job.spec, &format!("{error:#}"))),
             };
             // Cases that have counted since this one started can make its symptom and its explanation needless.

@@ -6,7 +6,7 @@ use judge_relay_protocol::problem::credit::{Credit, Scale};
 use judge_relay_protocol::problem::{Policy, scoring};
 
 use super::rulings::is_judge_failure;
-use super::{cut, explained_cases};
+use super::{compiler_message, cut, explained_cases};
 use crate::job::Role;
 
 /// The messages of all cases together, so that a result stays far below the 10 MiB that the service takes.
@@ -18,6 +18,8 @@ pub struct Progress {
     finish: Finish,
     /// The distinct kinds of those cases.
     kinds: Vec<Kind>,
+    /// Begins the compiler's message unless the program is accepted.
+    pub(super) hint: Option<String>,
 }
 
 /// What the results so far mean for one case. Later results can make a confirmation or an explanation needless, but
@@ -114,6 +116,13 @@ impl Progress {
         if !job.groups.is_empty() && !result.cases.iter().any(|case| is_judge_failure(case.kind)) {
             result.score = Some(scoring::score(&job.groups, job.checker_points, |case| result.cases[case].credit()));
         }
+        if let Some(hint) = &self.hint
+            && result.cases.iter().any(|case| case.kind != Kind::Accepted)
+        {
+            let empty = CompilerResult { time: 0, message: String::new() };
+            let report = result.extra.entry(Role::User.field()).or_insert(empty);
+            report.message = compiler_message::with_note(hint, &report.message, &job.program);
+        }
         result.sandbox = sandbox.to_owned();
         finish
     }
@@ -144,7 +153,7 @@ pub fn system_error(job: &Job, message: &str) -> Finish {
     all_failed(job, Kind::SystemError, message)
 }
 
-fn all_failed(job: &Job, kind: Kind, message: &str) -> Finish {
+pub(super) fn all_failed(job: &Job, kind: Kind, message: &str) -> Finish {
     let mut progress = Progress::default();
     for _ in 0..job.cases.len().max(1) {
         progress.add_case(job, CaseResult { kind, message: message.to_owned(), ..CaseResult::default() }, None);

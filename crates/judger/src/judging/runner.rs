@@ -1,6 +1,7 @@
 //! One sandbox, with the test data and the compiled programs that it keeps for later jobs.
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -10,6 +11,7 @@ use super::compiler::Compilation;
 use super::headers::Headers;
 use crate::cache::{Cache, ENTRY_BYTES_MIN};
 use crate::content::Content;
+use crate::languages::Language;
 use crate::sandbox::{Command, File, Outcome, Sandbox, SandboxError};
 
 /// Checkers, interactors and known good programs.
@@ -23,6 +25,8 @@ pub struct Runner {
     uploads: Cache<Rc<File>>,
     pub(super) programs: Cache<Compilation>,
     pub(super) headers: RefCell<Headers>,
+    /// The languages whose preferred toolchain has worked here.
+    preferring: RefCell<BTreeSet<String>>,
 }
 
 impl Runner {
@@ -33,7 +37,23 @@ impl Runner {
             uploads: Cache::new(cache_bytes),
             programs: Cache::new(PROGRAMS_MAX * ENTRY_BYTES_MIN),
             headers: RefCell::default(),
+            preferring: RefCell::default(),
         }
+    }
+
+    /// There is no way back: after a passing fault, the lesser toolchain would give wrong verdicts.
+    pub fn use_preferred_toolchain(&self, language: &Language) {
+        self.preferring.borrow_mut().insert(language.name.clone());
+    }
+
+    pub(super) fn uses_preferred_toolchain(&self, language: &Language) -> bool {
+        self.preferring.borrow().contains(&language.name)
+    }
+
+    /// The language with the commands for this sandbox.
+    pub(super) fn toolchain(&self, language: &Arc<Language>) -> Arc<Language> {
+        let preferred = language.preferred.as_ref().filter(|_| self.uses_preferred_toolchain(language));
+        Arc::clone(preferred.unwrap_or(language))
     }
 
     pub fn forget_files(&self) {

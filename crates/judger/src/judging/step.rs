@@ -184,7 +184,11 @@ impl Task {
             end => matches!(end, End::Exited(_)),
         };
         let checks_syntax = index == 0 && may_be_syntax && decide(&run, &self.repeated) == Decision::Count;
-        let syntax_error = if checks_syntax { case_run.user.syntax_error(&self.runner).await } else { None };
+        let mut syntax_error = None;
+        if checks_syntax {
+            case_run.user.check_driver(&self.runner, &outcome.run.error_output.text).await?;
+            syntax_error = case_run.user.syntax_error(&self.runner).await;
+        }
         Ok(JudgedCase { result: outcome.result(), explanation, syntax_error, run, end: Some(outcome.run.end) })
     }
 

@@ -1,5 +1,7 @@
 //! Finds the names that a Java source needs: that of its file, and that of the class to start.
 
+use super::tokens::{is_in_word, tokens};
+
 /// Leaves room for the names of inner classes within the 255 bytes of a file name.
 const NAME_BYTES_MAX: usize = 128;
 
@@ -14,7 +16,7 @@ pub struct Names {
 /// The package and the top-level classes of a source.
 #[derive(Default)]
 pub struct Outline<'a> {
-    package: Option<String>,
+    pub package: Option<String>,
     classes: Vec<Class<'a>>,
 }
 
@@ -105,45 +107,4 @@ fn package(tokens: &[&str]) -> Option<String> {
 
 fn is_name(token: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&token.len()) && token.chars().all(is_in_word)
-}
-
-fn is_in_word(character: char) -> bool {
-    character.is_alphanumeric() || character == '_'
-}
-
-/// Words and single signs, without comments and literals.
-fn tokens(source: &str) -> Vec<&str> {
-    let mut tokens = Vec::new();
-    let mut rest = source.trim_start_matches('\u{feff}').trim_start();
-    while let Some(first) = rest.chars().next() {
-        if let Some(comment) = rest.strip_prefix("//") {
-            rest = comment.split_once(['\n', '\r']).map_or("", |(_, after)| after);
-        } else if let Some(comment) = rest.strip_prefix("/*") {
-            rest = comment.split_once("*/").map_or("", |(_, after)| after);
-        } else if let Some(quote) = ["\"\"\"", "\"", "'"].into_iter().find(|quote| rest.starts_with(*quote)) {
-            rest = after_literal(&rest[quote.len()..], quote);
-        } else {
-            let word_bytes = rest.find(|character| !is_in_word(character)).unwrap_or(rest.len());
-            let (token, after) = rest.split_at(word_bytes.max(first.len_utf8()));
-            tokens.push(token);
-            rest = after;
-        }
-        rest = rest.trim_start();
-    }
-    tokens
-}
-
-/// `text` begins after the opening quote.
-fn after_literal<'a>(text: &'a str, quote: &str) -> &'a str {
-    let mut characters = text.chars();
-    loop {
-        if let Some(after) = characters.as_str().strip_prefix(quote) {
-            return after;
-        }
-        match characters.next() {
-            Some('\\') => _ = characters.next(),
-            Some(_) => {}
-            None => return "",
-        }
-    }
 }

@@ -1,10 +1,12 @@
 //! The languages: the built-in ones with the operator's changes.
 
+mod adaptation;
 pub mod header;
 mod java;
 mod recipe;
 mod retry;
 mod table;
+mod tokens;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -46,6 +48,9 @@ pub struct Language {
     pub setup_check: Vec<String>,
     /// It is built in, and the operator has not named it.
     pub is_optional: bool,
+    /// The same language with a better toolchain, for the sandboxes in which that passes the self-test.
+    pub preferred: Option<Arc<Language>>,
+    needs_hint: Regex,
     out_of_memory: Vec<Regex>,
     cannot_start: Vec<Regex>,
     tables: Arc<Tables>,
@@ -114,7 +119,8 @@ impl Languages {
 }
 
 impl Language {
-    fn new(name: &str, tables: Tables) -> anyhow::Result<Arc<Language>> {
+    fn new(name: &str, mut tables: Tables) -> anyhow::Result<Arc<Language>> {
+        let preferred = tables.preferred.take().map(|preferred| Language::new(name, *preferred)).transpose()?;
         let table = &tables.long_form;
         ensure!(tables.contest.paths == table.paths, "paths apply to all problems; move them out of contest");
         let language = Arc::new(Language {
@@ -127,6 +133,8 @@ impl Language {
             version: table.version.clone(),
             setup_check: table.setup_check.clone(),
             is_optional: !tables.is_in_operators_file,
+            preferred,
+            needs_hint: Regex::new(&table.hint.if_source).context("hint.if_source must be a regular expression")?,
             out_of_memory: patterns(&table.out_of_memory).context("out_of_memory")?,
             cannot_start: patterns(&table.cannot_start).context("cannot_start")?,
             tables: Arc::new(tables),
@@ -161,6 +169,11 @@ impl Language {
             defines_eval: false,
         }
         .recipe()
+    }
+
+    fn hint_for(&self, source: &str) -> Option<String> {
+        let text = &self.tables.long_form.hint.text;
+        (!text.is_empty() && self.needs_hint.is_match(source)).then(|| format!("Note: {text}\n"))
     }
 
     /// Whether the runtime says that a failed program ran out of memory.

@@ -8,7 +8,8 @@ use judge_relay_protocol::problem::Included;
 use judge_relay_protocol::problem::stored::LanguageOptions;
 use serde_json::Value;
 
-use super::retry::{Commands, ONLINE_JUDGE, Retry};
+use super::adaptation::{self, Adaptation};
+use super::retry::{Commands, ONLINE_JUDGE, OWN_HEADERS_LAST, Retry};
 use super::table::Table;
 use super::{Language, header, java};
 use crate::content::Content;
@@ -40,8 +41,8 @@ pub struct Recipe {
     pub run: Vec<String>,
     /// `NAME=value`, for both commands.
     pub environment: Vec<String>,
-    /// A command that reports a syntax error without running the source. May be empty.
-    pub syntax_check: Vec<String>,
+    /// A command that reports a syntax error in [`SOURCE`] without running it. May be empty.
+    syntax_check: Vec<String>,
     /// Further `NAME=value`, with which the run writes its output at once. May be empty.
     pub unbuffered: Vec<String>,
     pub testlib: Option<Content>,
@@ -51,12 +52,26 @@ pub struct Recipe {
     pub extra_memory: u64,
     /// What to try in place of `compile` after a compile error.
     pub retries: Vec<Retry>,
+    /// Begins the compiler's message if the program is not accepted.
+    pub hint: Option<String>,
 }
 
 impl Recipe {
-    /// The recipe of the same program, once its source and its included files have been downloaded.
-    pub fn for_source(&self, program: &Program, text: &str, included_text: &str) -> Result<Recipe, String> {
-        Request { included_text, ..Request::of(program, &self.language, text, self.testlib.as_ref()) }.recipe()
+    /// The recipe of the same program, once its files have been downloaded and the sandbox's toolchain is known.
+    pub fn for_source(
+        &self,
+        program: &Program,
+        toolchain: &Arc<Language>,
+        text: &str,
+        included_text: &str,
+    ) -> Result<Recipe, String> {
+        Request { included_text, ..Request::of(program, toolchain, text, self.testlib.as_ref()) }.recipe()
+    }
+
+    /// The command that checks the syntax of a script, if the language has one.
+    pub fn syntax_check(&self, path: &str) -> Option<Vec<String>> {
+        let has_check = !self.syntax_check.is_empty() && self.compile.is_empty();
+        has_check.then(|| self.syntax_check.iter().map(|argument| argument.replace(SOURCE, path)).collect())
     }
 }
 
@@ -103,7 +118,7 @@ impl<'a> Request<'a> {
             environment.insert(0, "PYTHONPATH=.".to_owned());
         }
         let mut run = Vec::new();
-        let is_named = |path: &&str| self.text.contains(path) || self.included_text.contains(path);
+        let is_named = |path: &&str| self.mentions(path);
         if STREAM_PATHS.iter().any(is_named) {
             run.extend(["bash", "-c", OWN_PIPES, "bash"].map(str::to_owned));
             run.push(OUTPUT_PATHS.iter().any(is_named).to_string());
@@ -113,8 +128,6 @@ impl<'a> Request<'a> {
         let drops_mark = self.defaults != Defaults::Heng || !table.compile.is_empty();
         let without_mark = self.text.strip_prefix('\u{feff}').filter(|_| drops_mark);
         let source = self.source_name(&placeholders);
-        // Here the placeholder is the submission, even if a driver starts it.
-        let syntax_check: Vec<String> = table.syntax_check.iter().map(|part| part.replace(SOURCE, &source)).collect();
         let compile = placeholders.fill_all(&table.compile);
         Ok(Recipe {
             language: Arc::clone(self.language),
@@ -126,7 +139,8 @@ impl<'a> Request<'a> {
             can_use_header: self.included.is_none() && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
             run,
             environment,
-            syntax_check: placeholders.fill_all(&syntax_check),
+            syntax_check: placeholders.with_sources(vec![SOURCE.to_owned()]).fill_all(&table.syntax_check),
+            hint: self.language.hint_for(self.text),
             unbuffered: table.unbuffered.clone(),
             testlib: self.testlib.cloned(),
             stack_bytes: self.stack_bytes(),
@@ -175,7 +189,7 @@ impl<'a> Request<'a> {
         let mut arguments = Vec::new();
         if matches!(self.language.name.as_str(), "c" | "cpp") {
             arguments.extend(self.defines_eval.then(|| "-DEVAL".to_owned()));
-            arguments.extend(self.included.map(|_| "-I.".to_owned()));
+            arguments.extend(self.included.map(|_| OWN_HEADERS_LAST.to_owned()));
         }
         arguments.extend(self.included.iter().flat_map(|included| included.compiled.clone()));
         if !self.included.is_some_and(|included| included.includes_submission) {
@@ -189,8 +203,29 @@ impl<'a> Request<'a> {
         let mut placeholders = self.placeholders(&self.language.tables.long_form)?;
         let older = placeholders.fill_all(template);
         placeholders.values.remove("online_judge");
-        let commands = Commands { first: first.to_vec(), older, older_without_macro: placeholders.fill_all(template) };
-        Ok(commands.retries(self.text))
+        let mut paths = self.included.iter().flat_map(|included| included.files.keys());
+        let commands = Commands {
+            first: first.to_vec(),
+            older,
+            older_without_macro: placeholders.fill_all(template),
+            names_own_header: paths.any(|path| self.mentions(&format!("<{path}>"))),
+        };
+        Ok(commands.retries(self.text, self.adaptation().as_ref()))
+    }
+
+    fn adaptation(&self) -> Option<Adaptation> {
+        let driver = self.included?.driver.as_ref()?;
+        let text = self.text.trim_start_matches('\u{feff}');
+        match self.language.name.as_str() {
+            "c" | "cpp" => adaptation::without_main(text),
+            "java" => adaptation::in_package_of(driver, self.included_text, text),
+            _ => None,
+        }
+    }
+
+    /// Whether the submission or an included source has this text.
+    fn mentions(&self, part: &str) -> bool {
+        self.text.contains(part) || self.included_text.contains(part)
     }
 
     fn table(&self) -> &'a Table {
@@ -225,10 +260,9 @@ impl<'a> Request<'a> {
             values.insert(CLASS_OPTION, driver.unwrap_or(names.main));
             values.insert("public_class", names.file);
         }
-        let mut placeholders = Placeholders { values, sources: Vec::new() };
-        placeholders.sources = self.sources(self.source_name(&placeholders));
-        placeholders.values.insert("source", placeholders.sources.join(" "));
-        Ok(placeholders)
+        let placeholders = Placeholders { values, sources: Vec::new() };
+        let sources = self.sources(self.source_name(&placeholders));
+        Ok(placeholders.with_sources(sources))
     }
 
     /// `class` is the value of the option, or its default.
@@ -267,6 +301,11 @@ struct Placeholders<'a> {
 }
 
 impl Placeholders<'_> {
+    fn with_sources(mut self, sources: Vec<String>) -> Self {
+        self.values.insert("source", sources.join(" "));
+        Placeholders { sources, ..self }
+    }
+
     fn fill(&self, template: &str) -> String {
         self.values.iter().fold(template.to_owned(), |text, (name, value)| text.replace(&format!("{{{name}}}"), value))
     }

@@ -4,7 +4,12 @@ use std::sync::LazyLock;
 
 use regex_lite::Regex;
 
+use super::adaptation::Adaptation;
+
 pub const ONLINE_JUDGE: &str = "ONLINE_JUDGE";
+/// Lets `#include <…>` find a problem's files, but only after the system's headers.
+pub const OWN_HEADERS_LAST: &str = "-idirafter.";
+const OWN_HEADERS_FIRST: &str = "-I.";
 const WITHOUT_MACRO: &str = "Note: the source compiles only without ONLINE_JUDGE, so that was left undefined.\n";
 
 /// The usual use of the macro: statements that open the author's own files. More statements cure no compile error.
@@ -14,8 +19,20 @@ static OPENS_OWN_FILES: LazyLock<Option<Regex>> =
 #[derive(Clone)]
 pub struct Retry {
     pub compile: Vec<String>,
-    /// Begins the compiler's message if this command succeeds. May be empty.
-    pub note: &'static str,
+    /// Replaces the text of the source.
+    pub text: Option<String>,
+    /// Begins the compiler's message. May be empty.
+    pub note: String,
+}
+
+impl Retry {
+    fn new(compile: Vec<String>, note: &str) -> Retry {
+        Retry { compile, text: None, note: note.to_owned() }
+    }
+
+    fn adapted(&self, Adaptation { text, note }: &Adaptation) -> Retry {
+        Retry { compile: self.compile.clone(), text: Some(text.clone()), note: format!("{note}{}", self.note) }
+    }
 }
 
 /// The forms of one program's compile command.
@@ -24,22 +41,34 @@ pub struct Commands {
     /// With the standard of the long form, unless the request names one.
     pub older: Vec<String>,
     pub older_without_macro: Vec<String>,
+    /// Whether an `#include <…>` names a file of the problem, which a system header such as `memory.h` could hide.
+    pub names_own_header: bool,
 }
 
 impl Commands {
-    /// The commands that could compile this text although the first has failed, in the order to try them.
-    pub fn retries(self, text: &str) -> Vec<Retry> {
-        // The first standard is tried again before the older one, which would leave `strdup` and its like undeclared.
-        let mut retries = vec![
-            Retry { compile: permissive(self.first.clone()), note: "" },
-            Retry { compile: permissive(self.older), note: "" },
-        ];
-        if may_fail_by_macro(text) {
-            retries.push(Retry { compile: permissive(self.older_without_macro), note: WITHOUT_MACRO });
+    /// What could compile this text although the first command has failed, in the order to try it.
+    pub fn retries(self, text: &str, adaptation: Option<&Adaptation>) -> Vec<Retry> {
+        let mut commands = vec![Retry::new(self.first.clone(), "")];
+        if self.names_own_header {
+            let compile = self.first.iter().map(|argument| argument.replace(OWN_HEADERS_LAST, OWN_HEADERS_FIRST));
+            commands.push(Retry::new(compile.collect(), ""));
         }
-        retries.dedup_by(|later, earlier| later.compile == earlier.compile);
-        retries.retain(|retry| retry.compile != self.first);
-        retries
+        // The first standard is tried again before the older one, which would leave `strdup` and its like undeclared.
+        commands.push(Retry::new(permissive(self.first), ""));
+        commands.push(Retry::new(permissive(self.older), ""));
+        if may_fail_by_macro(text) {
+            commands.push(Retry::new(permissive(self.older_without_macro), WITHOUT_MACRO));
+        }
+        let mut tries: Vec<Retry> = Vec::new();
+        for command in commands {
+            if tries.iter().all(|earlier| earlier.compile != command.compile) {
+                let adapted = adaptation.map(|adaptation| command.adapted(adaptation));
+                tries.push(command);
+                tries.extend(adapted);
+            }
+        }
+        // The first command has already had the unchanged text.
+        tries.split_off(1)
     }
 }
 
@@ -69,8 +98,9 @@ mod tests {
             first: command("new -D"),
             older: command(&format!("{older_standard} -D")),
             older_without_macro: command(older_standard),
+            names_own_header: false,
         };
-        commands.retries(text).iter().map(|retry| retry.compile[1..].join(" ")).collect()
+        commands.retries(text, None).iter().map(|retry| retry.compile[1..].join(" ")).collect()
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use anyhow::Context;
+use anyhow::{Context, bail};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -12,6 +12,8 @@ const BUILT_IN: &str = include_str!("built_in.toml");
 const REPLACEABLE: [&str; 8] = ["csharp", "go", "javascript", "kotlin", "pascal", "php", "pypy", "ruby"];
 /// The key of the table with the changes for uploaded problems.
 const CONTEST: &str = "contest";
+/// The key of the built-in table with the changes for a better toolchain. An operator can set it to `false`.
+const PREFERRED: &str = "preferred_toolchain";
 const OPTION_BYTES_MAX: usize = 64;
 
 #[derive(Deserialize)]
@@ -49,7 +51,18 @@ pub struct Table {
     pub out_of_memory: Vec<String>,
     #[serde(default)]
     pub cannot_start: Vec<String>,
+    #[serde(default)]
+    pub hint: Hint,
     pub test: String,
+}
+
+/// A pitfall of the toolchain, for the author of a program that is not accepted.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Hint {
+    pub text: String,
+    /// A regular expression. The empty one matches every source.
+    pub if_source: String,
 }
 
 fn yes() -> bool {
@@ -94,6 +107,7 @@ pub struct Tables {
     pub long_form: Table,
     pub contest: Table,
     pub is_in_operators_file: bool,
+    pub preferred: Option<Box<Tables>>,
 }
 
 /// All languages by name. `changes` is the text of the operator's file.
@@ -102,8 +116,8 @@ pub fn read(changes: &str) -> anyhow::Result<BTreeMap<String, Tables>> {
     let changes: Map<String, Value> = toml::from_str(changes)?;
     give_way(&mut built_in, &changes);
     let read_one = |name: &String| {
-        let tables = combine(built_in.get(name), changes.get(name)).with_context(|| format!("language {name}"))?;
-        Ok((name.clone(), tables))
+        let tables = with_preferred(built_in.get(name).cloned(), changes.get(name).cloned());
+        Ok((name.clone(), tables.with_context(|| format!("language {name}"))?))
     };
     built_in.keys().chain(changes.keys()).map(read_one).collect()
 }
@@ -127,6 +141,27 @@ fn give_way(built_in: &mut Map<String, Value>, changes: &Map<String, Value>) {
     }
 }
 
+/// The tables of a language, with those of its preferred toolchain. An operator's own commands rule that out.
+fn with_preferred(mut built_in: Option<Value>, mut changes: Option<Value>) -> anyhow::Result<Tables> {
+    let preferred = built_in.as_mut().and_then(|table| take(table, PREFERRED));
+    let is_wanted = match changes.as_mut().and_then(|table| take(table, PREFERRED)) {
+        None => true,
+        Some(Value::Bool(is_wanted)) => is_wanted,
+        Some(_) => bail!("{PREFERRED} must be true or false"),
+    };
+    let has_command = |table: &Value| table.get("compile").or(table.get("run")).is_some();
+    let has_own_command = changes.as_ref().is_some_and(|table| has_command(table) || has_command(&table[CONTEST]));
+    let mut tables = combine(built_in.as_ref(), changes.as_ref())?;
+    if is_wanted
+        && !has_own_command
+        && let Some((mut base, preferred)) = built_in.zip(preferred)
+    {
+        merge(&mut base, preferred);
+        tables.preferred = Some(Box::new(combine(Some(&base), changes.as_ref())?));
+    }
+    Ok(tables)
+}
+
 /// Whatever the operator sets wins over the built-in keys, also over those for uploaded problems.
 fn combine(built_in: Option<&Value>, changes: Option<&Value>) -> anyhow::Result<Tables> {
     let (mut base, mut base_contest) = split(built_in);
@@ -147,11 +182,13 @@ fn combine(built_in: Option<&Value>, changes: Option<&Value>) -> anyhow::Result<
     let toolchain = if base.get("compile").is_some() { "compile" } else { "run" };
     if changed.get(toolchain).is_some_and(|command| command[0] != base[toolchain][0]) {
         take(&mut base, "version");
+        take(&mut base, "hint");
     }
     Ok(Tables {
         long_form: layered(&[&base, &changed])?,
         contest: layered(&[&base, &base_contest, &changed, &changed_contest]).context(CONTEST)?,
         is_in_operators_file: changes.is_some(),
+        preferred: None,
     })
 }
 

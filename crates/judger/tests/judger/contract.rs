@@ -29,6 +29,8 @@ struct Row {
     files: Option<String>,
     interactor: Option<String>,
     convention: Option<String>,
+    included: Option<BTreeMap<String, String>>,
+    message: Option<String>,
     #[serde(default)]
     except: Vec<String>,
 }
@@ -46,6 +48,9 @@ impl Row {
             job["interactor"] = jury(self.convention.as_ref().unwrap(), source);
             job["check"] = json!("none");
         }
+        if let Some(files) = &self.included {
+            job["program"]["included"] = included(language, files);
+        }
         with(job, CPU, self.time_limit_ms.unwrap_or(10_000))
     }
 
@@ -62,6 +67,19 @@ impl Row {
     }
 }
 
+/// What an upload makes of these files. A source among them is the driver.
+fn included(language: &str, files: &BTreeMap<String, String>) -> Value {
+    let driver = files.keys().find(|path| path.ends_with(&format!(".{language}")));
+    let submission = format!("solution.{language}");
+    json!({
+        "files": Value::from_iter(files.iter().map(|(path, text)| (path, json!({"text": text})))),
+        "compiled": Vec::from_iter(driver),
+        "includes_submission": files.values().any(|text| text.contains(&submission)),
+        "submission": submission,
+        "driver": driver.map(|path| path.trim_end_matches(".java")),
+    })
+}
+
 /// Judges the programs in these languages, apart from the exceptions for these sandboxes.
 fn check(rig: &Rig, languages: &str, sandboxes: &[String]) {
     let table: BTreeMap<String, BTreeMap<String, Row>> = toml::from_str(TABLE).unwrap();
@@ -71,23 +89,28 @@ fn check(rig: &Rig, languages: &str, sandboxes: &[String]) {
             if row.except.iter().any(|sandbox| sandboxes.contains(sandbox)) {
                 continue;
             }
-            jobs.push((format!("{language}.{name}"), row.kind(), rig.submit(&row.job(language))));
+            jobs.push((format!("{language}.{name}"), row, rig.submit(&row.job(language))));
         }
     }
     let mut wrong = Vec::new();
-    for (name, kind, job) in jobs {
+    for (name, row, job) in jobs {
+        let kind = row.kind();
+        let message = row.message.as_deref().unwrap_or_default();
         let result = rig.result(job);
-        if kinds_of(&result) != kind {
-            wrong.push(format!("{name} must get {kind}: {:.1500}", result.to_string()));
+        if kinds_of(&result) != kind || !result["extra"].to_string().contains(message) {
+            wrong.push(format!("{name} must get {kind} {message}: {:.1500}", result.to_string()));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-fn check_local(rig: &Rig, languages: &str) {
+pub fn check_local(rig: &Rig, languages: &str) {
     let mut status = rig.status().sandboxes.remove(0);
     if status.warnings.iter().any(|warning| warning.contains("ulimit -Hs")) {
         status.protections.push("low-stack".to_owned());
+    }
+    if status.warnings.iter().any(|warning| warning.contains("uses Mono")) {
+        status.protections.push("mono".to_owned());
     }
     check(rig, languages, &status.protections);
 }

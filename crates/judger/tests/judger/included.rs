@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::harness::{Rig, Sandbox, in_both_sandboxes, with};
 use crate::typed::job;
 
-in_both_sandboxes!(a_script_with_a_driver, a_function_in_c);
+in_both_sandboxes!(a_script_with_a_driver, a_function_in_c, a_broken_driver, a_leftover_main, warnings_quote_no_driver);
 
 const SOURCE: &str = "/program/source/text";
 
@@ -54,4 +54,51 @@ fn a_function_in_c(sandbox: Sandbox) {
     assert!(result["extra"]["user"]["compileMessage"].as_str().unwrap().contains("solution.c:2:"), "{result}");
     let pasting = with(with_header("#include \"solution.c\""), "/program/included/includes_submission", true);
     rig.expect(&pasting, "Accepted Accepted");
+}
+
+fn a_broken_driver(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "python", &[]);
+    let job = |driver| exercise("python", "solution.py", "1 / 0", &[("main.py", driver), ("tools.py", "marzipan(")]);
+    for (driver, broken) in [("import solution\nmarzipan(", "main.py"), ("import tools, solution", "tools.py")] {
+        let result = rig.expect(&job(driver), "SystemRuntimeError SystemRuntimeError").to_string();
+        assert!(result.contains(&format!("{broken} has a syntax error")) && !result.contains("marzipan"), "{result}");
+    }
+    rig.expect(&job("import solution"), "RuntimeError RuntimeError");
+}
+
+/// The same exercise twice: its driver declares the function, or includes the submission.
+fn exercises_in_c(source: &str) -> [Value; 2] {
+    [("int triple(int);", false), ("#include \"solution.c\"", true)].map(|(head, includes_submission)| {
+        let driver = format!(
+            "#include <stdio.h>\n{head}\n#warning marzipan\nint two = 2;\nint main() {{ printf(\"%d\", triple(two)); }}"
+        );
+        let job = exercise("c", "solution.c", source, &[("driver.c", &driver)]);
+        with(job, "/program/included/includes_submission", includes_submission)
+    })
+}
+
+fn a_leftover_main(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "c", &[]);
+    for (function, kind, message) in [
+        ("int triple(int n) { return __LINE__ * n; }", "Accepted", "renamed to unused_main"),
+        ("int triple(int n) { return n; }", "WrongAnswer", "renamed to unused_main"),
+        ("int triple(int n) { return m; }", "CompileError", "solution.c:3:"),
+        ("int two = 2; int triple(int n) { return 3 * n; }", "CompileError", "two"),
+    ] {
+        for job in exercises_in_c(&format!("#include <stdio.h>\nint main() {{ puts(\"6\"); }}\n{function}")) {
+            let report = rig.expect(&job, &format!("{kind} {kind}"))["extra"].to_string();
+            assert!(report.contains(message) && !report.contains("definition of 'main'"), "{report}");
+        }
+    }
+    for job in exercises_in_c("int triple(int n) { return 3 * n; }\n#ifdef TEST\nint main() {}\n#endif") {
+        assert!(!rig.expect(&job, "Accepted Accepted").to_string().contains("renamed"));
+    }
+}
+
+fn warnings_quote_no_driver(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "c", &[]);
+    for job in exercises_in_c("#warning nougat\nint triple(int n) { return 3 * n; }") {
+        let result = rig.expect(&job, "Accepted Accepted").to_string();
+        assert!(result.contains("| #warning nougat") && !result.contains("marzipan"), "{result}");
+    }
 }

@@ -4,6 +4,7 @@
 mod compilers;
 mod confirmation;
 mod contract;
+mod csharp;
 mod downloads;
 mod explanations;
 mod harness;

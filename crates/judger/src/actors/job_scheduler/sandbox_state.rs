@@ -75,6 +75,9 @@ impl SandboxState {
         }
         match result {
             Ok(passed) => {
+                if passed.is_preferred_toolchain {
+                    self.runner.use_preferred_toolchain(language);
+                }
                 self.have_worked.insert(language.name.clone());
                 self.tests.insert(language.name.clone(), SelfTest::Passed(passed));
             }

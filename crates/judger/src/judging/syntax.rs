@@ -1,0 +1,61 @@
+//! Finds out whether a script has failed by a syntax error, and whether that is the submitter's or the problem's.
+
+use std::path::Path;
+
+use judge_relay_protocol::job::result::CompilerResult;
+
+use super::compiler::Executable;
+use super::{Runner, StepError, compiler_message};
+use crate::sandbox::{Command, Descriptor, End, File, SandboxError};
+
+/// The message does not quote the file, which may be secret.
+#[derive(Debug, thiserror::Error)]
+#[error("the problem's file {path} has a syntax error in {language}; correct it, and upload the problem again")]
+pub struct BrokenDriver {
+    path: String,
+    language: String,
+}
+
+impl Executable<'_> {
+    /// The interpreter's message if the source has a syntax error. The submitter may see it, because the check gets
+    /// no file but the source. A check that fails in itself costs only the message.
+    pub async fn syntax_error(&self, runner: &Runner) -> Option<CompilerResult> {
+        self.check_syntax(runner, &self.compiled.recipe.source, &self.compiled.file).await.ok()?
+    }
+
+    /// Fails with [`BrokenDriver`] at a syntax error in the driver, or in an included module that the error output of
+    /// the run names. Any other file may be a template that nothing loads.
+    pub async fn check_driver(&self, runner: &Runner, error_output: &str) -> Result<(), StepError> {
+        let recipe = &self.compiled.recipe;
+        let driver = self.program.spec.included.as_ref().and_then(|included| included.driver.as_ref());
+        for (path, file) in &self.compiled.beside {
+            let is_module = Path::new(path).extension() == Path::new(&recipe.source).extension();
+            let was_loaded = driver == Some(path) || (is_module && error_output.contains(&format!("/{path}")));
+            if was_loaded && self.check_syntax(runner, path, file).await?.is_some() {
+                let broken = BrokenDriver { path: path.clone(), language: recipe.language.name.clone() };
+                return Err(StepError::Job(broken.into()));
+            }
+        }
+        Ok(())
+    }
+
+    async fn check_syntax(
+        &self,
+        runner: &Runner,
+        path: &str,
+        file: &File,
+    ) -> Result<Option<CompilerResult>, SandboxError> {
+        let recipe = &self.compiled.recipe;
+        let Some(arguments) = recipe.syntax_check(path) else { return Ok(None) };
+        let spec = &self.program.spec;
+        let message = Descriptor::Message(compiler_message::BYTES_MAX);
+        let command = Command {
+            environment: &recipe.environment,
+            files: vec![(path, file)],
+            ..Command::new(arguments, vec![Descriptor::Empty, message, message], spec.compiler_limits.into())
+        };
+        let [outcome] = runner.run([command]).await?;
+        let message = compiler_message::with_note("", &outcome.messages.concat(), spec);
+        Ok(matches!(outcome.end, End::Exited(1..)).then(|| CompilerResult { time: outcome.milliseconds(), message }))
+    }
+}
