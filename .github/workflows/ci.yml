@@ -54,7 +54,14 @@ jobs:
         name: Install the tools whose tests would be skipped
         run: |
           deploy/go-judge/add-languages csharp kotlin pascal php ruby
-          apt-get install -y --no-install-recommends bubblewrap mono-mcs libmono-system-numerics4.0-cil
+          apt-get install -y --no-install-recommends bubblewrap
+          ln -s /usr/share/dotnet/dotnet /usr/local/bin/dotnet
+      - if: env.RUNS_ALL == 'true'
+        uses: actions/setup-dotnet@v4
+        env:
+          DOTNET_INSTALL_DIR: /usr/share/dotnet
+        with:
+          dotnet-version: 10.0.x
       - if: env.RUNS_ALL == 'true'
         run: scripts/test --all --no-skips
 

@@ -16,7 +16,7 @@ const QUICK: &str = "c,python,plaintext";
 const OTHERS: &str = "cpp,go,java,javascript,pypy";
 /// Each is checked only where its command is installed.
 const ON_REQUEST: [(&str, &str); 5] =
-    [("csharp", "mcs"), ("kotlin", "kotlinc"), ("pascal", "fpc"), ("php", "php"), ("ruby", "ruby")];
+    [("csharp", "dotnet"), ("kotlin", "kotlinc"), ("pascal", "fpc"), ("php", "php"), ("ruby", "ruby")];
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -33,7 +33,7 @@ fn warns_of_mono(rig: &Rig) -> bool {
 #[test]
 #[ignore = "slow"]
 fn mono_can_be_chosen() {
-    if !has_command("dotnet") || !has_command("mcs") {
+    if !has_command("mcs") {
         return;
     }
     let rig = start("preferred_toolchain = false");
