@@ -232,7 +232,7 @@ async fn requests_and_results_are_compressed_by_the_faster_method_where_the_serv
     let has_it = "select 'lz4' = any(enumvals) from pg_settings where name = 'default_toast_compression'";
     if database.row(has_it).await == "t" {
         let columns =
-            "select attrelid::regclass, attname from pg_attribute where attcompression = 'l' order by 1::text, 2";
+            "select attrelid::regclass::text, attname from pg_attribute where attcompression = 'l' order by 1, 2";
         assert_eq!(database.rows(columns).await, ["judge_requests body", "results body", "results report"]);
     }
 }
