@@ -18,7 +18,8 @@ where o.event_id = any(array(
     from outbox_events sent
     where sent.destination = 'events'
         and sent.published_at is not null
-        and sent.published_at >= clock_timestamp() - $1 * interval '1 ms'
+        -- A subquery, because an index can only be searched for a value that is evaluated once.
+        and sent.published_at >= (select clock_timestamp() - $1 * interval '1 ms')
         and sent.published_at not between $3 and clock_timestamp()
     order by sent.published_at
     limit $2
