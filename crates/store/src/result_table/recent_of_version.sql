@@ -6,7 +6,10 @@
 -- $3: id of the version
 
 select s.id
-from (select * from submissions where (tenant, problem_id) = ($1, $2) order by id desc limit 200) s
+from (
+    -- The array keeps the planner from following the primary key through the submissions of all problems.
+    select * from submissions where tenant = any(array[$1]) and problem_id = $2 order by tenant, id desc limit 200
+) s
 where s.excluded_at is null
     and not starts_with(s.verdict, 'compile_')
     and $3 = (

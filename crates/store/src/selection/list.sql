@@ -18,6 +18,6 @@ from (
     from (
         {matching}
     ) s
-    order by s.id desc
+    -- The scan is newest first. Another `order by` would sort all its rows instead of stopping at a full page.
     limit $23
 ) l

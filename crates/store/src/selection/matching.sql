@@ -1,7 +1,7 @@
 -- Subquery of all statements over a `Selection`: the submissions that match it. A filter that is null matches all.
 --
--- Placeholder `index_condition` repeats the filter whose index the plan should use. `scan_limit` bounds the index scan
--- before the other filters apply, or is empty. `has_words` is the condition on $19.
+-- Placeholder `index_condition` repeats the filter whose index the plan should use. `tenant_condition` and
+-- `scan_limit` come from a `Scan`, which ends before the other filters apply. `has_words` is the condition on $19.
 --
 -- $1: tenant
 -- $2: submission ids; if given, they are the `index_condition`
@@ -29,7 +29,7 @@ select s.*
 from (
     select *
     from submissions
-    where tenant = $1
+    where {tenant_condition}
         and {index_condition}
         and id > $14
         and id < $15 {scan_limit}

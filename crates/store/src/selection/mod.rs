@@ -156,31 +156,42 @@ impl Selection {
 
 /// The variants of a statement over `matching.sql`, one for each index, in the order that [`Selection::narrowest`] expects.
 macro_rules! for_each_index {
-    ($file:literal, $scan_limit:expr) => {{
+    ($file:literal, $scan:expr) => {{
         use $crate::selection::matching;
         [
-            template!($file, matching = matching("id = any($2)", $scan_limit)),
-            template!($file, matching = matching("external_id = $11", $scan_limit)),
-            template!($file, matching = matching("user_id = $3", $scan_limit)),
-            template!($file, matching = matching("problem_id = $4", $scan_limit)),
-            template!($file, matching = matching("contest_id = $5", $scan_limit)),
-            template!($file, matching = matching("course_id = $6", $scan_limit)),
-            template!($file, matching = matching("true", $scan_limit)),
+            template!($file, matching = matching("tenant = $1 and id = any($2)", $scan)),
+            template!($file, matching = matching("tenant = $1 and external_id = $11", $scan)),
+            template!($file, matching = matching("user_id = $3", $scan)),
+            template!($file, matching = matching("problem_id = $4", $scan)),
+            template!($file, matching = matching("contest_id = $5", $scan)),
+            template!($file, matching = matching("course_id = $6", $scan)),
+            template!($file, matching = matching("true", $scan)),
         ]
     }};
 }
 use for_each_index;
 
-/// Ends the index scan of `matching.sql` after the newest `$22` rows.
-const SCAN_NEWEST: &str = "order by id desc limit $22";
-const SCAN_ALL: &str = "";
+/// How `matching.sql` scans its index.
+struct Scan {
+    tenant_condition: &'static str,
+    limit: &'static str,
+}
 
-fn matching(index_condition: &str, scan_limit: &str) -> String {
+/// Ends after the newest `$22` rows.
+///
+/// With `tenant = $1`, the primary key has this order too. Where tenants or courses are few, the planner would follow
+/// it through all newer submissions of the others. The variants for ids add that equality, because they need no order.
+const SCAN_NEWEST: Scan =
+    Scan { tenant_condition: "tenant = any(array[$1])", limit: "order by tenant, id desc limit $22" };
+const SCAN_ALL: Scan = Scan { tenant_condition: "tenant = $1", limit: "" };
+
+fn matching(index_condition: &str, scan: Scan) -> String {
     let external_id = "(select search_text from submission_search where tenant = $1 and submission_id = s.id)";
     format!(
         include_str!("matching.sql"),
         index_condition = index_condition,
-        scan_limit = scan_limit,
+        tenant_condition = scan.tenant_condition,
+        scan_limit = scan.limit,
         has_words = crate::search::words::has_words("$1", external_id, "$19"),
     )
 }
