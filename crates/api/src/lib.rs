@@ -112,7 +112,7 @@ impl Default for BodyLimits {
 
 /// What every handler works with. One per process, shared by the HTTP workers.
 pub struct Api {
-    /// For every request that has no other pool. It leaves a quarter of its connections to `verdict_pool`.
+    /// For every request that has no other pool. Of four or more connections, it leaves a quarter to `verdict_pool`.
     pub pool: Pool,
     /// For what a user or the judger waits for: verdicts, runs, test data, and the tokens of those requests.
     verdict_pool: Pool,
@@ -154,14 +154,17 @@ impl Api {
     /// Creates the API, which connects on first use.
     pub fn new(options: ApiOptions) -> Api {
         let connections = options.pool.size();
-        let shared_connections = (connections * 3 / 4).max(1);
-        // A report can hold a single connection for seconds, so verdicts then use the connections of submissions.
-        let verdict_pool = if connections > 1 { &options.pool } else { options.pool.reserved() };
+        let (pool, verdict_pool) = if connections > 3 {
+            (options.pool.limited(connections * 3 / 4), options.pool.clone())
+        } else {
+            // A table and a search can hold two connections for seconds, which leaves none to keep for verdicts.
+            (options.pool.clone(), options.pool.reserved().clone())
+        };
         Api {
             health: options.health,
             intake: Intake::new(options.pool.reserved().clone(), options.has_backlog),
-            pool: options.pool.limited(shared_connections),
-            verdict_pool: verdict_pool.clone(),
+            pool,
+            verdict_pool,
             result_tables: ReadQueue::for_reports(connections),
             searches: ReadQueue::for_reports(connections),
             streams: options.streams,
