@@ -2,7 +2,6 @@
 
 use actix_web::http::header::ContentDisposition;
 use actix_web::{HttpRequest, HttpResponse, web};
-use judge_relay_operations::Outcome;
 use judge_relay_operations::results::{self, PAGE_MAX, ResultFilter, ResultTable};
 use utoipa::IntoParams;
 
@@ -80,7 +79,7 @@ pub async fn download_results(api: web::Data<Api>, request: HttpRequest) -> Resu
     let mut parameters = Parameters::of(&query, &[FILTERS, &["tenant"]].concat());
     let filter = filter_of(&mut parameters);
     parameters.checked(()).map_err(ApiError::Invalid)?;
-    let table = in_turn(&api, &filter, results::whole(api.session(&caller), &filter)).await?;
+    let table = results::join_pages(|after| page_in_turn(&api, &caller, &filter, after, PAGE_MAX)).await?;
     // A large table would hold up the other requests of this thread.
     let text = web::block(move || table.to_csv()).await.map_err(|_| ApiError::Internal)?;
     let disposition = ContentDisposition::attachment("results.csv");
@@ -94,16 +93,18 @@ pub async fn page(api: &Api, caller: &Caller, query: &Query) -> Result<ResultTab
     let after = parameters.id("after").unwrap_or_default();
     let limit = parameters.number("limit", 1, PAGE_MAX).unwrap_or(PAGE_DEFAULT);
     parameters.checked(()).map_err(ApiError::Invalid)?;
-    in_turn(api, &filter, results::page(api.session(caller), &filter, &after, limit)).await
+    page_in_turn(api, caller, &filter, after, limit).await
 }
 
-/// Tables wait for each other. The row of one user is cheap, and does not wait.
-async fn in_turn(
+/// Pages of tables wait for each other. The row of one user is cheap, and does not wait.
+async fn page_in_turn(
     api: &Api,
+    caller: &Caller,
     filter: &ResultFilter,
-    table: impl Future<Output = Outcome<ResultTable>>,
+    after: String,
+    limit: u16,
 ) -> Result<ResultTable, ApiError> {
-    let read = Box::pin(async { Ok(table.await?) });
+    let read = Box::pin(async { Ok(results::page(api.session(caller), filter, &after, limit).await?) });
     if filter.user_id.is_some() { read.await } else { api.result_tables.run(api, read).await }
 }
 

@@ -32,13 +32,22 @@ pub async fn page(session: Session<'_>, filter: &ResultFilter, after: &str, limi
 
 /// All pages as one table.
 pub async fn whole(session: Session<'_>, filter: &ResultFilter) -> Outcome<ResultTable> {
-    let mut table = page(session, filter, "", PAGE_MAX).await?;
+    join_pages(|after| async move { page(session, filter, &after, PAGE_MAX).await }).await
+}
+
+/// Joins the pages that `page_after` reads. Its argument is the previous page's `next`, and empty at first.
+pub async fn join_pages<F, E>(page_after: impl Fn(String) -> F) -> Result<ResultTable, E>
+where
+    F: Future<Output = Result<ResultTable, E>>,
+    E: From<OperationError>,
+{
+    let mut table = page_after(String::new()).await?;
     while table.items.len() * table.problems.len() <= WHOLE_CELLS_MAX {
         let Some(after) = table.next.take() else { return Ok(table) };
-        table.append(page(session, filter, &after, PAGE_MAX).await?);
+        table.append(page_after(after).await?);
     }
     let reason = "the table has more than a million cells; choose a contest, a course or a problem";
-    Err(OperationError::NotNow(reason.to_owned()))
+    Err(OperationError::NotNow(reason.to_owned()).into())
 }
 
 fn table_of(page: CellPage, limit: usize) -> ResultTable {
