@@ -122,9 +122,12 @@ pub(super) fn describe_changes(changes: &[Change]) -> Option<String> {
 
 /// How many verdicts are outdated, and the command that compares them.
 pub(super) fn offer_comparison(tenant: &str, problem_id: &str, outdated: Count) -> Option<String> {
+    if outdated.count == 0 && !outdated.is_exact {
+        return Some("Verdicts from older versions: not counted, because it takes too long.".to_owned());
+    }
     let (more, problem) = (if outdated.is_exact { "" } else { "+" }, option("problem", problem_id));
     let tenant = if tenant == "default" { String::new() } else { format!(" {}", option("tenant", tenant)) };
-    (outdated.count > 0 || !outdated.is_exact).then(|| {
+    (outdated.count > 0).then(|| {
         format!(
             "Verdicts from older versions: {}{more}. To see which would change, fill in the reason and run:\n  \
              judge-relay rejudge batch{tenant} {problem} --outdated --shadow --reason REASON",

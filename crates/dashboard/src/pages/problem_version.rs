@@ -130,8 +130,11 @@ fn outdated(context: &PageContext, problem_id: &str, outdated: Count) -> Markup 
     let count = at_least(outdated);
     html! { @if outdated.count > 0 || !outdated.is_exact {
         section.sheet.bar {
-            a href=(submissions(context, problem_id, &[("outdated", "true")])) { (context.named(L::ProblemOutdatedVerdicts, &count)) }
-            @if context.may_operate() { (rejudge_form::compare_outdated(context, problem_id)) }
+            a href=(submissions(context, problem_id, &[("outdated", "true")])) {
+                @if outdated.count > 0 { (context.named(L::ProblemOutdatedVerdicts, &count)) }
+                @else { (context.label(L::ProblemOutdatedNotCounted)) }
+            }
+            @if outdated.count > 0 && context.may_operate() { (rejudge_form::compare_outdated(context, problem_id)) }
         }
     } }
 }

@@ -37,6 +37,7 @@ labels! {
     ProblemVersionCurrent "current" "当前版本"
     ProblemVersionReplaced "replaced" "已被取代"
     ProblemOutdatedVerdicts "Verdicts from older versions: {}" "{} 个评测结果来自旧版本"
+    ProblemOutdatedNotCounted "Verdicts from older versions: not counted" "来自旧版本的评测结果：未统计"
     NoMatchingProblem "No problem has these words in its id or name." "没有编号或名称匹配的题目。"
     ProblemGuess "guess" "估计值"
     ProblemGuessHelp "Neither the files nor the options state a time limit, so it is a guess. Change the limits, or derive it from the solutions with `judge-relay problems verify --store-time-limit`." "文件和选项均未给出时间限制，当前值只是估计。请修改限制，或用 `judge-relay problems verify --store-time-limit` 根据解答推算。"

@@ -254,13 +254,14 @@ async fn report(session: Session<'_>, version: Version) -> Outcome<ProblemReport
     // A slow count must leave time to show the problem.
     let brief = Session { store_limit: session.store_limit / 3, ..session };
     let outdated = brief.store(count_outdated(session.pool, session.tenant, problem_id)).await;
+    let has_only_first_version = versions.iter().all(|other| other.number == 1);
     Ok(ProblemReport {
         options: previous_options::of(&version),
         previous_version: previous.map(|previous| previous.number),
         changes,
         shown: ProblemVersion::from(&version),
         versions: versions.iter().map(ProblemVersion::from).collect(),
-        outdated_verdicts: outdated.unwrap_or(Count { count: 0, is_exact: false }),
+        outdated_verdicts: outdated.unwrap_or(Count { count: 0, is_exact: has_only_first_version }),
         cases: version.definition.cases,
     })
 }
