@@ -1,5 +1,6 @@
 """The example site of docs/mysql.md, on a MariaDB and a `judge-relay up` of its own."""
 
+import contextlib
 import getpass
 import os
 import shutil
@@ -22,11 +23,17 @@ EXAMPLES = Path("../../docs/examples").resolve()
 BACKEND = EXAMPLES / "mysql/backend.py"
 SOLUTION = EXAMPLES / "sum/submissions/accepted/sum.py"
 LIMIT_SECONDS = 300
+# The kernel gives out ports from 32768, and `judge-relay up` gives its stores ports from 20000.
+PORTS = range(12_000, 20_000)
 
 
 def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
+    for step in range(len(PORTS)):
+        port = PORTS[(os.getpid() + step) % len(PORTS)]
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            return port
+    message = f"no port in {PORTS} is free"
+    raise OSError(message)
 
 
 def stop(process: subprocess.Popen[bytes]) -> None:
@@ -57,10 +64,12 @@ class Site(unittest.TestCase):
     def start_mariadb(self) -> None:
         data = self.folder / "mariadb"
         data.mkdir(0o700)
+        temporary = self.folder / "mariadb-tmp"
+        temporary.mkdir(0o700)
         program = shutil.which("mariadbd") or "/usr/sbin/mariadbd"
         options = ["--no-defaults", "--skip-networking", "--skip-grant-tables", "--innodb-log-file-size=16M"]
         places = [f"--user={getpass.getuser()}", f"--datadir={data}", f"--socket={data}/socket"]
-        self.start("ready for connections", program, *options, *places)
+        self.start("ready for connections", program, *options, *places, f"--tmpdir={temporary}")
         self.database = self.enterContext(pymysql.connect(unix_socket=f"{data}/socket", autocommit=True))
         schema = (EXAMPLES / "mysql/schema.sql").read_text().split(";")[:-1]
         for statement in ["create database site", "use site", *schema]:
