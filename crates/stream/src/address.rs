@@ -66,7 +66,7 @@ fn server(url: &str) -> anyhow::Result<Route> {
     let url = url::Url::parse(url).map_err(|error| anyhow!("cannot be used: {error}; {ESCAPES}"))?;
     ensure!(
         url.fragment() != Some("insecure"),
-        "cannot have #insecure; name the server's certificate or its authority with sslrootcert, and add \
+        "cannot have #insecure; name the server's certificate or its private authority with sslrootcert, and add \
          sslmode=verify-ca if it is for another host name"
     );
     let server = url.into_connection_info();
