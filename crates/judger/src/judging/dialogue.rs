@@ -85,6 +85,7 @@ impl CaseRun<'_> {
 
     /// A program that reads on after the interactor has left may crash or spin at the end of its input. No sandbox tells
     /// who ended first, so the case is repeated with an input that never ends. Returns that run if the program waits.
+    /// If the record has overflowed, that run has none, and is also returned if the program finishes.
     async fn repeat_with_open_input(
         &self,
         mut interactor: Command<'_>,
@@ -92,11 +93,18 @@ impl CaseRun<'_> {
         jury: &Outcome,
         jury_kind: Kind,
     ) -> Result<Option<Outcome>, SandboxError> {
-        if !may_have_read_on(run, jury) {
+        let has_overflowed = jury.end == End::OutputLimit;
+        if has_overflowed {
+            interactor.kept_file = None;
+            if let Some(record) = interactor.arguments.iter_mut().find(|argument| argument.as_str() == RECORD) {
+                "/dev/null".clone_into(record);
+            }
+        } else if !may_have_read_on(run, jury) {
             return Ok(None);
         }
         // After an earlier rejection, this one can give neither points nor a new verdict, so a short wait will do.
-        let is_further_rejection = jury_kind != Kind::Accepted && self.context.has_occurred(jury_kind);
+        let is_further_rejection =
+            !has_overflowed && jury_kind != Kind::Accepted && self.context.has_occurred(jury_kind);
         let dialogue_time = if run.end.is_crash() { run.wall } else { jury.wall };
         let wall_max = if is_further_rejection { 2 * dialogue_time + CRASH_TIME } else { Duration::MAX };
         // Only the program matters here, and a long log would cost a further run.
@@ -104,7 +112,8 @@ impl CaseRun<'_> {
         let [again, _] = self.talk(interactor.inside_script(KEEP_OPEN), wall_max).await?;
         let has_spun = again.cpu >= again.limits.cpu.min(again.wall) / 4;
         let has_waited = again.end == End::WallLimit && (run.end.is_crash() || !has_spun);
-        Ok(has_waited.then_some(again))
+        let has_finished = has_overflowed && again.end == End::Exited(0);
+        Ok((has_waited || has_finished).then_some(again))
     }
 
     fn interactor_command<'a>(&self, interactor: &'a Executable<'_>, input: &'a File, answer: &'a File) -> Command<'a> {

@@ -95,6 +95,7 @@ fn the_record_overflows(sandbox: Sandbox) {
         ("while True: pass", 400, "TimeLimitExceeded"),
         ("table = b'x' * (200 << 20)", 10_000, "MemoryLimitExceeded"),
         ("import time; time.sleep(999)", 400, "SystemOutpuLimitExceeded"),
+        ("import os\nwhile not os.read(0, 1): pass", 2000, "SystemOutpuLimitExceeded"),
         ("input()", 10_000, "SystemOutpuLimitExceeded"),
     ] {
         let talks = three(&format!("print('3' * (5 << 20), flush=True)\n{then}"));

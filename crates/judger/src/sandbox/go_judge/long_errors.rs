@@ -3,12 +3,22 @@
 use super::GoJudge;
 use crate::sandbox::{Command, Descriptor, End, LOG_PART_BYTES, Outcome, SandboxError};
 
+/// With this exit code, testlib gives the points at the end of its log.
+const POINTS_IN_LOG: End = End::Exited(7);
+
 impl GoJudge {
     pub(super) async fn run_with_error_ends(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
         let mut outcomes = self.run_with_signals(commands).await?;
         // A log decides together with the exit code, so both must come from the same run.
         if let Some(filtered) = with_filters(commands, &outcomes, log_filter) {
-            outcomes = self.run_with_signals(&filtered).await?;
+            let is_dialogue = commands.len() == 2;
+            let repeated = self.run_with_signals(&filtered).await?;
+            for ((command, outcome), again) in commands.iter().zip(&mut outcomes).zip(repeated) {
+                // A failure in the first dialogue stands.
+                if !is_dialogue || again.end == outcome.end || !has_failed(command.descriptors[2], outcome.end) {
+                    *outcome = again;
+                }
+            }
         }
         // A program that has crashed gets no second chance. This run only finds the cause.
         if let Some(filtered) = with_filters(commands, &outcomes, crash_filter) {
@@ -18,6 +28,10 @@ impl GoJudge {
         }
         Ok(outcomes)
     }
+}
+
+fn has_failed(errors: Descriptor<'_>, end: End) -> bool {
+    !matches!((errors, end), (_, End::Exited(0)) | (Descriptor::Log, POINTS_IN_LOG))
 }
 
 fn log_filter(errors: Descriptor<'_>, end: End) -> Option<String> {

@@ -15,6 +15,9 @@ pub const WARNING: &str = "programs start with SIGTERM ignored, so Python's mult
                            coreutils 8.31 or later on go-judge's host, and restart the judger";
 
 const ENV: [&str; 2] = ["/usr/bin/env", "--default-signal"];
+/// A file that was just copied in may be busy for a moment. go-judge would try again, but `env` does not. The trap runs
+/// only if the program has not started, so it is no second chance.
+const RETRY_START: &str = r#"trap 'sleep 0.1; exec "$@"' EXIT; exec "$@""#;
 const UNKNOWN_OPTION: End = End::Exited(125);
 const NOT_FOUND: End = End::Exited(127);
 /// `env` gives a file of an unknown format to the shell.
@@ -72,6 +75,9 @@ impl GoJudge {
 fn inside_env(mut command: Command<'_>) -> Command<'_> {
     let program = command.arguments.first().map_or("", String::as_str);
     if !program.contains('=') && command.files.iter().all(|(name, _)| *name != program) {
+        if program.starts_with("./") {
+            command = command.inside_script(RETRY_START);
+        }
         command.arguments.splice(..0, ENV.map(str::to_owned));
     }
     command
