@@ -76,6 +76,8 @@ pub struct Compiled {
     /// The included files that the program finds when it runs.
     pub(super) beside: Vec<(String, Rc<File>)>,
     pub(super) recipe: Recipe,
+    /// Empty unless the driver is a script.
+    pub(super) driver_text: String,
 }
 
 /// A program that is ready to run.
@@ -219,7 +221,14 @@ impl Runner {
         }
         let mut beside = included.clone();
         beside.retain(|(path, _)| program.spec.included.as_ref().is_none_or(|spec| !spec.compiled.contains(path)));
-        let compiled = |file| Rc::new(Compiled { file, beside, recipe: recipe.clone() });
+        let driver = program.spec.included.as_ref().and_then(|spec| spec.driver.as_ref());
+        let mut driver_text = String::new();
+        if recipe.compile.is_empty()
+            && let Some((_, content)) = sources.included.iter().find(|(path, _)| driver == Some(path))
+        {
+            driver_text += &String::from_utf8_lossy(&content.read().await?);
+        }
+        let compiled = |file| Rc::new(Compiled { file, beside, recipe: recipe.clone(), driver_text });
         let changed_source = recipe.text.clone().map(Content::from);
         let source = self.sandbox.put(changed_source.as_ref().unwrap_or(&sources.own)).await?;
         if recipe.compile.is_empty() {

@@ -54,8 +54,10 @@ pub fn of_compiler(end: End) -> Kind {
 
 /// `None` if the user's program ended well. The message reaches clients, so it never quotes the program's output.
 pub fn of_user(program: &AdmittedProgram, run: &Outcome) -> Option<Ruling> {
-    let is_out_of_memory =
-        || program.spec.defaults != Defaults::Heng && program.recipe.language.is_out_of_memory(&run.error_output.text);
+    let language = &program.recipe.language;
+    // The long form goes by measured memory, but .NET aborts at the limit of its heap before that shows an excess.
+    let reads_errors = program.spec.defaults != Defaults::Heng || is_dotnet_abort(program, run.end);
+    let is_out_of_memory = || reads_errors && language.is_out_of_memory(&run.error_output.text);
     Some(match run.end {
         End::Exited(0) => return None,
         End::OutputLimit => Ruling::new(Kind::OutpuLimitExceeded, ""),
@@ -78,20 +80,39 @@ pub fn of_jury(program: &AdmittedProgram, outcome: &Outcome, scale: Scale) -> Ru
         return Ruling::new(Kind::SystemRuntimeError, format!("the checker or interactor cannot start: {last_words}"));
     }
     let message = outcome.messages.iter().map(|message| cut(message, MESSAGE_BYTES).trim()).collect();
+    let end = end_of_jury(program, outcome);
     match program.convention {
-        Convention::Heng => by_heng(outcome.end, message),
-        Convention::Testlib => testlib::ruling(outcome.end, error_output(outcome), message, scale),
+        Convention::Heng => by_heng(end, message),
+        Convention::Testlib => testlib::ruling(end, error_output(outcome), message, scale),
         Convention::Icpc => icpc::ruling(outcome, scale),
         Convention::Cms => {
             let output = outcome.messages.first().map_or("", String::as_str);
-            cms::ruling(outcome.end, output, error_output(outcome), scale)
+            cms::ruling(end, output, error_output(outcome), scale)
         }
+    }
+}
+
+/// A shell reports a signal as 128 plus its number.
+fn is_dotnet_abort(program: &AdmittedProgram, end: End) -> bool {
+    let aborts = [End::Signalled(libc::SIGABRT), End::Exited(128 + libc::SIGABRT)];
+    program.recipe.language.name == "csharp" && aborts.contains(&end)
+}
+
+/// .NET aborts at an unhandled exception. That counts as the exit with 1 of Mono, Java and Python.
+fn end_of_jury(program: &AdmittedProgram, outcome: &Outcome) -> End {
+    let errors = error_output(outcome);
+    let has_thrown = is_dotnet_abort(program, outcome.end) && errors.contains("Unhandled exception.");
+    if has_thrown && !program.recipe.language.is_out_of_memory(errors) {
+        End::Exited(WRONG_ANSWER)
+    } else {
+        outcome.end
     }
 }
 
 /// An interpreter that cannot load a checker exits with 1, which would otherwise mean a wrong answer.
 pub fn cannot_start(program: &AdmittedProgram, outcome: &Outcome) -> bool {
-    outcome.end == End::Exited(WRONG_ANSWER) && program.recipe.language.cannot_start(error_output(outcome))
+    end_of_jury(program, outcome) == End::Exited(WRONG_ANSWER)
+        && program.recipe.language.cannot_start(error_output(outcome))
 }
 
 /// How the installation could have made a checker or interactor reject, or fail.

@@ -16,6 +16,12 @@ pub struct BrokenDriver {
     language: String,
 }
 
+fn names_module(text: &str, path: &str) -> bool {
+    let module = path.trim_end_matches("/__init__.py").trim_end_matches("/index.js");
+    let name = Path::new(module).file_stem().and_then(|stem| stem.to_str());
+    text.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter)).any(|word| Some(word) == name)
+}
+
 impl Executable<'_> {
     /// The interpreter's message if the source has a syntax error. The submitter may see it, because the check gets
     /// no file but the source. A check that fails in itself costs only the message.
@@ -23,14 +29,15 @@ impl Executable<'_> {
         self.check_syntax(runner, &self.compiled.recipe.source, &self.compiled.file).await.ok()?
     }
 
-    /// Fails with [`BrokenDriver`] at a syntax error in the driver, or in an included module that the error output of
-    /// the run names. Any other file may be a template that nothing loads.
+    /// Fails with [`BrokenDriver`] at a syntax error in the driver, or in an included module that both the driver
+    /// and the error output of the run name. Any other file may be a template that nothing loads.
     pub async fn check_driver(&self, runner: &Runner, error_output: &str) -> Result<(), StepError> {
         let recipe = &self.compiled.recipe;
         let driver = self.program.spec.included.as_ref().and_then(|included| included.driver.as_ref());
         for (path, file) in &self.compiled.beside {
             let is_module = Path::new(path).extension() == Path::new(&recipe.source).extension();
-            let was_loaded = driver == Some(path) || (is_module && error_output.contains(&format!("/{path}")));
+            let is_drivers = is_module && names_module(&self.compiled.driver_text, path);
+            let was_loaded = driver == Some(path) || (is_drivers && error_output.contains(&format!("/{path}")));
             if was_loaded && self.check_syntax(runner, path, file).await?.is_some() {
                 let broken = BrokenDriver { path: path.clone(), language: recipe.language.name.clone() };
                 return Err(StepError::Job(broken.into()));

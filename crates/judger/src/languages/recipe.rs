@@ -128,7 +128,11 @@ impl<'a> Request<'a> {
         let drops_mark = self.defaults != Defaults::Heng || !table.compile.is_empty();
         let without_mark = self.text.strip_prefix('\u{feff}').filter(|_| drops_mark);
         let source = self.source_name(&placeholders);
-        let compile = placeholders.fill_all(&table.compile);
+        let mut compile = placeholders.fill_all(&table.compile);
+        if self.language.name == "c" && self.names_own_header() {
+            // If a system header hides the problem's, C would take each of its functions to return an int.
+            compile.push("-Werror=implicit-function-declaration".to_owned());
+        }
         Ok(Recipe {
             language: Arc::clone(self.language),
             source,
@@ -203,14 +207,19 @@ impl<'a> Request<'a> {
         let mut placeholders = self.placeholders(&self.language.tables.long_form)?;
         let older = placeholders.fill_all(template);
         placeholders.values.remove("online_judge");
-        let mut paths = self.included.iter().flat_map(|included| included.files.keys());
         let commands = Commands {
             first: first.to_vec(),
+            usual: self.placeholders(self.table())?.fill_all(template),
             older,
             older_without_macro: placeholders.fill_all(template),
-            names_own_header: paths.any(|path| self.mentions(&format!("<{path}>"))),
+            names_own_header: self.names_own_header(),
         };
         Ok(commands.retries(self.text, self.adaptation().as_ref()))
+    }
+
+    fn names_own_header(&self) -> bool {
+        let mut paths = self.included.iter().flat_map(|included| included.files.keys());
+        paths.any(|path| self.mentions(&format!("<{path}>")))
     }
 
     fn adaptation(&self) -> Option<Adaptation> {

@@ -30,6 +30,11 @@ impl Retry {
         Retry { compile, text: None, note: note.to_owned() }
     }
 
+    fn with_own_headers_first(&self) -> Retry {
+        let compile = self.compile.iter().map(|argument| argument.replace(OWN_HEADERS_LAST, OWN_HEADERS_FIRST));
+        Retry::new(compile.collect(), &self.note)
+    }
+
     fn adapted(&self, Adaptation { text, note }: &Adaptation) -> Retry {
         Retry { compile: self.compile.clone(), text: Some(text.clone()), note: format!("{note}{}", self.note) }
     }
@@ -37,7 +42,9 @@ impl Retry {
 
 /// The forms of one program's compile command.
 pub struct Commands {
+    /// The command of the first try, which may be stricter than `usual`.
     pub first: Vec<String>,
+    pub usual: Vec<String>,
     /// With the standard of the long form, unless the request names one.
     pub older: Vec<String>,
     pub older_without_macro: Vec<String>,
@@ -48,17 +55,17 @@ pub struct Commands {
 impl Commands {
     /// What could compile this text although the first command has failed, in the order to try it.
     pub fn retries(self, text: &str, adaptation: Option<&Adaptation>) -> Vec<Retry> {
-        let mut commands = vec![Retry::new(self.first.clone(), "")];
-        if self.names_own_header {
-            let compile = self.first.iter().map(|argument| argument.replace(OWN_HEADERS_LAST, OWN_HEADERS_FIRST));
-            commands.push(Retry::new(compile.collect(), ""));
-        }
+        let mut commands = vec![Retry::new(self.usual.clone(), "")];
         // The first standard is tried again before the older one, which would leave `strdup` and its like undeclared.
-        commands.push(Retry::new(permissive(self.first), ""));
+        commands.push(Retry::new(permissive(self.usual), ""));
         commands.push(Retry::new(permissive(self.older), ""));
         if may_fail_by_macro(text) {
             commands.push(Retry::new(permissive(self.older_without_macro), WITHOUT_MACRO));
         }
+        if self.names_own_header {
+            commands = commands.into_iter().flat_map(|command| [command.with_own_headers_first(), command]).collect();
+        }
+        commands.insert(0, Retry::new(self.first, ""));
         let mut tries: Vec<Retry> = Vec::new();
         for command in commands {
             if tries.iter().all(|earlier| earlier.compile != command.compile) {
@@ -96,6 +103,7 @@ mod tests {
         let command = |flags: &str| format!("{compiler} {flags}").split(' ').map(str::to_owned).collect();
         let commands = Commands {
             first: command("new -D"),
+            usual: command("new -D"),
             older: command(&format!("{older_standard} -D")),
             older_without_macro: command(older_standard),
             names_own_header: false,

@@ -64,6 +64,7 @@ fn a_broken_driver(sandbox: Sandbox) {
         assert!(result.contains(&format!("{broken} has a syntax error")) && !result.contains("marzipan"), "{result}");
     }
     rig.expect(&job("import solution"), "RuntimeError RuntimeError");
+    rig.expect(&with(job("import solution"), SOURCE, "import tools"), "RuntimeError RuntimeError");
 }
 
 /// The same exercise twice: its driver declares the function, or includes the submission.

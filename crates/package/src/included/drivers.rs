@@ -133,7 +133,7 @@ pub fn is_named_main(path: &str) -> bool {
     matches!(stem_of(path).to_lowercase().as_str(), "main" | "__main__")
 }
 
-pub fn is_named_driver(path: &str) -> bool {
+fn is_named_driver(path: &str) -> bool {
     matches!(stem_of(path).to_lowercase().as_str(), "driver" | "grader")
 }
 

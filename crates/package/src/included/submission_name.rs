@@ -16,9 +16,8 @@ pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<
     super::check_size(tree, files)?;
     let extension = format!(".{}", programs::extension_of(language));
     let scripts = || files.iter().filter(|(name, _)| name.ends_with(&extension));
-    if !scripts().any(|(name, _)| drivers::is_named_main(name) || drivers::is_named_driver(name)) {
-        return Ok(None);
-    }
+    // A file named `grader` may be a module that the submission imports.
+    let Some((_, driver)) = scripts().find(|(name, _)| drivers::is_named_main(name)) else { return Ok(None) };
     let mut text = String::new();
     for (_, path) in scripts() {
         text += &tree.text(path, BYTES_MAX as usize)?;
@@ -33,20 +32,20 @@ pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<
     for (name, _) in scripts() {
         loaded.remove(stem_of(name));
     }
-    let of_jury = tree.below(solutions::FOLDER).filter(|path| path.ends_with(&extension)).map(stem_of);
+    let accepted = format!("{}accepted/", solutions::FOLDER);
+    let of_jury = tree
+        .below(solutions::FOLDER)
+        .filter(|path| path.starts_with(&accepted) && path.ends_with(&extension))
+        .map(stem_of);
     let candidates: BTreeSet<&str> = of_jury.filter(|name| loaded.contains(name)).collect();
-    if candidates.len() == 1 {
-        return Ok(candidates.first().copied());
-    }
-    // A file named `grader` may be a module that the submission imports.
-    if let Some((_, path)) = scripts().find(|(name, _)| drivers::is_named_main(name)) {
+    if candidates.len() != 1 {
         refuse!(
-            "the driver {path} does not import the submission as {}; give the name that it imports in the option \
+            "the driver {driver} does not import the submission as {}; give the name that it imports in the option \
              submission_name (--submission-name)",
             drivers::USUAL_NAME
         );
     }
-    Ok(None)
+    Ok(candidates.first().copied())
 }
 
 /// The modules that a line of Python imports.
