@@ -47,24 +47,22 @@ begin
     return query
     with item as (
         -- With several arrays, unnest is syntax for calls of pg_catalog.unnest.
-        select *, pg_catalog.row_number() over (partition by tenant collate "C", user_id collate "C", lane collate "C" order by place) as nth
+        select *, public.user_tag(tenant, user_id) as fair_tag
         from unnest(ids, event_ids, tenants, keys, body_hashes, content_hashes, external_ids, user_ids, problem_ids, contest_ids,
                     course_ids, lanes) with ordinality
             as item (id, event_id, tenant, key, body_hash, content_hash, external_id, user_id, problem_id, contest_id, course_id, lane, place)
-    ), clock as materialized (
-        select lane, virtual_tag from public.lane_clocks where lane = any(array(select distinct lane from item))
     ), added as (
         insert into public.submissions (id, tenant, idempotency_key, body_hash, content_hash, external_id, user_id, problem_id,
                                           contest_id, course_id, lane, fair_tag, created_at)
         select id, tenant, key, body_hash, content_hash, external_id, user_id, problem_id, contest_id, course_id, item.lane, fair_tag,
                -- The order of the items decides who solved a problem first.
                written_at - (total - place)::float8 * interval '1 microsecond'
-        from item join clock on clock.lane = item.lane
-        cross join lateral public.next_fair_tag(virtual_tag, tenant, user_id, item.lane, nth)
+        from item
+        where item.lane = any(array(select name from public.lanes))
         -- Two batches with keys in common cannot deadlock in this order.
         order by tenant collate "C", key collate "C"
         on conflict (tenant, idempotency_key) do nothing
-        returning id, lane, fair_tag
+        returning id, lane
     ), request as (
         -- The requests are large, so they pass through no other step.
         insert into public.judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
@@ -1168,8 +1166,7 @@ CREATE OR REPLACE FUNCTION public.next_fair_tag(clock bigint, tenant text, user_
  LANGUAGE sql
  STABLE
 AS $function$
-    select greatest(clock, (select s.fair_tag from public.submissions s
-                            where s.tenant = $2 and s.user_id = $3 and s.lane = $4 order by s.id desc limit 1)) + nth
+    select public.user_tag(tenant, user_id)
 $function$;
 
 CREATE OR REPLACE FUNCTION public.note_names(tenants text[], kinds text[], ids text[], names text[])
@@ -1648,6 +1645,16 @@ CREATE OR REPLACE FUNCTION public.submission_mode(id uuid)
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
     select case when starts_with(s.tenant, '~shadow:') then 'shadow' else 'live' end from public.submissions s where s.id = $1
+$function$;
+
+CREATE OR REPLACE FUNCTION public.user_tag(tenant text, user_id text)
+ RETURNS bigint
+ LANGUAGE sql
+ STABLE
+AS $function$
+    select ('x'::text || pg_catalog.encode(pg_catalog.sha256(
+        pg_catalog.convert_to(tenant, 'UTF8') || pg_catalog.decode('00', 'hex') || pg_catalog.convert_to(user_id, 'UTF8')
+    ), 'hex'))::bit(52)::bigint
 $function$;
 
 CREATE OR REPLACE FUNCTION public.version_to_submit(tenant text, problem_id text, key text, source_bytes integer)

@@ -936,6 +936,7 @@ CREATE TABLE submissions (
 ) WITH (autovacuum_vacuum_cost_limit=2000, fillfactor=42);
 CREATE INDEX submissions_by_contest ON submissions USING btree (tenant, contest_id, id DESC) WHERE contest_id IS NOT NULL;
 CREATE INDEX submissions_by_course ON submissions USING btree (tenant, course_id, user_id) WHERE course_id IS NOT NULL;
+CREATE INDEX submissions_by_course_newest ON submissions USING btree (tenant, course_id, id DESC) WHERE course_id IS NOT NULL;
 CREATE INDEX submissions_by_external_id ON submissions USING btree (tenant, external_id) WHERE external_id IS NOT NULL;
 CREATE INDEX submissions_by_problem ON submissions USING btree (tenant, problem_id, id DESC);
 CREATE INDEX submissions_by_tenant ON submissions USING btree (tenant, id DESC);

@@ -5,6 +5,7 @@ use std::process::Command;
 
 use judge_relay::actors::operator::rejudge_runner;
 use judge_relay_lab::judger::PrivateJudger;
+use judge_relay_protocol::fair_order::FairTag;
 use judge_relay_store::migrations;
 use serde_json::Value;
 
@@ -65,9 +66,36 @@ async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
     let contents = database.rows(contents).await.join(";");
     // A migration adds this lane.
     let contents = contents.replace("from lanes", "from lanes where name <> 'run'");
+    // Another gives each waiting intent its user's tag, and so becomes its writer.
+    let waits = "destination <> 'events' and coalesce(published_at, superseded_at, quarantined_at) is null";
+    let without_new_tags = |query: &str| {
+        let columns = ["fair_tag", "written_by"].into_iter().filter(|_| query.contains("from outbox_events"));
+        columns.fold(query.to_owned(), |query, column| {
+            query.replace(column, &format!("case when not ({waits}) then {column} end"))
+        })
+    };
+    let contents = contents.split(';').map(without_new_tags).collect::<Vec<_>>().join(";");
     let before = database.rows(&contents).await;
     migrations::run(url).await.unwrap();
     assert_eq!(database.rows(&contents).await, before);
+    let other_tags = format!(
+        "select count(*) from outbox_events o join submissions s on s.id = aggregate_id
+         where {waits} and o.fair_tag % {} <> user_tag(tenant, user_id)",
+        FairTag::BEHIND
+    );
+    assert_eq!(database.row(&other_tags).await, "0");
+}
+
+#[tokio::test]
+async fn only_the_default_cap_of_runs_is_removed() {
+    let database = TestDatabase::fresh().await;
+    for (before, after) in [("8", "∅"), ("9", "9")] {
+        database.execute(include_str!("../../migrations/2026-12-29-110000_turns/down.sql")).await;
+        database.execute(&format!("update lanes set in_flight_cap = {before}")).await;
+        database.execute(include_str!("../../migrations/2026-12-29-110000_turns/up.sql")).await;
+        let caps = "select in_flight_cap from lanes where name in ('default', 'run') order by name";
+        assert_eq!(database.rows(caps).await, [before, after]);
+    }
 }
 
 /// `format-1.sql.gz` is a dump of a database that commit ee8b46a wrote, with submissions in every state.

@@ -1,3 +1,5 @@
+//! The order in which rows leave a line, with a table in memory.
+
 use std::collections::BTreeMap;
 
 use uuid::Uuid;

@@ -12,8 +12,8 @@ with turn as (
     (
         select aggregate_id as submission_id, aggregate_sequence as sequence, published_at
         from outbox_events
-        -- After the clock was set back, old rows lie in the future.
-        where destination = 'judge:' || $1 and published_at <= statement_timestamp()
+        -- After the clock was set back, old rows lie in the future. Only as a subquery can the time bound an index scan.
+        where destination = 'judge:' || $1 and published_at <= (select clock_timestamp())
         order by published_at desc
         limit $2
     )
@@ -24,7 +24,7 @@ with turn as (
 job as (
     select
         s.tenant, s.user_id,
-        t.published_at > statement_timestamp() - interval '1 second' as is_recent,
+        t.published_at > clock_timestamp() - interval '1 second' and a.is_blocked is not true as is_recent,
         (s.state = 'pending' and s.last_sequence = t.sequence or not a.has_started and not a.is_blocked) is true
             as is_under_way,
         a.has_started is true as has_started
