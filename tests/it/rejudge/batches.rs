@@ -360,5 +360,9 @@ fn waiting_batches_hide_no_other() {
             runner.pass().await.unwrap();
         }
         assert_eq!(relay.database.row("select count(*) from rejudge_items where state = 'begun'").await, "41");
+        // The runner rests only after it has seen all pages without work.
+        for rests in [false, false, true] {
+            assert_eq!(runner.pass().await.unwrap() == Progress::Idle, rests);
+        }
     });
 }

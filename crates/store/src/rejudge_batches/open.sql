@@ -3,7 +3,7 @@
 -- $1: page size
 -- $2: page number, modulo the group's number of pages
 
-select b.id, tenant, state = 'running', is_shadow, repeat > 1, state = 'applying', selected_at is not null, patch
+select b.id, tenant, state = 'running', is_shadow, repeat > 1, state = 'applying', selected_at is not null, patch, pages
 from (
     select
         *,

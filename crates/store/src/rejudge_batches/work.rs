@@ -34,12 +34,14 @@ pub struct OpenBatch {
     pub is_selected: bool,
     /// The patch for every request.
     pub patch: Option<String>,
+    /// The number of pages in its group of [`open`].
+    pub pages: i64,
 }
 
 /// Lists one page of the active batches of each lane, and one of its other unfinished batches. After a group's last page
 /// comes its first again, so counting `page` up reaches every batch.
 pub async fn open(pool: &Pool, page_size: i32, page: u32) -> StoreResult<Vec<OpenBatch>> {
-    type Types = (SqlUuid, Text, Bool, Bool, Bool, Bool, Bool, Nullable<Text>);
+    type Types = (SqlUuid, Text, Bool, Bool, Bool, Bool, Bool, Nullable<Text>, BigInt);
     let query = statement::<Types>(include_str!("open.sql"));
     Ok(query.bind::<Integer, _>(page_size).bind::<BigInt, _>(i64::from(page)).load(&mut pool.get().await?).await?)
 }

@@ -25,8 +25,8 @@ use crate::actors::periodic::{Periodic, Schedule};
 pub const NAME: &str = "RejudgeRunner";
 /// The interval between idle passes.
 const EVERY: Duration = Duration::from_secs(1);
-/// The interval while there may be more batches than one pass looks at.
-const NEXT_PAGE_AFTER: Duration = Duration::from_millis(250);
+/// The pause after a page of batches without work, while other pages may have some.
+const NEXT_PAGE_AFTER: Duration = Duration::from_millis(50);
 /// How many active batches of each lane one pass looks at.
 const BATCHES: i32 = 20;
 /// Submissions selected in one transaction.
@@ -41,11 +41,26 @@ pub struct RejudgeRunner {
     engine: Arc<Engine>,
     /// Counts the passes, so that each looks at the next page of batches.
     page: u32,
+    /// The passes since the last one that found work or rested.
+    empty_passes: i64,
+}
+
+/// What a pass has found.
+struct Visit {
+    has_moved: bool,
+    /// How many passes it takes to look at every batch.
+    pages: i64,
+}
+
+impl Visit {
+    fn progress(&self) -> Progress {
+        if self.has_moved { Progress::More } else { Progress::Idle }
+    }
 }
 
 impl RejudgeRunner {
     pub fn new(engine: Arc<Engine>) -> RejudgeRunner {
-        RejudgeRunner { engine, page: 0 }
+        RejudgeRunner { engine, page: 0, empty_passes: 0 }
     }
 }
 
@@ -55,36 +70,42 @@ impl Periodic for RejudgeRunner {
     async fn pass(&mut self) -> anyhow::Result<Progress> {
         let page = self.page;
         self.page = page.wrapping_add(1);
-        pass_over(&self.engine, page).await
+        let visit = pass_over(&self.engine, page).await?;
+        self.empty_passes += 1;
+        if !visit.has_moved && self.empty_passes < visit.pages {
+            return Ok(Progress::Little(NEXT_PAGE_AFTER));
+        }
+        self.empty_passes = 0;
+        Ok(visit.progress())
     }
 }
 
-/// The first pass of a new actor.
+/// One pass over the first page, for callers that drive the passes themselves.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
-    pass_over(engine, 0).await
+    Ok(pass_over(engine, 0).await?.progress())
 }
 
 /// One pass over a page of batches and one over the replays, even if the first fails.
-async fn pass_over(engine: &Engine, page: u32) -> anyhow::Result<Progress> {
+async fn pass_over(engine: &Engine, page: u32) -> anyhow::Result<Visit> {
     let batches = batches(engine, page).await;
     let replays = replays::pass(engine).await;
-    let progress = batches?;
-    Ok(if replays? { Progress::More } else { progress })
+    let mut visit = batches?;
+    visit.has_moved |= replays?;
+    Ok(visit)
 }
 
 /// One step of every batch, so that a long one does not delay a short one. A batch that fails does not stop the others.
-async fn batches(engine: &Engine, page: u32) -> anyhow::Result<Progress> {
+async fn batches(engine: &Engine, page: u32) -> anyhow::Result<Visit> {
     let open = work::open(&engine.pool, BATCHES, page).await?;
-    let mut progress = if open.len() < BATCHES as usize { Progress::Idle } else { Progress::Little(NEXT_PAGE_AFTER) };
+    let mut visit = Visit { has_moved: false, pages: open.iter().map(|batch| batch.pages).max().unwrap_or(1) };
     let mut error = None;
     for batch in open {
         match step(engine, &batch).await {
-            Ok(true) => progress = Progress::More,
-            Ok(false) => {}
+            Ok(has_moved) => visit.has_moved |= has_moved,
             Err(failed) => error = error.or(Some(anyhow::anyhow!("batch {}: {failed}", batch.id))),
         }
     }
-    error.map_or(Ok(progress), Err)
+    error.map_or(Ok(visit), Err)
 }
 
 /// Records finished items, then selects or starts the next ones. True: more work may be waiting.
