@@ -121,10 +121,13 @@ fn free_slots_are_filled_at_once_and_an_unknown_language_is_parked_with_the_reas
         for _ in 0..9 {
             relay.submit("int main() {}").await;
         }
-        relay.publish().await;
+        // A dispatcher's first pass tells the poller of the slots.
         let dispatcher = relay.process.fresh_dispatcher_state();
         poll(relay).await;
-        assert_eq!(dispatcher.pass().await.unwrap(), 6, "four slots and the reserve");
+        assert_eq!(dispatcher.pass().await.unwrap(), 0);
+        relay.publish().await;
+        poll(relay).await;
+        assert_eq!(dispatcher.pass().await.unwrap(), 5, "four slots and the user's next job");
 
         relay.rounds_until("select count(*) from submissions where state = 'parked' and attempts_used = 1", "9").await;
         let reasons = relay.database.rows("select distinct cause_class, message from dead_letters").await;

@@ -11,6 +11,8 @@ use crate::controller::waiting_jobs::WaitingJobs;
 /// The most further jobs under way that a user can earn by quick starts. They wait in the judger if that user's jobs
 /// turn slow, so they must be a small part of the in-flight cap.
 pub(super) const QUICK_STARTS_MAX: usize = 32;
+/// A user with more jobs than this that wait for their language gets no turn. Many such jobs would stop the whole lane.
+pub(super) const BLOCKED_MAX: usize = 8;
 
 /// The judger's jobs at the dispatcher's last count.
 #[derive(Clone, Debug, Default)]
@@ -25,10 +27,12 @@ pub struct JudgerLoad {
 #[derive(Clone, Copy, Debug)]
 pub struct UserJobs {
     pub user: FairTag,
-    /// Jobs that wait for their language are not included.
+    /// Blocked jobs are not included.
     pub under_way: usize,
-    /// Jobs that were published within the last second, and are no longer under way.
+    /// Jobs that were published within the last second, and have started or ended.
     pub quick_starts: usize,
+    /// Jobs that wait in the judger for their language.
+    pub blocked: usize,
     pub has_started_job: bool,
 }
 
@@ -57,7 +61,8 @@ impl Admission {
         let taken_places = users.iter().filter(|jobs| jobs.under_way == 1 && !jobs.has_started_job).count();
         let usual_allowance = 1 + spare_slots;
         let allowance = |jobs: &UserJobs| {
-            (usual_allowance + jobs.quick_starts.min(QUICK_STARTS_MAX)).saturating_sub(jobs.under_way)
+            let allowed = usual_allowance + jobs.quick_starts.min(QUICK_STARTS_MAX);
+            if jobs.blocked > BLOCKED_MAX { 0 } else { allowed.saturating_sub(jobs.under_way) }
         };
         Admission {
             room: places.saturating_sub(taken_places) + spare_slots,

@@ -46,9 +46,10 @@ impl Queue {
         is_unread || self.passed.contains(&id) || self.due.binary_search(&id).is_ok()
     }
 
+    /// Reads will find this row, and all that follow it.
     pub fn add(&mut self, id: Uuid) {
         self.unread += 1;
-        if !self.covers(id) {
+        if self.unread_from.is_none_or(|from| id < from) {
             self.read_again_from(id);
         }
     }

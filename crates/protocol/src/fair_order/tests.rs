@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use super::admission::QUICK_STARTS_MAX;
+use super::admission::{BLOCKED_MAX, QUICK_STARTS_MAX};
 use super::line::REACH_MAX;
 use super::*;
 
@@ -53,7 +53,7 @@ impl Outbox {
 }
 
 fn jobs(user: i64, under_way: usize) -> UserJobs {
-    UserJobs { user: FairTag(user), under_way, quick_starts: 0, has_started_job: false }
+    UserJobs { user: FairTag(user), under_way, quick_starts: 0, blocked: 0, has_started_job: false }
 }
 
 #[test]
@@ -129,4 +129,24 @@ fn quick_starts_and_idle_slots_admit_more() {
         let admission = Admission::to_judger(50, idle_slots, &[UserJobs { quick_starts, ..jobs(1, 1) }]);
         assert_eq!(outbox.claim(admission).len(), admitted, "{quick_starts} quick starts, {idle_slots} idle slots");
     }
+}
+
+#[test]
+fn many_blocked_jobs_hold_only_their_user() {
+    let users = [UserJobs { blocked: BLOCKED_MAX, ..jobs(1, 0) }, UserJobs { blocked: BLOCKED_MAX + 1, ..jobs(2, 0) }];
+    let admission = Admission::to_judger(2, 4, &users);
+    assert_eq!([1, 2, 3].map(|user| admission.allows(FairTag(user))), [true, false, true]);
+}
+
+#[test]
+fn a_known_row_leads_to_later_ones() {
+    let mut outbox = Outbox::default();
+    outbox.add(1, 1, Rank::Ordinary);
+    outbox.rows.values_mut().for_each(|is_due| *is_due = false);
+    assert!(outbox.claim(Admission::of_any(1)).is_empty());
+    // A scan reports only the first row of the queue.
+    outbox.tags.push(FairTag(1));
+    outbox.rows.insert((FairTag(1), Uuid::from_u128(1)), true);
+    outbox.line.add(WaitingRow { tag: FairTag(1), id: Uuid::nil(), rank: Rank::Ordinary });
+    assert_eq!(outbox.claim(Admission::of_any(1)), [1]);
 }

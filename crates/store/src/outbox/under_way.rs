@@ -10,7 +10,8 @@ use crate::{Pool, StoreResult};
 
 /// Sums up, by user, the lane's last `intents` published intents and its jobs that are queued in the judger.
 pub async fn jobs_by_user(pool: &Pool, lane: &str, intents: usize, load: &JudgerLoad) -> StoreResult<Vec<UserJobs>> {
-    let rows: Vec<(i64, i64, i64, bool)> = statement::<(BigInt, BigInt, BigInt, Bool)>(include_str!("under_way.sql"))
+    let sql = include_str!("under_way.sql");
+    let rows: Vec<(i64, i64, i64, i64, bool)> = statement::<(BigInt, BigInt, BigInt, BigInt, Bool)>(sql)
         .bind::<Text, _>(lane)
         .bind::<BigInt, _>(bigint(intents))
         .bind::<Array<SqlUuid>, _>(Vec::from_iter(&load.waiting.queued))
@@ -18,10 +19,11 @@ pub async fn jobs_by_user(pool: &Pool, lane: &str, intents: usize, load: &Judger
         .load(&mut pool.get().await?)
         .await?;
     let was_active = |user| load.active_users.get(lane).is_some_and(|users| users.contains(&user));
-    let jobs = rows.into_iter().map(|(tag, under_way, quick_starts, has_started_job)| UserJobs {
+    let jobs = rows.into_iter().map(|(tag, under_way, quick_starts, blocked, has_started_job)| UserJobs {
         user: FairTag(tag),
         under_way: usize::try_from(under_way).unwrap_or_default(),
         quick_starts: usize::try_from(quick_starts).unwrap_or_default(),
+        blocked: usize::try_from(blocked).unwrap_or_default(),
         has_started_job: has_started_job || was_active(FairTag(tag)),
     });
     Ok(jobs.collect())

@@ -1,4 +1,4 @@
--- For each user with a recent turn in a lane: the tag, the jobs under way, the quick starts, and whether a job runs.
+-- For each user with a recent turn in a lane: the fields of `UserJobs`, in their order.
 --
 -- It looks up single rows. The index of live attempts would be shorter to write, but beside an open `pg_dump` it keeps
 -- an entry for every attempt that has ended since.
@@ -12,13 +12,13 @@ with turn as (
     (
         select aggregate_id as submission_id, aggregate_sequence as sequence, published_at
         from outbox_events
-        -- After the clock was set back, old rows lie in the future. Only as a subquery can the time bound an index scan.
+        -- After the clock was set back, old rows lie in the future. The subquery lets the index use the time.
         where destination = 'judge:' || $1 and published_at <= (select clock_timestamp())
         order by published_at desc
         limit $2
     )
     union all
-    select submission_id, null, null from judge_attempts where judge_id = any($3)
+    select submission_id, null, null from judge_attempts where judge_id = any($3::uuid[] || $4::uuid[])
 ),
 
 job as (
@@ -27,6 +27,7 @@ job as (
         t.published_at > clock_timestamp() - interval '1 second' and a.is_blocked is not true as is_recent,
         (s.state = 'pending' and s.last_sequence = t.sequence or not a.has_started and not a.is_blocked) is true
             as is_under_way,
+        a.is_blocked and not a.has_started as is_blocked,
         a.has_started is true as has_started
     from (select submission_id, max(sequence) as sequence, max(published_at) as published_at from turn group by 1) t
     cross join lateral (
@@ -45,6 +46,7 @@ select
     user_tag(tenant, user_id),
     count(*) filter (where is_under_way),
     count(*) filter (where is_recent and not is_under_way),
+    count(*) filter (where is_blocked),
     bool_or(has_started)
 from job
 group by tenant, user_id
