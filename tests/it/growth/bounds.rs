@@ -79,6 +79,7 @@ async fn the_scan_for_outdated_verdicts_ends() {
 async fn pages_show_the_rest_without_their_statistics() {
     let scene = Scene::set().await;
     upload_pairs(&scene.pool, "judge", "p", &[("1", "1")]).await;
+    upload_pairs(&scene.pool, "judge", "p", &[("1", "2")]).await;
     let session = scene.session(ADMIN).await;
     let database = scene.database().await;
 
