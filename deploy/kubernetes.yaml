@@ -77,7 +77,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: judge-relay }
       containers:
         - name: judge-relay
-          image: "judge-relay:0.4.0"
+          image: "judge-relay:0.5.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

@@ -1,7 +1,7 @@
 # docs/kubernetes.md explains the installation, and docs/configuration.md the variables.
 
 # Built from the Dockerfile and pushed to your registry.
-image: judge-relay:0.4.0
+image: judge-relay:0.5.0
 imagePullPolicy: IfNotPresent
 # Names of Secrets.
 imagePullSecrets: []
@@ -106,7 +106,7 @@ judger:
 # The judger's sandboxes. They are privileged and run your users' programs, so give them nodes of their own.
 sandbox:
   # Built from deploy/go-judge.
-  image: judge-relay-sandbox:0.4.0
+  image: judge-relay-sandbox:0.5.0
   replicas: 2
   # Jobs at once in each.
   slots: 2
