@@ -262,3 +262,24 @@ async fn the_fourth_release_keeps_its_scores() {
     assert_eq!(database.rows(&scores).await, before);
     until(&database.client, "select score from my_grades where user_id = 'waits'", "100").await;
 }
+
+/// `format-5.sql.gz` is a dump of a database that version 0.4.0 wrote. It adds an exercise with drivers, points from a
+/// checker, and a graded folder.
+#[actix::test]
+async fn the_fifth_release_keeps_its_grades() {
+    let database = TestDatabase::fresh().await;
+    restore_and_migrate(&database, "format-5").await;
+    let _running = start_judging(&database, "c,cpp,python").await;
+
+    // The default tests install no Java, which is the language of s_17_3.
+    let graded = "from submissions where user_id in ('half-right', 'ann', 'cem', 'Zoë Ng', '0042')";
+    let grades = format!("select user_id, verdict, score {graded} order by 1");
+    let before = database.rows(&grades).await;
+    for id in database.rows(&format!("select id {graded}")).await {
+        operate(&database, &format!("rejudge --tenant default submission {id}"));
+    }
+    operate(&database, "lanes resume default");
+    until(&database.client, &format!("select count(*) {graded} and verdict_generation = 2"), "5").await;
+    assert_eq!(database.rows(&grades).await, before);
+    until(&database.client, "select verdict from submissions where user_id = 'waits'", "accepted").await;
+}
