@@ -7,7 +7,7 @@ pub use judge_relay_package::decode_source;
 use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::judger_status::{KnownLanguage, SandboxStatus};
-use judge_relay_protocol::problem::language_of_extension;
+use judge_relay_protocol::languages::language_of_extension;
 use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_store::{Pool, StoreResult, clock, controller};
 use serde::Serialize;

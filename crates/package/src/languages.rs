@@ -2,19 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use judge_relay_protocol::languages::canonical_language;
+use judge_relay_protocol::problem::UploadOptions;
 use judge_relay_protocol::problem::stored::LANGUAGE_CHARACTERS_MAX;
-use judge_relay_protocol::problem::{UploadOptions, canonical_language};
 
 use crate::draft::Draft;
-use crate::included::{ByLanguage, drivers};
+use crate::included::ByLanguage;
 use crate::{Error, options, refuse, some_of};
 
 const LANGUAGES_MAX: usize = 64;
-
-/// The languages of the default sandbox image. The other built-in ones are only for solutions.
-pub fn is_for_jury(language: &str) -> bool {
-    drivers::work_in(language) || matches!(language, "go" | "rust")
-}
 
 /// The canonical names in a list. `all` gives none.
 pub fn parse(list: &str) -> Result<BTreeSet<String>, Error> {

@@ -5,19 +5,19 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-use judge_relay_protocol::problem::{Program, language_of_extension};
+use judge_relay_protocol::languages::{BUILT_IN_LANGUAGES, PackageSupport, language_of_extension, supports};
+use judge_relay_protocol::problem::Program;
 use serde_json::Value;
 
 use crate::checker_points::Signs;
 use crate::spool::Spool;
 use crate::tree::{Tree, split_extension, split_folder, unreadable};
-use crate::{Error, languages, refuse, text};
+use crate::{Error, refuse, text};
 
 pub const HEADERS: [&str; 6] = ["h", "hh", "hpp", "hxx", "h++", "inc"];
 
-/// Extensions of sources for which [`language_of`] has no language.
-const OTHER_SOURCES: [&str; 14] =
-    ["cs", "d", "dpr", "hs", "jar", "kt", "ml", "pas", "php", "pl", "py2", "rb", "scala", "sh"];
+/// Extensions of sources in languages that are not built in.
+const OTHER_SOURCES: [&str; 9] = ["d", "dpr", "hs", "jar", "ml", "pl", "py2", "scala", "sh"];
 
 /// For a checker with its headers; `testlib.h` has a fifth of it.
 const SOURCE_BYTES_MAX: usize = 1 << 20;
@@ -29,26 +29,7 @@ pub type Options = BTreeMap<String, Value>;
 
 /// The language of a file, if checkers may be written in it.
 pub fn language_of(path: &str) -> Option<&'static str> {
-    language_of_extension(split_extension(path).1).filter(|language| languages::is_for_jury(language))
-}
-
-pub fn extension_of(language: &str) -> &str {
-    match language {
-        "c" | "cpp" | "go" | "java" | "php" => language,
-        "csharp" => "cs",
-        "kotlin" => "kt",
-        "pascal" => "pas",
-        "ruby" => "rb",
-        "python" | "pypy" => "py",
-        "javascript" => "js",
-        "rust" => "rs",
-        _ => "txt",
-    }
-}
-
-/// Whether this is one of the judger's own programming languages.
-pub fn is_built_in(language: &str) -> bool {
-    extension_of(language) != "txt"
+    language_of_extension(split_extension(path).1).filter(|language| supports(language, PackageSupport::Checkers))
 }
 
 /// Whether a file begins with `#!` and names one of these interpreters.
@@ -59,7 +40,10 @@ pub fn is_script(tree: &Tree, path: &str, interpreters: &[&str]) -> bool {
 }
 
 pub fn is_source(path: &str) -> bool {
-    language_of(path).is_some() || OTHER_SOURCES.contains(&split_extension(path).1)
+    let extension = split_extension(path).1;
+    language_of(path).is_some()
+        || BUILT_IN_LANGUAGES.iter().any(|language| language.extension == extension)
+        || OTHER_SOURCES.contains(&extension)
 }
 
 /// The file of a program.

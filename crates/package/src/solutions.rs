@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
-use judge_relay_protocol::problem::{Label, Program, SkippedSolution, Solution, language_of_extension};
+use judge_relay_protocol::languages::language_of_extension;
+use judge_relay_protocol::problem::{Label, Program, SkippedSolution, Solution};
 
 use crate::programs::Source;
 use crate::spool::Spool;

@@ -36,6 +36,7 @@ mod destination;
 pub mod health;
 pub mod job;
 pub mod judger_status;
+pub mod languages;
 pub mod named;
 pub mod position;
 pub mod problem;

@@ -4,6 +4,7 @@ mod defaults;
 mod listing;
 mod operators_file;
 mod sources;
+mod table;
 
 use std::fs;
 

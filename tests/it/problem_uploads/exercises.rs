@@ -4,7 +4,7 @@ use judge_relay_operations::Outcome;
 use judge_relay_operations::problems::upload::UploadedProblem;
 use judge_relay_operations::rejudge_items::begin_next;
 use judge_relay_protocol::SubmissionId;
-use judge_relay_protocol::problem::{Convention, canonical_language};
+use judge_relay_protocol::problem::Convention;
 use judge_relay_store::rejudge_batches::work;
 use serde_json::{Value, json};
 
@@ -38,16 +38,6 @@ async fn a_dropped_language_keeps_its_verdicts() {
     begin_next(&database.pool, batch, None).await.unwrap();
     assert!(database.row("select message from rejudge_items").await.starts_with(reason));
     assert_eq!(database.row("select state, verdict, generation from submissions").await, "judged accepted 1");
-}
-
-#[tokio::test]
-async fn sql_knows_the_same_aliases() {
-    let database = TestDatabase::fresh().await;
-    for name in "C CXX c++ py py3 Python3 pypy3 js node nodejs golang Kotlin".split(' ') {
-        let languages = json!([canonical_language(name)]);
-        let sql = format!("select refusing_languages('{languages}', '{}') is null", json!({"language": name}));
-        assert_eq!(database.row(&sql).await, "t", "{name}");
-    }
 }
 
 #[tokio::test]

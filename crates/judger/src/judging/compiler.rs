@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use judge_relay_protocol::job;
 use judge_relay_protocol::job::result::CompilerResult;
-use judge_relay_protocol::problem::language_of_extension;
+use judge_relay_protocol::languages::language_of_extension;
 
 use super::confirmation::{ExtraTime, Symptom};
 use super::headers::Purpose;

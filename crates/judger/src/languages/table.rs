@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use anyhow::{Context, bail};
+use judge_relay_protocol::languages::BUILT_IN_LANGUAGES;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 const BUILT_IN: &str = include_str!("built_in.toml");
-/// Operators have defined these before they were built in, so these give way to an operator's own definition.
-const REPLACEABLE: [&str; 8] = ["csharp", "go", "javascript", "kotlin", "pascal", "php", "pypy", "ruby"];
 /// The key of the table with the changes for uploaded problems.
 const CONTEST: &str = "contest";
 /// The key of the built-in table with the changes for a better toolchain. An operator can set it to `false`.
@@ -122,7 +121,8 @@ pub fn read(changes: &str) -> anyhow::Result<BTreeMap<String, Tables>> {
     built_in.keys().chain(changes.keys()).map(read_one).collect()
 }
 
-/// Removes those of [`REPLACEABLE`], and those of their aliases, whose names the operator has given to other languages.
+/// Removes the optional languages, and those of their aliases, whose names the operator has given to other languages.
+/// Operators have defined these languages before they were built in.
 fn give_way(built_in: &mut Map<String, Value>, changes: &Map<String, Value>) {
     let mut taken = Vec::new();
     for (name, table) in changes {
@@ -132,7 +132,8 @@ fn give_way(built_in: &mut Map<String, Value>, changes: &Map<String, Value>) {
         taken.extend(table["aliases"].as_array().into_iter().flatten().filter_map(Value::as_str));
     }
     let is_taken = |name: &str| taken.iter().any(|other| other.eq_ignore_ascii_case(name));
-    for name in REPLACEABLE {
+    let optional = BUILT_IN_LANGUAGES.iter().filter(|language| language.is_optional);
+    for name in optional.map(|language| language.name) {
         if is_taken(name) {
             built_in.remove(name);
         } else if let Some(Value::Array(aliases)) = built_in.get_mut(name).and_then(|table| table.get_mut("aliases")) {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use judge_relay_protocol::languages::{PackageSupport, extension_of, supports};
 use judge_relay_protocol::problem::included::BYTES_MAX;
 use judge_relay_protocol::problem::{Definition, Included, Label};
 
@@ -16,7 +17,7 @@ pub const USUAL_NAME: &str = "solution";
 type Texts = BTreeMap<String, String>;
 
 pub fn work_in(language: &str) -> bool {
-    matches!(language, "c" | "cpp" | "java" | "javascript" | "python" | "pypy")
+    supports(language, PackageSupport::Drivers)
 }
 
 /// `stem` is the name of the submission's file, without extension.
@@ -29,7 +30,7 @@ pub fn find(
 ) -> Result<Included<String>, Error> {
     super::check_size(tree, &files)?;
     let stem = stem.unwrap_or(if language == "java" { "Solution" } else { USUAL_NAME });
-    let submission = format!("{stem}.{}", programs::extension_of(language));
+    let submission = format!("{stem}.{}", extension_of(language));
     let mut texts = Texts::new();
     for (name, path) in files.iter().filter(|(name, _)| super::is_code(name)) {
         texts.insert(name.clone(), tree.text(path, BYTES_MAX as usize)?);

@@ -5,8 +5,9 @@ mod submission_name;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use judge_relay_protocol::languages::{BuiltInLanguage, canonical_language};
 use judge_relay_protocol::problem::included::{BYTES_MAX, DEFAULT, FILES_MAX, InvalidIncluded};
-use judge_relay_protocol::problem::{FileHash, Included, UploadOptions, canonical_language};
+use judge_relay_protocol::problem::{FileHash, Included, UploadOptions};
 
 use crate::draft::Draft;
 use crate::spool::Spool;
@@ -23,7 +24,8 @@ pub type ByLanguage = BTreeMap<String, Included<String>>;
 
 /// Whether a path is in a folder such as `include/cpp/`. Beside pairs, other folders may hold a checker's headers.
 pub fn is_for_built_in_language(path: &str) -> bool {
-    language_and_name(path).is_some_and(|(language, _)| language == DEFAULT || programs::is_built_in(&language))
+    language_and_name(path)
+        .is_some_and(|(language, _)| language == DEFAULT || BuiltInLanguage::named(&language).is_some())
 }
 
 fn language_and_name(path: &str) -> Option<(String, &str)> {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use judge_relay_protocol::languages::extension_of;
 use judge_relay_protocol::problem::included::BYTES_MAX;
 
 use super::{Files, drivers};
@@ -14,7 +15,7 @@ pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<
         return Ok(None);
     }
     super::check_size(tree, files)?;
-    let extension = format!(".{}", programs::extension_of(language));
+    let extension = format!(".{}", extension_of(language));
     let scripts = || files.iter().filter(|(name, _)| name.ends_with(&extension));
     // A file named `grader` may be a module that the submission imports.
     let Some((_, driver)) = scripts().find(|(name, _)| drivers::is_named_main(name)) else { return Ok(None) };

@@ -8,6 +8,7 @@ use std::fs::File;
 use std::io::Write;
 
 use flate2::Compression;
+use judge_relay_protocol::languages::extension_of;
 use judge_relay_protocol::problem::stored::{LANGUAGE_CHARACTERS_MAX, OPTIONS_BYTES_MAX};
 use judge_relay_protocol::problem::{
     AfterInteractor, Definition, Details, FileHash, Judging, JuryProgram, Program, Solution, UploadOptions, case_files,
@@ -17,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::draft::{Case, DEFAULT_TIME_MS, Defaults, Draft, Stated};
 use crate::flat_zip::Packer;
 use crate::judging::{After, Jury, Way};
-use crate::programs::{Source, extension_of};
+use crate::programs::Source;
 use crate::solutions::Candidate;
 use crate::tree::{Tree, split_extension, unreadable};
 use crate::{Error, Input, check_case_count, included, languages, refuse, some_of};

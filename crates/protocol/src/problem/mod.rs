@@ -26,6 +26,7 @@ pub use self::file_hash::{FileHash, NotAFileHash};
 pub use self::included::Included;
 pub use self::options::{Layout, UploadOptions};
 use crate::Verdict;
+use crate::languages::canonical_language;
 use crate::named::named_enum;
 
 /// The processor times that a request may ask for.
@@ -123,40 +124,6 @@ impl Definition {
 /// The names of the input and the expected output in the flat zip, for an index of [`Definition::cases`]: 0 gives `1.in`.
 pub fn case_files(index: usize) -> (String, String) {
     (format!("{}.in", index + 1), format!("{}.out", index + 1))
-}
-
-/// One name for all names of a built-in language; any other name in lower case.
-///
-/// The SQL function `refusing_languages()` has the same names: a change here needs a migration.
-pub fn canonical_language(name: &str) -> String {
-    match name.to_ascii_lowercase().as_str() {
-        "cxx" | "c++" => "cpp",
-        "py" | "py3" | "python3" => "python",
-        "pypy3" => "pypy",
-        "js" | "node" | "nodejs" => "javascript",
-        "golang" => "go",
-        other => other,
-    }
-    .to_owned()
-}
-
-/// The language of a source file, if the judger has it built in.
-pub fn language_of_extension(extension: &str) -> Option<&'static str> {
-    match extension.to_ascii_lowercase().as_str() {
-        "c" if extension == "c" => Some("c"),
-        "c" | "cc" | "cpp" | "cxx" | "c++" => Some("cpp"),
-        "java" => Some("java"),
-        "py" | "py3" => Some("python"),
-        "rs" => Some("rust"),
-        "js" => Some("javascript"),
-        "go" => Some("go"),
-        "cs" => Some("csharp"),
-        "kt" => Some("kotlin"),
-        "pas" => Some("pascal"),
-        "php" => Some("php"),
-        "rb" => Some("ruby"),
-        _ => None,
-    }
 }
 
 /// The limits of the user's program for one case.

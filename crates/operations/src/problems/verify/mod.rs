@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
+use judge_relay_protocol::languages::BuiltInLanguage;
 use judge_relay_protocol::problem::request::source_room;
 use judge_relay_protocol::problem::stored::{LanguageOptions, StoredRequest};
 use judge_relay_protocol::problem::{Definition, Label, Limits, SkippedSolution, TIME_MS, TimeRule};
@@ -21,9 +22,6 @@ use self::trials::{Entry, Trials};
 use super::support::Support;
 use super::upload::add_version;
 use crate::{OperationError, Outcome, Session, lanes};
-
-/// Built-in languages that a judge need not have. Without them, their solutions are skipped.
-const OPTIONAL_LANGUAGES: [&str; 8] = ["csharp", "go", "javascript", "kotlin", "pascal", "php", "pypy", "ruby"];
 
 #[derive(Clone, Copy, Debug)]
 pub struct VerifyOptions<'a> {
@@ -93,12 +91,13 @@ impl<'a> Verification<'a> {
             let request = StoredRequest { version: version.id, language: language.to_owned(), options, source };
             let bytes = if has_jobs { request.source.len() } else { request.source_bytes() };
             let path = solution.path.clone();
+            let is_optional = BuiltInLanguage::named(language).is_some_and(|built_in| built_in.is_optional);
             if !version.definition.takes(language) {
                 skipped.push(SkippedSolution { path, reason: format!("the problem does not take {language}") });
             } else if bytes > room {
                 let reason = format!("a request for this problem has room for only {room} bytes of source");
                 skipped.push(SkippedSolution { path, reason });
-            } else if OPTIONAL_LANGUAGES.contains(&language) && !works(language) {
+            } else if is_optional && !works(language) {
                 skipped.push(SkippedSolution { path, reason: format!("no sandbox has the language {language}") });
             } else {
                 entries.push(Entry { path, label: solution.label, request });

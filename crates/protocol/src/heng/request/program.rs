@@ -1,26 +1,19 @@
 //! The submitted program inside a stored request.
 
 use super::super::json::{Value, parse};
+use crate::languages::BUILT_IN_LANGUAGES;
 
-/// Beginnings of language names with their file extension. The first that fits counts.
-const EXTENSIONS: &[(&[&str], &str)] = &[
-    (&["c++", "cpp", "cxx", "g++", "gnu c++", "clang++"], "cpp"),
-    (&["c#", "csharp", "cs"], "cs"),
-    (&["c", "gcc", "clang"], "c"),
-    (&["python", "pypy", "py"], "py"),
-    (&["java"], "java"),
-    (&["javascript", "js", "node", "nodejs"], "js"),
+/// Names that only other judges have for a language, with its file extension.
+const OTHER_NAMES: &[(&[&str], &str)] = &[
+    (&["g++", "gnu c++", "clang++"], "cpp"),
+    (&["c#"], "cs"),
+    (&["gcc", "clang"], "c"),
     (&["typescript", "ts"], "ts"),
-    (&["kotlin", "kt"], "kt"),
-    (&["pascal", "pas", "fpc"], "pas"),
-    (&["rust", "rs"], "rs"),
-    (&["go", "golang"], "go"),
+    (&["fpc"], "pas"),
     (&["haskell", "hs"], "hs"),
-    (&["ruby", "rb"], "rb"),
     (&["bash", "shell", "sh"], "sh"),
     (&["ocaml"], "ml"),
     (&["perl"], "pl"),
-    (&["php"], "php"),
     (&["lua"], "lua"),
     (&["scala"], "scala"),
     (&["sql"], "sql"),
@@ -57,11 +50,22 @@ impl Program {
             _ => Source::Text(text("source", "content")?),
         };
         let language = text("environment", "language").unwrap_or_default().to_lowercase();
-        // A version may follow the name, as in `cpp17`.
-        let fits =
-            |name: &&str| language.strip_prefix(*name).is_some_and(|rest| !rest.starts_with(char::is_alphabetic));
-        let extension =
-            EXTENSIONS.iter().find(|(names, _)| names.iter().any(fits)).map_or("txt", |(_, extension)| extension);
-        Some(Program { source, extension })
+        Some(Program { source, extension: guess_extension(&language) })
     }
+}
+
+/// The extension for a language of any judge. A version may follow the name, so the longest name that fits counts:
+/// `c++17` is not a version of `c`.
+fn guess_extension(language: &str) -> &'static str {
+    let mut known = Vec::new();
+    for built_in in BUILT_IN_LANGUAGES {
+        let names = built_in.names().chain([built_in.extension]);
+        known.extend(names.map(|name| (name, built_in.extension)));
+    }
+    for &(names, extension) in OTHER_NAMES {
+        known.extend(names.iter().map(|&name| (name, extension)));
+    }
+    let fits = |name: &str| language.strip_prefix(name).is_some_and(|rest| !rest.starts_with(char::is_alphabetic));
+    let longest = known.into_iter().filter(|(name, _)| fits(name)).max_by_key(|(name, _)| name.len());
+    longest.map_or("txt", |(_, extension)| extension)
 }

@@ -1,0 +1,176 @@
+//! The programming languages that the judger has built in: their names and extensions, and what they can be used for.
+//!
+//! Their commands are in the judger's `built_in.toml`. `tests/it/languages/table.rs` compares this table with that
+//! file, and with the other lists that cannot be derived from it.
+
+#[derive(Debug)]
+pub struct BuiltInLanguage {
+    pub name: &'static str,
+    /// The SQL function `refusing_languages()` has the same aliases, so a change needs a migration.
+    pub aliases: &'static [&'static str],
+    /// The extension of the source files that we write, without the dot.
+    pub extension: &'static str,
+    /// Further extensions by which we recognise a source file.
+    pub other_extensions: &'static [&'static str],
+    /// A judge need not have the language, and an operator's own language may take its name or an alias.
+    pub is_optional: bool,
+    pub in_packages: PackageSupport,
+}
+
+/// Which programs of an uploaded problem may be written in a language. Each level includes the earlier ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum PackageSupport {
+    Solutions,
+    /// Also checkers and interactors. The default sandbox image must have the language.
+    Checkers,
+    /// Also drivers, which start in place of the submission.
+    Drivers,
+}
+
+/// If two languages have the same extension, a file is in the first of them.
+pub const BUILT_IN_LANGUAGES: &[BuiltInLanguage] = &[
+    BuiltInLanguage {
+        name: "c",
+        aliases: &[],
+        extension: "c",
+        other_extensions: &[],
+        is_optional: false,
+        in_packages: PackageSupport::Drivers,
+    },
+    BuiltInLanguage {
+        name: "cpp",
+        aliases: &["cxx", "c++"],
+        extension: "cpp",
+        other_extensions: &["C", "cc", "cxx", "c++"],
+        is_optional: false,
+        in_packages: PackageSupport::Drivers,
+    },
+    BuiltInLanguage {
+        name: "csharp",
+        aliases: &[],
+        extension: "cs",
+        other_extensions: &[],
+        is_optional: true,
+        in_packages: PackageSupport::Solutions,
+    },
+    BuiltInLanguage {
+        name: "go",
+        aliases: &["golang"],
+        extension: "go",
+        other_extensions: &[],
+        is_optional: true,
+        in_packages: PackageSupport::Checkers,
+    },
+    BuiltInLanguage {
+        name: "java",
+        aliases: &[],
+        extension: "java",
+        other_extensions: &[],
+        is_optional: false,
+        in_packages: PackageSupport::Drivers,
+    },
+    BuiltInLanguage {
+        name: "javascript",
+        aliases: &["js", "node", "nodejs"],
+        extension: "js",
+        other_extensions: &[],
+        is_optional: true,
+        in_packages: PackageSupport::Drivers,
+    },
+    BuiltInLanguage {
+        name: "kotlin",
+        aliases: &[],
+        extension: "kt",
+        other_extensions: &[],
+        is_optional: true,
+        in_packages: PackageSupport::Solutions,
+    },
+    BuiltInLanguage {
+        name: "pascal",
+        aliases: &[],
+        extension: "pas",
+        other_extensions: &[],
+        is_optional: true,
+        in_packages: PackageSupport::Solutions,
+    },
+    BuiltInLanguage {
+        name: "php",
+        aliases: &[],
+        extension: "php",
+        other_extensions: &[],
+        is_optional: true,
+        in_packages: PackageSupport::Solutions,
+    },
+    BuiltInLanguage {
+        name: "python",
+        aliases: &["py", "py3", "python3"],
+        extension: "py",
+        other_extensions: &["py3"],
+        is_optional: false,
+        in_packages: PackageSupport::Drivers,
+    },
+    BuiltInLanguage {
+        name: "pypy",
+        aliases: &["pypy3"],
+        extension: "py",
+        other_extensions: &[],
+        is_optional: true,
+        in_packages: PackageSupport::Drivers,
+    },
+    BuiltInLanguage {
+        name: "ruby",
+        aliases: &[],
+        extension: "rb",
+        other_extensions: &[],
+        is_optional: true,
+        in_packages: PackageSupport::Solutions,
+    },
+    BuiltInLanguage {
+        name: "rust",
+        aliases: &[],
+        extension: "rs",
+        other_extensions: &[],
+        is_optional: false,
+        in_packages: PackageSupport::Checkers,
+    },
+];
+
+impl BuiltInLanguage {
+    /// The language with this [canonical](canonical_language) name.
+    pub fn named(name: &str) -> Option<&'static BuiltInLanguage> {
+        BUILT_IN_LANGUAGES.iter().find(|language| language.name == name)
+    }
+
+    /// Its name and its aliases.
+    pub fn names(&self) -> impl Iterator<Item = &'static str> {
+        std::iter::once(self.name).chain(self.aliases.iter().copied())
+    }
+
+    fn has_extension(&self, extension: &str) -> bool {
+        self.extension == extension || self.other_extensions.contains(&extension)
+    }
+}
+
+/// One name for all names of a built-in language; any other name in lower case.
+pub fn canonical_language(name: &str) -> String {
+    let name = name.to_ascii_lowercase();
+    let aliased = BUILT_IN_LANGUAGES.iter().find(|language| language.aliases.contains(&name.as_str()));
+    aliased.map_or(name, |language| language.name.to_owned())
+}
+
+/// The built-in language of a source file. The exact spelling is tried first, because `.C` is C++.
+pub fn language_of_extension(extension: &str) -> Option<&'static str> {
+    let find = |spelling: &str| BUILT_IN_LANGUAGES.iter().find(|language| language.has_extension(spelling));
+    let language = find(extension).or_else(|| find(&extension.to_ascii_lowercase()))?;
+    Some(language.name)
+}
+
+/// The extension for a canonical name; `txt` if the language is not built in.
+pub fn extension_of(name: &str) -> &'static str {
+    BuiltInLanguage::named(name).map_or("txt", |language| language.extension)
+}
+
+/// Whether a package may have such programs in the language with this canonical name.
+pub fn supports(name: &str, programs: PackageSupport) -> bool {
+    BuiltInLanguage::named(name).is_some_and(|language| language.in_packages >= programs)
+}
