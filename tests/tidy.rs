@@ -14,8 +14,6 @@ mod packaging;
 mod pages;
 #[path = "tidy/sql.rs"]
 mod sql;
-#[path = "tidy/terms.rs"]
-mod terms;
 #[path = "tidy/test_paths.rs"]
 mod test_paths;
 #[path = "tidy/translations.rs"]
