@@ -8,6 +8,7 @@ use judge_relay_protocol::callback_url::AuthenticCallback;
 use judge_relay_protocol::controller::answer::RequestFault;
 use judge_relay_protocol::controller::limit::News;
 use judge_relay_protocol::fair_order::JudgerLoad;
+use judge_relay_protocol::named_enum;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::outbox::{FoundRow, Leased};
 use judge_relay_store::results::Incoming;
@@ -55,28 +56,17 @@ pub struct VerifyCallback {
     pub received_at: Instant,
 }
 
-/// How an authentic callback was stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stored {
-    /// An update, kept in memory because it is only a hint.
-    Noted,
-    /// A finish whose transaction has committed.
-    Applied,
-    /// A finish that PostgreSQL refused, stored as a dead letter.
-    DeadLettered,
-    /// A finish buffered in Redis.
-    Buffered,
-}
-
-impl Stored {
-    /// The label value in the metrics.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Stored::Noted => "noted",
-            Stored::Applied => "applied",
-            Stored::DeadLettered => "buried",
-            Stored::Buffered => "spilled",
-        }
+named_enum! {
+    /// How an authentic callback was stored.
+    pub enum Stored {
+        /// An update, kept in memory because it is only a hint.
+        Noted = "noted",
+        /// A finish whose transaction has committed.
+        Applied = "applied",
+        /// A finish that PostgreSQL refused, stored as a dead letter.
+        DeadLettered = "buried",
+        /// A finish buffered in Redis.
+        Buffered = "spilled",
     }
 }
 

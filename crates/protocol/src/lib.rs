@@ -48,7 +48,6 @@ use std::fmt;
 use std::str::FromStr;
 
 pub use destination::Destination;
-use named::named_enum;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 

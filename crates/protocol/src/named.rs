@@ -13,6 +13,7 @@ pub struct UnknownName;
 
 /// Declares an enum with `ALL`, `as_str`, `Display`, `FromStr` and serde's traits.
 // The names are `tt`, because utoipa overlooks a `rename` whose value is a `literal` fragment.
+#[macro_export]
 macro_rules! named_enum {
     ($(#[$attribute:meta])* pub enum $type:ident { $($(#[$doc:meta])* $value:ident = $name:tt,)+ }) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
@@ -54,7 +55,6 @@ macro_rules! named_enum {
         }
     };
 }
-pub(crate) use named_enum;
 
 #[cfg(test)]
 mod tests {

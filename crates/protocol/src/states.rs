@@ -3,7 +3,7 @@
 
 use utoipa::ToSchema;
 
-use crate::named::named_enum;
+use crate::named_enum;
 
 named_enum! {
     /// The state of one generation of a submission.

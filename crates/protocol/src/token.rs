@@ -3,7 +3,7 @@
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 
-use crate::named::named_enum;
+use crate::named_enum;
 
 named_enum! {
     /// The role of a token.

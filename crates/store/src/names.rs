@@ -5,33 +5,22 @@ use std::collections::{BTreeSet, HashMap};
 use diesel::Queryable;
 use diesel::sql_types::{Array, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::named_enum;
 use uuid::Uuid;
 
 use super::statement::statement;
 use super::{Pool, StoreResult};
 
-/// What has a name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum NameKind {
-    /// A user or team.
-    User,
-    /// A problem.
-    Problem,
-    /// A contest.
-    Contest,
-}
-
-impl NameKind {
-    /// All of them.
-    pub const ALL: [NameKind; 3] = [NameKind::User, NameKind::Problem, NameKind::Contest];
-
-    /// Its value in the database.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            NameKind::User => "user",
-            NameKind::Problem => "problem",
-            NameKind::Contest => "contest",
-        }
+named_enum! {
+    /// What has a name.
+    #[derive(PartialOrd, Ord)]
+    pub enum NameKind {
+        /// A user or team.
+        User = "user",
+        /// A problem.
+        Problem = "problem",
+        /// A contest.
+        Contest = "contest",
     }
 }
 

@@ -11,8 +11,7 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::{JudgeRequest, Warning};
 use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::submission::State;
-use judge_relay_protocol::{Generation, SubmissionId};
-use serde::{Deserialize, Serialize};
+use judge_relay_protocol::{Generation, SubmissionId, named_enum};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -70,29 +69,15 @@ pub struct SubmitOptions {
     pub contest_name: Option<String>,
 }
 
-/// Whose verdict counts: that of judge-relay (`live`), or that of the old pipeline (`shadow`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-#[schema(as = SubmissionMode)]
-pub enum Mode {
-    /// It is counted, and has events.
-    Live,
-    /// It is judged only for comparison.
-    Shadow,
-}
-
-impl Mode {
-    /// The name in the database and the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Mode::Live => "live",
-            Mode::Shadow => "shadow",
-        }
-    }
-
-    /// Parses the name.
-    pub fn of(name: &str) -> Option<Mode> {
-        [Mode::Live, Mode::Shadow].into_iter().find(|mode| mode.as_str() == name)
+named_enum! {
+    /// Whose verdict counts: that of judge-relay (`live`), or that of the old pipeline (`shadow`).
+    #[derive(ToSchema)]
+    #[schema(as = SubmissionMode)]
+    pub enum Mode {
+        /// It is counted, and has events.
+        Live = "live",
+        /// It is judged only for comparison.
+        Shadow = "shadow",
     }
 }
 

@@ -271,7 +271,7 @@ fn submission(mut fields: Fields<'_>, key: Option<String>, lanes: &[String]) -> 
 fn options(fields: &mut Fields<'_>, is_of_contest: bool) -> SubmitOptions {
     let options = SubmitOptions {
         submitted_at: fields.time("submitted_at"),
-        mode: fields.parsed("mode", |text| Mode::of(text).ok_or("must be live or shadow")),
+        mode: fields.parsed("mode", |text| text.parse::<Mode>().map_err(|_| "must be live or shadow")),
         user_name: name(fields, "user_name"),
         problem_name: name(fields, "problem_name"),
         contest_name: name(fields, "contest_name"),

@@ -27,6 +27,7 @@ use self::failures::Failures;
 use self::limit::{News, Reserve};
 use self::places::Places;
 use super::retry::Backoff;
+use crate::named_enum;
 
 /// A time of the database's clock.
 pub type Time = DateTime<Utc>;
@@ -50,35 +51,20 @@ fn is_recent(then: Option<Time>, span: Duration, now: Time) -> bool {
     then.is_some_and(|then| elapsed(then, now).max(elapsed(now, then)) < span)
 }
 
-/// The state of the judge. Unless it is `available`, no attempt counts against a submission.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Availability {
-    /// Nothing is known to be wrong.
-    Available,
-    /// No connection, or no answer.
-    Unreachable,
-    /// It rejects all requests.
-    Rejecting,
-    /// A callback is overdue, and no other arrives.
-    Silent,
-    /// The workers fail whatever they get.
-    Failing,
-}
-
-impl Availability {
-    /// All states.
-    pub const ALL: [Self; 5] = [Self::Available, Self::Unreachable, Self::Rejecting, Self::Silent, Self::Failing];
-
-    /// The name in the database, the API and the metrics.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Available => "available",
-            Self::Unreachable => "unreachable",
-            Self::Rejecting => "rejecting",
-            Self::Silent => "silent",
-            Self::Failing => "failing",
-        }
+named_enum! {
+    /// The state of the judge. Unless it is `available`, no attempt counts against a submission.
+    #[derive(ToSchema)]
+    pub enum Availability {
+        /// Nothing is known to be wrong.
+        Available = "available",
+        /// No connection, or no answer.
+        Unreachable = "unreachable",
+        /// It rejects all requests.
+        Rejecting = "rejecting",
+        /// A callback is overdue, and no other arrives.
+        Silent = "silent",
+        /// The workers fail whatever they get.
+        Failing = "failing",
     }
 }
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::named::named_enum;
+use crate::named_enum;
 use crate::problem::{Convention, Definition};
 
 /// The header in which each answer of the judger lists its features, separated by commas.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize, Serializer};
 use utoipa::ToSchema;
 
-use crate::named::named_enum;
+use crate::named_enum;
 use crate::problem::credit::Credit;
 use crate::problem::scoring::Score;
 

@@ -1,72 +1,40 @@
 //! The types that describe the protocol's steps.
 
-use std::str::FromStr;
-
-use crate::Verdict;
 use crate::heng::result::FinishOutcome;
+use crate::{Verdict, named_enum};
 
-/// Why an outbox row was written. `as_str` gives the stored value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum OutboxCause {
-    /// It was submitted.
-    Submit,
-    /// An attempt ended in a system error.
-    SystemError,
-    /// The same, and the judgers were at fault.
-    JudgeUnhealthy,
-    /// The controller did not accept the POST.
-    NotSent,
-    /// An attempt was silent beyond its deadline.
-    Deadline,
-    /// Redis lost its entry.
-    Loss,
-    /// An operator redrove it.
-    Redrive,
-    /// An operator rejudged it.
-    Rejudge,
-    /// The event for a verdict.
-    Verdict,
-    /// The event for parking.
-    Parked,
-    /// The event for a cancellation.
-    Cancelled,
+named_enum! {
+    /// Why an outbox row was written. `as_str` gives the stored value.
+    pub enum OutboxCause {
+        /// It was submitted.
+        Submit = "submit",
+        /// An attempt ended in a system error.
+        SystemError = "system_error",
+        /// The same, and the judgers were at fault.
+        JudgeUnhealthy = "streak",
+        /// The controller did not accept the POST.
+        NotSent = "door",
+        /// An attempt was silent beyond its deadline.
+        Deadline = "deadline",
+        /// Redis lost its entry.
+        Loss = "loss",
+        /// An operator redrove it.
+        Redrive = "redrive",
+        /// An operator rejudged it.
+        Rejudge = "rejudge",
+        /// The event for a verdict.
+        Verdict = "verdict",
+        /// The event for parking.
+        Parked = "parked",
+        /// The event for a cancellation.
+        Cancelled = "cancelled",
+    }
 }
 
 impl OutboxCause {
-    const ALL: [(OutboxCause, &str); 11] = [
-        (OutboxCause::Submit, "submit"),
-        (OutboxCause::SystemError, "system_error"),
-        (OutboxCause::JudgeUnhealthy, "streak"),
-        (OutboxCause::NotSent, "door"),
-        (OutboxCause::Deadline, "deadline"),
-        (OutboxCause::Loss, "loss"),
-        (OutboxCause::Redrive, "redrive"),
-        (OutboxCause::Rejudge, "rejudge"),
-        (OutboxCause::Verdict, "verdict"),
-        (OutboxCause::Parked, "parked"),
-        (OutboxCause::Cancelled, "cancelled"),
-    ];
-
-    /// The value stored in the database.
-    pub fn as_str(self) -> &'static str {
-        OutboxCause::ALL.into_iter().find(|(cause, _)| *cause == self).map_or("", |(_, word)| word)
-    }
-
     /// Is the row an event for the judge's consumers? Otherwise it asks for a judging.
     pub const fn is_event(self) -> bool {
         matches!(self, OutboxCause::Verdict | OutboxCause::Parked | OutboxCause::Cancelled)
-    }
-}
-
-/// The text is not the name of a cause.
-#[derive(Debug, PartialEq, Eq)]
-pub struct NotACause;
-
-impl FromStr for OutboxCause {
-    type Err = NotACause;
-
-    fn from_str(text: &str) -> Result<Self, NotACause> {
-        OutboxCause::ALL.into_iter().find(|(_, word)| *word == text).map(|(cause, _)| cause).ok_or(NotACause)
     }
 }
 

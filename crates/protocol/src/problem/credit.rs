@@ -3,7 +3,7 @@
 use utoipa::ToSchema;
 
 use super::scoring::{self, Group, Points};
-use crate::named::named_enum;
+use crate::named_enum;
 
 /// Points that differ from a case's worth by at most this share count as all of it. C++ prints six digits by default.
 const TOLERANCE: f64 = 5e-6;

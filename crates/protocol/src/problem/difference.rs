@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{AfterInteractor, Definition, Details, Judging, JuryProgram, Limits, NamedFiles, Program};
-use crate::named::named_enum;
+use crate::named_enum;
 
 named_enum! {
     /// The part of a problem that has changed. `test_data` stands for `input` and `answer` if the files were deleted.

@@ -25,9 +25,8 @@ pub use self::details::{Details, TimeRule};
 pub use self::file_hash::{FileHash, NotAFileHash};
 pub use self::included::Included;
 pub use self::options::{Layout, UploadOptions};
-use crate::Verdict;
 use crate::languages::canonical_language;
-use crate::named::named_enum;
+use crate::{Verdict, named_enum};
 
 /// The processor times that a request may ask for.
 pub const TIME_MS: RangeInclusive<u32> = 200..=60_000;

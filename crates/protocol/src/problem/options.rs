@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{CheckerPoints, Convention, Policy};
-use crate::named::named_enum;
+use crate::named_enum;
 
 named_enum! {
     /// How the files of a problem are arranged.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::credit::{CheckerPoints, Credit};
-use crate::named::named_enum;
+use crate::named_enum;
 
 /// The most points of a group, and of a problem.
 pub const POINTS_MAX: f64 = 1e9;

@@ -20,8 +20,8 @@ pub mod operator;
 mod tests;
 
 use super::heng::result::FinishOutcome;
-use super::named::named_enum;
 use super::{Generation, JudgeId, Verdict};
+use crate::named_enum;
 
 named_enum! {
     /// The state of a submission, as stored in the database.
@@ -116,31 +116,19 @@ pub enum Begin {
     Ack(NoNeed),
 }
 
-/// Why an entry needs no attempt.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum NoNeed {
-    /// No such submission: its row was rolled back by a failover.
-    Unknown,
-    /// The entry is of an older generation, or of a rejudge that was cancelled.
-    Superseded,
-    /// The submission is judged, parked or cancelled.
-    Over,
-    /// An attempt is live. Either this entry began it and its POST is recorded, or this entry is a second copy.
-    LiveElsewhere,
-    /// PostgreSQL does not know the entry's generation, because it lost that rejudge in a failover.
-    Future,
-}
-
-impl NoNeed {
-    /// The name in metrics and logs.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            NoNeed::Unknown => "unknown",
-            NoNeed::Superseded => "superseded",
-            NoNeed::Over => "over",
-            NoNeed::LiveElsewhere => "live_elsewhere",
-            NoNeed::Future => "future",
-        }
+named_enum! {
+    /// Why an entry needs no attempt.
+    pub enum NoNeed {
+        /// No such submission: its row was rolled back by a failover.
+        Unknown = "unknown",
+        /// The entry is of an older generation, or of a rejudge that was cancelled.
+        Superseded = "superseded",
+        /// The submission is judged, parked or cancelled.
+        Over = "over",
+        /// An attempt is live. Either this entry began it and its POST is recorded, or this entry is a second copy.
+        LiveElsewhere = "live_elsewhere",
+        /// PostgreSQL does not know the entry's generation, because it lost that rejudge in a failover.
+        Future = "future",
     }
 }
 

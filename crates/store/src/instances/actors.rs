@@ -6,6 +6,7 @@ use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, Bool, Integer, Jsonb, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::named_enum;
 use judge_relay_protocol::states::ActorState;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -116,33 +117,19 @@ async fn list_in(connection: &mut AsyncPgConnection) -> StoreResult<Vec<Instance
     rows.iter().map(|text| decoded(text)).collect()
 }
 
-/// What an operator can make an actor do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-#[schema(as = Deed)]
-pub enum ActorAction {
-    /// Restart gracefully. This does not count as a failure.
-    Restart,
-    /// Panic, on purpose.
-    Panic,
-    /// Stop itself, on purpose.
-    Stop,
-    /// Hang, on purpose.
-    Hang,
-}
-
-impl ActorAction {
-    /// All actions.
-    pub const ALL: [ActorAction; 4] = [ActorAction::Restart, ActorAction::Panic, ActorAction::Stop, ActorAction::Hang];
-
-    /// The stored name.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            ActorAction::Restart => "restart",
-            ActorAction::Panic => "panic",
-            ActorAction::Stop => "stop",
-            ActorAction::Hang => "hang",
-        }
+named_enum! {
+    /// What an operator can make an actor do.
+    #[derive(ToSchema)]
+    #[schema(as = Deed)]
+    pub enum ActorAction {
+        /// Restart gracefully. This does not count as a failure.
+        Restart = "restart",
+        /// Panic, on purpose.
+        Panic = "panic",
+        /// Stop itself, on purpose.
+        Stop = "stop",
+        /// Hang, on purpose.
+        Hang = "hang",
     }
 }
 
@@ -287,7 +274,7 @@ pub async fn pending_commands(pool: &Pool, instance: Uuid) -> StoreResult<Vec<Pe
         .order((actor_orders::ordered_at, actor_orders::id))
         .load(&mut pool.get().await?)
         .await?;
-    let action = |what: &str| ActorAction::ALL.into_iter().find(|action| action.as_str() == what);
+    let action = |what: &str| what.parse::<ActorAction>().ok();
     Ok(rows.into_iter().map(|(id, actor, what)| PendingCommand { id, actor, action: action(&what) }).collect())
 }
 

@@ -17,7 +17,7 @@ use judge_relay_protocol::controller::limit::Start;
 use judge_relay_protocol::heng::result::{FinishOutcome, JudgeReport};
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::{Applied, AttemptState, Budget, Finish, State, finish as decide};
-use judge_relay_protocol::{Generation, JudgeId, SubmissionId, Verdict};
+use judge_relay_protocol::{Generation, JudgeId, SubmissionId, Verdict, named_enum};
 use uuid::Uuid;
 
 use self::blame::Blame;
@@ -30,24 +30,15 @@ use super::{Pool, StoreError, StoreResult, controller};
 /// The consumer name of the service's own inbox rows.
 pub const CONSUMER: &str = "judge-relay";
 
-/// How a finish reached us.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Via {
-    /// The controller waits for the answer.
-    Callback,
-    /// It was buffered in Redis while PostgreSQL did not answer.
-    Stream,
-    /// It is the result of the submission's shadow, which an operator applied.
-    Shadow,
-}
-
-impl Via {
-    const fn as_str(self) -> &'static str {
-        match self {
-            Via::Callback => "callback",
-            Via::Stream => "stream",
-            Via::Shadow => "shadow",
-        }
+named_enum! {
+    /// How a finish reached us.
+    pub enum Via {
+        /// The controller waits for the answer.
+        Callback = "callback",
+        /// It was buffered in Redis while PostgreSQL did not answer.
+        Stream = "stream",
+        /// It is the result of the submission's shadow, which an operator applied.
+        Shadow = "shadow",
     }
 }
 

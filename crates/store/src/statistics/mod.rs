@@ -12,7 +12,7 @@ use chrono::{DateTime, TimeDelta, Utc};
 use diesel::sql_types::{Array, Bool, Double, Integer, Timestamptz};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::histogram;
+use judge_relay_protocol::{histogram, named_enum};
 
 use self::series::Cell;
 pub use self::series::{Bin, Figures, LaneFigures, Point, Stage, StageStatistics, Statistics};
@@ -22,30 +22,19 @@ use super::sql::template;
 use super::statement::{command, statement};
 use super::{Pool, StoreResult, clock};
 
-/// The period and resolution of a query.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Span {
-    /// The last hour by the minute.
-    Hour,
-    /// The last day by ten minutes.
-    Day,
-    /// The last thirty days by four hours.
-    Month,
+named_enum! {
+    /// The period and resolution of a query.
+    pub enum Span {
+        /// The last hour by the minute.
+        Hour = "hour",
+        /// The last day by ten minutes.
+        Day = "day",
+        /// The last thirty days by four hours.
+        Month = "month",
+    }
 }
 
 impl Span {
-    /// All of them.
-    pub const ALL: [Span; 3] = [Span::Hour, Span::Day, Span::Month];
-
-    /// Its name in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Span::Hour => "hour",
-            Span::Day => "day",
-            Span::Month => "month",
-        }
-    }
-
     /// Seconds of one point, and how many points there are.
     pub const fn points(self) -> (i32, i32) {
         match self {
@@ -161,7 +150,7 @@ pub async fn read_range(
         .load(&mut connection)
         .await?;
     let cell = |Row { from_at, lane, stage, passed, failed, rejudged, histogram }| {
-        Some(Cell { from_at, lane, stage: Stage::of(&stage)?, passed, failed, rejudged, histogram })
+        Some(Cell { from_at, lane, stage: stage.parse::<Stage>().ok()?, passed, failed, rejudged, histogram })
     };
     let cells: Vec<Cell> = rows.into_iter().filter_map(cell).collect();
     Ok(series::arrange(span, lane, &begins, counted_until, &cells))

@@ -4,47 +4,29 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
 use judge_relay_protocol::histogram::{self, Percentile};
+use judge_relay_protocol::named_enum;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::Span;
 
-/// A stage of the journey.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-#[schema(as = MeasuredStage)]
-pub enum Stage {
-    /// Accepted submissions; this stage has no duration.
-    Submit,
-    /// From the submit, retry or rejudge to the POST. Failed: the judge rejected it or was unavailable, or the
-    /// sender died.
-    Post,
-    /// From the POST to the callback with a verdict. Failed: system errors and deadlines.
-    Judge,
-    /// From the callback until it is applied. Failed: finishes that conflict with the verdict or name an unknown
-    /// generation.
-    Apply,
-    /// From the submit, or the rejudge, to the verdict. Failed: dead letters of submissions.
-    Verdict,
-}
-
-impl Stage {
-    /// All of them, in the order of the journey.
-    pub const ALL: [Stage; 5] = [Stage::Submit, Stage::Post, Stage::Judge, Stage::Apply, Stage::Verdict];
-
-    /// The stored name.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Stage::Submit => "submit",
-            Stage::Post => "post",
-            Stage::Judge => "judge",
-            Stage::Apply => "apply",
-            Stage::Verdict => "verdict",
-        }
-    }
-
-    pub(super) fn of(name: &str) -> Option<Stage> {
-        Stage::ALL.into_iter().find(|stage| stage.as_str() == name)
+named_enum! {
+    /// A stage of the journey.
+    #[derive(PartialOrd, Ord, ToSchema)]
+    #[schema(as = MeasuredStage)]
+    pub enum Stage {
+        /// Accepted submissions; this stage has no duration.
+        Submit = "submit",
+        /// From the submit, retry or rejudge to the POST. Failed: the judge rejected it or was unavailable, or the
+        /// sender died.
+        Post = "post",
+        /// From the POST to the callback with a verdict. Failed: system errors and deadlines.
+        Judge = "judge",
+        /// From the callback until it is applied. Failed: finishes that conflict with the verdict or name an unknown
+        /// generation.
+        Apply = "apply",
+        /// From the submit, or the rejudge, to the verdict. Failed: dead letters of submissions.
+        Verdict = "verdict",
     }
 }
 

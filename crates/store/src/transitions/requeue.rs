@@ -6,6 +6,7 @@ use diesel::sql_types::{Array, BigInt, Integer, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::fair_order::FairTag;
 use judge_relay_protocol::model::OutboxCause;
+use judge_relay_protocol::named_enum;
 use judge_relay_protocol::retry::{Retry, RetryPlace};
 use uuid::Uuid;
 
@@ -13,17 +14,18 @@ use crate::StoreResult;
 use crate::outbox::milliseconds;
 use crate::statement::command;
 
-/// What a requeue does to the budgets. An attempt is counted when it begins.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BudgetChange {
-    /// Nothing.
-    Keep,
-    /// The last attempt does not count.
-    Refund,
-    /// The last attempt counts as a rescue instead.
-    Rescue,
-    /// Both budgets are whole again.
-    Reset,
+named_enum! {
+    /// What a requeue does to the budgets. An attempt is counted when it begins.
+    pub enum BudgetChange {
+        /// Nothing.
+        Keep = "keep",
+        /// The last attempt does not count.
+        Refund = "refund",
+        /// The last attempt counts as a rescue instead.
+        Rescue = "rescue",
+        /// Both budgets are whole again.
+        Reset = "reset",
+    }
 }
 
 /// A submission to be sent again.
@@ -59,18 +61,12 @@ pub async fn requeue(connection: &mut AsyncPgConnection, all: &[Requeue]) -> Sto
     if all.is_empty() {
         return Ok(0);
     }
-    let budget = |one: &Requeue| match one.budget {
-        BudgetChange::Keep => "keep",
-        BudgetChange::Refund => "refund",
-        BudgetChange::Rescue => "rescue",
-        BudgetChange::Reset => "reset",
-    };
     let behind = |one: &Requeue| if one.retry.place == RetryPlace::Behind { FairTag::BEHIND } else { 0 };
     let requeued = command(include_str!("requeue.sql"))
         .bind::<Array<SqlUuid>, _>(all.iter().map(|one| one.submission).collect::<Vec<_>>())
         .bind::<Array<SqlUuid>, _>(all.iter().map(Requeue::event_id).collect::<Vec<_>>())
         .bind::<Array<Text>, _>(all.iter().map(|one| one.cause.as_str()).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(all.iter().map(budget).collect::<Vec<_>>())
+        .bind::<Array<Text>, _>(all.iter().map(|one| one.budget.as_str()).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(all.iter().map(|one| milliseconds(one.retry.delay)).collect::<Vec<_>>())
         .bind::<Array<BigInt>, _>(all.iter().map(behind).collect::<Vec<_>>())
         .execute(connection)

@@ -45,5 +45,5 @@ pub async fn submit(
         .bind::<Array<Nullable<Text>>, _>(optional(|item| item.options.contest_name.as_deref()))
         .load(connection)
         .await?;
-    Ok(rows.into_iter().map(|(mode, is_new)| (Mode::of(&mode), is_new)).collect())
+    Ok(rows.into_iter().map(|(mode, is_new)| (mode.parse().ok(), is_new)).collect())
 }

@@ -71,7 +71,7 @@ impl Sandbox for LocalSandbox {
 
     fn protections(&self) -> Vec<String> {
         let isolation = (self.isolation != Isolation::None).then(|| self.isolation.to_string());
-        isolation.into_iter().chain(self.protections.iter().map(|protection| protection.name().to_owned())).collect()
+        isolation.into_iter().chain(self.protections.iter().map(ToString::to_string)).collect()
     }
 
     fn warnings(&self) -> Vec<String> {

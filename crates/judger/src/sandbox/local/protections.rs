@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use judge_relay_protocol::named_enum;
 use rustix::process::{Resource, getrlimit};
 
 use super::{Isolation, restriction, user};
@@ -25,30 +26,17 @@ const NO_CGROUP: &str = "without a cgroup, a program can take memory that the re
     and deploy/judge-relay.service, which has Delegate=yes";
 const NO_CHILDREN: &str = "a program's child processes are not measured; use a kernel with CONFIG_PROC_CHILDREN";
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Protection {
-    /// Each command has a user of its own. Only root can do that.
-    OwnUser,
-    ReadOnlyInput,
-    SystemCallFilter,
-    /// The kernel bounds the size of each folder.
-    FileLimit,
-    /// The kernel refuses too many processes.
-    ProcessLimit,
-    Cgroup,
-}
-
-impl Protection {
-    /// The name in the status.
-    pub fn name(self) -> &'static str {
-        match self {
-            Protection::OwnUser => "own_user",
-            Protection::ReadOnlyInput => "read_only_input",
-            Protection::SystemCallFilter => "system_call_filter",
-            Protection::FileLimit => "file_limit",
-            Protection::ProcessLimit => "process_limit",
-            Protection::Cgroup => "cgroup",
-        }
+named_enum! {
+    pub enum Protection {
+        /// Each command has a user of its own. Only root can do that.
+        OwnUser = "own_user",
+        ReadOnlyInput = "read_only_input",
+        SystemCallFilter = "system_call_filter",
+        /// The kernel bounds the size of each folder.
+        FileLimit = "file_limit",
+        /// The kernel refuses too many processes.
+        ProcessLimit = "process_limit",
+        Cgroup = "cgroup",
     }
 }
 

@@ -52,7 +52,7 @@ impl Trial<'_> {
             match try_with(&working) {
                 Ok(sandbox) => best = sandbox,
                 Err(error) => {
-                    log::info!("the local sandbox does without {}: {error}", candidate.name());
+                    log::info!("the local sandbox does without {candidate}: {error}");
                     working.pop();
                 }
             }
