@@ -131,7 +131,7 @@ fn each_store_and_the_controller_is_spoken_to_in_one_place_only() {
 #[test]
 fn decisions_are_pure() {
     let mut problems = Vec::new();
-    for (path, text) in sources("crates/protocol/src") {
+    for (path, text) in sources("crates/protocol/src crates/lab/src/model") {
         for name in IMPURE {
             // Their own tests, at the end of the file, may look at a clock.
             let decisions = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();

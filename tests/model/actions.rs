@@ -1,8 +1,8 @@
 //! The possible actions and their effects. The transition function changes the rows; this file models the processes
 //! between transactions, Redis, the controller and all faults.
 
+use judge_relay_lab::model::{Answer, Entry, Fate, Says};
 use judge_relay_protocol::Verdict;
-use judge_relay_protocol::model::{Answer, Entry, Fate, Says};
 use judge_relay_protocol::submission::{AttemptState, State};
 
 use super::protocol::{Care, Protocol};

@@ -1,5 +1,5 @@
 //! The protocol with everything around it that can fail, explored exhaustively for small numbers. Not a test of the
-//! stores or the actors: those run in `tests/it`. The rows change by the transition function in `crates/protocol/src/model`,
+//! stores or the actors: those run in `tests/it`. The rows change by the transition function in `crates/lab/src/model`,
 //! which decides with the service's own functions.
 #![allow(
     clippy::unwrap_used,

@@ -1,6 +1,7 @@
 //! The steps in which processes handle their work. Any other action can happen between two steps.
 
-use judge_relay_protocol::model::{Answer, Callback, Entry, OutboxCause, Refused, Rows, Says};
+use judge_relay_lab::model::{Answer, Callback, Entry, Refused, Rows, Says};
+use judge_relay_protocol::OutboxCause;
 
 use super::protocol::{Care, Protocol};
 use super::world::{Phase, Process, Waiting, World};

@@ -4,7 +4,8 @@ use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Mutex;
 
-use judge_relay_protocol::model::{Answer, DeadLetter, Fate, ModelRules, OutboxCause, OutboxRow};
+use judge_relay_lab::model::{Answer, DeadLetter, Fate, ModelRules, OutboxRow};
+use judge_relay_protocol::OutboxCause;
 use judge_relay_protocol::submission::{Budget, State};
 use stateright::{Model, Property};
 

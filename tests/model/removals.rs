@@ -1,8 +1,8 @@
 //! Every mechanism is taken away once, and the checker must find what it was for. What it does not find is covered by another mechanism;
 //! then both are taken away.
 
+use judge_relay_lab::model::{Mechanism, ModelRules};
 use judge_relay_protocol::Generation;
-use judge_relay_protocol::model::{Mechanism, ModelRules};
 use judge_relay_protocol::submission::{self, Applied, Begin, Budget, Finish, LiveAttempt, Standing, State};
 use stateright::{Checker, HasDiscoveries, Model};
 

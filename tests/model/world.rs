@@ -3,7 +3,8 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use judge_relay_protocol::model::{Answer, Entry, Fate, OutboxCause, OutboxRow, Rows, Says};
+use judge_relay_lab::model::{Answer, Entry, Fate, OutboxRow, Rows, Says};
+use judge_relay_protocol::OutboxCause;
 use judge_relay_protocol::submission::{AttemptState, Begin, State};
 
 use super::protocol::Protocol;

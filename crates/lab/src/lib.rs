@@ -4,6 +4,7 @@
 pub mod bench;
 pub mod drill;
 pub mod judger;
+pub mod model;
 pub mod programs;
 pub mod sql;
 pub mod tcp_proxy;

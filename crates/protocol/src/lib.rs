@@ -26,8 +26,6 @@ pub mod histogram;
 
 pub mod import;
 
-pub mod model;
-
 pub mod heng;
 
 pub mod connection_string;
@@ -38,6 +36,7 @@ pub mod job;
 pub mod judger_status;
 pub mod languages;
 pub mod named;
+mod outbox_cause;
 pub mod position;
 pub mod problem;
 pub mod random;
@@ -48,6 +47,7 @@ use std::fmt;
 use std::str::FromStr;
 
 pub use destination::Destination;
+pub use outbox_cause::OutboxCause;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 

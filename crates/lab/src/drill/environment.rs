@@ -8,12 +8,12 @@ use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, anyhow, bail};
 use judge_relay_fake_controller::{Config as FakeConfig, FakeController, FakeThread, JournalDetail, Timing};
-use judge_relay_protocol::model::ModelRules;
 use judge_relay_store::migrations;
 
 use super::fault::Plan;
 use super::load_balancer::LoadBalancer;
 use super::trace;
+use crate::model::ModelRules;
 use crate::ports::free_port;
 use crate::replica::Replica;
 use crate::spawning::SpawningThread;

@@ -6,8 +6,7 @@ use uuid::Uuid;
 
 use super::queue::Queue;
 use super::{Admission, FairTag, QueueRead, ReadRow};
-use crate::Destination;
-use crate::model::OutboxCause;
+use crate::{Destination, OutboxCause};
 
 /// The most rows that one round of reads looks for.
 pub(super) const REACH_MAX: usize = 4_096;

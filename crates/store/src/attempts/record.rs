@@ -9,10 +9,9 @@ use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::limit::Start;
 use judge_relay_protocol::controller::{Time, elapsed};
 use judge_relay_protocol::judger_status::{UNKNOWN_LANGUAGE, UNUSED_LANGUAGE};
-use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::retry::{Retry, RetryPlace};
 use judge_relay_protocol::submission::AttemptState;
-use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_protocol::{Generation, JudgeId, OutboxCause, SubmissionId};
 use uuid::Uuid;
 
 use super::begin::{AttemptRules, LOCK};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use diesel::sql_types::{Array, Bool, Integer, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, RunQueryDsl};
-use judge_relay_protocol::model::OutboxCause;
+use judge_relay_protocol::OutboxCause;
 use uuid::Uuid;
 
 use crate::outbox::milliseconds;

@@ -6,9 +6,8 @@ use std::collections::{HashMap, HashSet};
 use diesel::sql_types::{Array, Integer, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, JoinOnDsl, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::submission::operator;
-use judge_relay_protocol::{Generation, SubmissionId};
+use judge_relay_protocol::{Generation, OutboxCause, SubmissionId};
 use uuid::Uuid;
 
 use super::Answered;

@@ -7,10 +7,9 @@ use diesel::sql_types::{Array, Bool, Integer, Nullable, Timestamptz, Uuid as Sql
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::controller::lost::Lost;
 use judge_relay_protocol::controller::{Model, Time};
-use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::retry::{Backoff, Retry};
 use judge_relay_protocol::submission::Budget;
-use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_protocol::{Generation, JudgeId, OutboxCause, SubmissionId};
 use uuid::Uuid;
 
 use super::crash_suspects;

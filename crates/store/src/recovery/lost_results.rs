@@ -4,8 +4,7 @@
 use diesel::sql_types::{Array, Bool, Integer, Nullable, Uuid as SqlUuid};
 use diesel::{BoolExpressionMethods, ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
-use judge_relay_protocol::model::OutboxCause;
-use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
+use judge_relay_protocol::{Generation, JudgeId, OutboxCause, SubmissionId};
 use uuid::Uuid;
 
 use crate::schema::data_losses;

@@ -8,8 +8,7 @@ use std::time::Duration;
 use chrono::{DateTime, Utc};
 use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, RunQueryDsl};
-use judge_relay_protocol::JudgeId;
-use judge_relay_protocol::model::OutboxCause;
+use judge_relay_protocol::{JudgeId, OutboxCause};
 use uuid::Uuid;
 
 use super::lost_intents::requeue_locked;

@@ -4,9 +4,8 @@ use std::collections::HashMap;
 
 use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::Verdict;
-use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::submission::{Applied, Deltas, State, deltas};
+use judge_relay_protocol::{OutboxCause, Verdict};
 use uuid::Uuid;
 
 use super::{Blame, Decided, ResultRules, SubmissionForVerdict};

@@ -5,9 +5,8 @@ use std::collections::HashMap;
 use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::{Patch, RequestFacts};
-use judge_relay_protocol::model::OutboxCause;
 use judge_relay_protocol::retry::RetryPlace;
-use judge_relay_protocol::{Generation, SubmissionId};
+use judge_relay_protocol::{Generation, OutboxCause, SubmissionId};
 use uuid::Uuid;
 
 use super::{BudgetChange, Requeue};

@@ -5,9 +5,8 @@ use std::time::Duration;
 use diesel::sql_types::{Array, BigInt, Integer, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::fair_order::FairTag;
-use judge_relay_protocol::model::OutboxCause;
-use judge_relay_protocol::named_enum;
 use judge_relay_protocol::retry::{Retry, RetryPlace};
+use judge_relay_protocol::{OutboxCause, named_enum};
 use uuid::Uuid;
 
 use crate::StoreResult;

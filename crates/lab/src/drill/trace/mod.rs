@@ -1,4 +1,5 @@
-//! Trace validation: orders the rows that a run has left and replays them against `protocol::model`, one submission at a time.
+//! Trace validation: orders the rows that a run has left and replays them against [`crate::model`], one
+//! submission at a time.
 //!
 //! The oracle checks the final state; this module checks that an allowed sequence of steps leads to it. Unlike the
 //! oracle it uses the service's own decisions, and looks for steps that they would not have taken.
@@ -11,13 +12,13 @@ mod tests;
 use std::collections::HashSet;
 
 use judge_relay_config::VARIABLES;
-use judge_relay_protocol::model::ModelRules;
 use judge_relay_protocol::submission::Budget;
 use judge_relay_store::{Pool, StoreResult};
 pub use replay::replay;
 use uuid::Uuid;
 
 use super::oracle::Job;
+use crate::model::ModelRules;
 use crate::sql::histories::{self, History};
 
 /// Submissions that are read at once.

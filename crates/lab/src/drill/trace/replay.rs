@@ -4,10 +4,10 @@
 use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use judge_relay_protocol::model::ModelRules;
 use judge_relay_protocol::submission::State;
 
 use super::steps::{Happened, TraceState};
+use crate::model::ModelRules;
 use crate::sql::histories::History;
 
 /// An answer is recorded without the submission's lock: it may belong before a step that is so much older, microseconds.

@@ -1,9 +1,9 @@
 //! One step of a replay: applies a recorded step to the model and compares the result with the tables.
 
-use judge_relay_protocol::Verdict;
-use judge_relay_protocol::model::{Answer, Callback, DeadLetter, Entry, Fate, ModelRules, OutboxCause, Rows, Says};
 use judge_relay_protocol::submission::{AttemptState, Begin, State};
+use judge_relay_protocol::{OutboxCause, Verdict};
 
+use crate::model::{Answer, Callback, DeadLetter, Entry, Fate, ModelRules, Rows, Says};
 use crate::sql::histories::{AttemptRecord, History, OutboxRecord};
 
 /// A row other than one of the outbox. Named by its place in the history.
@@ -251,7 +251,7 @@ impl TraceState {
                 return Err(format!("attempt {name} was to be {}, not {recorded}", state.as_str()));
             }
         }
-        let is_superseded = |(row, outbox_row): (&judge_relay_protocol::model::OutboxRow, &OutboxRecord)| {
+        let is_superseded = |(row, outbox_row): (&crate::model::OutboxRow, &OutboxRecord)| {
             !outbox_row.is_superseded || row.fate == Fate::Superseded
         };
         if !rows.outbox.iter().zip(&history.outbox).all(is_superseded) {

@@ -1,10 +1,10 @@
 //! Attempts: starting one before its POST, recording the outcome, and Reconciler's handling of those that never finish.
 
+use judge_relay_protocol::submission::{AttemptState, Begin, LiveAttempt, State};
+use judge_relay_protocol::{Generation, JudgeId, OutboxCause};
 use uuid::Uuid;
 
-use super::{Answer, Attempt, DeadLetter, Entry, Fate, Mechanism, ModelRules, OutboxCause, Rows};
-use crate::submission::{AttemptState, Begin, LiveAttempt, State};
-use crate::{Generation, JudgeId};
+use super::{Answer, Attempt, DeadLetter, Entry, Fate, Mechanism, ModelRules, Rows};
 
 /// The tables hold a live attempt of this submission already.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,42 +1,7 @@
 //! The types that describe the protocol's steps.
 
-use crate::heng::result::FinishOutcome;
-use crate::{Verdict, named_enum};
-
-named_enum! {
-    /// Why an outbox row was written. `as_str` gives the stored value.
-    pub enum OutboxCause {
-        /// It was submitted.
-        Submit = "submit",
-        /// An attempt ended in a system error.
-        SystemError = "system_error",
-        /// The same, and the judgers were at fault.
-        JudgeUnhealthy = "streak",
-        /// The controller did not accept the POST.
-        NotSent = "door",
-        /// An attempt was silent beyond its deadline.
-        Deadline = "deadline",
-        /// Redis lost its entry.
-        Loss = "loss",
-        /// An operator redrove it.
-        Redrive = "redrive",
-        /// An operator rejudged it.
-        Rejudge = "rejudge",
-        /// The event for a verdict.
-        Verdict = "verdict",
-        /// The event for parking.
-        Parked = "parked",
-        /// The event for a cancellation.
-        Cancelled = "cancelled",
-    }
-}
-
-impl OutboxCause {
-    /// Is the row an event for the judge's consumers? Otherwise it asks for a judging.
-    pub const fn is_event(self) -> bool {
-        matches!(self, OutboxCause::Verdict | OutboxCause::Parked | OutboxCause::Cancelled)
-    }
-}
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::heng::result::FinishOutcome;
 
 /// How a POST ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]

@@ -11,12 +11,14 @@ mod operator;
 mod relay;
 mod types;
 
-pub use dispatch::Refused;
-pub use effects::Callback;
-pub use types::{Answer, Mechanism, OutboxCause, Says};
+use judge_relay_protocol::submission::{
+    self, Applied, AttemptState, Begin, Budget, Finish, LiveAttempt, Standing, State,
+};
+use judge_relay_protocol::{Generation, OutboxCause, Verdict};
 
-use super::submission::{self, Applied, AttemptState, Begin, Budget, Finish, LiveAttempt, Standing, State};
-use super::{Generation, Verdict};
+pub use self::dispatch::Refused;
+pub use self::effects::Callback;
+pub use self::types::{Answer, Mechanism, Says};
 
 /// The decision functions and database constraints. Tests remove single ones to show that each is needed.
 #[derive(Clone, Copy, Debug)]

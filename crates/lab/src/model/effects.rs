@@ -1,8 +1,9 @@
 //! What a finish does: one transaction with its inbox row.
 
-use super::{Attempt, DeadLetter, Mechanism, ModelRules, OutboxCause, Rows, Says};
-use crate::submission::{Applied, AttemptState, Finish, State};
-use crate::{Generation, Verdict};
+use judge_relay_protocol::submission::{Applied, AttemptState, Finish, State};
+use judge_relay_protocol::{Generation, OutboxCause, Verdict};
+
+use super::{Attempt, DeadLetter, Mechanism, ModelRules, Rows, Says};
 
 /// An incoming finish callback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -1,8 +1,9 @@
 //! Operator commands: redrive, rejudge, cancel.
 
-use super::{OutboxCause, Rows};
-use crate::Generation;
-use crate::submission::operator;
+use judge_relay_protocol::submission::operator;
+use judge_relay_protocol::{Generation, OutboxCause};
+
+use super::Rows;
 
 impl Rows {
     /// Sends a parked submission again: the same generation, a fresh budget.
