@@ -11,8 +11,8 @@ use chrono::{DateTime, SubsecRound, Utc};
 use futures_util::{StreamExt, stream};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::clock;
+use judge_relay_store::hidden_tenant::HiddenTenant;
 use judge_relay_store::live_status::{self, LiveStatus};
-use judge_relay_store::rejudge_batches::shadows::tenant_of_shadows;
 use serde::Serialize;
 use tokio::time::Instant;
 use utoipa::ToSchema;
@@ -34,7 +34,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 async fn own_status(api: &Api, caller: &Caller, id: &str) -> Result<LiveStatus, ApiError> {
     let missing = || ApiError::NotFound("submission");
     let found = api.store(live_status::read(&api.verdict_pool, id.parse().map_err(|_| missing())?)).await?;
-    let is_own = |tenant: &str| tenant == caller.tenant || tenant == tenant_of_shadows(&caller.tenant);
+    let is_own = |tenant: &str| tenant == caller.tenant || tenant == HiddenTenant::Shadows.of(&caller.tenant);
     found.filter(|(tenant, _)| is_own(tenant)).map(|(_, status)| status).ok_or_else(missing)
 }
 

@@ -102,6 +102,7 @@ pub mod reconciliation;
 
 mod error;
 mod hidden;
+pub mod hidden_tenant;
 mod or_unknown;
 mod standing;
 

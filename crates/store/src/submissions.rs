@@ -16,11 +16,11 @@ use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::rejudge_batches::shadows::tenant_of_shadows;
 use super::schema::submissions;
 use super::statement::statement;
 use super::{Pool, StoreResult, transitions};
 use crate::OrUnknown;
+use crate::hidden_tenant::{HiddenTenant, RESERVED_FOR_DELETED, RESERVED_FOR_SHADOWS};
 
 /// A validated submission, ready to be stored.
 #[derive(Clone, Debug)]
@@ -125,10 +125,10 @@ impl NewSubmission {
 
 /// Why this tenant cannot have new submissions, if it cannot.
 pub fn tenant_problem(tenant: &str) -> Option<&'static str> {
-    if tenant.starts_with(crate::problems::deletion::TENANT_PREFIX) {
-        return Some("must not begin with ~deleted:, which is reserved for deleted problems");
+    if HiddenTenant::DeletedProblems.matches(tenant) {
+        return Some(RESERVED_FOR_DELETED);
     }
-    tenant.starts_with("~shadow:").then_some("must not begin with ~shadow:, which is reserved for hidden submissions")
+    HiddenTenant::Shadows.matches(tenant).then_some(RESERVED_FOR_SHADOWS)
 }
 
 /// The outcome for one submission of a batch.
@@ -251,7 +251,7 @@ async fn store(connection: &mut AsyncPgConnection, items: &[(&str, &NewSubmissio
     let decided = transitions::submit(connection, items).await?;
     let all = || items.iter().copied().zip(decided.iter().copied());
     let stored_under = |tenant: &str, mode| match mode {
-        Some(Mode::Shadow) => tenant_of_shadows(tenant),
+        Some(Mode::Shadow) => HiddenTenant::Shadows.of(tenant),
         _ => tenant.to_owned(),
     };
     let (tenants, keys): (Vec<String>, Vec<&str>) = all()

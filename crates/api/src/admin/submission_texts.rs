@@ -4,7 +4,7 @@ use actix_web::http::header::{ContentDisposition, ContentType, X_CONTENT_TYPE_OP
 use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::request::{Program, Source};
-use judge_relay_store::rejudge_batches::shadows::tenant_of_shadows;
+use judge_relay_store::hidden_tenant::HiddenTenant;
 use judge_relay_store::{rejudge, reports};
 
 use super::id_in;
@@ -93,7 +93,7 @@ pub async fn request_text(api: &Api, caller: &Caller, id: &str) -> Result<String
     let id = SubmissionId(id_in(id, "submission")?);
     let mut found = api.store(rejudge::request(&api.pool, &caller.tenant, id)).await?;
     if found.is_none() {
-        found = api.store(rejudge::request(&api.pool, &tenant_of_shadows(&caller.tenant), id)).await?;
+        found = api.store(rejudge::request(&api.pool, &HiddenTenant::Shadows.of(&caller.tenant), id)).await?;
     }
     found.and_then(|(_, text)| text).ok_or(ApiError::NotFound("request"))
 }

@@ -6,6 +6,7 @@ use chrono::{DateTime, Utc};
 use judge_relay_protocol::problem::difference::Change;
 use judge_relay_protocol::problem::scoring::{self, Group, GroupRule};
 use judge_relay_protocol::problem::{AfterInteractor, CheckerPoints, Convention, Judging, Policy};
+use judge_relay_store::hidden_tenant::HiddenTenant;
 use judge_relay_store::problems::{self, Version, deletion, listing};
 use judge_relay_store::rejudge::count_outdated;
 use judge_relay_store::selection::Count;
@@ -226,7 +227,7 @@ async fn numbered(session: Session<'_>, problem_id: &str, number: Option<i32>) -
 pub async fn find_by_id(session: Session<'_>, id: Uuid) -> Outcome<Version> {
     match session.store(async { problems::version(&mut *session.pool.get().await?, id).await }).await? {
         Some(version) if version.tenant == session.tenant => Ok(version),
-        Some(version) if version.tenant.strip_prefix(deletion::TENANT_PREFIX) == Some(session.tenant) => {
+        Some(version) if version.tenant == HiddenTenant::DeletedProblems.of(session.tenant) => {
             Err(OperationError::NotNow(deletion::DELETED.to_owned()))
         }
         _ => Err(OperationError::NotFound("version of a problem")),

@@ -3,6 +3,7 @@
 use chrono::{DateTime, Utc};
 use icu_properties::CodePointSetData;
 use icu_properties::props::DefaultIgnorableCodePoint;
+use judge_relay_store::hidden_tenant::{HiddenTenant, RESERVED_FOR_SHADOWS};
 use unicode_normalization::UnicodeNormalization;
 use unicode_security::skeleton;
 
@@ -45,8 +46,7 @@ fn shape_of(name: &str) -> String {
 
 /// The rule that the tenant of a new token breaks.
 pub fn token_tenant_problem(tenant: &str) -> Option<&'static str> {
-    let rule = "must not begin with ~shadow:, which is reserved for hidden submissions";
-    id_problem(tenant).or(tenant.starts_with("~shadow:").then_some(rule))
+    id_problem(tenant).or(HiddenTenant::Shadows.matches(tenant).then_some(RESERVED_FOR_SHADOWS))
 }
 
 /// The rule that an expiry date breaks.

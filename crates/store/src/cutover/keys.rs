@@ -8,9 +8,9 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use crate::hidden_tenant::HiddenTenant;
 use crate::operator::Answered;
 use crate::operator::audit::{self, Action, DONE};
-use crate::rejudge_batches::shadows::tenant_of_shadows;
 use crate::schema::{submission_keys, submissions};
 use crate::sql::clock_timestamp;
 use crate::statement::statement;
@@ -37,7 +37,7 @@ pub async fn cancel(pool: &Pool, tenant: &str, key: &str, by: &str) -> StoreResu
         .transaction(async |connection| {
             let mode: String =
                 statement::<Text>(LOCK).bind::<Text, _>(tenant).bind::<Text, _>(key).get_result(connection).await?;
-            let stored_under = if mode == "live" { tenant.to_owned() } else { tenant_of_shadows(tenant) };
+            let stored_under = if mode == "live" { tenant.to_owned() } else { HiddenTenant::Shadows.of(tenant) };
             let found: Option<(Uuid, Option<String>)> = submissions::table
                 .filter(submissions::tenant.eq(&stored_under))
                 .filter(submissions::idempotency_key.eq(key))

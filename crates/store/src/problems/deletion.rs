@@ -12,8 +12,6 @@ use crate::operator::audit::{self, Action, DONE};
 use crate::statement::{command, statement};
 use crate::{Pool, StoreResult, runs};
 
-/// What precedes the tenant in the versions of deleted problems.
-pub const TENANT_PREFIX: &str = "~deleted:";
 /// Why a rejudge is refused. The trigger `judge_requests_linked` raises the same text.
 pub const DELETED: &str = "the problem was deleted; upload it again to judge its submissions";
 

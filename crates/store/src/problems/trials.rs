@@ -11,7 +11,7 @@ use uuid::Uuid;
 
 use super::Version;
 use super::upload::{self, NewVersion};
-use crate::rejudge_batches::shadows::tenant_of_shadows;
+use crate::hidden_tenant::HiddenTenant;
 use crate::statement::statement;
 use crate::{Pool, StoreError, StoreResult};
 
@@ -19,7 +19,7 @@ pub async fn submit(pool: &Pool, version: &Version, lane: &str, request: &Stored
     let added: Vec<Uuid> = statement::<SqlUuid>(include_str!("submit_trial.sql"))
         .bind::<SqlUuid, _>(Uuid::now_v7())
         .bind::<SqlUuid, _>(Uuid::now_v7())
-        .bind::<Text, _>(tenant_of_shadows(&version.tenant))
+        .bind::<Text, _>(HiddenTenant::Shadows.of(&version.tenant))
         .bind::<Text, _>(&version.problem_id)
         .bind::<Text, _>(lane)
         .bind::<Text, _>(request.text())
@@ -41,7 +41,7 @@ pub async fn checker_failures(pool: &Pool, trials: &[Uuid]) -> StoreResult<HashM
 /// Stores a version with other rules for trials, and returns its id. Its tenant is hidden, and is not that of the
 /// shadows either, so no submission takes it as its problem's current version.
 pub async fn add_variant(pool: &Pool, of: &Version, definition: &Definition, by: &str) -> StoreResult<Uuid> {
-    let tenant = &format!("~verify:{}", of.tenant);
+    let tenant = &HiddenTenant::Variants.of(&of.tenant);
     let new = NewVersion { tenant, problem_id: &of.problem_id, definition, details: &of.details, based_on: None, by };
     let mut connection = pool.get().await?;
     connection

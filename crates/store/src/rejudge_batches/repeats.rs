@@ -8,7 +8,7 @@ use judge_relay_protocol::states::BatchState;
 use judge_relay_protocol::{Generation, SubmissionId};
 use uuid::Uuid;
 
-use super::shadows::tenant_of_shadows;
+use crate::hidden_tenant::HiddenTenant;
 use crate::rejudge::{self, RejudgeItem, RejudgeOrder};
 use crate::schema::rejudge_batches as batches;
 use crate::statement::statement;
@@ -41,7 +41,7 @@ pub async fn start_next_runs(pool: &Pool, batch: Uuid, limit: i32) -> StoreResul
             let items: Vec<RejudgeItem> = judged.into_iter().map(item).collect();
             if !items.is_empty() {
                 let command = RejudgeOrder {
-                    tenant: &tenant_of_shadows(&tenant),
+                    tenant: &HiddenTenant::Shadows.of(&tenant),
                     lane: &lane,
                     by: &by,
                     patch: None,

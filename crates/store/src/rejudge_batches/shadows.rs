@@ -2,7 +2,7 @@
 //! operator then applies or discards the differences.
 //!
 //! A shadow is an ordinary submission, so system errors, deadlines, losses and retries need no special rules. Only its
-//! tenant (`~shadow:…`) differs: it is in no real tenant's lists or counters, and its events are superseded when they
+//! tenant differs: it is in no real tenant's lists or counters, and its events are superseded when they
 //! are written.
 
 use std::collections::HashMap;
@@ -22,6 +22,7 @@ use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
+use crate::hidden_tenant::HiddenTenant;
 use crate::operator::Answered;
 use crate::operator::audit::{self, Action, DONE};
 use crate::rejudge::{self, NewRequest, RejudgeItem, RejudgeOrder};
@@ -30,11 +31,6 @@ use crate::schema::{rejudge_batches, submissions};
 use crate::sql::{clock_timestamp, template};
 use crate::statement::{command, statement};
 use crate::{OrUnknown, Pool, StoreError, StoreResult, cancel, cutover, transitions};
-
-/// The hidden tenant of a tenant's shadows. The statements that write events check for the same prefix.
-pub fn tenant_of_shadows(tenant: &str) -> String {
-    format!("~shadow:{tenant}")
-}
 
 /// Begins the shadows of these items inside the caller's transaction; returns how many.
 pub(super) async fn begin(
@@ -47,7 +43,7 @@ pub(super) async fn begin(
     let fresh = || items.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>();
     let begun = command(template!("begin_shadows.sql", with_current_version = transitions::WITH_CURRENT_VERSION))
         .bind::<SqlUuid, _>(batch)
-        .bind::<Text, _>(tenant_of_shadows(command_of.tenant))
+        .bind::<Text, _>(HiddenTenant::Shadows.of(command_of.tenant))
         .bind::<Array<SqlUuid>, _>(items.iter().map(|item| item.submission.0).collect::<Vec<_>>())
         .bind::<Array<Integer>, _>(items.iter().map(|item| item.from.0).collect::<Vec<_>>())
         .bind::<Array<Nullable<Text>>, _>(
@@ -76,7 +72,7 @@ pub async fn withdraw(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<usize
     let Some((_, tenant)) = found.as_slice().first() else { return Ok(0) };
     let ids: Vec<SubmissionId> = found.iter().map(|(id, _)| SubmissionId(*id)).collect();
     let target = format!("shadows of batch {batch}");
-    let answered = cancel::cancel_many(pool, &tenant_of_shadows(tenant), &ids, "judge-relay", &target).await?;
+    let answered = cancel::cancel_many(pool, &HiddenTenant::Shadows.of(tenant), &ids, "judge-relay", &target).await?;
     Ok(answered.iter().filter(|answer| matches!(answer, Answered::Done(_))).count())
 }
 

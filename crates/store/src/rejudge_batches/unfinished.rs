@@ -6,7 +6,8 @@ use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::states::ItemState;
 use uuid::Uuid;
 
-use super::shadows::{self, tenant_of_shadows};
+use super::shadows;
+use crate::hidden_tenant::HiddenTenant;
 use crate::operator::Answered;
 use crate::operator::audit::{self, Action, DONE};
 use crate::statement::statement;
@@ -56,7 +57,7 @@ pub(super) async fn end(
     // Every writer locks submissions in id order.
     shadows.sort_by_key(|shadow| shadow.0);
     for some in shadows.chunks(cancel::TOGETHER_MAX) {
-        cancel::withdraw(connection, &tenant_of_shadows(tenant), some, by).await?;
+        cancel::withdraw(connection, &HiddenTenant::Shadows.of(tenant), some, by).await?;
     }
     Ok(ended.into_iter().map(|(id, _)| id).collect())
 }

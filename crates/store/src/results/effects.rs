@@ -9,6 +9,7 @@ use judge_relay_protocol::{OutboxCause, Verdict};
 use uuid::Uuid;
 
 use super::{Blame, Decided, ResultRules, SubmissionForVerdict};
+use crate::hidden_tenant::HiddenTenant;
 use crate::outbox::milliseconds;
 use crate::statement::command;
 use crate::transitions::{self, BudgetChange, Judge, Park, Requeue};
@@ -170,7 +171,7 @@ async fn write_counter_deltas(
 ) -> StoreResult<()> {
     let moved = |one: &Decided<'_>| {
         let Applied::Verdict(verdict) = one.applied else { return None };
-        let row = rows.get(&one.incoming.submission.0).filter(|row| !row.tenant.starts_with("~shadow:"))?;
+        let row = rows.get(&one.incoming.submission.0).filter(|row| !HiddenTenant::Shadows.matches(&row.tenant))?;
         let counted = before.get(&one.incoming.submission.0).copied().flatten();
         let deltas = deltas(counted, verdict);
         (deltas != Deltas::default()).then_some((row, deltas))

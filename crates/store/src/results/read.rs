@@ -15,6 +15,7 @@ use judge_relay_protocol::submission::{AttemptState, Standing};
 use uuid::Uuid;
 
 use super::Incoming;
+use crate::hidden_tenant::owner_of_submission;
 use crate::standing::{StandingRow, StandingTypes};
 use crate::statement::{command, statement};
 use crate::{OrUnknown, StoreResult, controller, cutover};
@@ -43,7 +44,7 @@ pub struct SubmissionForVerdict {
 impl SubmissionForVerdict {
     /// Its tenant, or the one whose shadow it is.
     pub(super) fn real_tenant(&self) -> &str {
-        self.tenant.trim_start_matches("~shadow:")
+        owner_of_submission(&self.tenant)
     }
 }
 

@@ -9,8 +9,7 @@ use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId, Verdict};
 use uuid::Uuid;
 
-use crate::problems::deletion::TENANT_PREFIX;
-use crate::rejudge_batches::shadows::tenant_of_shadows;
+use crate::hidden_tenant::HiddenTenant;
 use crate::statement::{command, statement};
 use crate::transitions::{self, Park};
 use crate::{OrUnknown, Pool, StoreError, StoreResult, cancel};
@@ -21,11 +20,6 @@ pub const OPEN_MAX: i64 = 100;
 pub const OPEN_OF_USER_MAX: i64 = 5;
 /// A run fails if it has not ended after this time, and is deleted so long after its end.
 pub const LIFETIME_MINUTES: i32 = 10;
-
-/// The hidden tenant of a tenant's runs. It holds nothing else, because shadows have no shadows.
-fn tenant_of_runs(tenant: &str) -> String {
-    tenant_of_shadows(&tenant_of_shadows(tenant))
-}
 
 /// Stores a run with its intent. `None`: the tenant or the user has too many unfinished ones.
 pub async fn add(
@@ -42,7 +36,7 @@ pub async fn add(
             let added: Option<Uuid> = statement::<SqlUuid>(include_str!("add.sql"))
                 .bind::<SqlUuid, _>(SubmissionId::of_run(Uuid::now_v7()).0)
                 .bind::<SqlUuid, _>(Uuid::now_v7())
-                .bind::<Text, _>(tenant_of_runs(tenant))
+                .bind::<Text, _>(HiddenTenant::Runs.of(tenant))
                 .bind::<Text, _>(&text)
                 .bind::<Integer, _>(i32::try_from(run.case_count()).unwrap_or(i32::MAX))
                 .bind::<Integer, _>(run.limits.time_ms.cast_signed())
@@ -66,7 +60,7 @@ pub async fn add(
 /// Keeps others from adding runs of the tenant until the transaction ends.
 async fn lock(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<()> {
     let lock = command("select pg_advisory_xact_lock(hashtextextended('judge-relay runs ' || $1, 0))");
-    lock.bind::<Text, _>(tenant_of_runs(tenant)).execute(connection).await?;
+    lock.bind::<Text, _>(HiddenTenant::Runs.of(tenant)).execute(connection).await?;
     Ok(())
 }
 
@@ -75,8 +69,8 @@ pub(crate) async fn fail_for_deleted_problems(connection: &mut AsyncPgConnection
     const REASON: &str = "its problem was deleted";
     lock(connection, tenant).await?;
     let runs: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(include_str!("of_deleted_problems.sql"))
-        .bind::<Text, _>(tenant_of_runs(tenant))
-        .bind::<Text, _>(format!("{TENANT_PREFIX}{tenant}"))
+        .bind::<Text, _>(HiddenTenant::Runs.of(tenant))
+        .bind::<Text, _>(HiddenTenant::DeletedProblems.of(tenant))
         .load(connection)
         .await?;
     let failure = |(id, generation)| Park {
@@ -93,7 +87,7 @@ pub(crate) async fn fail_for_deleted_problems(connection: &mut AsyncPgConnection
 
 /// Cancels a run of the tenant, unless it has ended.
 pub async fn withdraw(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<()> {
-    let tenant = tenant_of_runs(tenant);
+    let tenant = HiddenTenant::Runs.of(tenant);
     let ids = [SubmissionId(id)];
     let mut connection = pool.get().await?;
     connection.transaction(async |connection| cancel::withdraw(connection, &tenant, &ids, "client").await).await?;
@@ -122,8 +116,9 @@ pub struct FailureRow {
 
 pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<RunRow>> {
     type Types = (Text, Nullable<Text>, Timestamptz, Timestamptz, Nullable<Jsonb>, Nullable<(Text, Text, Text)>);
-    let found =
-        statement::<Types>(include_str!("read.sql")).bind::<SqlUuid, _>(id).bind::<Text, _>(tenant_of_runs(tenant));
+    let found = statement::<Types>(include_str!("read.sql"))
+        .bind::<SqlUuid, _>(id)
+        .bind::<Text, _>(HiddenTenant::Runs.of(tenant));
     Ok(found.get_result(&mut pool.get().await?).await.optional()?)
 }
 

@@ -19,6 +19,7 @@ use super::sql::{clock_timestamp, template};
 use super::statement::{command, statement};
 use super::{Pool, StoreError, StoreResult};
 use crate::OrUnknown;
+use crate::hidden_tenant::{HiddenTenant, SHADOWS_GET_NO_TOKENS};
 
 /// The identity of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -211,9 +212,7 @@ fn refusal(by: Manager<'_>, token: &Token, has_two: bool, change: TokenChange<'_
         TokenChange::Rotate(_) if token.seconds_left.is_some_and(|left| left <= 0.0) => {
             "the token has expired; set a later expiry date first, or revoke it and create a new one"
         }
-        TokenChange::Rotate(_) if token.tenant.starts_with("~shadow:") => {
-            "tenants that begin with ~shadow: get no new tokens; read them with JUDGE_RELAY_ADMIN_TOKEN"
-        }
+        TokenChange::Rotate(_) if HiddenTenant::Shadows.matches(&token.tenant) => SHADOWS_GET_NO_TOKENS,
         TokenChange::Set(_) if has_right_afterwards && !token.role.known().is_some_and(Role::operates) => {
             "only tokens of role operator or admin can have shared_controls"
         }

@@ -8,7 +8,7 @@ use judge_relay_protocol::job::{self, Envelope, Feature, Features, Origin};
 use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::problem::{Definition, Details, FileHash, request};
 use judge_relay_store::attempts::ToSend;
-use judge_relay_store::rejudge_batches::shadows::tenant_of_shadows;
+use judge_relay_store::hidden_tenant::owner_of_submission;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
@@ -82,7 +82,7 @@ impl DispatcherState {
         let lane = capacity.lanes.iter().find(|lane| self.key_of(lane) == stream);
         let origin = Origin {
             // A hidden submission, such as a shadow or a run, shares the cached downloads of its owner.
-            tenant: attempt.tenant.trim_start_matches(&tenant_of_shadows("")).to_owned(),
+            tenant: owner_of_submission(&attempt.tenant).to_owned(),
             // A user id may be a name, which has no place in a URL that proxies log.
             user: hex::encode(&Sha256::digest(&attempt.user_id)[..16]),
             lane: lane.map(|lane| lane.name.clone()).unwrap_or_default(),

@@ -9,8 +9,8 @@ use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::problem::{CheckerPoints, Definition, Label};
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{SubmissionId, Verdict};
+use judge_relay_store::hidden_tenant::HiddenTenant;
 use judge_relay_store::problems::{Version, trials};
-use judge_relay_store::rejudge_batches::shadows::tenant_of_shadows;
 use judge_relay_store::{cancel, reports, submissions};
 use serde::Serialize;
 use serde_json::Value;
@@ -97,7 +97,7 @@ impl Trials<'_> {
         }
         let unjudged: Vec<_> =
             solutions.iter().filter(|one| one.verdict.is_none()).map(|one| one.submission_id).collect();
-        let shadows = tenant_of_shadows(&version.tenant);
+        let shadows = HiddenTenant::Shadows.of(&version.tenant);
         let target = format!("solutions of problem {}", version.problem_id);
         for some in unjudged.chunks(cancel::TOGETHER_MAX) {
             session.store(cancel::cancel_many(session.pool, &shadows, some, session.by, &target)).await?;
