@@ -939,6 +939,7 @@ CREATE INDEX submissions_by_course ON submissions USING btree (tenant, course_id
 CREATE INDEX submissions_by_course_newest ON submissions USING btree (tenant, course_id, id DESC) WHERE course_id IS NOT NULL;
 CREATE INDEX submissions_by_external_id ON submissions USING btree (tenant, external_id) WHERE external_id IS NOT NULL;
 CREATE INDEX submissions_by_problem ON submissions USING btree (tenant, problem_id, id DESC);
+CREATE INDEX submissions_by_short_id ON submissions USING btree ("right"(id::text, 12) COLLATE "C");
 CREATE INDEX submissions_by_tenant ON submissions USING btree (tenant, id DESC);
 CREATE INDEX submissions_by_time ON submissions USING brin (created_at) WITH (autosummarize='on', pages_per_range='128');
 CREATE INDEX submissions_by_user ON submissions USING btree (tenant, user_id, id DESC);

@@ -89,7 +89,8 @@ struct Conditions {
     to: Option<String>,
     /// Pending or judging, and unchanged for longer than this many seconds.
     stuck_seconds: Option<i32>,
-    /// A complete external id, or the first six or more digits of a submission, attempt or event id.
+    /// A complete external id, the last 12 digits of a submission's id, or the first six or more digits of a
+    /// submission, attempt or event id.
     q: Option<String>,
     /// The same, or words that are each part of the external id or of the id or name of the user, problem or contest. Order, case and
     /// accents are ignored; double quotes keep words together.

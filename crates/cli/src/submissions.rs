@@ -49,9 +49,10 @@ enum Verb {
     },
     /// Count submissions. Counts above 10,000 are estimates and are marked as such.
     Count(Box<Conditions>),
-    /// Find submissions by a complete external id, or by the first six or more digits of a submission, attempt or event id.
+    /// Find submissions by a complete external id, the last 12 digits of their id, or the first six or more digits of
+    /// a submission, attempt or event id.
     Find {
-        /// The id or id prefix.
+        /// The id, or that part of it.
         text: String,
         /// Continue a search that stopped at its limit.
         #[arg(long, value_name = "ID")]

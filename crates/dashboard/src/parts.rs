@@ -93,9 +93,8 @@ pub(super) fn verdict(context: &PageContext, verdict: Option<impl Display>) -> M
 
 /// A shortened id that links to the submission's page.
 pub(super) fn submission_link(context: &PageContext, id: uuid::Uuid) -> Markup {
+    let end = judge_relay_store::selection::short_id(id);
     let id = id.to_string();
-    // The start of an id is a time, so its end tells ids apart.
-    let end = id.rsplit('-').next().unwrap_or_default();
     html! { span.nowrap { a.code href=(context.to(&format!("submissions/{id}"))) title=(id) { "…" (end) } (copy(context, &id)) } }
 }
 

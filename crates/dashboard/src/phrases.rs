@@ -10,8 +10,8 @@ use super::parts::{verbatim, with_code};
 use super::preferences::Preferences;
 use super::translations::{history, stage, status};
 
-/// The end of an attempt's id that is shown.
-const ATTEMPT_DIGITS: usize = 8;
+/// The first digits of an attempt's id that are shown. The search finds an attempt by them.
+const ATTEMPT_DIGITS: usize = 16;
 
 fn wording(text: Text, language: Language) -> &'static str {
     let row = match text {
@@ -62,7 +62,7 @@ impl PageContext {
             Argument::Phrase(phrase) => self.phrase(phrase),
             Argument::Attempt(_) => {
                 let id = value.to_string();
-                html! { code title=(id) { "…" (id[id.len().saturating_sub(ATTEMPT_DIGITS)..]) } }
+                html! { code title=(id) { (id[..ATTEMPT_DIGITS]) "…" } }
             }
             Argument::Word(_) | Argument::Time(_) | Argument::Nothing => html! { (self.preferences.value(value)) },
         }

@@ -41,7 +41,8 @@ fn filtered_addresses() -> Vec<String> {
         &["user_id=old", "problem_id=old", "contest_id=old", "course_id=old", "contest_id=busy", "course_id=busy"];
     const OTHERS: &[&str] =
         &["external_id=7", "state=open", "state=parked", "q=7777", "search=old", "verdict=compile_error"];
-    let lists = [SCOPES, OTHERS].concat();
+    const SHORT_IDS: &[&str] = &["q=abcdef012345", "search=abcdef012345"];
+    let lists = [SCOPES, OTHERS, SHORT_IDS].concat();
     let filters: [(&str, &[&str]); 10] = [
         ("/v1/submissions", &lists),
         ("/v1/submissions:count", &lists),

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use diesel_async::RunQueryDsl;
 use judge_relay_store::selection::look_up;
 use judge_relay_store::statement::command;
+use serde_json::json;
 use tokio_postgres::Client;
 
-use super::{ADMIN, CLIENT, Scene};
+use super::{ADMIN, CLIENT, STRANGER, Scene, rights};
 use crate::harness::command::run;
 use crate::harness::database::{TestDatabase, pool, rows};
 use crate::harness::socket::session_of;
@@ -77,4 +78,32 @@ async fn a_search_does_not_scan_another_tenant() {
     let second = run(&database, &["submissions", "--json", "find", "0bbbbb", "--after", after]);
     let second: serde_json::Value = serde_json::from_slice(&second.stdout).unwrap();
     assert_eq!(second[0]["id"], "0aaaaa00-0000-0000-0000-000000002800");
+}
+
+#[actix::test]
+async fn a_shown_id_is_found() {
+    let scene = Scene::set().await;
+    let database = scene.database().await;
+    let id = rights::objects(&database).await.to_string();
+    // Lists show the short id only in place of an external one.
+    rows(&database, "update submissions set external_id = null").await;
+    let page = async |address: &str| scene.page(&session_of(ADMIN), address).await.text;
+    let short = &id[24..];
+    assert!(page("submissions").await.contains(&format!(">…{short}<")));
+
+    for text in [short.to_owned(), format!("…{short}"), format!("...{}", short.to_uppercase())] {
+        let query = text.replace('…', "%E2%80%A6");
+        for list in ["submissions?search", "submissions?q", "dead-letters?search", "audit?q"] {
+            assert!(page(&format!("{list}={query}")).await.contains(&id), "{list}={text}");
+        }
+        let route = format!("/v1/submissions?q={query}");
+        assert_eq!(scene.get(&route, CLIENT).await.json()["items"][0]["id"], id);
+        assert_eq!(scene.get(&route, STRANGER).await.json()["items"], json!([]));
+        let command = json!({"selection": {"search": text}, "dry_run": true});
+        assert_eq!(scene.post("/v1/admin/submissions:cancel", ADMIN, "k", &command).await.json()["count"], 1);
+    }
+
+    let history = page(&format!("submissions/{id}")).await;
+    let attempt = history.split_once("…</code>").unwrap().0.rsplit_once('>').unwrap().1;
+    assert!(page(&format!("submissions?q={attempt}%E2%80%A6")).await.contains(&id), "{attempt}");
 }

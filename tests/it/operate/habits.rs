@@ -80,6 +80,16 @@ async fn an_external_id_is_listed_and_stands_for_its_submission() {
 }
 
 #[tokio::test]
+async fn a_short_id_stands_for_its_submission() {
+    let database = TestDatabase::fresh().await;
+    let id = database.submit(1).await[0].to_string();
+    assert!(refusal(&database, &format!("cancel {}", &id[..13])).contains("no submission"));
+    for command in ["submissions find", "submissions show", "cancel"] {
+        assert!(printed(&database, &format!("{command} …{}", &id[24..])).contains(&id), "{command}");
+    }
+}
+
+#[tokio::test]
 async fn an_ambiguous_external_id_changes_nothing_and_an_id_comes_before_an_external_id() {
     const FOREIGN: &str = "01890000-0000-7000-8000-000000000000";
     let database = TestDatabase::fresh().await;

@@ -51,7 +51,8 @@ command! {
         pub language: Option<String>,
         /// True: judged or queued with an older version of an uploaded problem. False: with its current version.
         pub outdated: Option<bool>,
-        /// A complete external id, or the first six or more digits of a submission, attempt or event id.
+        /// A complete external id, the last 12 digits of a submission's id, or the first six or more digits of a
+        /// submission, attempt or event id.
         pub q: Option<String>,
         /// Instead of `q`: the same, or words that are each part of the external id or of the id or name of the user, problem or
         /// contest. Double quotes keep a phrase together.
@@ -163,8 +164,8 @@ fn validate_conditions(conditions: SelectSubmissions, lanes: &[String], validati
     }
 }
 
-/// The submission with this id, or else the only one with this external id. An unknown UUID is returned as it is, so
-/// that the operation reports it as not found.
+/// The submission with this id, or else the only one with this external id or short id. An unknown UUID is returned as
+/// it is, so that the operation reports it as not found.
 pub async fn resolve(session: Session<'_>, text: &str) -> Outcome<SubmissionId> {
     const LISTED_MAX: usize = 20;
     let Session { pool, tenant, .. } = session;
@@ -175,6 +176,10 @@ pub async fn resolve(session: Session<'_>, text: &str) -> Outcome<SubmissionId> 
             return Ok(SubmissionId(id));
         }
     }
+    if matches.is_empty() {
+        matches = session.store(selection::look_up(pool, tenant, text, None)).await?.ids;
+        matches.retain(|id| selection::short_id(*id).eq_ignore_ascii_case(selection::without_ellipsis(text)));
+    }
     matches.sort_unstable();
     Err(OperationError::NotNow(match matches[..] {
         [id] => return Ok(SubmissionId(id)),
@@ -182,7 +187,7 @@ pub async fn resolve(session: Session<'_>, text: &str) -> Outcome<SubmissionId> 
         _ => {
             let (count, newest) = (matches.len(), matches.iter().rev().take(LISTED_MAX));
             let ids = newest.map(Uuid::to_string).collect::<Vec<_>>().join(", ");
-            format!("{count} submissions have the external id {text}; name one by its id (newest first): {ids}")
+            format!("{count} submissions are known as {text}; name one by its whole id (newest first): {ids}")
         }
     }))
 }

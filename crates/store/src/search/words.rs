@@ -111,7 +111,9 @@ pub(crate) fn has_words(tenant: &str, external_id: &str, words: &str) -> String 
 /// Whether `word`, which is one of `words`, is found in the indexed submission `s` or is a part of its id.
 pub(crate) fn submission_has_word(tenant: &str, words: &str) -> String {
     let has_word = has_word(tenant, "s.search_text", words);
-    format!("{has_word} or length(word) >= 6 and strpos(upper(s.submission_id::text collate \"C\"), word) > 0")
+    // Folding turns the ellipsis of a short id into dots.
+    let digits = "btrim(word, '.')";
+    format!("{has_word} or length({digits}) >= 6 and strpos(upper(s.submission_id::text collate \"C\"), {digits}) > 0")
 }
 
 /// Whether the tenant's submission with this id has all `words`; true if there are none. `id` must not refer to a row `s`.

@@ -71,6 +71,7 @@ where ($3::text is null or s.user_id = $3)
         or s.external_id = $18
         or $20::uuid is not null and (
             s.id between $20 and $21::uuid
+            or right(s.id::text, 12) = lower(btrim($18, '…. '))
             or (select bool_or(judge_id between $20 and $21) from judge_attempts where submission_id = s.id)
             or (select bool_or(event_id between $20 and $21) from outbox_events where aggregate_id = s.id)
         )

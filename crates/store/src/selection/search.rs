@@ -1,4 +1,4 @@
-//! The search by an external id, or by the first digits of a submission's, an attempt's or an event's id.
+//! The search by an external id, a [`short_id`], or the first digits of a submission's, attempt's or event's id.
 //!
 //! Attempts and events have no index by tenant. A text that matches few of them is resolved through their primary keys. Otherwise the
 //! search scans the tenant's own submissions, a bounded number at a time, so the size of other tenants never adds to its cost.
@@ -30,8 +30,8 @@ pub struct Found {
     pub next: Option<Uuid>,
 }
 
-/// The tenant's submissions older than `before` that match `text`: their whole external id, or six or more of the first digits of an id,
-/// with or without dashes.
+/// The tenant's submissions older than `before` that match `text`: their whole external id, their short id, or six or
+/// more of the first digits of an id, with or without dashes.
 pub async fn look_up(pool: &Pool, tenant: &str, text: &str, before: Option<Uuid>) -> StoreResult<Found> {
     let (first, last) = ids_beginning_with(text).unzip();
     let mut search = Search { tenant, text, first, last, before: before.unwrap_or(Uuid::max()) };
@@ -40,8 +40,8 @@ pub async fn look_up(pool: &Pool, tenant: &str, text: &str, before: Option<Uuid>
     let mut found = if probed.iter().all(|ids| ids.len() < usize::from(PROBED_MAX)) {
         search.resolve(&mut connection, &probed.concat()).await?
     } else {
-        let [by_external_id, ..] = &probed;
-        if let Some(last) = last.filter(|_| by_external_id.is_empty()) {
+        let [exact_matches, ..] = &probed;
+        if let Some(last) = last.filter(|_| exact_matches.is_empty()) {
             search.before = search.before.min(Uuid::from_u128(last.as_u128().saturating_add(SKEW)));
         }
         search.scan(&mut connection).await?
@@ -105,9 +105,19 @@ impl Search<'_> {
     }
 }
 
+/// The last 12 digits of a submission's id, as lists show it. The first digits are a time, so neighbours share them.
+pub fn short_id(id: Uuid) -> String {
+    id.to_string().rsplit('-').next().unwrap_or_default().to_owned()
+}
+
+/// Pages show a part of an id with an ellipsis, which readers copy with it or type as dots.
+pub fn without_ellipsis(text: &str) -> &str {
+    text.trim().trim_matches(['…', '.', ' '])
+}
+
 /// The lowest and the highest id with this prefix, or `None` if the text is not a prefix of an id.
 pub(super) fn ids_beginning_with(text: &str) -> Option<(Uuid, Uuid)> {
-    let digits: String = text.trim().chars().filter(|character| *character != '-').collect();
+    let digits: String = without_ellipsis(text).chars().filter(|character| *character != '-').collect();
     if !(DIGITS_MIN..=32).contains(&digits.len()) || !digits.chars().all(|digit| digit.is_ascii_hexdigit()) {
         return None;
     }

@@ -1,4 +1,4 @@
--- Returns three arrays of submission ids: the matches by external id, by attempt id and by event id. The last two can
+-- Returns three arrays of submission ids: the matches by external or short id, by attempt id and by event id. They can
 -- belong to any tenant.
 --
 -- $1: tenant
@@ -8,7 +8,12 @@
 -- $5: maximum length of each array
 
 select
-    array(select id from submissions where tenant = $1 and external_id = $4 limit $5),
+    array(
+        select id from submissions where tenant = $1 and external_id = $4
+        union all
+        select id from submissions where right(id::text, 12) collate "C" = lower(btrim($4, '…. '))
+        limit $5
+    ),
     array(
         select submission_id
         from judge_attempts

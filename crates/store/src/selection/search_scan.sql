@@ -12,6 +12,7 @@ select
     (
         id between $2 and $3
         or external_id = $4
+        or right(id::text, 12) = lower(btrim($4, '…. '))
         or (
             select bool_or(judge_id between $2 and $3)
             from judge_attempts
