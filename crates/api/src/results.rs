@@ -3,6 +3,7 @@
 use actix_web::http::header::ContentDisposition;
 use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_operations::results::{self, PAGE_MAX, ResultFilter, ResultTable};
+use judge_relay_operations::spreadsheet::Dialect;
 use utoipa::IntoParams;
 
 use crate::Api;
@@ -61,7 +62,10 @@ pub async fn list_results(api: web::Data<Api>, request: HttpRequest) -> Result<H
 /// Downloads all pages of the results as a file for spreadsheets.
 #[utoipa::path(
     get, path = "/v1/results.csv", tag = "submissions", security(("bearer" = [])),
-    params(Filters),
+    params(
+        Filters,
+        ("decimal_comma" = Option<bool>, Query, description = "Write semicolons between cells, and 3,5 for 3.5"),
+    ),
     responses(
         (status = 200, description = "The file", body = String, content_type = "text/csv"),
         (status = 403, description = "Another tenant was named",
@@ -76,12 +80,13 @@ pub async fn list_results(api: web::Data<Api>, request: HttpRequest) -> Result<H
 pub async fn download_results(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
     let caller = caller(&api, &request, Permission::Read).await?;
     let query = Query::parse(request.query_string());
-    let mut parameters = Parameters::of(&query, &[FILTERS, &["tenant"]].concat());
+    let mut parameters = Parameters::of(&query, &[FILTERS, &["decimal_comma", "tenant"]].concat());
+    let dialect = Dialect::new(parameters.flag("decimal_comma"));
     let filter = filter_of(&mut parameters);
     parameters.checked(()).map_err(ApiError::Invalid)?;
     let table = results::join_pages(|after| page_in_turn(&api, &caller, &filter, after, PAGE_MAX)).await?;
     // A large table would hold up the other requests of this thread.
-    let text = web::block(move || table.to_csv()).await.map_err(|_| ApiError::Internal)?;
+    let text = web::block(move || table.to_csv(dialect)).await.map_err(|_| ApiError::Internal)?;
     let disposition = ContentDisposition::attachment("results.csv");
     Ok(HttpResponse::Ok().content_type("text/csv; charset=utf-8").insert_header(disposition).body(text))
 }

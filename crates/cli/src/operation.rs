@@ -158,7 +158,7 @@ impl Operation {
             super::print(&said.json);
         } else if said.is_refusal() {
             return super::fail(&said.text);
-        } else {
+        } else if !said.text.is_empty() {
             out!("{}", visible::lines(&said.text));
         }
         if said.is_done { ExitCode::SUCCESS } else { ExitCode::FAILURE }

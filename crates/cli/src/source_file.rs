@@ -16,6 +16,11 @@ pub(super) fn read(file: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
+pub(super) fn is_archive(file: &Path) -> bool {
+    let extension = file.extension().unwrap_or_default();
+    ["zip", "7z", "rar", "tar", "tgz", "gz", "bz2", "xz"].iter().any(|known| extension.eq_ignore_ascii_case(known))
+}
+
 /// Booleans and whole numbers keep their type: `o2=false` must not be a text.
 pub(super) fn parse_option(text: &str) -> Result<(String, Value), &'static str> {
     let (name, value) = text.split_once('=').ok_or("must be NAME=VALUE")?;

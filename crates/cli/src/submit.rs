@@ -22,7 +22,8 @@ use uuid::Uuid;
 use super::details;
 use super::operation::{CommandOutput, again, operate_again, refused};
 use super::refusal::describe;
-use super::source_file::{self, language_of, parse_option};
+use super::source_file::{self, is_archive, language_of, parse_option};
+use super::submit_folder::Pattern;
 
 pub(super) const POLL: Duration = Duration::from_millis(100);
 /// After so long, `--wait` says once what the submission waits for.
@@ -41,6 +42,13 @@ pub(super) struct Arguments {
     /// Whose program it is. Required with --problem, except for a folder.
     #[arg(long, value_name = "ID", requires = "problem")]
     user: Option<String>,
+    /// For a folder: a regular expression that selects the programs by their whole path, and captures the user.
+    ///
+    /// An example is `(?<user>[^/]+)/solution\.py`. A group `name` may capture the user's display name. Each matching
+    /// program is a submission, and a hand-in that gets no grade gives exit code 1. The manual's page Results has the
+    /// patterns for Moodle, Canvas and Blackboard.
+    #[arg(long, value_name = "REGEX", requires = "problem", conflicts_with = "user", value_parser = Pattern::parse)]
+    pub(super) pattern: Option<Pattern>,
     /// The program's language. By default it follows from the file's extension.
     #[arg(long, requires = "problem")]
     pub(super) language: Option<String>,
@@ -69,10 +77,20 @@ impl Arguments {
             true if self.user.is_some() || self.key.is_some() => {
                 "a folder takes no --user or --key; its files give both"
             }
-            false if self.problem.is_some() && self.user.is_none() => "the path is no folder, so pass --user <ID>",
+            false if self.problem.is_some() && self.user.is_none() => &self.why_no_folder(),
             _ => return Ok(()),
         };
         Err(clap::Error::raw(ErrorKind::ArgumentConflict, format!("{rule}\n")))
+    }
+
+    fn why_no_folder(&self) -> String {
+        let shown = visible::line(&self.file.to_string_lossy());
+        match self.file.metadata() {
+            Err(error) if self.file != Path::new("-") => format!("{shown} cannot be read: {error}; check the path"),
+            _ if is_archive(&self.file) => format!("{shown} is an archive; unpack it, and pass the folder"),
+            _ if self.pattern.is_some() => format!("{shown} is a single file, but --pattern needs a folder"),
+            _ => format!("{shown} is a single file, so pass --user <ID>"),
+        }
     }
 
     /// A file in UTF-8 stays as it is. A source in another encoding is converted, as in an upload.
@@ -123,6 +141,9 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
     }
     if arguments.file.is_dir() {
         return super::submit_folder::submit(session, arguments).await;
+    }
+    if is_archive(&arguments.file) && arguments.language.is_none() {
+        return Ok(refused(arguments.why_no_folder()));
     }
     let extensions = again(async || Extensions::read(session.pool).await).await?;
     let body = match arguments.body(&arguments.file, arguments.user.as_deref(), &extensions) {

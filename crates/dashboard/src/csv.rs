@@ -8,7 +8,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use judge_relay_api::Api;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::query::Query;
-use judge_relay_operations::spreadsheet::{BYTE_ORDER_MARK, line};
+use judge_relay_operations::spreadsheet::{BYTE_ORDER_MARK, Dialect};
 use maud::{Markup, html};
 use url::form_urlencoded::{Serializer, parse};
 
@@ -58,7 +58,7 @@ pub(crate) async fn download(
 ) -> Result<HttpResponse, ApiError> {
     let mut context = PageContext::open(api, request, page).await?;
     let first = sheet_after(&mut context, None).await?;
-    let head = format!("{BYTE_ORDER_MARK}{}{}", line(&first.columns), lines(&first));
+    let head = format!("{BYTE_ORDER_MARK}{}{}", Dialect::DecimalPoint.line(&first.columns), lines(&first));
     let rest = stream::try_unfold((context, first.next), |(mut context, next)| async move {
         let Some(after) = next else { return Ok::<_, ApiError>(None) };
         let sheet = sheet_after(&mut context, Some(&after)).await?;
@@ -83,5 +83,5 @@ async fn sheet_after(context: &mut PageContext, after: Option<&str>) -> Result<S
 }
 
 fn lines(sheet: &Sheet) -> String {
-    sheet.rows.iter().map(|row| line(row)).collect()
+    sheet.rows.iter().map(|row| Dialect::DecimalPoint.line(row)).collect()
 }

@@ -35,6 +35,7 @@ pub mod results;
 pub mod runs;
 pub mod self_test;
 mod session;
+pub mod shell;
 pub mod spreadsheet;
 pub mod status;
 pub mod streams;

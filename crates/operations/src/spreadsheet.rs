@@ -5,15 +5,41 @@ pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 /// What starts a formula in a spreadsheet.
 const FORMULA_SIGNS: &str = "=+-@＝＋－＠";
 
-pub fn line(cells: &[impl AsRef<str>]) -> String {
-    cells.iter().map(|text| cell(text.as_ref())).collect::<Vec<_>>().join(",") + "\r\n"
+/// How a file separates its cells and writes its numbers.
+#[derive(Clone, Copy)]
+pub enum Dialect {
+    /// `"ann","3.125"`
+    DecimalPoint,
+    /// `"ann";"3,125"`
+    DecimalComma,
 }
 
-/// Quotes a text, and puts an apostrophe before what a spreadsheet would run. That includes the text after a
-/// semicolon, a tab or a line break, where a spreadsheet with another separator begins a cell.
-fn cell(text: &str) -> String {
+impl Dialect {
+    pub const fn new(has_decimal_comma: bool) -> Dialect {
+        if has_decimal_comma { Dialect::DecimalComma } else { Dialect::DecimalPoint }
+    }
+
+    pub fn line(self, cells: &[impl AsRef<str>]) -> String {
+        let (separator, other_separator) = match self {
+            Dialect::DecimalPoint => (",", ';'),
+            Dialect::DecimalComma => (";", ','),
+        };
+        cells.iter().map(|text| cell(text.as_ref(), other_separator)).collect::<Vec<_>>().join(separator) + "\r\n"
+    }
+
+    pub fn number(self, number: f64) -> String {
+        match self {
+            Dialect::DecimalPoint => number.to_string(),
+            Dialect::DecimalComma => number.to_string().replace('.', ","),
+        }
+    }
+}
+
+/// Quotes a text, and puts an apostrophe before what a spreadsheet would run. That includes the text after the other
+/// dialect's separator, a tab or a line break, where a spreadsheet with other settings begins a cell.
+fn cell(text: &str, other_separator: char) -> String {
     let mut safe = String::new();
-    for part in text.split_inclusive([';', '\t', '\r', '\n']) {
+    for part in text.split_inclusive([other_separator, '\t', '\r', '\n']) {
         let start = part.trim_start_matches(|character: char| character.is_whitespace() || character == '"');
         if start.starts_with(|character: char| FORMULA_SIGNS.contains(character)) {
             safe.push('\'');
@@ -29,9 +55,9 @@ mod tests {
 
     #[test]
     fn no_text_becomes_a_formula_or_another_cell() {
-        assert_eq!(line(&["a,\"b\"\n", "", "x-1"]), "\"a,\"\"b\"\"\n\",\"\",\"x-1\"\r\n");
+        assert_eq!(Dialect::DecimalPoint.line(&["a,\"b\"\n", "", "x-1"]), "\"a,\"\"b\"\"\n\",\"\",\"x-1\"\r\n");
         for (text, safe) in [("=1", "'=1"), (" +1", "' +1"), ("\t@a", "\t'@a"), ("a;-1", "a;'-1"), ("＝1", "'＝1")] {
-            assert_eq!(cell(text), format!("\"{safe}\""));
+            assert_eq!(cell(text, ';'), format!("\"{safe}\""));
         }
     }
 }

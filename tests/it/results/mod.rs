@@ -1,6 +1,8 @@
 //! The table of users by problems, and the grading of a folder.
 
+mod downloads;
 mod folder;
+mod grades;
 mod recount;
 
 use judge_relay_store::submissions::NewSubmission;
@@ -29,8 +31,8 @@ async fn the_csv_has_plain_values() {
     let text = std::fs::read_to_string(file).unwrap();
     let lines: Vec<&str> = text.strip_prefix('\u{feff}').unwrap().split("\r\n").collect();
     assert!(lines[0].starts_with(r#""user_id","user_name","solved","score","p2","p10","unjudged","#), "{text}");
-    assert_eq!(lines[1], r#""'=Zoë, ""Z""","","1","","","1","","0","","","1","2030-01-31 12:00:00""#);
-    assert_eq!(lines[2], r#""bob","","0","","","0","p2","0","0","","0","""#);
+    assert_eq!(lines[1], r#""'=Zoë, ""Z""","","1","","","1","","0","","","1","2030-01-31 12:00:00","""#);
+    assert_eq!(lines[2], r#""bob","","0","","","0","p2","0","0","","0","","""#);
 }
 
 #[actix::test]

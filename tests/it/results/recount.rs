@@ -160,13 +160,19 @@ impl Class {
     /// Reads the table in pages of two users.
     async fn table(&self, filter: &ResultFilter) -> Vec<ResultRow> {
         let session = Session { pool: &self.database.pool, tenant: TENANT, by: "ann", store_limit: Duration::MAX };
-        let mut rows = Vec::new();
+        let mut rows: Vec<ResultRow> = Vec::new();
+        let mut late = 0;
         let mut next = Some(String::new());
         while let Some(after) = next {
             let page = results::page(session, filter, &after, 2).await.unwrap();
             assert!(page.items.len() <= 2);
             rows.extend(page.items);
+            late += page.late_submissions;
             next = page.next;
+        }
+        if rows.iter().all(|row| row.expired_submissions == 0) {
+            let count = |filter: &ResultFilter| self.known.iter().filter(|one| one.counts_in(filter)).count() as i64;
+            assert_eq!(late, count(&ResultFilter { to: None, ..filter.clone() }) - count(filter), "{filter:?}");
         }
         rows
     }
@@ -222,6 +228,7 @@ fn cell_of(all: &[&Known]) -> Value {
         "expired": false,
         "attempts": before.iter().filter(|one| one.kind.is_some_and(|kind| kind != "CompileError")).count(),
         "unjudged": all.iter().any(|one| one.is_open),
+        "outdated": false,
         "last_submission_id": all.last().unwrap().id,
     })
 }

@@ -2,6 +2,7 @@
 
 use judge_relay_base::visible;
 use judge_relay_operations::problems::report::{self, ProblemGroup, ProblemVersion};
+use judge_relay_operations::shell::option;
 use judge_relay_operations::{Outcome, Session};
 use judge_relay_protocol::problem::difference::Change;
 use judge_relay_store::selection::Count;
@@ -134,25 +135,4 @@ pub(super) fn offer_comparison(tenant: &str, problem_id: &str, outdated: Count) 
             outdated.count
         )
     })
-}
-
-/// An option whose value a shell and the parser take as it is.
-fn option(name: &str, value: &str) -> String {
-    let is_plain = |character: char| character.is_ascii_alphanumeric() || "-_.".contains(character);
-    match value.chars().all(is_plain) && !value.starts_with('-') {
-        true => format!("--{name} {value}"),
-        false => format!("--{name}='{}'", value.replace('\'', r"'\''")),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_offered_command_keeps_any_id_as_text() {
-        assert_eq!(option("problem", "a-1"), "--problem a-1");
-        assert_eq!(option("problem", "-1"), "--problem='-1'");
-        assert_eq!(option("problem", "it's $HOME"), r"--problem='it'\''s $HOME'");
-    }
 }

@@ -2,51 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::{fmt, fs, io};
+use std::{fs, io};
 
 use judge_relay_operations::languages::Extensions;
 
+use super::skip::Skip;
+
 pub(super) struct Program {
     pub user: String,
+    /// The display name of the user.
+    pub name: Option<String>,
     pub file: PathBuf,
-}
-
-/// Why a file is not submitted.
-pub(super) enum Skip {
-    Hidden,
-    NoPlainFile,
-    NoProgram,
-    /// No other file of its user is a program either.
-    NoProgramOfUser,
-    EmptyFolder,
-    SeveralPrograms,
-    NameIsNotUnicode,
-    Unreadable(io::Error),
-    /// With the rule that its submission breaks.
-    Refused(String),
-}
-
-impl Skip {
-    /// Whether a user's program may have gone unjudged.
-    pub fn is_failure(&self) -> bool {
-        !matches!(self, Skip::Hidden | Skip::NoPlainFile | Skip::NoProgram | Skip::EmptyFolder)
-    }
-}
-
-impl fmt::Display for Skip {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Skip::Hidden => f.write_str("it is hidden, or a tool has made it"),
-            Skip::NoPlainFile => f.write_str("it is a link or a special file"),
-            Skip::NoProgram => f.write_str("its extension names no language"),
-            Skip::NoProgramOfUser => f.write_str("its extension names no language, and this user has no program"),
-            Skip::EmptyFolder => f.write_str("the folder is empty"),
-            Skip::SeveralPrograms => f.write_str("this user has several programs; keep one"),
-            Skip::NameIsNotUnicode => f.write_str("the user's name is not UTF-8; rename it"),
-            Skip::Unreadable(error) => write!(f, "it cannot be read: {error}"),
-            Skip::Refused(rule) => f.write_str(rule),
-        }
-    }
 }
 
 #[derive(Default)]
@@ -73,10 +39,17 @@ pub(super) fn find(folder: &Path, is_language_given: bool, extensions: &Extensio
         for file in others {
             // A loose file may be the teacher's own.
             let is_missed = programs.is_empty() && (is_language_given || file.parent() != Some(folder));
-            found.skipped.push((file, if is_missed { Skip::NoProgramOfUser } else { Skip::NoProgram }));
+            let why = if is_missed {
+                Skip::NoProgramOfUser
+            } else if is_windows_litter(&file) {
+                Skip::Hidden
+            } else {
+                Skip::NoProgram
+            };
+            found.skipped.push((file, why));
         }
         match <[PathBuf; 1]>::try_from(programs) {
-            Ok([file]) => found.programs.push(Program { user, file }),
+            Ok([file]) => found.programs.push(Program { user, name: None, file }),
             Err(files) => found.skipped.extend(files.into_iter().map(|file| (file, Skip::SeveralPrograms))),
         }
     }
@@ -90,8 +63,13 @@ fn user_of(folder: &Path, file: &Path) -> Option<String> {
     name.to_str().map(str::to_owned)
 }
 
+pub(super) fn is_windows_litter(file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default();
+    name.eq_ignore_ascii_case("Thumbs.db") || name.eq_ignore_ascii_case("desktop.ini")
+}
+
 /// Links are not followed, because one could lead to another user's program.
-fn plain_files(folder: &Path, skipped: &mut Vec<(PathBuf, Skip)>) -> Vec<PathBuf> {
+pub(super) fn plain_files(folder: &Path, skipped: &mut Vec<(PathBuf, Skip)>) -> Vec<PathBuf> {
     let entries = match fs::read_dir(folder).and_then(Iterator::collect::<io::Result<Vec<_>>>) {
         Ok(entries) if !entries.is_empty() => entries,
         other => {
@@ -111,5 +89,6 @@ fn plain_files(folder: &Path, skipped: &mut Vec<(PathBuf, Skip)>) -> Vec<PathBuf
             Err(error) => skipped.push((entry.path(), Skip::Unreadable(error))),
         }
     }
+    files.sort();
     files
 }

@@ -1,8 +1,11 @@
 //! `submissions submit FOLDER`: submits each user's program, waits for the verdicts, and prints the results.
 
 mod files;
+mod pattern;
+mod platforms;
+mod skip;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use judge_relay_base::visible;
@@ -16,13 +19,15 @@ use judge_relay_store::live_status::{self, LiveStatus};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use self::files::{Found, Program, Skip};
+use self::files::{Found, Program};
+pub(crate) use self::pattern::Pattern;
+use self::skip::Skip;
 use super::operation::{CommandOutput, again, operate_again, refused};
 use super::submit::{Arguments, EXPLAIN_AFTER, POLL};
 
 pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
     let extensions = again(async || Extensions::read(session.pool).await).await?;
-    let Found { programs, mut skipped } = files::find(&arguments.file, arguments.language.is_some(), &extensions);
+    let Found { programs, mut skipped } = find(arguments, &extensions);
     let submitter = Submitter {
         session,
         arguments,
@@ -43,15 +48,44 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
         }
     }
     skipped.sort_by(|one, other| one.0.cmp(&other.0));
-    for (file, why) in &skipped {
-        err!("{}", visible::line(&format!("skipped {}: {why}", file.display())));
+    for line in skip::lines(&skipped) {
+        err!("{}", visible::line(&line));
     }
     if submitted.is_empty() {
-        let folder = arguments.file.display();
-        return Ok(refused(format!("{folder} has no program to submit; it needs files such as ann.py or ann/main.py")));
+        let advice = match arguments.pattern {
+            Some(_) => "--pattern must match a program's whole path below that folder",
+            None => "it needs files such as ann.py or ann/main.py, or --pattern",
+        };
+        return Ok(refused(format!("{} has no program to submit; {advice}", arguments.file.display())));
     }
     let unjudged = wait_for_all(session, &submitted).await?;
     report(session, arguments, &submitted, &skipped, unjudged).await
+}
+
+fn find(arguments: &Arguments, extensions: &Extensions) -> Found {
+    let folder = &arguments.file;
+    let is_language_given = arguments.language.is_some();
+    if let Some(pattern) = &arguments.pattern {
+        return pattern::find(folder, pattern, is_language_given, extensions);
+    }
+    let found = files::find(folder, is_language_given, extensions);
+    if let Some(hint) = hint(folder, &found) {
+        err!("{hint}");
+    }
+    found
+}
+
+/// Offers the pattern for a folder that looks like the download of a platform.
+fn hint(folder: &Path, found: &Found) -> Option<String> {
+    let programs = found.programs.iter().map(|program| &program.file);
+    let files = programs.chain(found.skipped.iter().map(|(file, _)| file));
+    let mut paths = files.filter_map(|file| file.strip_prefix(folder).ok()?.to_str());
+    let platform = paths.find_map(platforms::recognise)?.platform;
+    Some(format!(
+        "hint: this looks like a download from {}, whose names differ in each assignment. \
+         To give each student one row, pass\n  --pattern '{}'",
+        platform.name, platform.pattern
+    ))
 }
 
 struct Submitter<'a> {
@@ -68,7 +102,7 @@ impl Submitter<'_> {
         let body = self.arguments.body(&program.file, Some(&program.user), &self.extensions);
         let body = body.map_err(OperationError::NotNow)?;
         let key = format!("folder-{}", Uuid::new_v5(&Uuid::nil(), body.as_bytes()));
-        let new = read_submission(&body, &key, &self.lanes)?;
+        let new = read_submission(&with_name(body, program.name.as_deref()), &key, &self.lanes)?;
         if let Some(warning) = self.languages.warning(&new.request) {
             return Err(vec![InvalidField::new(warning.path, warning.message)].into());
         }
@@ -76,11 +110,18 @@ impl Submitter<'_> {
     }
 }
 
+/// The name is added after the key is made, because a new name makes no new submission.
+fn with_name(body: String, name: Option<&str>) -> String {
+    let (Some(name), Ok(mut fields)) = (name, body.parse::<Value>()) else { return body };
+    fields["user_name"] = name.into();
+    fields.to_string()
+}
+
 /// `None`: an option is at fault, so every other file would be refused too.
 fn fault_of_file(fields: &[InvalidField]) -> Option<String> {
     let describe = |InvalidField { path, rule }: &InvalidField| match path.as_str() {
         "$.source" => Some(format!("it {rule}")),
-        "$.user_id" => Some(format!("the user's name {rule}")),
+        "$.user_id" | "$.user_name" => Some(format!("the user's name {rule}")),
         "$.language" => Some(format!("its language {rule}")),
         _ => None,
     };
@@ -136,10 +177,11 @@ async fn report(
     if unjudged > 0 {
         text += &format!("\n{unjudged} parked or cancelled; see `judge-relay status`, or rejudge them by their ids");
     }
-    if unchanged > 0 {
-        text += "\nUnchanged files keep their verdicts. After a change of the problem, use `rejudge batch --outdated`.";
+    let ungraded = skipped.iter().filter(|(_, why)| why.is_failure()).count();
+    if ungraded > 0 {
+        text += &format!("\nFiles without a grade: {ungraded}. The lines that begin with `skipped` say why.");
     }
-    text += &format!("\n\n{}", super::results::text(&results));
+    text += &format!("\n\n{}", super::results::text(&results, &filter));
 
     let submission = |(program, receipt): &(Program, Receipt)| {
         let file = program.file.to_string_lossy();
@@ -151,6 +193,6 @@ async fn report(
         "skipped": skipped.iter().map(skip).collect::<Value>(),
         "results": results,
     });
-    let is_done = unjudged == 0 && !skipped.iter().any(|(_, why)| why.is_failure());
+    let is_done = unjudged == 0 && ungraded == 0;
     Ok(CommandOutput { json, text, is_done })
 }

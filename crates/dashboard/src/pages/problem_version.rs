@@ -13,7 +13,7 @@ use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::submissions::program_form;
-use crate::pages::{problem_activity, problem_case, problem_changes, problem_form, problems, rejudge_form};
+use crate::pages::{problem_activity, problem_case, problem_changes, problem_form, problems, rejudge_form, scores};
 use crate::parts::{at_least, verbatim, with_code};
 
 /// `id` names a version, or a problem and thus its current version.
@@ -107,7 +107,7 @@ fn groups(context: &PageContext, shown: &ProblemVersion) -> Markup {
         thead { tr { @for label in columns { th { (context.label(label)) } } } }
         tbody { @for group in &shown.groups { tr {
             td { (verbatim(&group.name)) }
-            td { (group.points) }
+            td { (scores::rounded(group.points)) }
             td { (group.case_count) }
             td { (context.label(if group.rule == GroupRule::All { rule_all } else { L::ShareForEachCase })) }
             td { @if group.requires.is_empty() { "–" } @else { (verbatim(&group.requires.join(", "))) } }

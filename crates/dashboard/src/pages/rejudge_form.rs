@@ -39,10 +39,14 @@ pub(super) fn compare_box(context: &PageContext) -> Markup {
     } }
 }
 
-/// The button that compares the submissions that have an older version of an uploaded problem.
+/// The button that compares the submissions that have an older version of an uploaded problem. It stays within the
+/// contest or course that the page shows.
 pub(super) fn compare_outdated(context: &PageContext, problem_id: &str) -> Markup {
     let fields = html! {
         input type="hidden" name="selection.problem_id" value=(problem_id);
+        @for (filter, field) in [("contest_id", "selection.scope.contest"), ("course_id", "selection.scope.course")] {
+            @if !context.given(filter).is_empty() { input type="hidden" name=(field) value=(context.given(filter)); }
+        }
         input type="hidden" name="selection.outdated" value="true" data-kind="json";
         div hidden { (compare_box(context)) }
         div { button.with-reason { (context.label(L::RejudgeAndCompare)) } }

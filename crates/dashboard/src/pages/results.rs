@@ -1,5 +1,6 @@
 //! The table of users by problems. A cell links to its submission.
 
+use chrono::{DateTime, Utc};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::results::{self, FILTERS};
 use judge_relay_operations::results::{ResultCell, ResultProblem, ResultRow, ResultTable};
@@ -11,6 +12,8 @@ use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
+use crate::pages::rejudge_form;
+use crate::pages::scores::rounded;
 use crate::parts::{condition, empty, number, pager_with_labels, tenant_field, time_input, verbatim};
 
 /// A whole tenant can have thousands of problems.
@@ -19,15 +22,22 @@ const TRUST: &str = "trust_submitted_at";
 
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let results = results::page(&context.api, &context.caller, &context.query).await?;
-    let download = context.api(&format!("results.csv?{}", query_with(context, &[], &[])));
+    let download = |more: &[(&str, &str)]| context.api(&format!("results.csv?{}", query_with(context, more, &[])));
     let body = html! {
         div.lead {
             div { h1 { (context.label(L::Results)) } p.quiet { (context.label(L::ResultsHelp)) } }
-            @if !results.items.is_empty() { a.csv href=(download) { (context.label(L::DownloadCsv)) } }
+            @if !results.items.is_empty() {
+                div.downloads {
+                    a.csv href=(download(&[])) { (context.label(L::DownloadCsv)) }
+                    a.csv href=(download(&[("decimal_comma", "true")])) { (context.label(L::WithDecimalCommas)) }
+                }
+            }
         }
         (filters(context))
+        (outdated(context, &results))
         section.sheet.bare {
             @if results.items.is_empty() { (empty(context, L::NoResults)) } @else { (table(context, &results)) }
+            (deadline(context, &results))
             @if results.has_expired_submissions() { p.table-notice { (context.label(L::ResultsHaveExpired)) } }
             @if results.problems.len() > COLUMNS_MAX {
                 p.table-notice { (context.named(L::ResultsAreCut, &COLUMNS_MAX.to_string())) }
@@ -58,6 +68,37 @@ fn filters(context: &PageContext) -> Markup {
     } }
 }
 
+/// Names each problem that has results from older versions, with the rejudge that updates them.
+fn outdated(context: &PageContext, results: &ResultTable) -> Markup {
+    let outdated = results.problems.iter().filter_map(|problem| Some((problem, problem.rejudge_command.as_ref()?)));
+    html! { @for (problem, command) in outdated.take(COLUMNS_MAX) {
+        @let id = &problem.problem_id;
+        section.sheet.lead.outdated-results {
+            div {
+                p {
+                    b { (verbatim(problem.problem_name.as_ref().unwrap_or(id))) } " · "
+                    (context.named(L::ResultsAreOutdated, &results.outdated_users(id).to_string()))
+                }
+                code translate="no" { (command) }
+            }
+            @if context.may_operate() { (rejudge_form::compare_outdated(context, id)) }
+        }
+    } }
+}
+
+fn deadline(context: &PageContext, results: &ResultTable) -> Markup {
+    let is_whole = results.next.is_none() && context.given("after").is_empty();
+    let late_label = if is_whole { L::LeftOutAsLate } else { L::LeftOutOfPageAsLate };
+    html! { @if let Ok(cut) = context.given("to").parse::<DateTime<Utc>>() {
+        @let time = context.preferences.local(cut).naive_local();
+        @let offset = context.preferences.offset(cut);
+        p.table-notice {
+            (context.named(L::OnlyBeforeDeadline, &format!("{time} {offset}"))) " "
+            (context.named(late_label, &number(results.late_submissions)))
+        }
+    } }
+}
+
 /// The filters of this page with some more and without others, for the download and the list of submissions.
 fn query_with(context: &PageContext, more: &[(&str, &str)], without: &[&str]) -> String {
     let kept = FILTERS.iter().filter(|name| !without.contains(name) && more.iter().all(|(other, _)| other != *name));
@@ -71,8 +112,8 @@ fn heading(context: &PageContext, filter: &str, id: &str, name: Option<&str>) ->
     let without: &[&str] = if context.given(TRUST) == "true" { &[TRUST, "to"] } else { &[TRUST] };
     let list = context.to(&format!("submissions?{}", query_with(context, &[(filter, id)], without)));
     html! {
-        a.clip.name href=(list) title=(name.unwrap_or(id)) translate="no" { (verbatim(name.unwrap_or(id))) }
-        @if name.is_some() { small.below { span.clip { (verbatim(id)) } } }
+        a.wrapped.name href=(list) translate="no" { (verbatim(name.unwrap_or(id))) }
+        @if name.is_some() { small.below { span.wrapped { (verbatim(id)) } } }
     }
 }
 
@@ -101,7 +142,7 @@ fn line(context: &PageContext, row: &ResultRow, problems: &[ResultProblem], has_
             }
         }
         td.number { b { (row.solved) } }
-        @if has_scores { td.number { b { (row.score.unwrap_or_default()) } } }
+        @if has_scores { td.number { b { (rounded(row.score.unwrap_or_default())) } } }
         @for problem in problems {
             td { @if let Some(own) = row.cells.get(&problem.problem_id) { (cell(context, own)) } @else { "–" } }
         }
@@ -109,10 +150,9 @@ fn line(context: &PageContext, row: &ResultRow, problems: &[ResultProblem], has_
 }
 
 fn cell(context: &PageContext, cell: &ResultCell) -> Markup {
-    let submission = cell.submission_id.or(cell.last_submission_id).filter(|_| !cell.expired);
     let attempts_label = if cell.submitted_at.is_some() { L::AttemptsBefore } else { L::AttemptsInAll };
     html! {
-        @if let Some(id) = submission {
+        @if let Some(id) = cell.shown_submission() {
             a href=(context.to(&format!("submissions/{id}"))) { (badges(context, cell)) }
         } @else {
             (badges(context, cell))
@@ -120,6 +160,7 @@ fn cell(context: &PageContext, cell: &ResultCell) -> Markup {
         @if let Some(at) = cell.submitted_at {
             small.below title=(context.preferences.time(at)) { (context.preferences.time_as(at, "%m-%d %H:%M")) }
         }
+        @if cell.outdated { small.below { (context.label(L::ResultOutdated)) } }
         @match cell.attempts {
             Some(0) => {}
             Some(attempts) => { small.below { (context.named(attempts_label, &number(attempts))) } }
@@ -136,7 +177,7 @@ fn badges(context: &PageContext, cell: &ResultCell) -> Markup {
     };
     html! {
         @if let Some((score, max_score)) = cell.score.zip(cell.max_score) {
-            span.badge.(colour) { (score) " / " (max_score) }
+            span.badge.(colour) { (rounded(score)) " / " (rounded(max_score)) }
         } @else if cell.solved {
             span.badge.good { (context.label(L::ResultSolved)) }
         } @else if !cell.unjudged {

@@ -1,16 +1,17 @@
 //! The results: one table of users by problems, for a contest, a course or a whole tenant.
 
 mod csv;
+pub mod feedback;
 mod table;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use judge_relay_store::names::{self, NameKind};
 pub use judge_relay_store::result_table::ResultFilter;
 use judge_relay_store::result_table::{self, CellPage, PageQuery};
 
 pub use self::table::{ResultCell, ResultProblem, ResultRow, ResultTable};
-use crate::{InvalidField, OperationError, Outcome, Session};
+use crate::{InvalidField, OperationError, Outcome, Session, shell};
 
 /// The most users of a page.
 pub const PAGE_MAX: u16 = 1_000;
@@ -27,6 +28,7 @@ pub async fn page(session: Session<'_>, filter: &ResultFilter, after: &str, limi
     let query = PageQuery { tenant: session.tenant, filter, after, limit };
     let mut table = table_of(session.store(result_table::read(session.pool, query)).await?, limit.into());
     add_names(session, &mut table).await?;
+    add_rejudge_commands(&mut table, session.tenant, filter);
     Ok(table)
 }
 
@@ -56,12 +58,28 @@ fn table_of(page: CellPage, limit: usize) -> ResultTable {
         rows.insert(user_id.clone(), ResultRow::new(user_id, expired));
     }
     for cell in page.cells {
-        rows.entry(cell.user_id.clone()).or_insert_with_key(|id| ResultRow::new(id.clone(), 0)).add(cell);
+        let outdated = page.outdated.contains(&(cell.user_id.clone(), cell.problem_id.clone()));
+        rows.entry(cell.user_id.clone()).or_insert_with_key(|id| ResultRow::new(id.clone(), 0)).add(cell, outdated);
     }
     let is_cut = rows.len() > limit;
     let items: Vec<ResultRow> = rows.into_values().take(limit).collect();
     let next = if is_cut { items.last().map(|row| row.user_id.clone()) } else { page.last_user };
-    ResultTable::new(items, next)
+    let late = page.late.iter().filter(|(user_id, _)| next.as_ref().is_none_or(|last| user_id <= last));
+    let late_submissions = late.map(|(_, count)| count).sum();
+    ResultTable::new(items, next, late_submissions)
+}
+
+/// A command stays within the table's contest or course, because others may use the problem and have final grades.
+fn add_rejudge_commands(table: &mut ResultTable, tenant: &str, filter: &ResultFilter) {
+    let cells = table.items.iter().flat_map(|row| &row.cells);
+    let outdated: BTreeSet<&String> = cells.filter(|(_, cell)| cell.outdated).map(|(id, _)| id).collect();
+    for problem in table.problems.iter_mut().filter(|problem| outdated.contains(&problem.problem_id)) {
+        let mut options = vec![shell::option("problem", &problem.problem_id)];
+        options.extend(filter.contest_id.iter().map(|id| shell::option("contest", id)));
+        options.extend(filter.course_id.iter().map(|id| shell::option("course", id)));
+        options.extend((tenant != "default").then(|| shell::option("tenant", tenant)));
+        problem.rejudge_command = Some(format!("judge-relay rejudge batch {} --outdated --wait", options.join(" ")));
+    }
 }
 
 async fn add_names(session: Session<'_>, table: &mut ResultTable) -> Outcome<()> {

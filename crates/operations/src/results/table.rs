@@ -19,6 +19,8 @@ pub struct ResultTable {
     pub items: Vec<ResultRow>,
     /// The value of `after` for the next page; null on the last one.
     pub next: Option<String>,
+    /// How many submissions the deadline `to` leaves out, also of users without a row. Add up all pages.
+    pub late_submissions: i64,
 }
 
 /// A column of the results.
@@ -26,6 +28,8 @@ pub struct ResultTable {
 pub struct ResultProblem {
     pub problem_id: String,
     pub problem_name: Option<String>,
+    /// The command that updates the problem's `outdated` cells; null if this page has none.
+    pub rejudge_command: Option<String>,
 }
 
 /// The results of one user.
@@ -69,15 +73,20 @@ pub struct ResultCell {
     pub attempts: Option<i64>,
     /// Whether a submission is pending, judging or parked, also in a rejudge.
     pub unjudged: bool,
+    /// Whether a submission has its verdict from an older version of the problem, so a rejudge may change the cell.
+    pub outdated: bool,
     /// The newest submission; null if it has expired.
     pub last_submission_id: Option<Uuid>,
 }
 
 impl ResultTable {
-    pub(super) fn new(items: Vec<ResultRow>, next: Option<String>) -> ResultTable {
+    pub(super) fn new(items: Vec<ResultRow>, next: Option<String>, late_submissions: i64) -> ResultTable {
         let ids: BTreeSet<&String> = items.iter().flat_map(|row| row.cells.keys()).collect();
-        let problems = ids.into_iter().map(|id| ResultProblem { problem_id: id.clone(), problem_name: None }).collect();
-        let mut table = ResultTable { problems, items, next };
+        let problems = ids
+            .into_iter()
+            .map(|id| ResultProblem { problem_id: id.clone(), problem_name: None, rejudge_command: None })
+            .collect();
+        let mut table = ResultTable { problems, items, next, late_submissions };
         table.sort_problems();
         table
     }
@@ -86,14 +95,26 @@ impl ResultTable {
     pub(super) fn append(&mut self, page: ResultTable) {
         self.items.extend(page.items);
         self.next = page.next;
+        self.late_submissions += page.late_submissions;
         self.problems.extend(page.problems);
         self.sort_problems();
-        self.problems.dedup_by(|one, other| one.problem_id == other.problem_id);
+        self.problems.dedup_by(|repeated, kept| {
+            let is_repeated = repeated.problem_id == kept.problem_id;
+            if is_repeated && kept.rejudge_command.is_none() {
+                kept.rejudge_command = repeated.rejudge_command.take();
+            }
+            is_repeated
+        });
     }
 
     /// `task2` comes before `task10`.
     fn sort_problems(&mut self) {
         self.problems.sort_by_cached_key(|problem| (natural_order(&problem.problem_id), problem.problem_id.clone()));
+    }
+
+    /// How many users have an outdated cell in this problem.
+    pub fn outdated_users(&self, problem_id: &str) -> usize {
+        self.items.iter().filter_map(|row| row.cells.get(problem_id)).filter(|cell| cell.outdated).count()
     }
 
     pub fn has_scores(&self) -> bool {
@@ -105,12 +126,19 @@ impl ResultTable {
     }
 }
 
+impl ResultCell {
+    /// The submission that has earned the result, or the newest if none has earned anything.
+    pub fn shown_submission(&self) -> Option<Uuid> {
+        self.submission_id.or(self.last_submission_id).filter(|_| !self.expired)
+    }
+}
+
 impl ResultRow {
     pub(super) fn new(user_id: String, expired_submissions: i64) -> ResultRow {
         ResultRow { user_id, expired_submissions, ..ResultRow::default() }
     }
 
-    pub(super) fn add(&mut self, stored: Cell) {
+    pub(super) fn add(&mut self, stored: Cell, outdated: bool) {
         let cell = ResultCell {
             solved: stored.solved_at.is_some(),
             solved_at: stored.solved_at,
@@ -121,6 +149,7 @@ impl ResultRow {
             expired: stored.is_expired,
             attempts: (self.expired_submissions == 0).then_some(stored.attempts),
             unjudged: stored.is_unjudged,
+            outdated,
             last_submission_id: stored.last_submission_id,
         };
         self.solved += usize::from(cell.solved);

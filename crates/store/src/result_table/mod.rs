@@ -2,11 +2,12 @@
 
 pub mod activity;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
 use diesel::Queryable;
-use diesel::sql_types::{BigInt, Bool, Double, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel::sql_types::{Array, BigInt, Bool, Double, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 use uuid::Uuid;
 
@@ -18,6 +19,7 @@ use crate::{Pool, StoreResult};
 pub const READ_LIMIT: Duration = Duration::from_secs(10);
 
 const IN_SCOPE: &str = include_str!("in_scope.sql");
+const IN_TIME: &str = include_str!("in_time.sql");
 const COUNTED: &str = include_str!("counted.sql");
 /// All statements share a snapshot. Their best plans depend on which filters are set, and on the size of the scope.
 const SETTINGS: &str = "set transaction isolation level repeatable read;
@@ -81,6 +83,10 @@ pub struct CellPage {
     pub cells: Vec<Cell>,
     /// The users of whom retention has deleted verdicts in the scope, each with their number.
     pub expired: Vec<(String, i64)>,
+    /// The users of whom the deadline leaves out submissions, each with their number.
+    pub late: Vec<(String, i64)>,
+    /// The user and problem of each cell that has a verdict from an older version of the problem.
+    pub outdated: BTreeSet<(String, String)>,
     /// The user with whom the page ends, unless it is the last page.
     pub last_user: Option<String>,
 }
@@ -106,7 +112,7 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
     connection.batch_execute(SETTINGS).await?;
     let has_expired: bool = statement::<Bool>(HAS_EXPIRED).get_result(connection).await?;
 
-    let sql = template!("users.sql", in_scope = IN_SCOPE, counted = COUNTED);
+    let sql = template!("users.sql", in_scope = IN_SCOPE, in_time = IN_TIME, counted = COUNTED);
     let users = query.filtered::<Text>(sql, has_expired).bind::<BigInt, _>(i64::from(query.limit) + 1);
     let users: Vec<String> = users.load(connection).await?;
     let has_next = users.len() > query.limit.into();
@@ -114,15 +120,30 @@ async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> St
 
     connection.batch_execute(READ_AHEAD).await?;
     let cells = query.filtered::<CellTypes>(template!("cells.sql", in_scope = IN_SCOPE), has_expired);
-    let cells = cells.bind::<Nullable<Text>, _>(last_user.as_deref()).load(connection).await?;
+    let cells: Vec<Cell> = cells.bind::<Nullable<Text>, _>(last_user.as_deref()).load(connection).await?;
+
+    let mut late = Vec::new();
+    if query.filter.to.is_some() {
+        let sql = template!("late.sql", in_scope = IN_SCOPE, in_time = IN_TIME);
+        let counts = query.filtered::<(Text, BigInt)>(sql, has_expired);
+        late = counts.bind::<Nullable<Text>, _>(last_user.as_deref()).load(connection).await?;
+    }
+
+    connection.batch_execute("set local enable_indexscan = on").await?;
+    let problems: BTreeSet<String> = cells.iter().map(|cell| cell.problem_id.clone()).collect();
+    let outdated: Vec<(String, String)> = query
+        .filtered::<(Text, Text)>(template!("outdated.sql", in_scope = IN_SCOPE, in_time = IN_TIME), has_expired)
+        .bind::<Nullable<Text>, _>(last_user.as_deref())
+        .bind::<Array<Text>, _>(Vec::from_iter(problems))
+        .load(connection)
+        .await?;
 
     let mut expired = Vec::new();
     if has_expired {
-        connection.batch_execute("set local enable_indexscan = on").await?;
         let counts = query.scoped::<(Text, BigInt)>(template!("expired.sql", in_scope = IN_SCOPE, counted = COUNTED));
         expired = counts.bind::<Nullable<Text>, _>(last_user.as_deref()).load(connection).await?;
     }
-    Ok(CellPage { cells, expired, last_user })
+    Ok(CellPage { cells, expired, late, outdated: outdated.into_iter().collect(), last_user })
 }
 
 impl PageQuery<'_> {

@@ -14,14 +14,7 @@
     select distinct case when coalesce($2::text, $6::text) is null then user_id else user_id || '' end as user_id
     from submissions
     where ($6::text is null or problem_id = $6)
-        and (
-            $7::timestamptz is null
-            or created_at < $7
-            or $9 and $7 > (
-                select k.submitted_at from submission_keys k
-                where k.tenant = $1 and k.idempotency_key = submissions.idempotency_key
-            )
-        )
+        and {in_time}
         and {in_scope}
     order by user_id
     limit $10

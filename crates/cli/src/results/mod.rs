@@ -1,15 +1,22 @@
 //! `results`: the table of users by problems.
 
-use std::path::PathBuf;
+mod feedback;
+
+use std::io;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use chrono::{DateTime, Utc};
+use chrono::{DateTime, SecondsFormat, Utc};
 use clap::Args;
+use judge_relay_base::visible;
 use judge_relay_operations::fields::parse_id;
 use judge_relay_operations::results::{self, ResultCell, ResultFilter, ResultRow, ResultTable};
+use judge_relay_operations::spreadsheet::Dialect;
+use judge_relay_operations::{OperationError, Outcome, Session};
+use serde_json::json;
 
 use super::conditions::named;
-use super::operation::{CommandOutput, Operation, refused, table};
+use super::operation::{CommandOutput, Operation, table};
 use super::values;
 
 const HELP: &str = "Reads the database directly.\n\nExit codes: 0 done, 1 refused, 2 invalid command line.";
@@ -38,9 +45,15 @@ pub struct Arguments {
     /// Also count what arrived after the deadline, if its request had a `submitted_at` before it.
     #[arg(long)]
     trust_submitted_at: bool,
-    /// Write the table to this file for spreadsheets, instead of printing it.
+    /// Write the table to this file for spreadsheets, instead of printing it; - is standard output.
     #[arg(long, value_name = "FILE")]
     csv: Option<PathBuf>,
+    /// Write the CSV with semicolons and decimal commas, as spreadsheets in German, French and other languages expect.
+    #[arg(long, requires = "csv")]
+    decimal_comma: bool,
+    /// Write a text file for each user into this folder: points, the compiler's message and the public cases.
+    #[arg(long, value_name = "FOLDER")]
+    feedback: Option<PathBuf>,
     #[command(flatten)]
     operation: Operation,
 }
@@ -56,17 +69,69 @@ pub(super) fn results(arguments: &Arguments) -> ExitCode {
     };
     arguments.operation.operate(async |session| {
         let results = results::whole(session, &filter).await?;
-        let Some(file) = &arguments.csv else { return Ok(CommandOutput::of(&results, text(&results), true)) };
-        if let Err(error) = std::fs::write(file, results.to_csv()) {
-            return Ok(refused(format!("{} cannot be written: {error}", file.display())));
+        if arguments.csv.is_none() && arguments.feedback.is_none() {
+            return Ok(CommandOutput::of(&results, text(&results, &filter), true));
         }
-        let users = results.items.len();
-        let text = format!("wrote {}; users: {users}", file.display());
-        Ok(CommandOutput::of(&serde_json::json!({ "file": file.to_string_lossy(), "users": users }), text, true))
+        for note in notes(&results, &filter) {
+            err!("{}", visible::lines(&note));
+        }
+        write_files(session, arguments, &results).await
     })
 }
 
-pub(super) fn text(results: &ResultTable) -> String {
+async fn write_files(session: Session<'_>, arguments: &Arguments, results: &ResultTable) -> Outcome<CommandOutput> {
+    let users = results.items.len();
+    let mut json = json!({ "users": users });
+    let mut lines = Vec::new();
+    if let Some(folder) = &arguments.feedback {
+        json["feedback"] = json!(feedback::write(session, results, folder).await?);
+        lines.push(format!("wrote feedback into {}; users: {users}", folder.display()));
+    }
+    if let Some(file) = &arguments.csv {
+        let csv = results.to_csv(Dialect::new(arguments.decimal_comma));
+        json["file"] = json!(file.to_string_lossy());
+        if file == Path::new("-") {
+            out!("{}", csv.trim_end_matches('\n'));
+            lines.clear();
+        } else {
+            std::fs::write(file, csv).map_err(|error| unwritable(file, &error))?;
+            lines.push(format!("wrote {}; users: {users}", file.display()));
+        }
+    }
+    Ok(CommandOutput { json, text: lines.join("\n"), is_done: true })
+}
+
+fn unwritable(path: &Path, error: &io::Error) -> OperationError {
+    OperationError::NotNow(format!("{} cannot be written: {error}", path.display()))
+}
+
+/// What a teacher must know before relying on the grades.
+fn notes(results: &ResultTable, filter: &ResultFilter) -> Vec<String> {
+    let mut notes = Vec::new();
+    if let Some(deadline) = filter.to {
+        let cut = deadline.to_rfc3339_opts(SecondsFormat::AutoSi, true);
+        let late = results.late_submissions;
+        notes.push(format!("Only submissions before {cut} (UTC) count. Left out as late: {late}."));
+    }
+    for problem in &results.problems {
+        let Some(command) = &problem.rejudge_command else { continue };
+        let id = &problem.problem_id;
+        let users = results.outdated_users(id);
+        notes.push(format!(
+            "warning: results of {id} come from older versions of the problem; users: {users}. \
+             To update them, run:\n  {command}"
+        ));
+    }
+    notes
+}
+
+pub(super) fn text(results: &ResultTable, filter: &ResultFilter) -> String {
+    let mut paragraphs = vec![table_text(results)];
+    paragraphs.extend(notes(results, filter));
+    paragraphs.join("\n\n")
+}
+
+fn table_text(results: &ResultTable) -> String {
     if results.items.is_empty() {
         return "No submission counts for this table.".to_owned();
     }

@@ -1,0 +1,110 @@
+//! `results --feedback FOLDER`: one text file for each user.
+
+use std::collections::HashMap;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write};
+use std::path::Path;
+
+use judge_relay_base::visible;
+use judge_relay_operations::results::feedback::{self, Feedback};
+use judge_relay_operations::results::{ResultCell, ResultRow, ResultTable};
+use judge_relay_operations::{Outcome, Session};
+use unicode_normalization::UnicodeNormalization;
+use uuid::Uuid;
+
+use super::unwritable;
+use crate::conditions::named;
+use crate::details;
+use crate::operation::{operate_again, time};
+
+/// With four bytes for each, and a hash, a name stays below the 255 bytes that file systems allow.
+const NAME_CHARACTERS_MAX: usize = 50;
+
+/// Returns the name of each user's file.
+pub(super) async fn write<'a>(
+    session: Session<'_>,
+    results: &'a ResultTable,
+    folder: &Path,
+) -> Outcome<HashMap<&'a str, String>> {
+    fs::create_dir_all(folder).map_err(|error| unwritable(folder, &error))?;
+    let names = file_names(&results.items);
+    for row in &results.items {
+        let text = text_of_user(session, results, row).await?;
+        let file = folder.join(&names[row.user_id.as_str()]);
+        replace(&file, &visible::lines(&text)).map_err(|error| unwritable(&file, &error))?;
+    }
+    Ok(names)
+}
+
+/// A link of this name is replaced, not followed.
+fn replace(file: &Path, text: &str) -> io::Result<()> {
+    match fs::remove_file(file) {
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
+        _ => File::create_new(file)?.write_all(text.as_bytes()),
+    }
+}
+
+/// An id that is no safe name, or that Windows or macOS would take for another user's, gets `~` and its hash.
+fn file_names(rows: &[ResultRow]) -> HashMap<&str, String> {
+    let folded = |id: &str| id.to_uppercase().nfc().collect::<String>();
+    let mut spellings: HashMap<String, usize> = HashMap::new();
+    for row in rows {
+        *spellings.entry(folded(&row.user_id)).or_default() += 1;
+    }
+    let file_name = |id: &str| {
+        let safe = safe_name(id);
+        if safe == id && spellings[&folded(id)] == 1 {
+            format!("{id}.txt")
+        } else {
+            format!("{safe}~{}.txt", Uuid::new_v5(&Uuid::nil(), id.as_bytes()).simple())
+        }
+    };
+    rows.iter().map(|row| (row.user_id.as_str(), file_name(&row.user_id))).collect()
+}
+
+fn safe_name(id: &str) -> String {
+    let safe = |(place, character): (usize, char)| {
+        let is_safe = character.is_alphanumeric() || (place > 0 && " -.,'@".contains(character));
+        if is_safe { character } else { '_' }
+    };
+    id.chars().take(NAME_CHARACTERS_MAX).enumerate().map(safe).collect()
+}
+
+async fn text_of_user(session: Session<'_>, results: &ResultTable, row: &ResultRow) -> Outcome<String> {
+    let mut text = format!("Feedback for {}\n", named(&row.user_id, row.user_name.as_deref()));
+    if let Some(score) = row.score {
+        text += &format!("total points: {score}\n");
+    }
+    for problem in &results.problems {
+        text += &format!("\n== {} ==\n", named(&problem.problem_id, problem.problem_name.as_deref()));
+        match row.cells.get(&problem.problem_id) {
+            Some(cell) => {
+                let feedback = operate_again(async || feedback::read(session, cell).await).await?;
+                text += &text_of_problem(cell, feedback.as_ref());
+            }
+            None => text += "No submission counts.",
+        }
+        text.push('\n');
+    }
+    Ok(text)
+}
+
+fn text_of_problem(cell: &ResultCell, feedback: Option<&Feedback>) -> String {
+    let mut text = match cell.score.zip(cell.max_score) {
+        Some((score, max_score)) => format!("points: {score} of {max_score}"),
+        None => format!("solved: {}", if cell.solved { "yes" } else { "no" }),
+    };
+    if cell.unjudged {
+        text += "\nA submission is not judged yet, so this result may change.";
+    }
+    let Some(feedback) = feedback else { return text + "\nThe submission is no longer stored." };
+    let submission = &feedback.submission;
+    if let Some(verdict) = &submission.verdict {
+        text += &format!("\nverdict: {verdict}");
+    }
+    text += &format!("\nsubmission: {}, received {}", submission.id, time(submission.created_at));
+    if feedback.has_secret_files {
+        text += "\nThe problem has secret files. Output and messages that could quote them are left out.";
+    }
+    text + details::text(&feedback.details).as_str()
+}

@@ -1,0 +1,129 @@
+//! What `results` hands out: warnings, both forms of the CSV, and the students' feedback.
+
+use std::collections::BTreeMap;
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::harness::command::run;
+use crate::harness::database::{TestDatabase, pool, rows, until};
+use crate::harness::problems::{upload_zip, zip_of};
+use crate::harness::seed::new_submission;
+use crate::harness::site::{SECRET, Site, upload_echo};
+
+const RIGHT: &str = "print(*[input()] * 2)";
+
+async fn judge(site: &Site, user: &str, language: &str, source: &str) {
+    let sql = format!(
+        "select enqueue_source('echo', '{user}', '{language}', $${source}$$, gen_random_uuid()::text,
+                               course_id => 'cs1')"
+    );
+    rows(&site.database, &sql).await;
+    until(&site.database, "select bool_and(state = 'judged') from submissions", "t").await;
+}
+
+/// Standard output, followed by standard error.
+fn results(site: &Site, options: &[&str]) -> String {
+    let output = site.service.command(&["results", "--course", "cs1"]).args(options).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+}
+
+fn feedback(site: &Site, user: &str) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    results(site, &["--feedback", folder.path().to_str().unwrap()]);
+    fs::read_to_string(folder.path().join(format!("{user}.txt"))).unwrap()
+}
+
+#[actix::test]
+async fn the_offered_rejudge_updates_old_results() {
+    let site = Site::start("python").await;
+    let url = &site.service.stores.database_url;
+    upload_echo(url, json!({"points": "12"})).await;
+    judge(&site, "ann", "python", RIGHT).await;
+    upload_echo(url, json!({"points": "3.125"})).await;
+    judge(&site, "b.b,=1", "python", RIGHT).await;
+
+    let table: Value = results(&site, &["--json"]).parse().unwrap();
+    assert_eq!(table["items"][0]["cells"]["echo"]["outdated"], true);
+    assert_eq!(table["items"][1]["cells"]["echo"]["outdated"], false);
+    let command = "judge-relay rejudge batch --problem echo --course cs1 --outdated --wait";
+    assert!(results(&site, &[]).contains(command));
+    assert!(results(&site, &["--csv", "-"]).contains(command));
+    let cut = results(&site, &["--deadline", "2020-01-31"]);
+    assert!(cut.ends_with("before 2020-01-31T00:00:00Z (UTC) count. Left out as late: 2.\n"), "{cut}");
+
+    let words: Vec<&str> = command.split(' ').skip(1).collect();
+    assert!(site.service.command(&words).output().unwrap().status.success());
+    let csv = results(&site, &["--csv", "-", "--decimal-comma"]);
+    assert!(csv.contains(r#""ann";"";"1";"3,125";"3,125";"#) && csv.contains(r#""b.b,'=1";"#), "{csv}");
+    assert!(csv.ends_with(";\"\"\r\n"), "{csv}");
+}
+
+#[actix::test]
+async fn feedback_has_the_best_try_and_no_secret_case() {
+    let site = Site::start("python").await;
+    upload_echo(&site.service.stores.database_url, json!({"points": "10"})).await;
+    judge(&site, "ann", "python", RIGHT).await;
+    for user in ["ann", "bob"] {
+        judge(&site, user, "python", "int(input())").await;
+    }
+    assert!(feedback(&site, "ann").contains("points: 10 of 10\nverdict: accepted"));
+
+    let text = feedback(&site, "bob");
+    assert!(text.contains("ValueError") && text.contains("hello hello"), "{text}");
+    assert!(!text.contains(SECRET) && !text.contains("secret1"), "{text}");
+    assert!(text.lines().any(|line| line.split_whitespace().eq(["2", "(secret)", "runtime_error"])), "{text}");
+}
+
+#[actix::test]
+async fn feedback_quotes_no_secret_driver() {
+    let site = Site::start("python,c").await;
+    let zip = zip_of(&[
+        ("sample1.in", "1\n"),
+        ("sample1.out", "1\n"),
+        ("include/python/main.py", "import solution\nprint(solution.one('password'))\n"),
+        ("include/c/main.c", "#include \"solution.c\"\nint main(void) { return one(\"password\"); }\n"),
+    ]);
+    let pool = pool(&site.service.stores.database_url, 2);
+    for is_public in [true, false] {
+        let options = serde_json::from_value(json!({"include_in_runs": is_public})).unwrap();
+        upload_zip(&pool, "default", "echo", &zip, options).await.unwrap();
+        for (user, language, source, kept) in [
+            ("ann", "python", "def one(): pass", "runtime_error"),
+            ("bob", "python", "def one(word): return word", "expected output"),
+            ("cy", "c", "int one(void) { return misspelt; }", "misspelt"),
+        ] {
+            judge(&site, user, language, source).await;
+            let text = feedback(&site, user);
+            assert_eq!((text.contains("password"), text.contains(kept)), (is_public, true), "{text}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn each_user_has_a_file_inside_the_folder() {
+    let database = TestDatabase::fresh().await;
+    let long = [50, 51, 128].map(|length| "𠮷".repeat(length));
+    let users = ["../up", "..", "a/b", "a\\b", "a_b", "Ann", "ann", "Jörg Ö", &long[0], &long[1], &long[2]];
+    for (key, user) in users.into_iter().enumerate() {
+        let mut new = new_submission(&key.to_string());
+        new.user_id = user.to_owned();
+        database.judged(new, "Accepted").await;
+    }
+    let outer = tempfile::tempdir().unwrap();
+    let folder = outer.path().join("feedback");
+    fs::create_dir(&folder).unwrap();
+    std::os::unix::fs::symlink("../linked", folder.join("Jörg Ö.txt")).unwrap();
+
+    let output = run(&database, &["results", "--feedback", folder.to_str().unwrap(), "--json"]);
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let mut owners = BTreeMap::new();
+    for user in users {
+        let name = report["feedback"][user].as_str().unwrap();
+        assert!(fs::read_to_string(folder.join(name)).unwrap().starts_with(&format!("Feedback for {user}\n")));
+        assert_eq!(owners.insert(name.to_lowercase(), user), None);
+    }
+    assert_eq!(fs::read_dir(&folder).unwrap().count(), users.len());
+    assert_eq!(fs::read_dir(outer.path()).unwrap().count(), 1);
+}
