@@ -242,3 +242,12 @@ fn no_read_of_a_stream_blocks() {
         "others wait for the same connection",
     ));
 }
+
+#[test]
+fn the_judger_starts_children_in_one_place() {
+    for (path, text) in sources("crates/judger/src") {
+        let starts = [".spawn()", ".output()", ".status()"].iter().any(|call| text.contains(call));
+        let has_own_start = starts && text.contains("process::") && !path.ends_with("local/children.rs");
+        assert!(!has_own_start, "{path} must use children.rs, or its child may inherit the files of a case");
+    }
+}

@@ -9,7 +9,7 @@ use judge_relay_judger::{Isolation, check_local_sandbox};
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
 use serde_json::json;
 
-use crate::harness::{Rig, Sandbox, TOKEN, until, with};
+use crate::harness::{Rig, Sandbox, TOKEN, kinds_of, until, with};
 use crate::scheduling::withdraw;
 use crate::skips::has_isolation;
 use crate::typed::{CPU, job, jury, obeying, three};
@@ -151,6 +151,19 @@ fn no_process_stays_behind() {
         until(|| is_running(&seconds), |runs| *runs);
         withdraw(&rig, waiting);
         until(|| is_running(&seconds), |runs| !runs);
+    }
+}
+
+#[test]
+fn parallel_starts_share_no_file() {
+    let source = "#include <fcntl.h>\n\
+                  int main() { for (int n = 3; n < 4096; n++) if (fcntl(n, F_GETFD) >= 0) return 1; }";
+    let finds_no_file = &job("c", source, &[("", ""); 100]);
+    // Each judger starts its programs from its own thread of this process.
+    let judgers: Vec<Rig> = rigs(Isolation::ANY, "c").collect();
+    let jobs: Vec<u32> = judgers.iter().map(|rig| rig.submit(finds_no_file)).collect();
+    for (rig, job) in judgers.iter().zip(jobs) {
+        assert_eq!(kinds_of(&rig.result(job)), ["Accepted"; 100].join(" "));
     }
 }
 

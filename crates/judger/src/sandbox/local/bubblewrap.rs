@@ -127,7 +127,7 @@ impl Launcher for Bubblewrap {
             bubblewrap.arg("--seccomp").arg(launch.inherit(reader));
         }
         bubblewrap.args(["--remount-ro", "/dev", "--remount-ro", "/", WATCHER]);
-        launch.complete(&mut bubblewrap);
-        bubblewrap.spawn()
+        let spawn = launch.complete(bubblewrap);
+        spawn()
     }
 }

@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{self, Child, Stdio};
 use std::{fs, io};
 
-use command_fds::CommandFdExt;
-
+use super::children;
 use super::user::{self, User};
 use crate::sandbox::{Command, Limits, PROGRAM, TASKS_MAX};
 
@@ -110,12 +109,14 @@ impl<'a> Launch<'a> {
         Ok(file)
     }
 
-    /// Completes a command line that ends with the watcher.
-    pub fn complete(self, watcher: &mut process::Command) {
+    /// Completes a command line that ends with the watcher. Returns the function that starts it.
+    pub fn complete(self, mut watcher: process::Command) -> impl FnOnce() -> io::Result<Child> + Send + use<> {
         watcher.args(self.options).arg("--").args(&self.command.arguments);
         // bubblewrap holds its own descriptor 1 open, so a peer would not notice that the command has closed that one.
-        watcher.stdin(self.stdin).stdout(Stdio::null()).stderr(Stdio::piped()).preserved_fds(self.inherited);
+        watcher.stdin(self.stdin).stdout(Stdio::null()).stderr(Stdio::piped());
         // In a group of its own, so that Ctrl-C drains the judger instead of ending the programs.
         watcher.process_group(0);
+        let inherited = self.inherited;
+        move || children::spawn(&mut watcher, inherited)
     }
 }

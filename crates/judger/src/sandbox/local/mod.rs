@@ -3,6 +3,7 @@
 
 mod bubblewrap;
 mod cgroup;
+pub mod children;
 mod further_paths;
 mod isolation;
 mod launch;

@@ -74,13 +74,13 @@ impl Launcher for Restriction {
         watcher.current_dir(folder.join(WORKING_FOLDER));
         watcher.env_clear().env("PATH", &self.path).env("TMPDIR", folder.join(TEMPORARY_FOLDER));
         watcher.envs(launch.environment());
-        launch.complete(&mut watcher);
+        let spawn = launch.complete(watcher);
         let restrict_and_spawn = || {
             drop_privileges(needed)?;
             if let Some(rules) = &self.rules {
                 rules.enforce(folder).map_err(io::Error::other)?;
             }
-            watcher.spawn()
+            spawn()
         };
         thread::scope(|scope| {
             let thread = thread::Builder::new().spawn_scoped(scope, restrict_and_spawn)?;

@@ -7,7 +7,7 @@ use std::{fs, process};
 use super::cgroup::Cgroups;
 use super::toolchains::Toolchains;
 use super::trial::Trial;
-use super::{Isolation, LocalSandbox, READ_ONLY};
+use super::{Isolation, LocalSandbox, READ_ONLY, children};
 use crate::sandbox::SandboxError;
 use crate::work_folder::{self, WorkFolder};
 
@@ -32,7 +32,7 @@ impl LocalSandbox {
     /// Compiles the watcher into `folder`, and tries the isolations in their order.
     pub fn new(folder: &Path, isolations: &[Isolation], toolchains: &Toolchains) -> Result<LocalSandbox, String> {
         compile_watcher(folder)?;
-        if let Err(error) = process::Command::new(folder.join(WATCHER)).output() {
+        if let Err(error) = children::output(&mut process::Command::new(folder.join(WATCHER))) {
             return Err(format!(
                 "programs cannot run from {}: {error}. Set TMPDIR or --work-dir to a folder that is mounted without noexec",
                 folder.display()
@@ -73,7 +73,7 @@ fn compile_watcher(folder: &Path) -> Result<(), String> {
     let source = folder.join("main.c");
     let compile = |options: &[&str]| {
         let mut compiler = process::Command::new("cc");
-        match compiler.args(options).arg("-o").arg(folder.join(WATCHER)).arg(&source).output() {
+        match children::output(compiler.args(options).arg("-o").arg(folder.join(WATCHER)).arg(&source)) {
             Ok(output) if output.status.success() => Ok(()),
             Ok(output) => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
             Err(error) => Err(error.to_string()),

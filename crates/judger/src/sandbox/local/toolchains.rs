@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
+use super::children;
 use super::further_paths::{self, RefusedPath};
 
 const SYSTEM: [&str; 6] = ["/usr", "/bin", "/lib", "/lib64", "/etc/alternatives", "/etc/ld.so.cache"];
@@ -68,7 +69,7 @@ pub fn in_etc(prefix: &str) -> impl Iterator<Item = PathBuf> {
 
 fn rust_toolchain() -> Option<PathBuf> {
     let mut rustc = Command::new("rustc");
-    rustc.args(["--print", "sysroot"]).env("RUSTUP_AUTO_INSTALL", "0").stdin(Stdio::null());
-    let path = PathBuf::from(String::from_utf8(rustc.output().ok()?.stdout).ok()?.trim());
+    rustc.args(["--print", "sysroot"]).env("RUSTUP_AUTO_INSTALL", "0");
+    let path = PathBuf::from(String::from_utf8(children::output(&mut rustc).ok()?.stdout).ok()?.trim());
     (path.is_absolute() && !path.starts_with("/usr")).then_some(path)
 }

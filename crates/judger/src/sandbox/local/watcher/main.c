@@ -171,6 +171,7 @@ int main(int count, char **arguments) {
     /* The watcher adopts the command's orphans, and hides its own descriptors in /proc. */
     if (prctl(PR_SET_CHILD_SUBREAPER, 1) || prctl(PR_SET_DUMPABLE, 0)) fail("prctl");
 
+    withhold_inherited_files();
     open_input(0, "../0");
     open_input(3, "../3");
     open_input(4, "../4");

@@ -76,6 +76,13 @@ static void raise_oom_score(void) {
     if (score >= 0) dprintf(score, "1000");
 }
 
+/* Keeps from the command whatever the watcher has inherited by mistake, such as a file of the judger's parent. Before
+ * Linux 5.11 the call fails. */
+static void withhold_inherited_files(void) {
+    enum { CLOSE_RANGE = 436, ON_EXEC = 4 };
+    syscall(CLOSE_RANGE, 3, ~0U, ON_EXEC);
+}
+
 /* Under bubblewrap the path is a read-only mount, so not even the file's owner can change it through the descriptor. */
 static void open_input(int descriptor, const char *path) {
     int opened = open(path, O_RDONLY);
