@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::held_cases::HeldCases;
 use crate::sandbox::local::LocalSandbox;
-use crate::sandbox::{Command, End, Outcome, Sandbox, SandboxError};
+use crate::sandbox::{Command, End, Outcome, PROGRAM, Sandbox, SandboxError};
 
 /// The room that is left in a [full store](Impairment::FullStore): enough for a small source.
 const ROOM_BYTES: usize = 4096;
@@ -29,6 +29,8 @@ pub enum Impairment {
     SmallWorkingFolder,
     /// Its `env` lacks the option `--default-signal`.
     OldEnv,
+    /// So many further starts find their compiled program still open for writing.
+    BusyProgram(u32),
     /// The next case reaches its wall limit. The server is healthy after it, as with the following ones.
     StallOnce,
     /// The next case is killed below its memory limit.
@@ -71,7 +73,8 @@ impl Condition {
 
     /// Runs the commands, and changes their outcomes as the impairment would.
     pub async fn run(&self, sandbox: &LocalSandbox, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
-        let mut outcomes = sandbox.run(commands).await?;
+        let started: Vec<_> = commands.iter().map(|command| self.with_busy_program(command.clone())).collect();
+        let mut outcomes = sandbox.run(&started).await?;
         for (command, outcome) in commands.iter().zip(&mut outcomes) {
             let line = command.arguments.join(" ");
             *locked(&self.runs).entry(line.clone()).or_default() += 1;
@@ -95,6 +98,16 @@ impl Condition {
             }
         }
         Ok(outcomes)
+    }
+
+    fn with_busy_program<'a>(&self, command: Command<'a>) -> Command<'a> {
+        match &mut *locked(&self.impairment) {
+            Some(Impairment::BusyProgram(left)) if *left > 0 && command.arguments.contains(&format!("./{PROGRAM}")) => {
+                *left -= 1;
+                command.inside_script(&format!(r#"exec "$@" 9>>{PROGRAM}"#))
+            }
+            _ => command,
+        }
     }
 
     fn impairment_for(&self, is_case: bool) -> Option<Impairment> {

@@ -213,6 +213,26 @@ fn a_host_with_an_old_env_judges() {
 }
 
 #[test]
+fn a_busy_program_is_started_again() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "c", &[]).ready();
+    let starts = |source: &str, kind: &str| {
+        let before = sandbox.server.runs_of("--default-signal ./");
+        rig.expect(&crate::typed::job("c", source, &[("", "")]), kind);
+        sandbox.server.runs_of("--default-signal ./") - before
+    };
+    sandbox.server.impair(Some(Impairment::BusyProgram(4)));
+    assert_eq!(starts("int main() {}", "Accepted"), 5);
+    // One more is a fault of the sandbox, after which the job goes on.
+    sandbox.server.impair(Some(Impairment::BusyProgram(5)));
+    assert!(starts("int main() {}", "Accepted") > 5);
+
+    let fails_with = |text: &str| format!("#include <stdio.h>\nint main() {{ fputs({text:?}, stderr); return 126; }}");
+    let usual = starts(&fails_with("error"), "RuntimeError");
+    assert!(starts(&fails_with("/usr/bin/env: './judge-relay-program': Text file busy"), "RuntimeError") <= usual);
+}
+
+#[test]
 fn a_failed_start_is_no_exit_code() {
     let languages = languages_file("plaintext.run = ['no-such-command']");
     let rig = Rig::new(Sandbox::GoJudge, "plaintext,python", &["--languages", languages.to_str().unwrap()]);

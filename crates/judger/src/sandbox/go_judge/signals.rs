@@ -3,9 +3,11 @@
 //! go-judge starts a command with SIGTERM and other signals ignored, so it could not end its own children. `env` undoes
 //! that. But go-judge then no longer sees whether the command itself has started.
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use judge_relay_protocol::job::Limits;
+use uuid::Uuid;
 
 use super::{GoJudge, locked};
 use crate::sandbox::Descriptor::{Discard, Empty};
@@ -14,10 +16,15 @@ use crate::sandbox::{CANNOT_EXECUTE, Command, End, Outcome, SandboxError};
 pub const WARNING: &str = "programs start with SIGTERM ignored, so Python's multiprocessing.Pool can hang; install GNU \
                            coreutils 8.31 or later on go-judge's host, and restart the judger";
 
-const ENV: [&str; 2] = ["/usr/bin/env", "--default-signal"];
-/// A file that was just copied in may be busy for a moment. go-judge would try again, but `env` does not. The trap runs
-/// only if the program has not started, so it is no second chance.
-const RETRY_START: &str = r#"trap 'sleep 0.1; exec "$@"' EXIT; exec "$@""#;
+/// `/usr/bin/env`, spelled with a random mix of `/` and `./`. `env` begins its errors with this path, and a program
+/// never sees it. So no program can feign a failed start to get a second chance.
+static ENV: LazyLock<String> = LazyLock::new(|| {
+    let random = Uuid::new_v4().as_fields().0;
+    let filler: String = (0..u32::BITS).map(|bit| if (random >> bit) & 1 == 0 { "/" } else { "./" }).collect();
+    format!("/usr/bin/{filler}env")
+});
+const BUSY: &str = "Text file busy";
+const STARTS_MAX: usize = 5;
 const UNKNOWN_OPTION: End = End::Exited(125);
 const NOT_FOUND: End = End::Exited(127);
 /// `env` gives a file of an unknown format to the shell.
@@ -36,8 +43,7 @@ impl GoJudge {
         if !can_reset {
             return self.post_run(commands).await;
         }
-        let wrapped: Vec<_> = commands.iter().cloned().map(inside_env).collect();
-        let outcomes = self.post_run(&wrapped).await?;
+        let outcomes = self.run_inside_env(commands).await?;
         for (command, outcome) in commands.iter().zip(&outcomes) {
             // Any program can exit with these codes, so they only call for a trial.
             match outcome.end {
@@ -47,6 +53,19 @@ impl GoJudge {
             }
         }
         Ok(outcomes)
+    }
+
+    /// A program that was just copied in is busy while go-judge makes a new container. go-judge would try to start it
+    /// again, but `env` does not.
+    async fn run_inside_env(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
+        let wrapped: Vec<_> = commands.iter().cloned().map(inside_env).collect();
+        for _ in 0..STARTS_MAX {
+            let outcomes = self.post_run(&wrapped).await?;
+            if !outcomes.iter().any(was_busy) {
+                return Ok(outcomes);
+            }
+        }
+        Err(SandboxError::Failed(format!("go-judge has failed {STARTS_MAX} times to start a program: {BUSY}")))
     }
 
     /// Finds out whether the host's `env` has the option, and remembers that.
@@ -70,15 +89,17 @@ impl GoJudge {
     }
 }
 
+fn was_busy(outcome: &Outcome) -> bool {
+    let mut texts = outcome.messages.iter().chain([&outcome.error_output.text]);
+    outcome.end == CANNOT_EXECUTE && texts.any(|text| text.starts_with(ENV.as_str()) && text.contains(BUSY))
+}
+
 /// Leaves a command as it is if `env` would not find its program: `env` takes a name with `=` for a variable, and
 /// unlike go-judge it does not search the working folder.
 fn inside_env(mut command: Command<'_>) -> Command<'_> {
     let program = command.arguments.first().map_or("", String::as_str);
     if !program.contains('=') && command.files.iter().all(|(name, _)| *name != program) {
-        if program.starts_with("./") {
-            command = command.inside_script(RETRY_START);
-        }
-        command.arguments.splice(..0, ENV.map(str::to_owned));
+        command.arguments.splice(..0, [ENV.as_str(), "--default-signal"].map(str::to_owned));
     }
     command
 }
