@@ -55,14 +55,22 @@ impl Compilation {
         }
     }
 
+    fn has_failed_with_warnings(&self) -> bool {
+        self.result.is_err()
+            && self.report.as_ref().is_some_and(|report| compiler_message::has_warning(&report.message))
+    }
+
     /// Makes the message that the submitter sees.
     fn for_user(mut self, note: &str, program: &AdmittedProgram) -> Compilation {
         if let Some(CompilerResult { message, .. }) = &mut self.report {
             if let Ok(compiled) = &self.result
                 && let Some(included) = &program.spec.included
-                && included.files.keys().any(|path| message.contains(path))
+                && (compiler_message::has_warning(message) || included.files.keys().any(|path| message.contains(path)))
             {
                 *message = compiler_message::only_about(&compiled.recipe.source, message);
+            }
+            if self.result.is_err() {
+                *message = compiler_message::with_error_in_view(message, &program.spec);
             }
             *message = compiler_message::with_note(note, message, &program.spec);
         }
@@ -162,6 +170,9 @@ impl Runner {
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
         let mut recipe = recipe_for(program, &self.toolchain(&program.recipe.language), sources).await?;
+        if program.role != Role::User {
+            recipe.warnings.clear();
+        }
         let first = self.try_recipe(program, &recipe, sources, Purpose::FirstTry, extra_time).await?;
         let first = first.for_user("", program);
         if first.is_final() {
@@ -185,8 +196,27 @@ impl Runner {
         Ok(first_adapted.unwrap_or(first))
     }
 
-    /// Uses the precompiled header if that is ready.
+    /// A failure with [`Recipe::warnings`] in its message does not count. A pragma may have made errors of them, a flood
+    /// of them may have used up the time, and they may quote a driver.
     async fn try_recipe(
+        &self,
+        program: &AdmittedProgram,
+        recipe: &Recipe,
+        sources: &Sources,
+        purpose: Purpose,
+        extra_time: ExtraTime,
+    ) -> Result<Compilation, SandboxError> {
+        let compilation = self.try_with_header(program, recipe, sources, purpose, extra_time).await?;
+        if recipe.warnings.is_empty() || !compilation.has_failed_with_warnings() {
+            return Ok(compilation);
+        }
+        let mut without_warnings = recipe.clone();
+        without_warnings.warnings.clear();
+        self.try_with_header(program, &without_warnings, sources, purpose, extra_time).await
+    }
+
+    /// Uses the precompiled header if that is ready.
+    async fn try_with_header(
         &self,
         program: &AdmittedProgram,
         recipe: &Recipe,
@@ -255,6 +285,7 @@ impl Runner {
             kept_file: Some(PROGRAM),
             ..Command::new(recipe.compile.clone(), vec![Descriptor::Empty, message, Descriptor::Log], limits)
         };
+        command.arguments.extend_from_slice(&recipe.warnings);
         if let Some(precompiled) = precompiled {
             command.files.push((header::PATH, precompiled));
             command.arguments.extend(header::ARGUMENTS.map(str::to_owned));

@@ -3,12 +3,33 @@
 use judge_relay_protocol::job::Program;
 
 use super::cut;
+use crate::sandbox::LOG_PART_BYTES;
 
 pub const BYTES_MAX: usize = 10 << 10;
+/// Parts of the lines in which gcc and its linker report an error.
+const ERROR_MARKS: [&str; 4] = [": error: ", ": fatal error: ", ": undefined reference", ": multiple definition"];
 
 /// Puts a note before the message, and cuts both to the length that the job allows.
 pub fn with_note(note: &str, message: &str, program: &Program) -> String {
     cut(&format!("{note}{message}"), program.message_bytes.min(BYTES_MAX)).to_owned()
+}
+
+/// gcc and clang end a warning with its flag, also if it has become an error.
+pub fn has_warning(message: &str) -> bool {
+    message.contains(" [-W")
+}
+
+/// Leaves out the warnings before the first error if they take more than half of a message that must be cut.
+pub fn with_error_in_view(message: &str, program: &Program) -> String {
+    let room = program.message_bytes.min(BYTES_MAX);
+    let is_error = |line: &str| !line.starts_with(' ') && ERROR_MARKS.iter().any(|mark| line.contains(mark));
+    let start: usize = message.split_inclusive('\n').take_while(|line| !is_error(line)).map(str::len).sum();
+    let (before, errors) = message.split_at(start);
+    if message.len() > room && start > room / 2 && has_warning(before) && !errors.is_empty() {
+        format!("Note: the warnings before the first error are left out.\n{errors}")
+    } else {
+        message.to_owned()
+    }
 }
 
 /// Keeps the warnings about one file, because those about a driver quote its lines, which may be secret. A warning
@@ -17,7 +38,7 @@ pub fn only_about(file: &str, message: &str) -> String {
     let mut kept = String::new();
     let mut is_about_file = false;
     // A long message may lack its middle, and so the beginning of a warning.
-    for line in cut(message, BYTES_MAX).split_inclusive('\n') {
+    for line in cut(message, LOG_PART_BYTES).split_inclusive('\n') {
         if !line.starts_with(char::is_whitespace) {
             is_about_file = line.split_once(':').is_some_and(|(path, _)| path.trim_start_matches("./") == file);
         }

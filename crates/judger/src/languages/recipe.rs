@@ -36,6 +36,8 @@ pub struct Recipe {
     pub text: Option<String>,
     /// Empty if the language has no compiler.
     pub compile: Vec<String>,
+    /// Further arguments of `compile`, which warn a submitter of likely mistakes.
+    pub warnings: Vec<String>,
     /// Whether `compile` may be given the precompiled [`header`].
     pub can_use_header: bool,
     pub run: Vec<String>,
@@ -139,6 +141,7 @@ impl<'a> Request<'a> {
             text: without_mark.map(str::to_owned),
             retries: self.retries(&compile)?,
             compile,
+            warnings: table.warnings.clone(),
             // A header is kept for one command, and the names of a problem's sources would be a part of that.
             can_use_header: self.included.is_none() && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
             run,

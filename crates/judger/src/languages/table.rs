@@ -27,6 +27,8 @@ pub struct Table {
     pub source: String,
     #[serde(default)]
     pub compile: Vec<String>,
+    #[serde(default)]
+    pub warnings: Vec<String>,
     pub run: Vec<String>,
     #[serde(default)]
     pub environment: Vec<String>,
@@ -179,6 +181,10 @@ fn combine(built_in: Option<&Value>, changes: Option<&Value>) -> anyhow::Result<
     // Another command may need another set-up.
     if changed.get("compile").is_some() {
         take(&mut base, "setup_check");
+    }
+    // Another compiler may not know the flags.
+    if changed.get("compile").or(changed_contest.get("compile")).is_some() {
+        take(&mut base_contest, "warnings");
     }
     let toolchain = if base.get("compile").is_some() { "compile" } else { "run" };
     if changed.get(toolchain).is_some_and(|command| command[0] != base[toolchain][0]) {

@@ -20,7 +20,7 @@ pub const LOCAL: &str = "local";
 /// How a shell or `env` ends if it finds a program but cannot execute it.
 pub const CANNOT_EXECUTE: End = End::Exited(126);
 /// How much a [`Descriptor::Log`] keeps of its beginning, and of its end.
-const LOG_PART_BYTES: usize = 64 << 10;
+pub const LOG_PART_BYTES: usize = 64 << 10;
 const STACK_BYTES: u64 = 64 << 20;
 /// Processes and threads of one command.
 const TASKS_MAX: u64 = 128;

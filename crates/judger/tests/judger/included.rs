@@ -102,4 +102,9 @@ fn warnings_quote_no_driver(sandbox: Sandbox) {
         let result = rig.expect(&job, "Accepted Accepted").to_string();
         assert!(result.contains("| #warning nougat") && !result.contains("marzipan"), "{result}");
     }
+    let careless = [("driver.c", "int triple(int);\nint main() { int marzipan; triple(marzipan); }")];
+    for (source, kind) in [("int triple(int n) {}", "WrongAnswer"), ("int triple(int n) { m; }", "CompileError")] {
+        let result = rig.expect(&exercise("c", "solution.c", source, &careless), &format!("{kind} {kind}")).to_string();
+        assert!(result.contains("solution.c:1:") && !result.contains("marzipan"), "{result}");
+    }
 }

@@ -24,4 +24,5 @@ mod testlib;
 mod toolchains;
 mod typed;
 mod verdicts;
+mod warnings;
 mod web;
