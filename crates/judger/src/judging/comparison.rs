@@ -14,6 +14,11 @@ pub fn compare(icpc: Option<Comparison>, output: &[u8], expected: &[u8]) -> Ruli
         None => first_difference(output.trim_ascii_end(), expected.trim_ascii_end()),
     };
     let Some([in_output, in_expected]) = offsets else { return Ruling::new(Kind::Accepted, "AC") };
+    if let Some(ruling) = icpc.and_then(|comparison| for_last_line_end(comparison, output, expected)) {
+        return ruling;
+    }
+    let in_output = in_output.or_else(|| end_within_line(output, expected, in_expected?));
+    let in_expected = in_expected.or_else(|| end_within_line(expected, output, in_output?));
     let ruling = if icpc.is_none() && without_blanks(output).eq(without_blanks(expected)) {
         Ruling::new(Kind::PresentationError, "PE")
     } else {
@@ -29,6 +34,38 @@ pub fn compare(icpc: Option<Comparison>, output: &[u8], expected: &[u8]) -> Ruli
         received: in_output.map(|offset| line_around(output, offset)),
     };
     Ruling { difference: Some(difference), ..ruling }
+}
+
+/// The ruling if the texts differ only in that one has a last line end. Both lines would look alike without it.
+fn for_last_line_end(comparison: Comparison, output: &[u8], expected: &[u8]) -> Option<Ruling> {
+    let (output, output_end) = split_line_end(output);
+    let (expected, expected_end) = split_line_end(expected);
+    let message = match (output_end.is_empty(), expected_end.is_empty()) {
+        (true, false) => "the output lacks only its last line end",
+        (false, true) => "the output must not have its last line end",
+        _ => return None,
+    };
+    if comparison.first_difference(output, expected).is_some() {
+        return None;
+    }
+    let difference = Difference {
+        line: line_number(output, output.len()),
+        expected: Some(line_around(expected, expected.len()) + expected_end),
+        received: Some(line_around(output, output.len()) + output_end),
+    };
+    Some(Ruling { difference: Some(difference), ..Ruling::new(Kind::WrongAnswer, message) })
+}
+
+fn split_line_end(text: &[u8]) -> (&[u8], &'static str) {
+    let end = ["\r\n", "\n"].into_iter().find(|end| text.ends_with(end.as_bytes())).unwrap_or_default();
+    (&text[..text.len() - end.len()], end)
+}
+
+/// The end of the shorter text, if the longer one goes on at this offset in the middle of a line.
+fn end_within_line(shorter: &[u8], longer: &[u8], offset: usize) -> Option<usize> {
+    let before = longer[..offset].rsplit(|byte| *byte == b'\n').next()?;
+    let is_within = !before.trim_ascii().is_empty() && longer.get(offset) != Some(&b'\n');
+    is_within.then(|| shorter.trim_ascii_end().len())
 }
 
 /// The offsets of the first difference in both texts, or `None` for a text that has ended. Blanks at the end of a line

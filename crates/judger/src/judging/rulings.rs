@@ -67,8 +67,28 @@ pub fn of_user(program: &AdmittedProgram, run: &Outcome) -> Option<Ruling> {
         }
         End::MemoryLimit => Ruling::new(Kind::MemoryLimitExceeded, ""),
         _ if is_out_of_memory() => Ruling::new(Kind::MemoryLimitExceeded, "the program ran out of memory"),
-        end => Ruling::new(Kind::RuntimeError, format!("the program {end}")),
+        end => Ruling::new(Kind::RuntimeError, crash_message(end)),
     })
+}
+
+/// Adds the meaning and the usual causes of a common signal.
+fn crash_message(end: End) -> String {
+    let meaning = match end {
+        End::Signalled(libc::SIGSEGV | libc::SIGBUS) => {
+            "invalid memory access; check array indexes, pointers and the depth of recursion"
+        }
+        End::Signalled(libc::SIGFPE) => "arithmetic error; check for a division or remainder by zero",
+        End::Signalled(libc::SIGABRT) => {
+            "aborted; check for a failed assertion, an uncaught exception, a wrong free or a write outside an array"
+        }
+        End::Signalled(libc::SIGILL | libc::SIGTRAP) => {
+            "illegal instruction; check for a missing return, a null pointer or a division by zero"
+        }
+        End::Signalled(libc::SIGKILL) => "killed; check how much memory it uses",
+        End::Signalled(libc::SIGPIPE) => "it wrote to a pipe that was closed",
+        _ => return format!("the program {end}"),
+    };
+    format!("the program {end}: {meaning}")
 }
 
 /// For a checker or interactor.

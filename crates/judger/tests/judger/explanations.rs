@@ -58,11 +58,20 @@ fn the_first_difference() {
     };
     let by_lines = json!("heng_comparison");
     let by_tokens = json!({"icpc_comparison": {"arguments": ["float_tolerance", "0.1"]}});
+    let by_bytes = json!({"icpc_comparison": {"arguments": ["space_change_sensitive"]}});
+    let unended = with(job("plaintext", "a", &[("", "a\n")]), "/check", by_bytes.clone());
+    rig.expect_message(&unended, "WrongAnswer", "lacks only its last line end");
     for (check, output, answer, expected) in [
         (&by_lines, "a \n12\n", "a\n1 2\n", json!({"line": 2, "expected": "1 2", "received": "12"})),
         (&by_lines, "a\n", "a\nb\n", json!({"line": 2, "expected": "b", "received": null})),
         (&by_lines, "a\nb", "a\n", json!({"line": 2, "expected": null, "received": "b"})),
         (&by_tokens, "1.01\n\n5\n", "1 2\n", json!({"line": 3, "expected": "1 2", "received": "5"})),
+        (&by_tokens, "1\n", "1 2\n", json!({"line": 1, "expected": "1 2", "received": "1"})),
+        (&by_tokens, "1 2\n", "1\n", json!({"line": 1, "expected": "1", "received": "1 2"})),
+        (&by_tokens, "1", "1\n2\n", json!({"line": 2, "expected": "2", "received": null})),
+        (&by_bytes, "a\nb ", "a\nb \n", json!({"line": 2, "expected": "b \n", "received": "b "})),
+        (&by_bytes, "a\n", "a", json!({"line": 1, "expected": "a", "received": "a\n"})),
+        (&by_bytes, "b", "a\n", json!({"line": 1, "expected": "a", "received": "b"})),
     ] {
         assert_eq!(difference(check, output, answer), expected);
     }

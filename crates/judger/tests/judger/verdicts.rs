@@ -46,7 +46,8 @@ fn the_ends_of_c_programs(sandbox: Sandbox) {
          RuntimeError",
     );
     assert!((40 << 20..50 << 20).contains(&result["cases"][0]["memory"].as_u64().unwrap()), "{result}");
-    assert_eq!(result["cases"][2]["extraMessage"], "the program was ended by signal 11");
+    let crash = result["cases"][2]["extraMessage"].as_str().unwrap();
+    assert!(crash.starts_with("the program was ended by signal 11: invalid memory access"), "{crash}");
     assert_eq!(rig.updates(1), ["preparing", "judging"]);
 
     let result = rig.expect(&sum(with(c("for (;;);"), CPU, 200)), "TimeLimitExceeded");
