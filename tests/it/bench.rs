@@ -115,9 +115,16 @@ fn full_tables_a_forgotten_transaction_and_single_submissions_are_measured() {
 fn real_programs_are_measured_beside_their_sandbox() {
     let figures = measured(SHARES[3]);
     has_targets_of(&figures, SHARES[3]);
-    for measure in
-        ["per_second", "small_ms", "small_first_ms", "syntax_error_ms", "checker_ms", "java_ms", "interactive_ms"]
-    {
+    for measure in [
+        "per_second",
+        "small_ms",
+        "small_first_ms",
+        "syntax_error_ms",
+        "checker_ms",
+        "java_ms",
+        "interactive_ms",
+        "class_ms",
+    ] {
         assert!(figures[&format!("judger/{measure}")]["floor"].as_f64().unwrap() > 0.0, "{measure}");
     }
     assert!(figures["judger/fed_per_second"]["figure"].as_f64().unwrap() > 0.0);

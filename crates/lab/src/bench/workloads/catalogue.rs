@@ -140,6 +140,12 @@ pub const WORKLOADS: &[Workload] = &[
     },
 ];
 
+/// Half of a class hands in each of these.
+pub const CLASS: &[Workload] = &[
+    Workload { id: "class", cases: 10, ..TINY },
+    Workload { id: "class", cases: 10, language: PYTHON, source: "print(int(input()) + 1)\n", ..TINY },
+];
+
 /// So many numbers of nine digits. The answer is every third of them, in order.
 fn sorting(count: usize, seed: usize) -> Case {
     let mut random = SmallRng::seed_from_u64(seed as u64);

@@ -2,6 +2,7 @@
 
 mod bare;
 mod catalogue;
+mod class;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,7 +11,7 @@ use std::process::Command;
 use anyhow::ensure;
 use bare::Bare;
 use catalogue::{Check, WORKLOADS, Workload};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::installation::Installation;
 use super::load::Clients;
@@ -43,6 +44,8 @@ pub(super) async fn measure(
             progress(&format!("{}: left out, because {} is not installed", workload.title, workload.language.name));
         }
     }
+    progress(class::TITLE);
+    figures.push(class::measure(here, options).await?);
     Ok(figures)
 }
 
@@ -58,12 +61,7 @@ async fn measure_one(
     let inputs = write_cases(workload, cases, problem.path())?;
     upload(here, workload, problem.path())?;
     let bare = Bare::new(workload)?;
-    let submission = json!({
-        "problem_id": workload.id,
-        "user_id": "bench",
-        "language": workload.language.name,
-        "source": workload.source,
-    });
+    let submission = submission(workload, "bench");
 
     let verdict = if workload.compiles { "accepted" } else { "compile_error" };
     let first = timed(clients.judge(&submission, verdict)).await?;
@@ -87,6 +85,10 @@ async fn measure_one(
     let cold = Figure::beside(&first_id, "  its first submission, ms", first * 1e3, median(&bare_ms));
     let warm = Figure::in_rounds(&id, &format!("{}, ms", workload.title), judged_ms, bare_ms).note(note);
     Ok(if workload.builds_header { vec![warm, cold] } else { vec![warm] })
+}
+
+fn submission(workload: &Workload, user: &str) -> Value {
+    json!({"problem_id": workload.id, "user_id": user, "language": workload.language.name, "source": workload.source})
 }
 
 /// Returns the paths of the inputs.

@@ -1,0 +1,57 @@
+//! The time until a whole class has its verdicts, if all hand in at once.
+
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+
+use anyhow::anyhow;
+
+use super::bare::Bare;
+use super::catalogue::{CLASS, Workload};
+use super::{submission, upload, write_cases};
+use crate::bench::BenchSettings;
+use crate::bench::installation::Installation;
+use crate::bench::load::{self, Clients, Job};
+use crate::bench::report::Figure;
+use crate::bench::rounds::timed;
+
+pub const TITLE: &str = "a class in C and Python, at once";
+
+pub(super) async fn measure(here: &Installation, options: &BenchSettings) -> anyhow::Result<Figure> {
+    let students = CLASS.len() * options.programs;
+    let cores = thread::available_parallelism()?.get();
+    let problem = tempfile::tempdir()?;
+    let inputs = write_cases(&CLASS[0], CLASS[0].cases, problem.path())?;
+    upload(here, &CLASS[0], problem.path())?;
+    let clients = Clients::new(&here.urls, students, Job::default());
+    let mut judged_ms = Vec::new();
+    let mut bare_ms = Vec::new();
+    for _ in 0..options.rounds {
+        let hand_in = async |student: usize| {
+            clients.judge(&submission(work_of(student), &format!("student-{student}")), "accepted").await
+        };
+        bare_ms.push(timed(async { judge_bare(students, cores, &inputs) }).await? * 1e3);
+        judged_ms.push(timed(load::all(0, students, students, hand_in)).await? * 1e3);
+    }
+    let note = format!("{students} submissions with {} cases each; the baseline takes {cores} at a time", inputs.len());
+    Ok(Figure::in_rounds("judger/class_ms", &format!("{TITLE}, ms"), judged_ms, bare_ms).note(note))
+}
+
+fn work_of(student: usize) -> &'static Workload {
+    &CLASS[student % CLASS.len()]
+}
+
+fn judge_bare(students: usize, cores: usize, inputs: &[PathBuf]) -> anyhow::Result<()> {
+    let next = AtomicUsize::new(0);
+    let take_turns = || loop {
+        let student = next.fetch_add(1, Ordering::Relaxed);
+        if student >= students {
+            return anyhow::Ok(());
+        }
+        Bare::new(work_of(student))?.judge(inputs)?;
+    };
+    thread::scope(|scope| {
+        let threads: Vec<_> = (0..cores).map(|_| scope.spawn(take_turns)).collect();
+        threads.into_iter().try_for_each(|thread| thread.join().map_err(|_| anyhow!("the baseline has panicked"))?)
+    })
+}
