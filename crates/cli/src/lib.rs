@@ -29,6 +29,7 @@ mod readers;
 mod redrive;
 mod refusal;
 mod rejudge;
+mod rejudge_wait;
 mod results;
 mod run;
 mod scores;

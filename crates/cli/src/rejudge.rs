@@ -27,6 +27,7 @@ use super::operation::{self, CommandOutput, Operation, operate_again, table};
 use super::refusal::describe;
 use super::scores::with_score;
 use super::values::{self, VerdictName};
+use super::{rejudge_wait, submit};
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -50,6 +51,9 @@ enum Verb {
         /// The same key with the same submission and options returns the same rejudge [default: a new key].
         #[arg(long, value_name = "KEY")]
         idempotency_key: Option<String>,
+        /// Wait for the new verdict, and print it. Exits with 1 if the rejudge is parked or cancelled.
+        #[arg(long)]
+        wait: bool,
     },
     /// Rejudge all submissions that match the conditions. At least one condition is required.
     Batch(Box<BatchArguments>),
@@ -59,6 +63,8 @@ enum Verb {
     Show {
         /// The batch.
         id: Uuid,
+        #[command(flatten)]
+        report: Report,
     },
     /// Start no more rejudges of a batch until it is resumed.
     Pause {
@@ -69,6 +75,8 @@ enum Verb {
     Resume {
         /// The batch.
         id: Uuid,
+        #[command(flatten)]
+        report: Report,
     },
     /// Cancel the rejudges of a batch that have not started, or discard a comparison.
     Cancel {
@@ -113,6 +121,8 @@ enum Verb {
         /// Do not wait until the batch is compared. Submissions that it has not judged yet keep their verdict.
         #[arg(long)]
         leave_out_unfinished: bool,
+        #[command(flatten)]
+        report: Report,
     },
 }
 
@@ -179,6 +189,31 @@ struct BatchArguments {
     /// Only show which submissions would be rejudged, and validate the patch.
     #[arg(long)]
     dry_run: bool,
+    #[command(flatten)]
+    report: Report,
+}
+
+#[derive(Args)]
+struct Report {
+    /// Wait until the batch is done, or until a comparison is ready for review. Exits with 1 if the batch is paused or
+    /// cancelled, or if a rejudge failed, was parked, or was cancelled by a client.
+    #[arg(long)]
+    wait: bool,
+}
+
+impl Report {
+    /// Shows the batch as it is now, or after the wait.
+    async fn on(&self, session: Session<'_>, batch: BatchRow) -> Outcome<CommandOutput> {
+        if !self.wait {
+            return Ok(show(batch));
+        }
+        let batch = rejudge_wait::until_stopped(session, batch.id).await?;
+        let failure = rejudge_wait::failure(&batch);
+        if let Some(why) = &failure {
+            err!("judge-relay: {why}");
+        }
+        Ok(CommandOutput { is_done: failure.is_none(), ..show(batch) })
+    }
 }
 
 #[derive(Args, Clone)]
@@ -206,15 +241,17 @@ struct DifferenceConditions {
 /// Runs the subcommand.
 pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
     arguments.operation.operate(async |session| match &arguments.verb {
-        Verb::Submission { id, how, idempotency_key } => one(session, id, how, idempotency_key.as_deref()).await,
+        Verb::Submission { id, how, idempotency_key, wait } => {
+            one(session, id, how, idempotency_key.as_deref(), *wait).await
+        }
         Verb::Batch(batch) => create(session, batch).await,
         Verb::List => {
             let rows = store::list(session.pool, session.tenant, None, 100).await?;
             Ok(CommandOutput::of(&rows, batch_table(&rows), true))
         }
-        Verb::Show { id } => batches::read(session, *id).await.map(show),
+        Verb::Show { id, report } => report.on(session, batches::read(session, *id).await?).await,
         Verb::Pause { id } => batches::control(session, *id, Control::Pause).await.map(show),
-        Verb::Resume { id } => batches::control(session, *id, Control::Resume).await.map(show),
+        Verb::Resume { id, report } => report.on(session, batches::control(session, *id, Control::Resume).await?).await,
         Verb::Cancel { id } => batches::control(session, *id, Control::Cancel).await.map(show),
         Verb::Diff { id, filter } => list_items(session, *id, None, filter.clone()).await,
         Verb::Items { id, state, filter } => list_items(session, *id, Some(state.clone()), filter.clone()).await,
@@ -222,22 +259,32 @@ pub(super) fn rejudge(arguments: &Arguments) -> ExitCode {
             let ids = resolve_all(session, submissions).await?;
             batches::cancel_items(session, *id, CancelItems { ids }.into()).await.map(show)
         }
-        Verb::Apply { id, except, only, leave_out_unfinished } => {
+        Verb::Apply { id, except, only, leave_out_unfinished, report } => {
             let except = Some(resolve_all(session, except).await?).filter(|ids| !ids.is_empty());
             let only = Some(resolve_all(session, only).await?).filter(|ids| !ids.is_empty());
             let command = ApplyBatch { except, only, leave_out_unfinished: Some(*leave_out_unfinished) };
-            batches::apply(session, *id, command.into()).await.map(show)
+            report.on(session, batches::apply(session, *id, command.into()).await?).await
         }
     })
 }
 
-async fn one(session: Session<'_>, id: &str, how: &How, key: Option<&str>) -> Outcome<CommandOutput> {
+async fn one(session: Session<'_>, id: &str, how: &How, key: Option<&str>, wait: bool) -> Outcome<CommandOutput> {
     let (id, command, key) = (resolve(session, id).await?, how.command()?, values::idempotency_key(key));
     let rejudge =
         async || judge_relay_operations::rejudge::rejudge(session, id, command.clone().into(), key.clone()).await;
     let Rejudged { generation, .. } = operate_again(rejudge).await?;
     let json = serde_json::json!({ "id": id, "generation": generation });
-    Ok(CommandOutput::of(&json, format!("submission {id} is rejudged as generation {generation}"), true))
+    let mut output = CommandOutput::of(&json, format!("submission {id} is rejudged as generation {generation}"), true);
+    if wait {
+        let journey = submit::wait(session, id.0).await?;
+        submit::add_outcome(session, &journey, &mut output).await?;
+        // A submission whose rejudge was cancelled is judged too, with its old verdict.
+        if journey.submission.verdict_generation < Some(generation.0) {
+            err!("judge-relay: the rejudge was parked or cancelled, so there is no new verdict");
+            output.is_done = false;
+        }
+    }
+    Ok(output)
 }
 
 async fn create(session: Session<'_>, batch: &BatchArguments) -> Outcome<CommandOutput> {
@@ -258,7 +305,7 @@ async fn create(session: Session<'_>, batch: &BatchArguments) -> Outcome<Command
     let key = values::idempotency_key(batch.idempotency_key.as_deref());
     Ok(match operate_again(async || batches::create(session, command.clone().into(), key.clone()).await).await? {
         Created::DryRun(found) => preview(found),
-        Created::Stored { row, .. } => show(row),
+        Created::Stored { row, .. } => batch.report.on(session, row).await?,
     })
 }
 

@@ -10,7 +10,7 @@ use judge_relay_base::visible;
 use judge_relay_operations::languages::{Extensions, decode_source};
 use judge_relay_operations::submissions::body::read_submission;
 use judge_relay_operations::submissions::current_status::current_status;
-use judge_relay_operations::submissions::submit::{self, Receipt};
+use judge_relay_operations::submissions::submit;
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session, lanes};
 use judge_relay_protocol::submission::State;
 use judge_relay_store::live_status;
@@ -167,14 +167,13 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
         format!("{kind} {}{}", receipt.id, if receipt.replayed { ", created earlier with this key" } else { "" });
     let mut output = CommandOutput::of(&receipt, text, true);
     if arguments.wait {
-        add_outcome(session, &wait(session, &receipt).await?, &mut output).await?;
+        add_outcome(session, &wait(session, receipt.id.0).await?, &mut output).await?;
     }
     Ok(output)
 }
 
 /// Returns once only an operator can change the submission further.
-async fn wait(Session { pool, tenant, .. }: Session<'_>, receipt: &Receipt) -> Outcome<Journey> {
-    let id = receipt.id.0;
+pub(super) async fn wait(Session { pool, tenant, .. }: Session<'_>, id: Uuid) -> Outcome<Journey> {
     let journey = async || {
         again(async || reports::journey(pool, tenant, id).await).await?.ok_or(OperationError::NotFound("submission"))
     };
@@ -192,7 +191,7 @@ async fn wait(Session { pool, tenant, .. }: Session<'_>, receipt: &Receipt) -> O
     journey().await
 }
 
-async fn add_outcome(session: Session<'_>, journey: &Journey, output: &mut CommandOutput) -> Outcome<()> {
+pub(super) async fn add_outcome(session: Session<'_>, journey: &Journey, output: &mut CommandOutput) -> Outcome<()> {
     let row = &journey.submission;
     output.json["state"] = json!(row.state);
     output.json["verdict"] = json!(row.verdict);

@@ -14,6 +14,7 @@ mod scores;
 mod shadows;
 mod unfinished;
 mod versions;
+mod waiting;
 
 use judge_relay_protocol::submission::Applied;
 use judge_relay_protocol::{Destination, Generation, SubmissionId, Verdict};

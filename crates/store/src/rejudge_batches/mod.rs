@@ -163,6 +163,12 @@ pub async fn is_key_used(pool: &Pool, tenant: &str, key: &str) -> StoreResult<bo
     Ok(diesel::select(diesel::dsl::exists(used)).get_result(&mut pool.get().await?).await?)
 }
 
+/// The state of a batch of the tenant. Unlike [`read`], this reads none of its items.
+pub async fn state(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<OrUnknown<BatchState>>> {
+    let batch = rejudge_batches::table.find(id).filter(rejudge_batches::tenant.eq(tenant));
+    Ok(batch.select(rejudge_batches::state).get_result(&mut pool.get().await?).await.optional()?)
+}
+
 /// An operator command for an existing batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Control {

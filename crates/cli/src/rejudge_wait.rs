@@ -1,0 +1,39 @@
+//! The option `--wait` of `rejudge`: waits until only an operator can take a batch further.
+
+use std::time::Instant;
+
+use judge_relay_operations::{Outcome, Session, rejudge_batches};
+use judge_relay_protocol::states::BatchState;
+use judge_relay_store::rejudge_batches::{self as store, BatchRow};
+use uuid::Uuid;
+
+use super::operation::{again, operate_again};
+use super::submit::{EXPLAIN_AFTER, POLL};
+
+/// Returns the batch once it neither runs nor is being applied.
+pub(super) async fn until_stopped(session: Session<'_>, id: Uuid) -> Outcome<BatchRow> {
+    let mut explain_at = Some(Instant::now() + EXPLAIN_AFTER);
+    while let Some(state) = again(async || store::state(session.pool, session.tenant, id).await).await?
+        && state.is_any_of(&[BatchState::Running, BatchState::Applying])
+    {
+        if explain_at.take_if(|at| *at <= Instant::now()).is_some() {
+            err!("The batch is still {state}. `judge-relay rejudge show {id}` has its progress.");
+            err!("If it makes none, see `judge-relay status`. Ctrl-C ends only the wait.");
+        }
+        tokio::time::sleep(POLL).await;
+    }
+    operate_again(async || rejudge_batches::read(session, id).await).await
+}
+
+/// Why a batch that has stopped is no success.
+pub(super) fn failure(batch: &BatchRow) -> Option<String> {
+    let BatchRow { id, state, items, .. } = batch;
+    if *state == BatchState::Paused {
+        return Some(format!("the batch is paused; continue it with `judge-relay rejudge resume {id} --wait`"));
+    }
+    if !state.is_any_of(&[BatchState::Compared, BatchState::Done]) {
+        return Some(format!("the batch is {state}"));
+    }
+    let is_incomplete = items.failed > 0 || items.parked > 0 || batch.cancelled_by_client.is_some();
+    is_incomplete.then(|| format!("some submissions got no new verdict; see `judge-relay rejudge items {id}`"))
+}
