@@ -7,6 +7,7 @@ use std::process::Command;
 
 use anyhow::{Context, ensure};
 use clap::Subcommand;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use judge_relay_cli::{OperatorCommand, err};
 use judge_relay_stack::{DATA_VARIABLE, DataFolder, Variables, quoted};
 
@@ -43,6 +44,17 @@ pub(super) fn start_command(folder: &Path) -> String {
         return "sudo systemctl start judge-relay".to_owned();
     }
     format!("judge-relay up --data {}", quoted(&folder.to_string_lossy()))
+}
+
+/// `up` takes `--data`, so users try it on other commands too, where clap would suggest `--database-url`.
+pub(super) fn with_data_tip(error: clap::Error) -> clap::Error {
+    let is_data = matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(name)) if name == "--data");
+    if error.kind() != ErrorKind::UnknownArgument || !is_data {
+        return error;
+    }
+    let tip =
+        format!("--data belongs after `up`, `backup` or `restore`; for other commands, set {DATA_VARIABLE}=DIR\n");
+    clap::Error::raw(ErrorKind::UnknownArgument, tip)
 }
 
 /// Decided before the command line is parsed, because parsing already needs the variables.

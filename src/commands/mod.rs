@@ -100,7 +100,8 @@ pub fn run() -> ExitCode {
     if let Err(error) = installation::apply_variables() {
         return fail(&format!("{error:#}"));
     }
-    let cli = Cli::from_arg_matches(&definition().get_matches()).unwrap_or_else(|error| error.exit());
+    let matches = definition().try_get_matches().unwrap_or_else(|error| installation::with_data_tip(error).exit());
+    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let code = match cli.command {
         Command::Up(options) => up::up(options),
         Command::Backup(options) => backup::backup(&options),

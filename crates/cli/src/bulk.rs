@@ -43,6 +43,9 @@ pub(super) async fn apply<T>(
             dry_run @ Bulk::DryRun(_) => return Ok(dry_run),
         }
     }
+    if all.is_empty() {
+        err!("{}", super::conditions::NO_MATCH);
+    }
     Ok(Bulk::Page { answers: all, next: None })
 }
 

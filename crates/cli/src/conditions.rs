@@ -86,6 +86,10 @@ impl Conditions {
     }
 }
 
+/// A misspelt id is no error, because conditions can name users and problems that were never registered.
+pub(super) const NO_MATCH: &str =
+    "warning: the conditions match no submission that this command can change; check them and their spelling";
+
 /// Formats a count, marking it if it is not exact.
 pub(super) fn number(count: Count) -> String {
     if count.is_exact { count.count.to_string() } else { format!("about {}", count.count) }

@@ -1,13 +1,18 @@
 //! Standard output and standard error of all commands. Unlike `println!`, this does not panic when the reader has gone (`| head`).
 
 use std::fmt::Arguments;
-use std::io::{ErrorKind, Write, stderr, stdout};
+use std::fs::File;
+use std::io::{self, ErrorKind, Read, Write, stderr, stdout};
+use std::path::Path;
 use std::process::ExitCode;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use judge_relay_config::EXIT_CONFIGURATION;
 
-static FAILURE: OnceLock<std::io::Error> = OnceLock::new();
+static FAILURE: OnceLock<io::Error> = OnceLock::new();
+/// Set by [`write_new`]. A later line on standard output would become part of that file.
+static STDOUT_HAS_FILE: AtomicBool = AtomicBool::new(false);
 
 /// Prints a line on standard output.
 #[macro_export]
@@ -22,7 +27,9 @@ macro_rules! err {
 }
 
 pub fn to_stdout(line: Arguments<'_>) {
-    if let Err(error) = writeln!(stdout(), "{line}")
+    if STDOUT_HAS_FILE.load(Ordering::Relaxed) {
+        to_stderr(line);
+    } else if let Err(error) = writeln!(stdout(), "{line}")
         && error.kind() != ErrorKind::BrokenPipe
     {
         FAILURE.get_or_init(|| error);
@@ -34,8 +41,21 @@ pub fn to_stderr(line: Arguments<'_>) {
     writeln!(stderr(), "{line}").unwrap_or_default();
 }
 
+/// Writes a file, and returns its size. It overwrites no file, and leaves no part of one.
+///
+/// The path `-` is standard output. The command's report then goes to standard error.
+pub(crate) fn write_new(path: &Path, mut content: impl Read) -> io::Result<u64> {
+    if path == Path::new("-") {
+        STDOUT_HAS_FILE.store(true, Ordering::Relaxed);
+        let size = io::copy(&mut content, &mut stdout())?;
+        return stdout().flush().map(|()| size);
+    }
+    let mut file = File::create_new(path)?;
+    io::copy(&mut content, &mut file).inspect_err(|_| drop(std::fs::remove_file(path)))
+}
+
 /// The write error that lost output, such as a full disk. A closed pipe does not count.
-pub fn failure() -> Option<&'static std::io::Error> {
+pub fn failure() -> Option<&'static io::Error> {
     FAILURE.get()
 }
 

@@ -302,11 +302,24 @@ async fn create(session: Session<'_>, batch: &BatchArguments) -> Outcome<Command
         include_queued: batch.include_queued,
         dry_run: Some(batch.dry_run),
     };
+    if !batch.dry_run && matches_nothing(session, &command).await {
+        err!("{}", conditions::NO_MATCH);
+    }
     let key = values::idempotency_key(batch.idempotency_key.as_deref());
     Ok(match operate_again(async || batches::create(session, command.clone().into(), key.clone()).await).await? {
         Created::DryRun(found) => preview(found),
         Created::Stored { row, .. } => batch.report.on(session, row).await?,
     })
+}
+
+/// A replica selects the submissions of a batch later, so only a dry run can tell now. Its errors are left to the real
+/// command.
+async fn matches_nothing(session: Session<'_>, command: &CreateBatch) -> bool {
+    let dry_run = CreateBatch { dry_run: Some(true), ..command.clone() };
+    let outcome = batches::create(session, dry_run.into(), values::idempotency_key(None)).await;
+    let Ok(Created::DryRun(BatchPreview { found, queued, .. })) = outcome else { return false };
+    let nothing = Count { count: 0, is_exact: true };
+    found.total == nothing && queued.is_none_or(|queued| !queued.included || queued.total == nothing)
 }
 
 fn preview(BatchPreview { found, queued, patch }: BatchPreview) -> CommandOutput {

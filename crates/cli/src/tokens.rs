@@ -32,6 +32,7 @@ enum Verb {
     /// List the tenant's live tokens, and when each was last used.
     List,
     /// Create a token for the tenant. It is shown only once.
+    #[command(visible_alias = "create")]
     Make {
         /// The name shown in lists and in the audit log.
         #[arg(value_parser = name)]
@@ -56,6 +57,7 @@ enum Verb {
         name: String,
     },
     /// Revoke every live token of a name.
+    #[command(visible_alias = "delete")]
     Revoke {
         /// The token's name.
         name: String,

@@ -42,7 +42,7 @@ enum Verb {
     /// Show one endpoint.
     Show(Name),
     /// Create an endpoint and print its secret. It gets the events from now on.
-    #[command(mut_arg("url", |url| url.required(true)))]
+    #[command(visible_alias = "make", mut_arg("url", |url| url.required(true)))]
     Create(Settings),
     /// Change an endpoint.
     Set(Settings),

@@ -5,7 +5,8 @@ use serde_json::json;
 
 use crate::harness::command::{json_of, run};
 use crate::harness::database::TestDatabase;
-use crate::harness::seed::new_submission;
+use crate::harness::problems::upload_pairs;
+use crate::harness::seed::{TENANT, new_submission};
 
 fn words(command: &str) -> Vec<&str> {
     command.split(' ').collect()
@@ -136,5 +137,44 @@ fn completions_have_the_commands_and_their_options() {
         let output = crate::harness::command::run_on("", &["completions", shell]);
         let script = String::from_utf8_lossy(&output.stdout);
         assert!(output.status.success() && script.contains("dead-letters") && script.contains("in-lane"), "{shell}");
+    }
+}
+
+#[tokio::test]
+async fn conditions_without_a_match_get_a_warning() {
+    let database = TestDatabase::fresh().await;
+    database.judged(new_submission("judged"), "Accepted").await;
+    database.parked(new_submission("parked")).await;
+    for command in ["exclude", "include", "redrive", "cancel", "rejudge batch"] {
+        for problem in ["porblem", "problem"] {
+            let output = run(&database, &words(&format!("{command} --problem {problem}")));
+            let warns = String::from_utf8_lossy(&output.stderr).contains("match no submission");
+            assert_eq!(warns, problem == "porblem", "{command} {problem}: {output:?}");
+            assert!(!warns || output.status.success(), "{command}: {output:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn words_of_other_commands_work_or_get_a_tip() {
+    let database = TestDatabase::fresh().await;
+    printed(&database, "tokens create site --role client");
+    printed(&database, "tokens delete site");
+    for command in ["status --data judge", "problems list --data=judge", "--data judge status"] {
+        let output = run(&database, &words(command));
+        assert_eq!(output.status.code(), Some(2));
+        assert!(String::from_utf8_lossy(&output.stderr).contains("JUDGE_RELAY_DATA=DIR"), "{output:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_dash_writes_only_the_file_to_standard_output() {
+    let database = TestDatabase::fresh().await;
+    upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await;
+    for command in ["problems download p", "cutover report --csv"] {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("file");
+        printed(&database, &format!("{command} {}", file.display()));
+        assert_eq!(run(&database, &words(&format!("{command} -"))).stdout, std::fs::read(file).unwrap(), "{command}");
     }
 }

@@ -1,7 +1,7 @@
 //! The files of the `cutover` commands: exports of the old pipeline, and lists for a spreadsheet.
 
 use std::fs::File;
-use std::io::{Read, Write};
+use std::io::Read;
 use std::path::Path;
 
 use judge_relay_base::table::table;
@@ -67,8 +67,7 @@ pub(super) fn table_of(fields: &[&str], rows: &[impl Serialize]) -> String {
 pub(super) fn write_csv(path: &Path, fields: &[&str], rows: &[impl Serialize]) -> Result<(), String> {
     let mut text = format!("{BOM}{}", csv_line(fields));
     text.extend(rows.iter().map(|row| csv_line(cells(fields, row))));
-    let written = File::create_new(path).and_then(|mut file| file.write_all(text.as_bytes()));
-    written.map_err(|error| {
+    crate::output::write_new(path, text.as_bytes()).map(drop).map_err(|error| {
         format!("{} cannot be written: {error}. Run the command again with another --csv.", path.display())
     })
 }

@@ -43,7 +43,7 @@ pub(super) struct ReportOptions {
     /// Only this problem.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     problem: Option<String>,
-    /// Write the differences, with all their fields, to this new file instead of the terminal.
+    /// Write the differences, with all their fields, to this new file instead of the terminal; - is standard output.
     #[arg(long, value_name = "FILE")]
     csv: Option<PathBuf>,
 }

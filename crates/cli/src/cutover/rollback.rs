@@ -37,7 +37,7 @@ pub(super) struct Rollback {
     /// An export of the submissions in the old pipeline's queues, with a column external_id or idempotency_key.
     #[arg(long, value_name = "FILE")]
     old_open: Option<PathBuf>,
-    /// Also write the list to this new file.
+    /// Also write the list to this new file; - is standard output.
     #[arg(long, value_name = "FILE")]
     csv: Option<PathBuf>,
     /// How long to wait for open transactions that have called enqueue().

@@ -1,7 +1,5 @@
 //! `problems case`, `download`, `set` and `delete`.
 
-use std::fs::File;
-use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -14,6 +12,7 @@ use serde_json::json;
 
 use super::VersionArguments;
 use crate::operation::{CommandOutput, refused};
+use crate::output::write_new;
 
 #[derive(Args)]
 pub(super) struct LimitArguments {
@@ -67,19 +66,13 @@ pub(super) async fn download(
     let number = version.number;
     let path = path.map_or_else(|| download::file_name(&version).into(), PathBuf::from);
     let shown = path.display().to_string();
-    Ok(match save(download::zip(session, version, ()).await?, &path) {
+    Ok(match write_new(&path, download::zip(session, version, ()).await?) {
         Ok(bytes) => {
             let text = format!("Wrote version {number} to {}.", visible::line(&shown));
             CommandOutput::of(&json!({"version": number, "path": shown, "bytes": bytes}), text, true)
         }
         Err(error) => refused(format!("{shown} cannot be written: {error}; name another file")),
     })
-}
-
-/// Overwrites no file, and leaves no part of one.
-fn save(mut zip: File, path: &Path) -> io::Result<u64> {
-    let mut file = File::create_new(path)?;
-    io::copy(&mut zip, &mut file).inspect_err(|_| drop(std::fs::remove_file(path)))
 }
 
 pub(super) async fn delete(session: Session<'_>, id: &str) -> Outcome<CommandOutput> {

@@ -38,6 +38,7 @@ enum Verb {
     ///
     /// It takes an ICPC, Polygon, Hydro or CMS package, or pairs such as 1.in with 1.out or 1.ans. Options win over the
     /// package, and are not inherited from the previous version without --keep-options.
+    #[command(visible_alias = "create")]
     Upload(Box<upload::Arguments>),
     /// List the problems with their current versions.
     List {
@@ -58,7 +59,7 @@ enum Verb {
     Download {
         #[command(flatten)]
         version: VersionArguments,
-        /// A file that does not exist yet. Default: a name such as sum-v2.zip.
+        /// A file that does not exist yet, or - for standard output. Default: a name such as sum-v2.zip.
         zip: Option<PathBuf>,
     },
     /// Store the current version with other limits as the next one.
