@@ -26,6 +26,7 @@ const SCRIPTS: &str = concat!(
     include_str!("assets/submissions.js"),
     include_str!("assets/palette.js"),
     include_str!("assets/charts.js"),
+    include_str!("assets/notices.js"),
 );
 
 const STYLES: &str = concat!(

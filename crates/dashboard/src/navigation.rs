@@ -42,6 +42,13 @@ const MENU: &[(L, &[MenuLink])] = &[
     ),
 ];
 
+/// Whether the reader may see the entry of the menu that this address belongs to.
+pub(super) fn may_open(context: &PageContext, address: &str) -> bool {
+    let entry = address.split(['/', '?']).next().unwrap_or_default();
+    let mut links = MENU.iter().flat_map(|(_, links)| links.iter());
+    links.all(|(place, _, permission)| *place != entry || context.caller.may(*permission))
+}
+
 /// The links to the pages that the reader may see.
 pub(super) fn links(context: &PageContext) -> Markup {
     let here = context.page.split('/').next().unwrap_or_default();

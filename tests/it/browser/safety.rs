@@ -6,14 +6,18 @@ use super::{ACCEPTED, Dashboard, on_dashboard};
 use crate::harness::database::{connect, until};
 use crate::journey::read_until;
 
+const BUTTON_TOPS: &str =
+    "[...document.querySelectorAll('#lanes button')].map((one) => one.getBoundingClientRect().top + scrollY)";
+
 impl Dashboard {
-    /// Where the buttons of the lanes are, in three widths of the window.
+    /// Where the buttons of the lanes are, in three widths of the window. The height of the notices is left out,
+    /// because a new width changes it.
     async fn button_positions(&self) -> Vec<Value> {
-        let tops = "return [...document.querySelectorAll('#lanes button')].map((one) => one.getBoundingClientRect().top + scrollY)";
+        let tops = format!("return {BUTTON_TOPS}.map((top) => top - document.querySelector('#notices').offsetHeight)");
         let mut all = Vec::new();
         for width in [390, 1000, 1280] {
             self.browser.size(width, 900).await;
-            all.push(self.browser.run(tops).await);
+            all.push(self.browser.run(&tops).await);
         }
         all
     }
@@ -28,7 +32,40 @@ impl Dashboard {
 
 #[test]
 #[ignore = "slow"]
-fn notices_move_no_button_and_panels_fail_one_by_one() {
+fn all_notices_can_be_read_and_none_moves_a_button() {
+    const ALL_FIT: &str = "((list) => list.scrollHeight <= list.clientHeight)(document.querySelector('.notices'))";
+    const HAS_BUTTON: &str = "document.querySelector('#all-notices').checkVisibility()";
+    on_dashboard(async |dashboard| {
+        let browser = &dashboard.browser;
+        let set_lanes = async |verb: &str| {
+            for lane in ["contest", "default", "rejudge", "run"] {
+                dashboard.call(&format!("/v1/admin/lanes/{lane}:{verb}"), &Value::Null).await;
+            }
+        };
+        for width in [390, 1000, 1280] {
+            browser.size(width, 900).await;
+            dashboard.go("").await;
+            browser.until("document.querySelector('#lanes button')").await;
+            let before = browser.run(&format!("return {BUTTON_TOPS}")).await;
+            set_lanes("pause").await;
+            browser
+                .until(&format!("document.querySelectorAll('[data-code=lane_paused]').length === 4 && {HAS_BUTTON}"))
+                .await;
+            assert_eq!(browser.run(&format!("return {BUTTON_TOPS}")).await, before);
+
+            browser.press("#all-notices").await;
+            browser.until(&format!("{ALL_FIT} && !{HAS_BUTTON}")).await;
+            dashboard.go("").await;
+            browser.until(&format!("{ALL_FIT} && !{HAS_BUTTON}")).await;
+            set_lanes("resume").await;
+            browser.until_it_says("Nothing needs attention.").await;
+        }
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn panels_fail_one_by_one_and_move_no_button() {
     on_dashboard(async |dashboard| {
         let browser = &dashboard.browser;
         let stale = |ids: &str| {

@@ -34,7 +34,7 @@ impl Scene {
 }
 
 /// The values of an attribute.
-fn values<'a>(page: &'a str, attribute: &str) -> Vec<&'a str> {
+pub(super) fn values<'a>(page: &'a str, attribute: &str) -> Vec<&'a str> {
     page.split(&format!(" {attribute}=\"")).skip(1).filter_map(|rest| rest.split('"').next()).collect()
 }
 

@@ -17,6 +17,7 @@ mod lanes;
 mod lists;
 mod many;
 mod names;
+mod notices;
 mod openapi;
 mod operation;
 pub mod operators;

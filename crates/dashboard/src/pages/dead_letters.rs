@@ -193,7 +193,10 @@ fn name_of(context: &PageContext, dead_letter: &DeadLetter, names: &SubmissionNa
 /// The buttons for the selected rows, as far as a row of this page allows them.
 fn chosen(context: &PageContext, rows: &[DeadLetter]) -> Markup {
     html! { section.sheet.bar {
-        @if rows.iter().any(|row| row.is_waited_for) { (redrive(context, &[], context.label(L::RedriveChosen))) }
+        @if rows.iter().any(|row| row.is_waited_for) {
+            (redrive(context, &[], context.label(L::RedriveChosen)))
+            a href=(context.to("submissions?state=parked")) { (context.label(L::ChooseParkedToCancel)) }
+        }
         @if rows.iter().any(|row| row.resolved_at.is_none() && !row.is_waited_for) { (dismissal(context, &[], L::DismissChosen)) }
     } }
 }

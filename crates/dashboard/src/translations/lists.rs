@@ -9,6 +9,7 @@ labels! {
 
     // Parked work.
     RedriveThese "Redrive {}" "重新投递 {} 项"
+    ChooseParkedToCancel "Choose parked submissions to cancel" "选择要撤回的搁置提交"
     DismissThese "Dismiss {}" "关闭 {} 项"
     GroupsNeedNoFilter "To act on a whole cause, remove the search and the filters by problem and time. Or select rows below." "要处理整个起因，请去掉搜索词以及题目和时间条件，或在下方勾选。"
 

@@ -9,12 +9,13 @@ mod sandboxes;
 mod storage;
 mod stores;
 mod texts;
+mod webhooks;
 
 use chrono::{DateTime, Utc};
 use judge_relay_base::telemetry::{METRICS, by_label};
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::Availability;
-use judge_relay_protocol::states::{ActorState, EndpointState};
+use judge_relay_protocol::states::ActorState;
 use judge_relay_store::controller::status::{self, ControllerStatus};
 use judge_relay_store::dead_letters::{self, DeadLetterFilter, Group, TenantScope};
 use judge_relay_store::instances::actors::{self, ActorSnapshot, InstanceActors};
@@ -122,7 +123,7 @@ impl Facts {
         self.judgers(&mut found);
         self.waiting_for_people(&mut found);
         self.backlog(&mut found, has_store_problem);
-        self.webhooks(&mut found);
+        found.extend(self.webhooks.iter().flat_map(webhooks::problems));
         self.actors(&mut found);
         if let Some(from) = self.live_from.filter(|from| *from > self.now) {
             found.push(
@@ -209,7 +210,9 @@ impl Facts {
         found.extend(sandboxes::waiting_languages(controller));
         for checker in &controller.failed_checkers {
             let values = [Argument::verbatim(&checker.problem_id), Argument::span(self.now - checker.at)];
-            found.push(Problem::urgent("checker_failing", T::CheckerFails, values, T::CheckerAdvice).on("submissions"));
+            let encoded_id: String = checker.problem_id.bytes().map(|byte| format!("%{byte:02X}")).collect();
+            let problem = Problem::urgent("checker_failing", T::CheckerFails, values, T::CheckerAdvice);
+            found.push(problem.on(&format!("submissions?problem_id={encoded_id}")));
         }
         match controller.failing_since {
             None if controller.judgers_at_fault => {
@@ -244,7 +247,7 @@ impl Facts {
         if self.unknown_languages > 0 {
             let values = [Argument::count(self.unknown_languages)];
             let problem = Problem::note("language_unknown", T::LanguageIsUnknown, values, T::UnknownLanguageAdvice);
-            found.push(problem.on("dead-letters"));
+            found.push(problem.on("submissions?state=parked"));
         }
         if self.quarantined > 0 {
             let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };
@@ -264,33 +267,6 @@ impl Facts {
             let name = Argument::Verbatim(batch.reason.clone().unwrap_or_else(|| batch.id.to_string()));
             let values = [name, Argument::span(self.now - batch.since), Argument::count(batch.unfinished)];
             found.push(Problem::note("comparison_waiting", text, values, advice).on(&format!("rejudges/{}", batch.id)));
-        }
-    }
-
-    fn webhooks(&self, found: &mut Vec<Problem>) {
-        for endpoint in &self.webhooks {
-            let mut report = |urgent, code, text, count: i64, advice| {
-                let values = [Argument::verbatim(&endpoint.name), Argument::count(count)];
-                found.push(Problem::new(urgent, code, text, values, advice).on("webhooks"));
-            };
-            let (urgent, pending) = (!endpoint.is_disabled_by_hand(), endpoint.pending);
-            match endpoint.state.known() {
-                Some(EndpointState::Failing) => {
-                    report(urgent, "webhook_failing", T::WebhookFails, pending, T::WebhookFailsAdvice)
-                }
-                Some(EndpointState::Disabled) => {
-                    report(urgent, "webhook_disabled", T::WebhookIsDisabled, pending, T::WebhookIsDisabledAdvice)
-                }
-                _ => {}
-            }
-            if endpoint.parked > 0 {
-                report(false, "webhook_parked", T::WebhookHasParked, endpoint.parked, T::WebhookHasParkedAdvice);
-            }
-            if let Some(until) = endpoint.paused_until.filter(|_| endpoint.disabled_reason.is_none()) {
-                let values = [Argument::verbatim(&endpoint.name), Argument::Time(until), Argument::count(pending)];
-                let paused = Problem::note("webhook_paused", T::WebhookIsPaused, values, T::WebhookIsPausedAdvice);
-                found.push(paused.on("webhooks"));
-            }
         }
     }
 

@@ -23,6 +23,9 @@ pub struct Problem {
     /// The source of `text`, for other languages.
     #[serde(skip)]
     pub phrase: Phrase,
+    /// What every reader of the dashboard may know of the cause.
+    #[serde(skip)]
+    pub cause: Option<Phrase>,
     /// The source of `advice`.
     #[serde(skip)]
     pub advice_key: StatusText,
@@ -50,6 +53,7 @@ impl Problem {
             code: code.to_owned(),
             detail: None,
             phrase,
+            cause: None,
             advice_key: advice,
             page: None,
             harm: Harm::of(text, urgent),

@@ -183,7 +183,9 @@ fn lagging(lag: &ConsumerLag) -> Problem {
         _ => (T::EndpointLags, T::EndpointLagAdvice),
     };
     let name = if lag.tenant.is_empty() { lag.name.clone() } else { format!("{} ({})", lag.name, lag.tenant) };
-    Problem::note("consumer_lag", text, [Argument::Verbatim(name), Argument::seconds(lag.seconds)], advice)
+    let problem =
+        Problem::note("consumer_lag", text, [Argument::Verbatim(name), Argument::seconds(lag.seconds)], advice);
+    if text == T::EndpointLags { problem.on("webhooks") } else { problem }
 }
 
 const fn texts(cause: HealthCause) -> (T, T) {

@@ -143,6 +143,8 @@ crate::phrase::texts! {
     CatchUpAdvice "Its lane was resumed or changed in the last two minutes. Watch whether the backlog shrinks."
     WebhookFails "Webhook endpoint {} is failing; events waiting: {}"
     WebhookFailsAdvice "`judge-relay webhooks show NAME` has the error. Sending continues by itself once the receiver works."
+    WebhookGotStatus "The last request, at {}, got the HTTP status {}."
+    WebhookGotNoAnswer "The last request, at {}, got no answer."
     WebhookIsDisabled "Webhook endpoint {} is disabled; events waiting: {}"
     WebhookIsDisabledAdvice "Once the receiver works, run `judge-relay webhooks enable NAME`. Delete the endpoint if it is not needed."
     WebhookIsPaused "Webhook endpoint {} has asked with Retry-After to wait until {}; events waiting: {}"

@@ -1,11 +1,13 @@
 //! The panel with the notices. They are the `problems` of the status; in pages, a problem is a task.
 
+use judge_relay_api::auth::Permission;
 use judge_relay_operations::phrase::Phrase;
-use judge_relay_operations::status::{Facts, Harm, Problem as Notice};
+use judge_relay_operations::status::{Facts, Harm, Problem as Notice, StatusText as T};
 use maud::{Markup, html};
 
 use crate::context::PageContext;
 use crate::labels::Label as L;
+use crate::navigation::may_open;
 use crate::panels::Panel;
 
 /// The notices of the last facts, and those that this process knows without PostgreSQL.
@@ -27,8 +29,32 @@ pub(super) fn is_alarm(notice: &Notice) -> bool {
     notice.urgent || notice.harm <= Harm::Many
 }
 
-/// The panel. Its height is fixed, so that a new notice moves nothing; the heading says how many there are. Nobody scrolls the
-/// wall screen, so there a notice has one line, without advice.
+/// Whom to ask, if the advice needs a page or a button that the reader does not have.
+fn whom_to_ask(context: &PageContext, advice: T) -> Option<L> {
+    let (permission, label) = match advice {
+        T::WebhookFailsAdvice
+        | T::WebhookIsDisabledAdvice
+        | T::WebhookIsPausedAdvice
+        | T::WebhookHasParkedAdvice
+        | T::EndpointLagAdvice => (Permission::ManageTokens, L::AskAboutWebhooks),
+        T::LaneIsPausedAdvice | T::CapAdvice | T::BacklogAdvice => (Permission::SharedControls, L::AskAboutLanes),
+        T::DeadLettersAdvice
+        | T::UnknownLanguageAdvice
+        | T::QuarantineAdvice
+        | T::CancelledRejudgesAdvice
+        | T::ComparisonAdvice
+        | T::UnfinishedAdvice
+        | T::OlderReplicaAdvice
+        | T::CheckerAdvice
+        | T::SystemErrorsAdvice
+        | T::WatermarkAdvice => (Permission::Operate, L::AskAnOperator),
+        _ => return None,
+    };
+    (!context.caller.may(permission)).then_some(label)
+}
+
+/// The panel; `notices.js` sets its height. Nobody scrolls the wall screen, so there a notice has one line, without
+/// advice.
 pub(super) fn list(context: &PageContext, facts: &Panel<Facts>, notices: &[Notice], is_wall: bool) -> Markup {
     let count = if notices.is_empty() { String::new() } else { format!(" ({})", notices.len()) };
     html! {
@@ -38,14 +64,18 @@ pub(super) fn list(context: &PageContext, facts: &Panel<Facts>, notices: &[Notic
             @else if notices.is_empty() { li.good { b { (context.label(L::AllIsWell)) } p { (context.label(L::AllIsWellMore)) } } }
             @for notice in notices {
                 @let text = context.phrase(&notice.phrase);
+                @let page = notice.page.as_deref().filter(|page| may_open(context, page));
                 li.bad[is_alarm(notice)] data-code=(notice.code) {
-                    b { @if let Some(page) = &notice.page { a href=(context.to(page)) { (text) } } @else { (text) } }
+                    b { @if let Some(page) = page { a href=(context.to(page)) { (text) } } @else { (text) } }
                     @if !is_wall {
                         @if let Some(detail) = &notice.detail { p { (context.message(detail)) } }
+                        @if let Some(cause) = &notice.cause { p { (context.phrase(cause)) } }
                         p { (context.phrase(&Phrase::new(notice.advice_key, []))) }
+                        @if let Some(label) = whom_to_ask(context, notice.advice_key) { p { (context.label(label)) } }
                     }
                 }
             }
         }
+        @if !is_wall { button #all-notices data-key="all" { (context.label(L::ShowAllNotices)) } }
     }
 }
