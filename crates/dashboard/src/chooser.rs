@@ -15,17 +15,32 @@ use crate::labels::Label as L;
 /// How many matches a field offers.
 const OFFERED_MAX: i64 = 20;
 
+/// Whether the id in a field can be one that the service does not know yet.
+#[derive(Clone, Copy, PartialEq)]
+enum IsNew {
+    Never,
+    Rarely,
+    Often,
+}
+
 /// The field of a filter, or of a command's selection.
 pub(crate) fn field(context: &PageContext, name: &str, kind: NameKind) -> Markup {
-    input(context, name, kind, false)
+    input(context, name, kind, IsNew::Never)
 }
 
 /// A required field whose id may be a new one. The script asks before it replaces the text.
 pub(crate) fn new_or_known(context: &PageContext, name: &str, kind: NameKind) -> Markup {
-    input(context, name, kind, true)
+    input(context, name, kind, IsNew::Rarely)
 }
 
-fn input(context: &PageContext, name: &str, kind: NameKind, may_be_new: bool) -> Markup {
+/// A required field whose text is taken as the id. The script asks only if the text is the whole name of another id.
+pub(crate) fn often_new(context: &PageContext, name: &str, kind: NameKind) -> Markup {
+    input(context, name, kind, IsNew::Often)
+}
+
+fn input(context: &PageContext, name: &str, kind: NameKind, is_new: IsNew) -> Markup {
+    let may_be_new = is_new != IsNew::Never;
+    let hint = if is_new == IsNew::Often { L::NewOrKnownId } else { L::IdOrPartOfName };
     let label = match kind {
         NameKind::User => L::User,
         NameKind::Problem => L::Problem,
@@ -34,7 +49,7 @@ fn input(context: &PageContext, name: &str, kind: NameKind, may_be_new: bool) ->
     html! { label {
         span { (context.label(label)) }
         input name=(name) value=[(!may_be_new).then(|| context.given(name))] required[may_be_new] maxlength="128" autocomplete="off"
-            placeholder=(context.label(L::IdOrPartOfName)) data-may-be-new[may_be_new]
+            placeholder=(context.label(hint)) data-may-be-new[may_be_new] data-whole-name[is_new == IsNew::Often]
             data-choices=(context.to(&format!("choices?kind={}", kind.as_str())))
             data-which=(context.label(L::WhichIsMeant)) data-as-typed=(context.label(L::UseAsId));
     } }

@@ -1,8 +1,8 @@
 //! The pages of problems: uploading, mending, comparing, changing limits, restoring and deleting.
 
 use super::{ACCEPTED, json, on_dashboard};
-use crate::harness::database::{connect, rows, until};
-use crate::harness::problems::{zip_of, zip_of_pairs};
+use crate::harness::database::{connect, pool, rows, until};
+use crate::harness::problems::{upload_pairs, zip_of, zip_of_pairs};
 
 #[test]
 #[ignore = "slow"]
@@ -73,5 +73,29 @@ fn an_operator_uploads_a_problem_mends_it_and_sees_the_outdated_verdicts() {
         browser.press("form[data-method=DELETE] button").await;
         confirm().await;
         browser.until_it_says("尚未上传题目").await;
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_id_may_be_part_of_an_old_one() {
+    on_dashboard(async |dashboard| {
+        let browser = &dashboard.browser;
+        let url = dashboard.stack.postgres.url();
+        upload_pairs(&pool(&url, 1), "default", "add", &[("1 2", "3")]).await;
+        let database = connect(&url).await;
+        rows(&database, &format!("select enqueue_source('add', 'u', 'cpp', '{ACCEPTED}', 'k')")).await;
+        until(&database, "select count(search_text) from names where id = 'add'", "1").await;
+        let zip = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&zip, zip_of_pairs(&[("1", "1")])).unwrap();
+
+        dashboard.go("problems").await;
+        browser.press("#upload > summary").await;
+        browser.write("[name=problem_id]", "A").await;
+        browser.write("[name=time_limit_ms]", "1000").await;
+        browser.write("[name=zip]", zip.path().to_str().unwrap()).await;
+        browser.press("form[data-uploading] button").await;
+        browser.press("dialog button[value=yes]").await;
+        browser.until_it_says("A · Version 1").await;
     });
 }

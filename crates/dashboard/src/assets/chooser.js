@@ -39,7 +39,9 @@
    * @param {HTMLInputElement} field
    */
   const idOf = async (field) => {
-    const [typed, matches] = [field.value.trim(), await matchesOf(field)];
+    const typed = field.value.trim();
+    const takesParts = field.dataset.wholeName === undefined;
+    const matches = (await matchesOf(field)).filter(({ id, name }) => takesParts || [id, name].includes(typed));
     if (!matches.length || matches[0].id === typed) return typed;
     // A number may be an id without submissions, and must not silently become a longer one.
     const mayBeId = field.dataset.mayBeNew !== undefined || /^\d+$/.test(typed);

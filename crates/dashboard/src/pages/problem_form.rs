@@ -29,7 +29,7 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
             p.quiet { (context.label(L::UploadHelp)) }
             div.grid {
                 @if let Some(id) = problem_id { input type="hidden" name="problem_id" value=(id); } @else {
-                    (chooser::new_or_known(context, "problem_id", NameKind::Problem))
+                    (chooser::often_new(context, "problem_id", NameKind::Problem))
                 }
                 label {
                     span { (context.label(L::UploadZip)) }

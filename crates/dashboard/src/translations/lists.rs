@@ -4,6 +4,7 @@ labels! {
     DownloadCsv "Download as CSV" "下载 CSV"
     SearchWordsHint "Parts of names or ids, in any order" "名称或编号的一部分，顺序不限"
     IdOrPartOfName "Id or part of a name" "编号或名称的一部分"
+    NewOrKnownId "A new or existing id" "新的或已有的编号"
     WhichIsMeant "Which one does “{}” mean?" "“{}”指的是哪一个？"
     UseAsId "Use my text as the id" "将输入的内容作为编号"
 

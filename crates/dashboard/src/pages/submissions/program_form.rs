@@ -26,7 +26,7 @@ pub(crate) async fn for_problem(context: &PageContext, problem_id: &str) -> Resu
     let languages = context.api.store(languages::list(&context.api.pool)).await?.items;
     let fields = html! {
         input type="hidden" name="problem_id" value=(problem_id) data-kind="verbatim";
-        (chooser::new_or_known(context, "user_id", NameKind::User))
+        (chooser::often_new(context, "user_id", NameKind::User))
     };
     Ok(html! {
         details.sheet #try { summary { (context.label(L::SubmitOne)) } (short_form(context, &fields, &languages)) }
@@ -83,7 +83,7 @@ fn long_form(context: &PageContext, lanes: &[String]) -> Markup {
 fn common_fields(context: &PageContext, lanes: &[String]) -> Markup {
     html! {
         (chooser::new_or_known(context, "problem_id", NameKind::Problem))
-        (chooser::new_or_known(context, "user_id", NameKind::User))
+        (chooser::often_new(context, "user_id", NameKind::User))
         label { span { (context.label(L::ExternalId)) } input name="external_id" maxlength="128" autocomplete="off"; }
         label {
             span { (context.label(L::Lane)) }
