@@ -5,11 +5,9 @@ use std::process::ExitCode;
 
 use clap::Args;
 use judge_relay_cli::output::fail;
-use judge_relay_cli::{err, out};
+use judge_relay_cli::{SYSTEM_FOLDER, err, out};
 use judge_relay_stack::DATA_VARIABLE;
 use judge_relay_stack::backup::{Purpose, create};
-
-use super::installation::SYSTEM_FOLDER;
 
 pub(super) const BACKUP_HELP: &str = "\
 The backup is a tar archive of the database, settings.env and your own files in the folder. It holds all secrets, so \

@@ -8,11 +8,9 @@ use std::process::Command;
 use anyhow::{Context, ensure};
 use clap::Subcommand;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use judge_relay_cli::{OperatorCommand, err};
+use judge_relay_cli::{OperatorCommand, SYSTEM_FOLDER, err};
 use judge_relay_stack::{DATA_VARIABLE, DataFolder, Variables, quoted};
 
-/// The folder of the package and of the systemd unit.
-pub(super) const SYSTEM_FOLDER: &str = "/var/lib/judge-relay";
 const STORE_VARIABLES: [&str; 2] = ["DATABASE_URL", "REDIS_URL"];
 const SERVER_FLAGS: [&str; 3] = ["--database-url", "--redis-url", "--url"];
 

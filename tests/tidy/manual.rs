@@ -119,7 +119,9 @@ fn files_routes_and_variables_in_the_text_exist() {
         {
             root.join(first).exists()
         } else if first.starts_with("JUDGE_RELAY_") || first.starts_with("HENG_") {
-            first == judge_relay_stack::DATA_VARIABLE || VARIABLES.iter().any(|variable| variable.name == first)
+            first == judge_relay_stack::DATA_VARIABLE
+                || judge_relay_config::up::VARIABLES.contains(&first)
+                || VARIABLES.iter().any(|variable| variable.name == first)
         } else if let Some((method, path)) = code.split_once(' ').filter(|(_, path)| path.starts_with("/v1/")) {
             endpoints.iter().any(|known| known.method == method && path.split('?').next() == Some(&known.path))
         } else {

@@ -50,6 +50,9 @@ use clap::Subcommand;
 
 use self::output::{fail, print};
 
+/// The folder of the package and of the systemd unit.
+pub const SYSTEM_FOLDER: &str = "/var/lib/judge-relay";
+
 #[derive(Subcommand)]
 pub enum OperatorCommand {
     /// Apply pending database migrations and exit. Needs DATABASE_URL only; several at once wait for each other.

@@ -5,6 +5,7 @@
 
 use std::process::ExitCode;
 use std::time::Duration;
+use std::{fs, io};
 
 use chrono::{DateTime, SecondsFormat, Utc};
 use clap::Args;
@@ -128,7 +129,7 @@ impl Operation {
         if self.database_url.is_empty() {
             err!("judge-relay: set DATABASE_URL or pass --database-url postgres://user:password@host/database");
             err!("For an installation of `judge-relay up --data DIR`, set JUDGE_RELAY_DATA=DIR instead.");
-            err!("For the installation of the package, run the command with sudo.");
+            advise_on_package();
             return ExitCode::from(2);
         }
         logging::start("error");
@@ -227,4 +228,15 @@ pub(super) async fn operate_again<T>(operation: impl AsyncFn() -> Outcome<T>) ->
 /// Formats a time to the second.
 pub(super) fn time(at: DateTime<Utc>) -> String {
     at.to_rfc3339_opts(SecondsFormat::Secs, true)
+}
+
+/// Says why a command has not found the installation of the package.
+fn advise_on_package() {
+    match fs::read_dir(crate::SYSTEM_FOLDER) {
+        Ok(_) => err!("If you mean the package's installation, see whether it has started: journalctl -u judge-relay"),
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
+            err!("For the installation of the package, run the command with sudo.");
+        }
+        Err(_) => err!("If you have installed the package, start it first: systemctl start judge-relay"),
+    }
 }

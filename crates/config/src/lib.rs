@@ -7,6 +7,7 @@ mod events;
 mod keep;
 mod read;
 mod stores;
+pub mod up;
 mod values;
 mod webhooks;
 

@@ -8,7 +8,7 @@ const PREFIX: &str = "JUDGE_RELAY_";
 
 /// A warning if the name resembles one of our variables but is unknown.
 pub fn unknown_variable(name: &str, value: &str) -> Option<String> {
-    let names = || VARIABLES.iter().map(|variable| variable.name);
+    let names = || VARIABLES.iter().map(|variable| variable.name).chain(crate::up::VARIABLES);
     if !name.starts_with(PREFIX)
         || names().chain([judge_relay_base::kill_point::VARIABLE]).any(|known| known == name)
         || is_service_link(name, value)

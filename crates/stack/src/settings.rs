@@ -15,7 +15,7 @@ const PATH_ENDINGS: [&str; 5] = ["_FILE", "_DIR", "_DIRECTORY", "JUDGER_LANGUAGE
 fn known_names() -> Vec<String> {
     let judger = judge_relay_judger::Options::command();
     let of_judger = judger.get_arguments().filter_map(|flag| flag.get_env()?.to_str());
-    let of_service = VARIABLES.iter().map(|variable| variable.name);
+    let of_service = VARIABLES.iter().map(|variable| variable.name).chain(judge_relay_config::up::VARIABLES);
     of_judger.map(str::to_owned).chain(of_service.chain(UNLISTED).map(str::to_owned)).collect()
 }
 

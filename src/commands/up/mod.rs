@@ -11,13 +11,14 @@ use clap::Args;
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{asked_to_stop, err};
+use judge_relay_config::up::POSTGRES_PORT;
 use judge_relay_judger::Isolation;
 use judge_relay_stack::{DATA_VARIABLE, DataFolder, PrivateStack, Storage, Variables, local_sandbox, settings};
 
 /// The end of `--help`.
 pub(super) const HELP: &str = "\
-Runs until Ctrl-C or SIGTERM, logs to standard error, and restarts a part that dies. PostgreSQL and Redis must be \
-installed, not running.
+Runs until Ctrl-C or SIGTERM, logs to standard error, and restarts a part that dies. PostgreSQL and Redis \
+(or Valkey) must be installed, not running.
 
 The first start writes secrets and the address, usually 127.0.0.1:8080, into DIR/settings.env. The variables of `serve` \
 and `judger` apply, from the environment or else from that file: JUDGE_RELAY_LISTEN changes the address, and \
@@ -39,8 +40,9 @@ pub(super) struct UpOptions {
     /// internet, use only go-judge [default: JUDGER_SANDBOX, or local].
     #[arg(long, value_name = "local|URL", value_parser = sandboxes)]
     judge: Option<String>,
-    /// Let PostgreSQL also listen on this port of 127.0.0.1, for roles that you create with a password.
-    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1024..))]
+    /// Let PostgreSQL also listen on this port of 127.0.0.1, for roles that you create with a password
+    /// [default: JUDGE_RELAY_POSTGRES_PORT, or none].
+    #[arg(long, value_name = "PORT", value_parser = port)]
     postgres_port: Option<u16>,
     /// Start only PostgreSQL and Redis, to work on the database alone.
     #[arg(long)]
@@ -71,7 +73,8 @@ async fn run(options: UpOptions) -> anyhow::Result<()> {
 fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
     let folder = DataFolder::open(&options.data).with_context(|| format!("--data {}", options.data.display()))?;
     let mut variables = variables(options, &folder)?;
-    let storage = Storage::Lasting { folder: folder.path().to_owned(), postgres_port: options.postgres_port };
+    let storage =
+        Storage::Lasting { folder: folder.path().to_owned(), postgres_port: postgres_port(options, &variables)? };
     if options.stores_only {
         let stack = PrivateStack::start_stores(&storage, variables)?;
         let source = folder.publish(&stack)?;
@@ -117,6 +120,18 @@ fn variables(options: &UpOptions, folder: &DataFolder) -> anyhow::Result<Variabl
         }
     }
     Ok(variables)
+}
+
+fn postgres_port(options: &UpOptions, variables: &Variables) -> anyhow::Result<Option<u16>> {
+    match (options.postgres_port, variables.get(POSTGRES_PORT)) {
+        (None, Some(setting)) => port(setting).map(Some).map_err(|rule| anyhow!("{POSTGRES_PORT}: {rule}")),
+        (flag, _) => Ok(flag),
+    }
+}
+
+/// PostgreSQL never runs as root, so it cannot take a lower port.
+fn port(text: &str) -> Result<u16, &'static str> {
+    text.parse().ok().filter(|port| *port >= 1024).ok_or("give a port from 1024 to 65535")
 }
 
 /// Checks the value of `--judge` before anything starts. The judger checks the details.

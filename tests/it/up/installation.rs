@@ -1,5 +1,7 @@
 //! One folder of `judge-relay up`, with the process that runs in it.
 
+use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::fs::{self, File, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
@@ -21,6 +23,7 @@ const FUNCTIONS: &str = r#"
 set -euo pipefail
 api() { curl -sS --fail-with-body -H "Authorization: Bearer $TOKEN" "$RELAY$1"; }
 sql() { psql "$DATABASE_URL" -Atc "$1"; }
+setting() { echo "$1" >>"$JUDGE_RELAY_DATA/settings.env"; }
 upload() {
     mkdir triple && echo 14 >triple/1.in && echo 42 >triple/1.out
     judge-relay problems upload triple triple --time-limit-ms 5000
@@ -30,6 +33,8 @@ submit() { echo "$2" | judge-relay submissions submit - --language python --prob
 
 pub struct Installation {
     pub parent: TempDir,
+    /// The whole environment of `up` and of the scripts, before their settings.
+    pub environment: BTreeMap<&'static str, OsString>,
     process: Option<Child>,
 }
 
@@ -37,7 +42,17 @@ impl Installation {
     pub fn new() -> Installation {
         // Every user may enter the parent, so only `up` keeps them out of the data.
         let parent = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir().unwrap();
-        Installation { parent, process: None }
+        let environment =
+            BTreeMap::from([("PATH", std::env::var_os("PATH").unwrap()), ("TMPDIR", parent.path().into())]);
+        Installation { parent, environment, process: None }
+    }
+
+    /// One that has started once and is stopped, so that it has settings and [`Self::shell`] works.
+    pub fn stopped() -> Installation {
+        let mut installation = Installation::new();
+        installation.start(&["--stores-only"]);
+        installation.end(Signal::TERM);
+        installation
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -46,7 +61,7 @@ impl Installation {
 
     fn command(&self, program: &str) -> Command {
         let mut command = Command::new(program);
-        command.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).env("TMPDIR", self.parent.path());
+        command.env_clear().envs(&self.environment);
         command.current_dir(&self.parent).stdin(Stdio::null());
         command
     }

@@ -4,7 +4,7 @@ mod backups;
 mod installation;
 
 use std::fs;
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 use std::process::{Command, Stdio};
 
 use judge_relay_lab::ports::free_port;
@@ -183,9 +183,7 @@ fn a_terminal_is_asked_about_a_foreign_database() {
 
 #[test]
 fn a_start_checks_its_settings_and_its_disk() {
-    let mut installation = Installation::new();
-    installation.start(&["--stores-only"]);
-    installation.end(Signal::TERM);
+    let mut installation = Installation::stopped();
     installation.shell(
         r#"cd "$JUDGE_RELAY_DATA"
         touch languages.toml
@@ -218,4 +216,43 @@ fn bad_input_is_refused_before_a_store_starts() {
     fs::write(installation.path("settings.env"), "# comment\nslots: 4\n").unwrap();
     assert_refused(&mut installation.up(), "line 2 must be NAME=value");
     assert!(!installation.path("postgres").exists());
+}
+
+#[test]
+fn the_sql_port_is_a_setting() {
+    let mut original = Installation::stopped();
+    for wrong in ["1023", "65536"] {
+        assert_refused(original.up().env("JUDGE_RELAY_POSTGRES_PORT", wrong), "_PORT: give a port from 1024");
+    }
+    let port = free_port().unwrap();
+    original.shell(&format!("setting JUDGE_RELAY_POSTGRES_PORT={port}"));
+    original.start(&["--stores-only"]);
+    TcpStream::connect(("127.0.0.1", port)).unwrap();
+
+    // A trial copy could not start with the same port.
+    original.shell("judge-relay backup b.tar; judge-relay restore b.tar --data copy --copy");
+    Installation::new().start(&["--stores-only", "--data", original.parent.path().join("copy").to_str().unwrap()]);
+}
+
+#[test]
+fn the_server_may_be_named_valkey() {
+    let mut installation = Installation::stopped();
+    installation.shell(&format!(
+        r#"mkdir -m 755 bin
+        ln -s '{}'/{{initdb,postgres}} "$(command -v setpriv)" bin
+        ln -s "$(command -v redis-server)" bin/valkey-server"#,
+        judge_relay_lab::stores::postgres_directory().unwrap().display()
+    ));
+    installation.environment.insert("PATH", installation.parent.path().join("bin").into());
+    installation.start(&["--stores-only"]);
+}
+
+#[test]
+fn sudo_is_advised_only_where_it_helps() {
+    let mut status = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
+    // The empty variable keeps the command away from a package that is installed here.
+    let output = status.arg("status").env_clear().env("JUDGE_RELAY_DATA", "").output().unwrap();
+    let would_help = fs::exists(judge_relay_cli::SYSTEM_FOLDER).unwrap() && !rustix::process::geteuid().is_root();
+    assert_eq!(output.status.code(), Some(2));
+    assert_eq!(String::from_utf8_lossy(&output.stderr).contains("sudo"), would_help, "{output:?}");
 }

@@ -6,7 +6,7 @@ use anyhow::ensure;
 
 use super::catalogue::{Drill, Kind};
 use super::webhooks;
-use crate::stores::{postgres_directory, program_in_path};
+use crate::stores::{postgres_directory, program_in_path, redis_program};
 
 /// Fails with a list of everything that is missing for these drills.
 pub(super) fn check(drills: &[&Drill]) -> anyhow::Result<()> {
@@ -25,7 +25,7 @@ impl Drill {
     pub fn missing_software(&self) -> Vec<String> {
         let mut missing = Vec::new();
         missing.extend(postgres_directory().err().map(|error| error.to_string()));
-        missing.extend(missing_program("redis-server", "redis-server"));
+        missing.extend(redis_program().err().map(|error| error.to_string()));
         missing.extend(missing_program("setpriv", "util-linux"));
         match self.kind {
             Kind::Webhooks => {

@@ -7,6 +7,7 @@ use std::process::Stdio;
 
 use anyhow::{Context, ensure};
 use flate2::read::GzDecoder;
+use judge_relay_config::up::POSTGRES_PORT;
 
 use super::{DUMP, FILES, OTHER_SERVER, dump};
 use crate::folder::{self, POSTGRES, SETTINGS};
@@ -19,8 +20,15 @@ use crate::{DataFolder, Storage, Variables};
 /// The output of `pg_dumpall` in a backup that was made by hand.
 const PLAIN_DUMP: &str = "dump.sql";
 /// The settings with which a copy would use the original's servers, ports or files.
-const NOT_SHARED: [&str; 6] =
-    ["BASE_URL", "REDIS_URL", "HENG_BASE_URL", "JUDGER_LISTEN", "JUDGER_SANDBOX", "JUDGE_RELAY_ARCHIVE_DIRECTORY"];
+const NOT_SHARED: [&str; 7] = [
+    "BASE_URL",
+    "REDIS_URL",
+    "HENG_BASE_URL",
+    "JUDGER_LISTEN",
+    "JUDGER_SANDBOX",
+    "JUDGE_RELAY_ARCHIVE_DIRECTORY",
+    POSTGRES_PORT,
+];
 
 /// What the restored installation is for.
 #[derive(Clone, Copy, PartialEq, Eq)]

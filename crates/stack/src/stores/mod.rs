@@ -21,7 +21,7 @@ use std::time::Duration;
 pub use self::mariadb::PrivateMariaDb;
 pub use self::postgres::PrivatePostgres;
 pub(crate) use self::postgres_data::postgres_client;
-pub use self::programs::{postgres_directory, program_in_path};
+pub use self::programs::{postgres_directory, program_in_path, redis_program};
 pub use self::redis::PrivateRedis;
 
 /// A command that ends at once when the thread that spawned it does, with an empty environment: what the owner's shell has set must not
@@ -40,8 +40,7 @@ pub fn ends_with_owner(program: &Path) -> Result<Command, PrivateStoreError> {
 ///
 /// One of them is not installed.
 pub fn installed_versions() -> Result<[String; 2], PrivateStoreError> {
-    let programs =
-        [programs::postgres_directory()?.join("postgres"), programs::program_in_path("redis-server", "redis-server")?];
+    let programs = [programs::postgres_directory()?.join("postgres"), programs::redis_program()?];
     Ok(programs.map(|program| version_of(&program)))
 }
 

@@ -55,6 +55,16 @@ pub(super) fn postgres_directories() -> impl Iterator<Item = PathBuf> {
     path_directories().chain(debian_postgres()).filter(|directory| has_all(directory, &["initdb", "postgres"]))
 }
 
+/// The server of Redis, or else that of Valkey.
+pub fn redis_program() -> Result<PathBuf, PrivateStoreError> {
+    let found = ["redis-server", "valkey-server"].into_iter().find_map(|name| program_in_path(name, name).ok());
+    found.ok_or_else(|| PrivateStoreError::NotInstalled {
+        program: "redis-server or valkey-server",
+        package: "redis-server",
+        searched: "PATH".to_owned(),
+    })
+}
+
 /// The path of a program that PATH must have.
 pub fn program_in_path(program: &'static str, package: &'static str) -> Result<PathBuf, PrivateStoreError> {
     path_directories()

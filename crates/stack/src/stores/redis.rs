@@ -11,7 +11,7 @@ use rustix::process::Signal;
 
 use super::address::{Address, SocketAddress, ask};
 use super::directory::or_missing;
-use super::programs::{private_command, program_in_path};
+use super::programs::{private_command, redis_program};
 use super::server::Server;
 use super::{PrivateStoreError, StoreOptions};
 
@@ -51,7 +51,7 @@ impl PrivateRedis {
     ///
     /// Redis is not installed, or the system refuses a directory, a process or a socket.
     pub fn start(options: &StoreOptions) -> Result<Self, PrivateStoreError> {
-        let program = program_in_path("redis-server", "redis-server")?;
+        let program = redis_program()?;
         let server = Server::prepare("redis-server", options)?;
         let mut store = Self { server, program, options: options.clone() };
         let (program, options) = (&store.program, &store.options);
