@@ -9,7 +9,7 @@ use anyhow::{Context, ensure};
 use clap::Subcommand;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use judge_relay_cli::{OperatorCommand, SYSTEM_FOLDER, err};
-use judge_relay_stack::{DATA_VARIABLE, DataFolder, Variables, quoted};
+use judge_relay_stack::{DATA_VARIABLE, DataFolder, Variables, quoted, temporary_files};
 
 const STORE_VARIABLES: [&str; 2] = ["DATABASE_URL", "REDIS_URL"];
 const SERVER_FLAGS: [&str; 3] = ["--database-url", "--redis-url", "--url"];
@@ -32,6 +32,7 @@ pub(super) fn apply_variables() -> anyhow::Result<()> {
         err!("judge-relay: the installation is not running; start it with `{}`", start_command(&folder));
     }
     variables.add_defaults(published);
+    temporary_files::default_to_disk(&mut variables);
     let mut again = Command::new(env::current_exe()?);
     again.args(env::args_os().skip(1)).envs(variables.into_pairs()).env_remove(DATA_VARIABLE);
     Err(again.exec()).context("this program cannot execute itself")

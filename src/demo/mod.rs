@@ -53,7 +53,7 @@ pub struct DemoSettings {
 
 /// What both demos set.
 fn common_variables() -> Variables {
-    let inherited = ["RUST_LOG", "JUDGE_RELAY_LOG_FORMAT", "JUDGE_RELAY_STORE_TIMEOUT_FACTOR"];
+    let inherited = ["TMPDIR", "RUST_LOG", "JUDGE_RELAY_LOG_FORMAT", "JUDGE_RELAY_STORE_TIMEOUT_FACTOR"];
     let mut variables = Variables::from_process().only(|name| inherited.contains(&name));
     variables.set_default("RUST_LOG", "error");
     // The waits of a production system would make a demo of minutes.

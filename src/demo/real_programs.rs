@@ -53,7 +53,7 @@ pub fn prepare(sandbox: &str) -> anyhow::Result<(Variables, Option<String>)> {
     variables.set_default("JUDGER_DOWNLOAD_ALLOW", "loopback");
     variables.set("JUDGER_SANDBOX", sandbox);
     let warning =
-        local_sandbox::choose(&mut variables, Isolation::ANY).map_err(|why| anyhow!("{why}\n{ALTERNATIVES}"))?;
+        local_sandbox::choose(&mut variables, Isolation::ANY, None).map_err(|why| anyhow!("{why}\n{ALTERNATIVES}"))?;
     Ok((variables, warning))
 }
 

@@ -57,7 +57,8 @@ impl Settings {
         let [guarded_client, client] = [download_policy, AddressPolicy::new(&nearby, &[])]
             .map(|policy| http_client(policy, CONNECT_LIMIT, Arc::clone(&tls), resolve));
         let parent = options.work_dir.clone().unwrap_or_else(std::env::temp_dir);
-        let folder = WorkFolder::new(&parent)
+        let data = std::env::var_os("JUDGE_RELAY_DATA").map(PathBuf::from);
+        let folder = WorkFolder::of_installation(&parent, data.as_deref())
             .with_context(|| format!("--work-dir: cannot make a folder in {}", parent.display()))?;
 
         let access =

@@ -7,7 +7,6 @@ use std::path::Path;
 
 use tempfile::TempDir;
 
-const PREFIX: &str = "judge-relay-judger-";
 /// Written once the folder is locked. A folder without it may be just coming into use.
 const MARK: &str = "was-locked";
 
@@ -18,18 +17,33 @@ pub struct WorkFolder {
 }
 
 impl WorkFolder {
+    /// How the name of each such folder begins.
+    pub const PREFIX: &str = "judge-relay-judger-";
+
+    /// For a judger that runs by itself.
     pub fn new(parent: &Path) -> io::Result<WorkFolder> {
+        WorkFolder::of_installation(parent, None)
+    }
+
+    /// `data` is the folder of `up`. Only the leftovers of the same installation are deleted.
+    pub fn of_installation(parent: &Path, data: Option<&Path>) -> io::Result<WorkFolder> {
+        let mark = match data.and_then(|data| data.metadata().ok()) {
+            // The inode stays the same when the folder is renamed, or named by a link.
+            Some(data) => format!("{MARK}-by-{}", data.ino()),
+            None => MARK.to_owned(),
+        };
         for entry in fs::read_dir(parent)?.flatten() {
-            let is_marked = entry.file_name().to_string_lossy().starts_with(PREFIX) && entry.path().join(MARK).exists();
+            let is_marked =
+                entry.file_name().to_string_lossy().starts_with(Self::PREFIX) && entry.path().join(&mark).exists();
             if is_marked && File::open(entry.path()).is_ok_and(|folder| folder.try_lock().is_ok()) {
                 drop(fs::remove_dir_all(entry.path()));
             }
         }
         let private = Permissions::from_mode(0o700);
-        let folder = tempfile::Builder::new().prefix(PREFIX).permissions(private).tempdir_in(parent)?;
+        let folder = tempfile::Builder::new().prefix(Self::PREFIX).permissions(private).tempdir_in(parent)?;
         let lock = File::open(folder.path())?;
         lock.lock()?;
-        File::create(folder.path().join(MARK))?;
+        File::create(folder.path().join(&mark))?;
         Ok(WorkFolder { folder, _lock: lock })
     }
 

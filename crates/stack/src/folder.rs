@@ -28,6 +28,8 @@ pub(crate) const REDIS: &str = "redis";
 /// The top folder of a file system has this entry.
 const LOST_AND_FOUND: &str = "lost+found";
 
+/// Commands have their own log, and may not see the temporary folder of a systemd unit.
+const NOT_FOR_COMMANDS: [&str; 3] = ["RUST_LOG", "JUDGE_RELAY_LOG_FORMAT", "TMPDIR"];
 const USUAL_ADDRESS: &str = "127.0.0.1:8080";
 /// Linux allows 107 bytes for the path of a socket.
 const PATH_MAX: usize = 107 - "/postgres/.s.PGSQL.65535".len();
@@ -99,7 +101,7 @@ impl DataFolder {
     pub fn publish(&self, stack: &PrivateStack) -> anyhow::Result<String> {
         let comment =
             format!("# Each start of `judge-relay up` writes this file anew. Make your changes in {SETTINGS}.");
-        let for_commands = stack.variables.only(|name| !["RUST_LOG", "JUDGE_RELAY_LOG_FORMAT"].contains(&name));
+        let for_commands = stack.variables.only(|name| !NOT_FOR_COMMANDS.contains(&name));
         self.write(CURRENT, &format!("{comment}\n{}", for_commands.to_lines()))?;
         let lines = [
             comment,

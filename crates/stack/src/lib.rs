@@ -10,6 +10,7 @@ pub mod replica;
 pub mod settings;
 pub mod spawning;
 pub mod stores;
+pub mod temporary_files;
 mod variables;
 
 pub use self::folder::{DataFolder, export_path, quoted};

@@ -1,24 +1,31 @@
 //! Tries the local sandbox before a stack starts.
 
+use std::path::Path;
+
 use anyhow::anyhow;
 use clap::ValueEnum;
-use judge_relay_judger::{Isolation, check_local_sandbox};
+use judge_relay_judger::{Isolation, WorkFolder, check_local_sandbox_in};
 
-use crate::Variables;
+use crate::{Variables, temporary_files};
 
 const ISOLATION: &str = "JUDGER_ISOLATION";
 const NO_ISOLATION: &str =
     "WARNING: Programs run without isolation, with resource limits only. Submit only programs that you trust.";
 
 /// Sets `JUDGER_ISOLATION` to the first of its values, or else of `default`, that works here. Returns a warning if
-/// that is `none`. The judger logs which other protections are missing.
-pub fn choose(variables: &mut Variables, default: &[Isolation]) -> anyhow::Result<Option<String>> {
+/// that is `none`. The judger logs which other protections are missing. `data` is the folder of `up`.
+pub fn choose(variables: &mut Variables, default: &[Isolation], data: Option<&Path>) -> anyhow::Result<Option<String>> {
     let sandboxes = variables.get("JUDGER_SANDBOX").unwrap_or_default();
     if variables.get("HENG_BASE_URL").is_some() || !sandboxes.split(',').any(is_local) {
         return Ok(None);
     }
     let allowed = variables.get(ISOLATION).map(parse).transpose()?;
-    let isolation = check_local_sandbox(allowed.as_deref().unwrap_or(default)).map_err(anyhow::Error::msg)?;
+    let parent = temporary_files::of_judger(variables);
+    let folder = WorkFolder::of_installation(Path::new(parent), data).map_err(|error| {
+        anyhow!("cannot make a folder in {parent}: {error}. Set JUDGER_WORK_DIR to a writable folder")
+    })?;
+    let isolation =
+        check_local_sandbox_in(&folder, allowed.as_deref().unwrap_or(default)).map_err(anyhow::Error::msg)?;
     variables.set(ISOLATION, isolation.to_string());
     Ok((isolation == Isolation::None).then(|| NO_ISOLATION.to_owned()))
 }

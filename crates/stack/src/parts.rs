@@ -22,10 +22,10 @@ use crate::{DATA_VARIABLE, DataFolder, Variables};
 
 pub(crate) const LISTEN: &str = "JUDGE_RELAY_LISTEN";
 /// What the service and the judger get of this process's environment, beside their settings and PATH.
-const INHERITED: [&str; 5] = ["TMPDIR", "HOSTNAME", "SSL_CERT_FILE", "SSL_CERT_DIR", "RUSTUP_HOME"];
+const INHERITED: [&str; 4] = ["HOSTNAME", "SSL_CERT_FILE", "SSL_CERT_DIR", "RUSTUP_HOME"];
 /// What the judger gets beside its `JUDGER_` variables. It must not know the stores or the token.
-const FOR_JUDGER: [&str; 5] =
-    ["HENG_AK", "HENG_SK", "RUST_LOG", "JUDGE_RELAY_LOG_FORMAT", "JUDGE_RELAY_ARCHIVE_DIRECTORY"];
+const FOR_JUDGER: [&str; 6] =
+    ["HENG_AK", "HENG_SK", "TMPDIR", "RUST_LOG", "JUDGE_RELAY_LOG_FORMAT", "JUDGE_RELAY_ARCHIVE_DIRECTORY"];
 
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 const PROBE_LIMIT: Duration = Duration::from_secs(3);

@@ -8,9 +8,9 @@ use judge_relay_config::{VARIABLES, closest_variable, unknown_variable};
 use crate::Variables;
 
 /// The settings that are neither in the service's table nor a flag of the judger.
-const UNLISTED: [&str; 2] = ["JUDGER_SANDBOX_TOKEN", "RUST_LOG"];
+const UNLISTED: [&str; 3] = ["JUDGER_SANDBOX_TOKEN", "RUST_LOG", "TMPDIR"];
 /// How the names of the settings end that hold a path.
-const PATH_ENDINGS: [&str; 5] = ["_FILE", "_DIR", "_DIRECTORY", "JUDGER_LANGUAGES", "JUDGER_TESTLIB"];
+const PATH_ENDINGS: [&str; 5] = ["_FILE", "DIR", "_DIRECTORY", "JUDGER_LANGUAGES", "JUDGER_TESTLIB"];
 
 fn known_names() -> Vec<String> {
     let judger = judge_relay_judger::Options::command();

@@ -10,7 +10,7 @@ use crate::DATA_VARIABLE;
 use crate::settings::closest_name;
 
 /// The settings that have none of our prefixes.
-const UNPREFIXED: [&str; 5] = ["DATABASE_URL", "PGPASSWORD", "REDIS_URL", "BASE_URL", "RUST_LOG"];
+const UNPREFIXED: [&str; 6] = ["DATABASE_URL", "PGPASSWORD", "REDIS_URL", "BASE_URL", "RUST_LOG", "TMPDIR"];
 
 /// Variables of the service and the judger. No `Debug`: they hold secrets.
 #[derive(Clone, Default)]

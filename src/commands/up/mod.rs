@@ -13,7 +13,9 @@ use judge_relay_cli::output::fail;
 use judge_relay_cli::{asked_to_stop, err};
 use judge_relay_config::up::POSTGRES_PORT;
 use judge_relay_judger::Isolation;
-use judge_relay_stack::{DATA_VARIABLE, DataFolder, PrivateStack, Storage, Variables, local_sandbox, settings};
+use judge_relay_stack::{
+    DATA_VARIABLE, DataFolder, PrivateStack, Storage, Variables, local_sandbox, settings, temporary_files,
+};
 
 /// The end of `--help`.
 pub(super) const HELP: &str = "\
@@ -22,7 +24,8 @@ Runs until Ctrl-C or SIGTERM, logs to standard error, and restarts a part that d
 
 The first start writes secrets and the address, usually 127.0.0.1:8080, into DIR/settings.env. The variables of `serve` \
 and `judger` apply, from the environment or else from that file: JUDGE_RELAY_LISTEN changes the address, and \
-DATABASE_URL, REDIS_URL or HENG_BASE_URL replaces a part with another server.
+DATABASE_URL, REDIS_URL or HENG_BASE_URL replaces a part with another server. Temporary files go to TMPDIR, by \
+default /var/tmp.
 
 The operator commands find it through JUDGE_RELAY_DATA=DIR. `source DIR/env.sh` sets that, RELAY and TOKEN.
 
@@ -82,7 +85,7 @@ fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
         return Ok((folder, stack));
     }
     foreign_database::confirm(&variables, &folder)?;
-    let warning = local_sandbox::choose(&mut variables, Isolation::DEFAULT)
+    let warning = local_sandbox::choose(&mut variables, Isolation::DEFAULT, Some(folder.path()))
         .map_err(|why| anyhow!("{why}\nOr use a go-judge: --judge http://HOST:5050"))?;
     let stack = PrivateStack::start(&storage, variables)?;
     let source = folder.publish(&stack)?;
@@ -110,6 +113,7 @@ fn variables(options: &UpOptions, folder: &DataFolder) -> anyhow::Result<Variabl
     for warning in settings::remove_unknown(&mut variables) {
         log::warn!("{warning}");
     }
+    temporary_files::default_to_disk(&mut variables);
     match &options.judge {
         Some(sandbox) => variables.set("JUDGER_SANDBOX", sandbox),
         None => variables.set_default("JUDGER_SANDBOX", "local"),

@@ -2,6 +2,7 @@
 
 mod backups;
 mod installation;
+mod temporary_files;
 
 use std::fs;
 use std::net::{TcpListener, TcpStream};

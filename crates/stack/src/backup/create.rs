@@ -7,6 +7,7 @@ use std::path::Path;
 use anyhow::{Context, ensure};
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use judge_relay_judger::WorkFolder;
 use tar::{Builder, Header};
 
 use super::{DUMP, FILES, OTHER_SERVER, dump};
@@ -84,8 +85,11 @@ fn append_if_present(archive: &mut Builder<&File>, path: &Path, name: &Path) -> 
     }
 }
 
-/// Symbolic links stay links. Sockets and pipes are left out.
+/// Symbolic links stay links. Sockets, pipes and the judger's cache are left out.
 fn append_tree(archive: &mut Builder<&File>, path: &Path, name: &Path) -> anyhow::Result<()> {
+    if path.file_name().is_some_and(|last| last.to_string_lossy().starts_with(WorkFolder::PREFIX)) {
+        return Ok(());
+    }
     let failed = || format!("cannot copy {}", path.display());
     let kind = fs::symlink_metadata(path).with_context(failed)?.file_type();
     if kind.is_file() {

@@ -30,7 +30,7 @@ use launch::{KEPT_COPY, Launch, Launcher, MARGIN_BYTES, WORKING_FOLDER};
 use protections::Protection;
 use report::Report;
 use running::{Resources, Running, Watcher};
-pub use setup::check_local_sandbox;
+pub use setup::{check_local_sandbox, check_local_sandbox_in};
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe::Receiver;
 pub use toolchains::{Probe, Toolchains};

@@ -25,6 +25,11 @@ const WATCHER_SOURCES: [(&str, &str); 6] = [
 /// moment. It also divides a delegated cgroup, so `up` must call it before it starts its parts.
 pub fn check_local_sandbox(isolations: &[Isolation]) -> Result<Isolation, String> {
     let folder = WorkFolder::new(&std::env::temp_dir()).map_err(|error| format!("no temporary folder: {error}"))?;
+    check_local_sandbox_in(&folder, isolations)
+}
+
+/// The same in a given folder.
+pub fn check_local_sandbox_in(folder: &WorkFolder, isolations: &[Isolation]) -> Result<Isolation, String> {
     Ok(LocalSandbox::new(folder.path(), isolations, &Toolchains::of_system())?.isolation)
 }
 
@@ -34,7 +39,8 @@ impl LocalSandbox {
         compile_watcher(folder)?;
         if let Err(error) = children::output(&mut process::Command::new(folder.join(WATCHER))) {
             return Err(format!(
-                "programs cannot run from {}: {error}. Set TMPDIR or --work-dir to a folder that is mounted without noexec",
+                "programs cannot run from {}: {error}. Set JUDGER_WORK_DIR or TMPDIR to a folder that is mounted \
+                 without noexec",
                 folder.display()
             ));
         }
