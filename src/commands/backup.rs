@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use chrono::{DateTime, SecondsFormat, Utc};
 use clap::Args;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{SYSTEM_FOLDER, err, out};
@@ -53,17 +54,24 @@ pub(super) fn backup(options: &BackupOptions) -> ExitCode {
 
 pub(super) fn restore(options: &RestoreOptions) -> ExitCode {
     let purpose = if options.copy { Purpose::TrialCopy } else { Purpose::Replacement };
-    let paths_outside = match judge_relay_stack::backup::restore(&options.backup, &options.data, purpose) {
-        Ok(names) => names,
+    let restored = match judge_relay_stack::backup::restore(&options.backup, &options.data, purpose) {
+        Ok(restored) => restored,
         Err(error) => return fail(&format!("nothing was restored: {error:#}")),
     };
-    for name in paths_outside {
+    for name in restored.paths_outside {
         err!("warning: {name} in settings.env leads out of the new folder. If it names the old one, make it relative.");
     }
     let start = super::installation::start_command(&options.data);
+    let since = match restored.began_at {
+        Some(time) => DateTime::<Utc>::from(time).to_rfc3339_opts(SecondsFormat::Secs, true),
+        None => "the start of pg_dumpall".to_owned(),
+    };
     match purpose {
-        Purpose::TrialCopy => out!("Restored as a trial copy. Start it with: {start}"),
-        Purpose::Replacement => out!("Restored. Stop the original if it still runs, then: {start}"),
+        Purpose::TrialCopy => out!("Restored as a trial copy, as of {since}. Start it with: {start}"),
+        Purpose::Replacement => {
+            out!("Restored. Stop the original if it still runs, then: {start}");
+            out!("Repeat the uploads and requests since {since}, which the backup lacks (docs/backups.md).");
+        }
     }
     ExitCode::SUCCESS
 }

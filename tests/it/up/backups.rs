@@ -66,6 +66,7 @@ fn a_refusal_leaves_nothing_behind() {
         mkdir new cut && tar -xf whole.tar -C cut && gunzip cut/dump.sql.gz && truncate -s -60 cut/dump.sql"#,
     );
     for (command, reason) in [
+        ("backup -", "cannot go to standard output"),
         ("backup whole.tar", "name a new file"),
         (r#"backup "$JUDGE_RELAY_DATA/inside.tar""#, "outside it"),
         ("backup new/b.tar --data nowhere", "must name a folder of"),
@@ -80,4 +81,50 @@ fn a_refusal_leaves_nothing_behind() {
         assert!(output.contains(reason), "{command}: {output}");
         assert_eq!(installation.shell("ls -A new"), "", "{command}");
     }
+}
+
+#[test]
+fn a_killed_backup_leaves_no_file() {
+    let mut installation = Installation::new();
+    installation.start(&["--stores-only"]);
+    // The table's lock holds the dump. The two files are those of backups on NFS, of which one still runs.
+    let left = installation.shell(
+        r#"mkdir out && echo part | tee out/.judge-relay-unfinished-{killed,running} >&2
+        exec 8<out/.judge-relay-unfinished-running && flock 8
+        sql 'create table held ()' >&2
+        exec 9> >(psql "$DATABASE_URL" >&2) && echo 'begin; lock held;' >&9
+        locks() { sql "select count(*) from pg_locks where relation = 'held'::regclass"; }
+        until [ "$(locks)" = 1 ]; do sleep 0.05; done
+        judge-relay backup out/b.tar &
+        until [ "$(locks)" = 2 ]; do sleep 0.05; done
+        kill -KILL $!; wait $! || ls -A out"#,
+    );
+    assert_eq!(left, ".judge-relay-unfinished-running");
+}
+
+#[test]
+fn a_restore_says_when_the_backup_began() {
+    let installation = Installation::stopped();
+    installation.shell(
+        r#"before=$(date +%s)
+        judge-relay backup b.tar && tar -xf b.tar
+        began=$(stat -c %Y dump.sql.gz)
+        (( before <= began && began <= $(date +%s) ))
+        touch -d 2024-02-03T04:05:06Z dump.sql.gz && tar -cf old.tar dump.sql.gz settings.env"#,
+    );
+    let output = installation.restore("old.tar");
+    assert!(output.contains("requests since 2024-02-03T04:05:06Z"), "{output}");
+}
+
+#[test]
+fn the_nightly_script_keeps_the_last_seven() {
+    let installation = Installation::stopped();
+    let nightly = concat!("BACKUPS='my backups' sh '", env!("CARGO_MANIFEST_DIR"), "/docs/examples/nightly-backup'");
+    installation.shell("mkdir 'my backups' && touch 'my backups'/{nightly-200{1..8}.tar,other.tar}");
+
+    installation.shell(&format!("! JUDGE_RELAY_DATA=nowhere {nightly}"));
+    assert_eq!(installation.shell("ls 'my backups' | wc -l"), "9", "a failed backup deletes nothing");
+
+    let kept = installation.shell(&format!("{nightly}; ls 'my backups'"));
+    assert!(kept.starts_with("nightly-2003.tar") && kept.ends_with("Z.tar\nother.tar"), "{kept}");
 }

@@ -3,6 +3,7 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::Path;
+use std::time::UNIX_EPOCH;
 
 use anyhow::{Context, ensure};
 use flate2::Compression;
@@ -10,6 +11,7 @@ use flate2::write::GzEncoder;
 use judge_relay_judger::WorkFolder;
 use tar::{Builder, Header};
 
+use super::unfinished::Unfinished;
 use super::{DUMP, FILES, OTHER_SERVER, dump};
 use crate::folder::{self, POSTGRES, SETTINGS};
 use crate::stores::PrivatePostgres;
@@ -17,6 +19,7 @@ use crate::{DataFolder, Storage};
 
 /// Backs `folder` up into a new file that only this user can read. The file gets its name when it is complete.
 pub fn create(folder: &Path, file: &Path) -> anyhow::Result<()> {
+    ensure!(file != Path::new("-"), "a backup cannot go to standard output; name a file, such as judge.tar");
     let folder = std::path::absolute(folder)?;
     let settings = folder::read(&folder.join(SETTINGS))
         .context("--data must name a folder of `judge-relay up`, and you must be its owner or root")?;
@@ -30,12 +33,10 @@ pub fn create(folder: &Path, file: &Path) -> anyhow::Result<()> {
         !parent.canonicalize().with_context(cannot_write)?.starts_with(folder.canonicalize()?),
         "a backup inside the data folder would be part of the next one; name a file outside it"
     );
-    let unfinished =
-        tempfile::Builder::new().prefix("unfinished-backup-").tempfile_in(parent).with_context(cannot_write)?;
+    let unfinished = Unfinished::create_in(parent).with_context(cannot_write)?;
 
-    with_postgres(&folder, || write_archive(&folder, unfinished.as_file()))?;
-    unfinished.as_file().sync_all().with_context(cannot_write)?;
-    unfinished.persist_noclobber(&file).with_context(cannot_write)?;
+    with_postgres(&folder, || write_archive(&folder, unfinished.file()))?;
+    unfinished.finish(&file).with_context(cannot_write)?;
     Ok(File::open(parent)?.sync_all()?)
 }
 
@@ -63,6 +64,8 @@ fn write_archive(folder: &Path, file: &File) -> anyhow::Result<()> {
     archive.follow_symlinks(false);
 
     let mut header = header_like(file)?;
+    // A file server may have another clock.
+    header.set_mtime(UNIX_EPOCH.elapsed()?.as_secs());
     let mut packed = GzEncoder::new(archive.append_writer(&mut header, DUMP)?, Compression::fast());
     dump::write(folder, &mut packed)?;
     packed.finish()?.finish()?;

@@ -1,15 +1,16 @@
 //! The backup of a data folder. It is a tar archive with these entries, in this order:
 //!
-//! 1. `dump.sql.gz`: all roles and databases.
+//! 1. `dump.sql.gz`: all roles and databases. Its time of modification is from before the dump began.
 //! 2. `files/`: the operator's own files.
 //! 3. `settings.env`. It is last, so an archive that has it is complete.
 
 mod create;
 mod dump;
 mod restore;
+mod unfinished;
 
 pub use self::create::create;
-pub use self::restore::{Purpose, restore};
+pub use self::restore::{Purpose, Restored, restore};
 
 const DUMP: &str = "dump.sql.gz";
 const FILES: &str = "files";

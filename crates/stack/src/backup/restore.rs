@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 use std::process::Stdio;
+use std::time::SystemTime;
 
 use anyhow::{Context, ensure};
 use flate2::read::GzDecoder;
@@ -39,9 +40,16 @@ pub enum Purpose {
     TrialCopy,
 }
 
+/// What the operator must know after a restore.
+pub struct Restored {
+    /// When the backup began. One that was made by hand does not say.
+    pub began_at: Option<SystemTime>,
+    /// The settings whose paths lead out of the new folder, perhaps into the old one.
+    pub paths_outside: Vec<String>,
+}
+
 /// `backup` is an archive, or a folder with `settings.env` and `dump.sql`. `target` must be new or empty.
-/// Returns the settings whose paths lead out of `target`, perhaps into the old folder.
-pub fn restore(backup: &Path, target: &Path, purpose: Purpose) -> anyhow::Result<Vec<String>> {
+pub fn restore(backup: &Path, target: &Path, purpose: Purpose) -> anyhow::Result<Restored> {
     let file = File::open(backup).with_context(|| format!("cannot read {}", backup.display()))?;
     ensure!(!backup.join(DUMP).exists(), "{} is an unpacked backup; name its tar file", backup.display());
     ensure!(folder::is_empty(target), "{} has files; give --data a new or empty folder", target.display());
@@ -66,12 +74,13 @@ pub fn restore(backup: &Path, target: &Path, purpose: Purpose) -> anyhow::Result
         fs::remove_dir_all(folder.path().join(POSTGRES)).ok();
         return Err(error);
     }
+    let began_at = fs::metadata(source.join(DUMP)).and_then(|dump| dump.modified()).ok();
     move_own_files(&unpacked.path().join(FILES), folder.path())?;
     unpacked.close()?;
     rustix::fs::syncfs(File::open(folder.path())?)?;
     // `up` refuses the folder until it has this file, so an interrupted restore cannot be started.
     folder.write(SETTINGS, &settings)?;
-    Ok(paths_outside(&Variables::parse(&settings)?, folder.path()))
+    Ok(Restored { began_at, paths_outside: paths_outside(&Variables::parse(&settings)?, folder.path()) })
 }
 
 fn unpack(archive: File, directory: &Path) -> anyhow::Result<()> {
