@@ -13,6 +13,7 @@ use anyhow::{Context, bail, ensure};
 use crate::parts::{LISTEN, available_address};
 use crate::ports::free_port;
 use crate::settings::resolve_paths;
+use crate::stores::NewerPostgres;
 use crate::{DATA_VARIABLE, PrivateStack, Variables};
 
 /// The secrets and the operator's variables. Written once.
@@ -21,6 +22,8 @@ pub(crate) const SETTINGS: &str = "settings.env";
 const CURRENT: &str = "current.env";
 /// What a shell needs for the manual's examples.
 const SHELL: &str = "env.sh";
+/// How to move the data to a newer PostgreSQL, while one is installed.
+const UPGRADE_NOTE: &str = "postgres-upgrade.txt";
 /// A file has this name until it is complete.
 const UNFINISHED: &str = ".unfinished";
 pub(crate) const POSTGRES: &str = "postgres";
@@ -123,6 +126,25 @@ impl DataFolder {
         read(&path.join(CURRENT))
     }
 
+    /// The PostgreSQL to which the folder's data could move.
+    pub fn newer_postgres(&self) -> Option<NewerPostgres> {
+        NewerPostgres::than(&self.path.join(POSTGRES).join("data"))
+    }
+
+    pub fn upgrade_note_path(&self) -> PathBuf {
+        self.path.join(UPGRADE_NOTE)
+    }
+
+    /// Writes or deletes that file.
+    pub fn set_upgrade_note(&self, note: Option<&str>) -> anyhow::Result<()> {
+        let path = self.upgrade_note_path();
+        match note {
+            _ if fs::read_to_string(&path).ok().as_deref() == note => Ok(()),
+            Some(note) => self.write(UPGRADE_NOTE, note),
+            None => fs::remove_file(&path).with_context(|| format!("cannot delete {}", path.display())),
+        }
+    }
+
     /// Whether an `up` runs in this folder.
     pub fn is_in_use(path: &Path) -> bool {
         File::open(path).is_ok_and(|folder| folder.try_lock_shared().is_err())
@@ -151,7 +173,9 @@ pub(crate) fn is_empty(path: &Path) -> bool {
 
 /// Whether the operator has put this entry into the folder.
 pub(crate) fn belongs_to_operator(name: &OsStr) -> bool {
-    [SETTINGS, CURRENT, SHELL, UNFINISHED, POSTGRES, REDIS, LOST_AND_FOUND].iter().all(|ours| name != *ours)
+    [SETTINGS, CURRENT, SHELL, UPGRADE_NOTE, UNFINISHED, POSTGRES, REDIS, LOST_AND_FOUND]
+        .iter()
+        .all(|ours| name != *ours)
 }
 
 /// The line that puts this program on a shell's PATH.

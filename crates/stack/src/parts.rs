@@ -141,6 +141,10 @@ impl PrivateStack {
         tokens.split(',').next().unwrap_or_default().trim()
     }
 
+    pub fn has_own_postgres(&self) -> bool {
+        self.postgres.is_some()
+    }
+
     pub fn database_url(&self) -> &str {
         self.variables.get("DATABASE_URL").unwrap_or_default()
     }

@@ -1,6 +1,7 @@
 //! `up`: options and output. The parts are in `judge_relay_stack`.
 
 mod foreign_database;
+mod upgrade_note;
 
 use std::path::PathBuf;
 use std::pin::pin;
@@ -11,7 +12,7 @@ use clap::Args;
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{asked_to_stop, err};
-use judge_relay_config::up::POSTGRES_PORT;
+use judge_relay_config::up::{POSTGRES_PORT, UPGRADE_NOTE_FILE};
 use judge_relay_judger::Isolation;
 use judge_relay_stack::{
     DATA_VARIABLE, DataFolder, PrivateStack, Storage, Variables, local_sandbox, settings, temporary_files,
@@ -63,12 +64,16 @@ pub(super) fn up(options: UpOptions) -> ExitCode {
 
 async fn run(options: UpOptions) -> anyhow::Result<()> {
     let mut stop = pin!(asked_to_stop());
-    let (_folder, mut stack) = tokio::select! {
+    let (folder, mut stack) = tokio::select! {
         // A start in progress cannot be cancelled. Its parts end with this process, and the next start continues.
         () = &mut stop => std::process::exit(0),
         started = tokio::task::spawn_blocking(move || start(&options)) => started??,
     };
-    stack.supervise(stop).await;
+    let has_own_postgres = stack.has_own_postgres();
+    tokio::select! {
+        () = stack.supervise(stop) => {}
+        () = upgrade_note::keep_updated(&folder), if has_own_postgres => {}
+    }
     log::info!("stopping");
     stack.stop()
 }
@@ -80,7 +85,7 @@ fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
         Storage::Lasting { folder: folder.path().to_owned(), postgres_port: postgres_port(options, &variables)? };
     if options.stores_only {
         let stack = PrivateStack::start_stores(&storage, variables)?;
-        let source = folder.publish(&stack)?;
+        let source = publish(&folder, &stack)?;
         err!("\nOnly the stores are up, until Ctrl-C. In another terminal: {source}");
         return Ok((folder, stack));
     }
@@ -88,7 +93,7 @@ fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
     let warning = local_sandbox::choose(&mut variables, Isolation::DEFAULT, Some(folder.path()))
         .map_err(|why| anyhow!("{why}\nOr use a go-judge: --judge http://HOST:5050"))?;
     let stack = PrivateStack::start(&storage, variables)?;
-    let source = folder.publish(&stack)?;
+    let source = publish(&folder, &stack)?;
     if let Some(warning) = warning {
         err!("\n{warning}");
     }
@@ -105,6 +110,16 @@ fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
     Ok((folder, stack))
 }
 
+/// Writes the files that commands read. Returns the command that sets a shell up.
+fn publish(folder: &DataFolder, stack: &PrivateStack) -> anyhow::Result<String> {
+    if stack.has_own_postgres()
+        && let Some(note) = upgrade_note::update(folder)
+    {
+        err!("\nA newer PostgreSQL is installed. Keep the old one until you have moved the data.\n{note}");
+    }
+    folder.publish(stack)
+}
+
 /// A flag wins over the environment, and that over the folder's settings.
 fn variables(options: &UpOptions, folder: &DataFolder) -> anyhow::Result<Variables> {
     let mut variables = Variables::from_process();
@@ -114,6 +129,9 @@ fn variables(options: &UpOptions, folder: &DataFolder) -> anyhow::Result<Variabl
         log::warn!("{warning}");
     }
     temporary_files::default_to_disk(&mut variables);
+    if variables.get("DATABASE_URL").is_none() {
+        variables.set(UPGRADE_NOTE_FILE, folder.upgrade_note_path().to_string_lossy());
+    }
     match &options.judge {
         Some(sandbox) => variables.set("JUDGER_SANDBOX", sandbox),
         None => variables.set_default("JUDGER_SANDBOX", "local"),

@@ -2,6 +2,7 @@
 
 mod backups;
 mod installation;
+mod postgres_versions;
 mod temporary_files;
 
 use std::fs;
@@ -115,7 +116,7 @@ fn a_folder_in_use_or_of_another_version_is_left_alone() {
     fs::write(installation.path("postgres/data/PG_VERSION"), "7\n").unwrap();
     let listing = r#"find "$JUDGE_RELAY_DATA" -printf '%p %s %T@ %u %m\n'"#;
     let before = installation.shell(listing);
-    assert_refused(&mut installation.up(), "install PostgreSQL 7 beside it");
+    assert_refused(&mut installation.up(), "install PostgreSQL 7 beside any other");
     assert_eq!(installation.shell(listing), before);
 }
 

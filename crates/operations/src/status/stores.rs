@@ -43,6 +43,8 @@ pub struct StoreFacts {
     consumers: Vec<ConsumerLag>,
     /// Empty for a tenant's token: it describes the whole server.
     storage: Storage,
+    /// How to move the data of `up` to a newer PostgreSQL. None for a tenant's token.
+    upgrade_note: Option<String>,
     hides_details: bool,
 }
 
@@ -61,6 +63,7 @@ impl StoreFacts {
             undecided: decision::waiting_hosts(pool).await?,
             rights: if whose.include_unowned { wrong_rights(pool).await? } else { Vec::new() },
             storage: if whose.include_unowned { storage::read(pool).await? } else { Storage::default() },
+            upgrade_note: if whose.include_unowned { upgrade_note() } else { None },
             hides_details: !whose.include_unowned,
         })
     }
@@ -155,8 +158,16 @@ impl StoreFacts {
             let problem = Problem::note("database_rights", text, [Argument::verbatim(&rights.role)], advice);
             found.push(Problem { detail: Some(rights.commands.clone()), ..problem });
         }
+        if self.upgrade_note.is_some() {
+            let problem = Problem::note("newer_postgres", T::NewerPostgres, [], T::NewerPostgresAdvice);
+            found.push(Problem { detail: self.upgrade_note.clone(), ..problem });
+        }
         found
     }
+}
+
+fn upgrade_note() -> Option<String> {
+    std::fs::read_to_string(std::env::var_os(judge_relay_config::up::UPGRADE_NOTE_FILE)?).ok()
 }
 
 /// A command may run with another role than the service.

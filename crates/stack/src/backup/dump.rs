@@ -45,6 +45,12 @@ pub(super) fn load(folder: &Path, dump: impl Read) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// The major version of the program that wrote the dump. An older server may not know all its statements.
+pub(super) fn version(dump: impl Read) -> Option<u32> {
+    let mut lines = BufReader::new(dump).lines().map_while(Result::ok);
+    lines.find_map(|line| line.strip_prefix("-- Dumped by pg_dump version ")?.split('.').next()?.parse().ok())
+}
+
 /// Leaves out the superuser's creation. Fails if the dump was cut short, which psql would not notice.
 fn copy_statements(mut dump: impl BufRead, mut psql: impl Write) -> io::Result<()> {
     let mut is_past_superuser = false;

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::SystemTime;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use flate2::read::GzDecoder;
 use judge_relay_config::up::POSTGRES_PORT;
 
@@ -15,7 +15,7 @@ use crate::folder::{self, POSTGRES, SETTINGS};
 use crate::parts::LISTEN;
 use crate::ports::free_port;
 use crate::settings::paths_outside;
-use crate::stores::{PrivatePostgres, ends_with_owner};
+use crate::stores::{POSTGRES_SOURCE, PrivatePostgres, data_version, ends_with_owner};
 use crate::{DataFolder, Storage, Variables};
 
 /// The output of `pg_dumpall` in a backup that was made by hand.
@@ -100,17 +100,29 @@ fn settings_of_copy(port: u16) -> String {
 }
 
 fn load_database(source: &Path, folder: &DataFolder, purpose: Purpose) -> anyhow::Result<()> {
-    let statements: Box<dyn io::Read> = match File::open(source.join(DUMP)) {
-        Ok(packed) => Box::new(GzDecoder::new(packed)),
-        Err(_) => Box::new(File::open(source.join(PLAIN_DUMP)).context("cannot read the backup's dump.sql")?),
-    };
+    let statements = open_dump(source)?;
     let mut postgres = PrivatePostgres::start(&Storage::quiet_postgres(folder))?;
-    dump::load(folder.path(), statements)?;
+    if let Err(error) = dump::load(folder.path(), statements) {
+        // Some dumps load on an older server, so the versions are compared only now.
+        let used = data_version(&postgres.directory().join("data"))?;
+        let Some(needed) = dump::version(open_dump(source)?).filter(|needed| *needed > used) else { return Err(error) };
+        bail!(
+            "{error:#}.\nThe backup needs PostgreSQL {needed} or later, but version {used} was used. Install the newer \
+             one, and put its programs first on the PATH.\n{POSTGRES_SOURCE}"
+        );
+    }
     if purpose == Purpose::TrialCopy {
         run_on(&postgres, &["migrate"], Stdio::null())?;
         run_on(&postgres, &["database", "copy"], Stdio::inherit())?;
     }
     Ok(postgres.stop()?)
+}
+
+fn open_dump(source: &Path) -> anyhow::Result<Box<dyn io::Read>> {
+    match File::open(source.join(DUMP)) {
+        Ok(packed) => Ok(Box::new(GzDecoder::new(packed))),
+        Err(_) => Ok(Box::new(File::open(source.join(PLAIN_DUMP)).context("cannot read the backup's dump.sql")?)),
+    }
 }
 
 /// Runs a command of this program.

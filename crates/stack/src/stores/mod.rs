@@ -20,9 +20,14 @@ use std::time::Duration;
 
 pub use self::mariadb::PrivateMariaDb;
 pub use self::postgres::PrivatePostgres;
-pub(crate) use self::postgres_data::postgres_client;
+pub use self::postgres_data::NewerPostgres;
+pub(crate) use self::postgres_data::{data_version, postgres_client};
 pub use self::programs::{postgres_directory, program_in_path, redis_program};
 pub use self::redis::PrivateRedis;
+
+/// A system's own packages usually have only one version.
+pub(crate) const POSTGRES_SOURCE: &str =
+    "PostgreSQL's own repository has packages of old and new versions: https://www.postgresql.org/download/linux/";
 
 /// A command that ends at once when the thread that spawned it does, with an empty environment: what the owner's shell has set must not
 /// reach it.
@@ -129,20 +134,16 @@ pub enum PrivateStoreError {
     },
     /// No installed PostgreSQL can read the data.
     #[error(
-        "{} belongs to PostgreSQL {needed}, but the installed version is {installed}. Nothing was changed.\n\
-         To continue, install PostgreSQL {needed} beside it (on Debian: apt-get install postgresql-{needed}), or put \
-         its programs on the PATH.\n\
-         To move to version {installed} afterwards, run `judge-relay backup`, and `judge-relay restore` into a new \
-         folder.",
-        path.display()
+        "{} needs PostgreSQL {needed}, which is not installed. Nothing was changed.\n\
+         To continue, install PostgreSQL {needed} beside any other version, or put its programs on the PATH.\n{}",
+        path.display(),
+        POSTGRES_SOURCE
     )]
     OtherVersion {
         /// The data directory.
         path: PathBuf,
         /// The major version that wrote it.
-        needed: String,
-        /// The major version that a new directory would get.
-        installed: String,
+        needed: u32,
     },
     /// The system allows no socket with so long a path.
     #[error("the socket path {} has more than {max} bytes; set TMPDIR to a shorter directory", path.display())]

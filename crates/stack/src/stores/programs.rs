@@ -55,6 +55,14 @@ pub(super) fn postgres_directories() -> impl Iterator<Item = PathBuf> {
     path_directories().chain(debian_postgres()).filter(|directory| has_all(directory, &["initdb", "postgres"]))
 }
 
+/// Each installed copy of a client program such as `psql`, those beside a server first.
+pub(super) fn postgres_clients(program: &'static str) -> impl Iterator<Item = PathBuf> {
+    // PATH may hold links to some of a server's programs only.
+    let servers = postgres_directories().filter_map(|directory| directory.join("postgres").canonicalize().ok());
+    let others = debian_postgres().chain(path_directories()).map(move |directory| directory.join(program));
+    servers.map(move |server| server.with_file_name(program)).chain(others).filter(|client| client.is_file())
+}
+
 /// The server of Redis, or else that of Valkey.
 pub fn redis_program() -> Result<PathBuf, PrivateStoreError> {
     let found = ["redis-server", "valkey-server"].into_iter().find_map(|name| program_in_path(name, name).ok());
