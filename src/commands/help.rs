@@ -20,7 +20,7 @@ const GROUPS: [(&str, &[&str]); 9] = [
     ("Repair", &["dead-letters", "redrive", "quarantine", "events", "actors", "data-loss", "database", "archive"]),
     ("Run the parts yourself", &["serve", "judger", "migrate", "check", "health"]),
     ("Test", &["drill", "bench", "fake-controller"]),
-    ("Print", &["openapi", "completions"]),
+    ("Print", &["openapi", "completions", "man-pages"]),
 ];
 
 pub(super) fn first_steps() -> String {

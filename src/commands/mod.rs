@@ -17,6 +17,7 @@ mod judger;
 mod serve;
 mod up;
 
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
@@ -62,6 +63,11 @@ enum Command {
     Completions {
         /// The shell.
         shell: clap_complete::Shell,
+    },
+    /// Write a page for `man` about each command.
+    ManPages {
+        /// The folder for the pages, such as /usr/local/share/man/man1.
+        folder: PathBuf,
     },
     /// Run a demo that keeps no data. With --judge local it judges real programs.
     #[cfg(feature = "lab")]
@@ -113,6 +119,7 @@ pub fn run() -> ExitCode {
         Command::Operator(command) => judge_relay_cli::execute(&command),
         Command::Openapi => print(&judge_relay_api::document()),
         Command::Completions { shell } => completions(shell),
+        Command::ManPages { folder } => man_pages(&folder),
         #[cfg(feature = "lab")]
         Command::Demo(options) => demo::demo(&options),
         Command::Drill(Drill::Installation(options)) => installation_drill::drill(&options),
@@ -123,6 +130,13 @@ pub fn run() -> ExitCode {
         Command::Bench(arguments) => bench::bench(&arguments),
     };
     output::failure().map_or(code, |error| fail(&format!("standard output cannot be written: {error}")))
+}
+
+fn man_pages(folder: &Path) -> ExitCode {
+    match std::fs::create_dir_all(folder).and_then(|()| clap_mangen::generate_to(definition(), folder)) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => fail(&format!("cannot write to {}: {error}", folder.display())),
+    }
 }
 
 fn completions(shell: clap_complete::Shell) -> ExitCode {

@@ -86,3 +86,13 @@ fn the_image_gets_our_licences_and_the_notices_of_what_is_linked() {
         assert!(text_of(".dockerignore").contains(&format!("!{file}\n")), "{file}");
     }
 }
+
+#[test]
+fn the_man_pages_have_variables_but_no_values() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
+    command.arg("man-pages").arg(folder.path()).env("JUDGE_RELAY_DATA", "/home/builder");
+    assert!(command.status().expect("the program").success());
+    let page = std::fs::read_to_string(folder.path().join("judge-relay-up.1")).expect("the page that the unit names");
+    assert!(page.contains("JUDGE_RELAY_DATA") && !page.contains("builder"), "{page}");
+}
