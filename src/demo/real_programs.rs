@@ -7,6 +7,7 @@ use judge_relay_base::table::table;
 use judge_relay_judger::Isolation;
 use judge_relay_lab::programs::{FURTHER, Program, QUICK};
 use judge_relay_protocol::judger_status::SandboxStatus;
+use judge_relay_protocol::languages::canonical_language;
 use judge_relay_stack::{PrivateStack, Variables, local_sandbox};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -59,7 +60,7 @@ pub fn prepare(sandbox: &str) -> anyhow::Result<(Variables, Option<String>)> {
 
 /// Submits the programs and waits for their verdicts. Errors: no sandbox works, or the service does not answer.
 pub async fn run(stack: &PrivateStack) -> anyhow::Result<ProgramsReport> {
-    let programs: Vec<&Program> = QUICK.iter().chain(&FURTHER).collect();
+    let programs: Vec<&Program> = QUICK.iter().chain(&FURTHER).filter(|program| is_enabled(program.language)).collect();
     let base_url = stack.base_url();
     let client = Client::new(base_url.clone(), stack.token());
     let display = Display::new(programs.len());
@@ -85,6 +86,14 @@ pub async fn run(stack: &PrivateStack) -> anyhow::Result<ProgramsReport> {
     }
     display.close();
     Ok(ProgramsReport { ok: problems.is_empty(), problems, programs: judged })
+}
+
+/// Whether `JUDGER_ONLY_LANGUAGES` leaves the judger this language.
+fn is_enabled(language: &str) -> bool {
+    let variables = Variables::from_process();
+    let list = variables.get("JUDGER_ONLY_LANGUAGES").unwrap_or_default();
+    let names: Vec<&str> = list.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
+    names.is_empty() || names.iter().any(|name| canonical_language(name) == language)
 }
 
 /// Waits until a sandbox has passed the tests of the programs' languages.
@@ -147,6 +156,9 @@ impl Judged {
 impl ProgramsReport {
     /// The table for people.
     pub fn table(&self) -> String {
+        if self.programs.is_empty() {
+            return "Nothing was judged: JUDGER_ONLY_LANGUAGES leaves out the demo's C, C++ and Python.".to_owned();
+        }
         let row = |one: &Judged| {
             let mark = if one.verdict == one.expected { "✓" } else { "✗" };
             let (time, memory) = (one.time_ms.to_string(), one.memory_bytes.div_ceil(1 << 20).to_string());

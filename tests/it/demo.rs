@@ -97,6 +97,15 @@ fn with_a_judge_a_real_program_gets_each_verdict() {
 
 #[test]
 #[ignore = "slow"]
+fn the_demo_keeps_to_the_enabled_languages() {
+    for (languages, expected) in [("plaintext, PY3", "Every program got"), ("plaintext", "Nothing was judged")] {
+        let output = demo(&["--judge", "local"]).env("JUDGER_ONLY_LANGUAGES", languages).output().unwrap();
+        assert!(output.status.success() && String::from_utf8_lossy(&output.stdout).contains(expected), "{output:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn without_isolation_the_demo_says_so() {
     let output = demo(&["--judge", "local"]).env("JUDGER_ISOLATION", "none").output().unwrap();
     let log = String::from_utf8_lossy(&output.stderr);
