@@ -110,6 +110,7 @@ impl<'p> Executable<'p> {
             environment: &recipe.environment,
             files,
             may_change_files: !self.compiled.beside.is_empty(),
+            may_use_signals: recipe.may_use_signals,
             ..Command::new(recipe.run.clone(), descriptors, limits)
         }
     }

@@ -313,6 +313,7 @@ impl WireCommand {
             descriptors,
             limits: Limits { cpu, wall, memory: self.memory_limit, stack: self.stack_limit, output },
             may_change_files: true,
+            may_use_signals: true,
             kept_file: self.kept_file(),
         })
     }

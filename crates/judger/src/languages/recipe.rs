@@ -25,6 +25,10 @@ const OWN_PIPES: &str = include_str!("own_pipes.bash");
 /// A source with one of these texts runs under [`OWN_PIPES`].
 const STREAM_PATHS: [&str; 3] = ["/dev/std", "/dev/fd/", "/proc/self/fd/"];
 const OUTPUT_PATHS: [&str; 2] = ["/dev/stdout", "/fd/1"];
+/// C and C++ need one of these texts to send a signal, or to start a program that could. A crash or `abort()` ends a
+/// program even if it ignores that signal.
+const SIGNAL_WORDS: [&str; 11] =
+    ["SIG", "signal", "sigqueue", "kill", "raise", "syscall", "fork", "exec", "spawn", "system", "popen"];
 
 /// How one program is compiled and run.
 #[derive(Clone)]
@@ -41,6 +45,7 @@ pub struct Recipe {
     /// Whether `compile` may be given the precompiled [`header`].
     pub can_use_header: bool,
     pub run: Vec<String>,
+    pub may_use_signals: bool,
     /// `NAME=value`, for both commands.
     pub environment: Vec<String>,
     /// A command that reports a syntax error in [`SOURCE`] without running it. May be empty.
@@ -144,6 +149,7 @@ impl<'a> Request<'a> {
             warnings: table.warnings.clone(),
             // A header is kept for one command, and the names of a problem's sources would be a part of that.
             can_use_header: self.included.is_none() && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
+            may_use_signals: self.may_use_signals(&run),
             run,
             environment,
             syntax_check: placeholders.with_sources(vec![SOURCE.to_owned()]).fill_all(&table.syntax_check),
@@ -153,6 +159,13 @@ impl<'a> Request<'a> {
             stack_bytes: self.stack_bytes(),
             extra_memory: u64::from(table.extra_memory_mib) * MIB,
         })
+    }
+
+    /// Only C and C++ are known to send no signal that their source does not name.
+    fn may_use_signals(&self, run: &[String]) -> bool {
+        let is_plain = matches!(self.language.name.as_str(), "c" | "cpp") && run == [format!("./{PROGRAM}")];
+        let has_whole_source = !self.text.is_empty() && self.included.is_none();
+        !is_plain || !has_whole_source || SIGNAL_WORDS.iter().any(|word| self.text.contains(word))
     }
 
     /// The driver, if an interpreter starts it.

@@ -145,6 +145,8 @@ pub struct Command<'a> {
     pub limits: Limits,
     /// Whether it needs its own copy of each of `files`. In go-judge, every command has that.
     pub may_change_files: bool,
+    /// Whether it needs the default handling of the signals that it sends. In go-judge, that costs a millisecond.
+    pub may_use_signals: bool,
     /// The file in the working folder that becomes [`Outcome::kept_file`], if the command writes it.
     pub kept_file: Option<&'a str>,
 }
@@ -158,6 +160,7 @@ impl<'a> Command<'a> {
             descriptors,
             limits,
             may_change_files: false,
+            may_use_signals: true,
             kept_file: None,
         }
     }
@@ -165,6 +168,7 @@ impl<'a> Command<'a> {
     /// Runs a shell script instead, which gets this command as `"$@"`.
     pub fn inside_script(mut self, script: &str) -> Command<'a> {
         self.arguments.splice(..0, ["sh", "-c", script, "sh"].map(str::to_owned));
+        self.may_use_signals = true;
         self
     }
 }

@@ -10,7 +10,7 @@ use tempfile::NamedTempFile;
 use crate::harness::{
     GoJudge, Rig, Sandbox, TOKEN, kinds_of, languages_file, plain, program, request, special, sum, until, with,
 };
-use crate::typed::{CPU, three};
+use crate::typed::{CPU, job, three};
 
 pub fn judger(sandboxes: &[&GoJudge], languages: &str, flags: &[&str]) -> Rig {
     let urls = sandboxes.iter().map(|sandbox| sandbox.url()).collect::<Vec<_>>().join(",");
@@ -213,12 +213,22 @@ fn a_host_with_an_old_env_judges() {
 }
 
 #[test]
+fn plain_c_needs_no_env() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "c", &[]).ready();
+    for (body, kind, starts_by_env) in [("", "Accepted", 0), ("raise(15);", "RuntimeError", 1)] {
+        rig.expect(&job("c", &format!("int main() {{ {body} }}"), &[("", "")]), kind);
+        assert_eq!(sandbox.server.runs_of("--default-signal ./"), starts_by_env);
+    }
+}
+
+#[test]
 fn a_busy_program_is_started_again() {
     let sandbox = GoJudge::start();
     let rig = judger(&[&sandbox], "c", &[]).ready();
     let starts = |source: &str, kind: &str| {
         let before = sandbox.server.runs_of("--default-signal ./");
-        rig.expect(&crate::typed::job("c", source, &[("", "")]), kind);
+        rig.expect(&job("c", &format!("#include <signal.h>\n{source}"), &[("", "")]), kind);
         sandbox.server.runs_of("--default-signal ./") - before
     };
     sandbox.server.impair(Some(Impairment::BusyProgram(4)));

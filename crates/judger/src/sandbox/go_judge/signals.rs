@@ -98,7 +98,7 @@ fn was_busy(outcome: &Outcome) -> bool {
 /// unlike go-judge it does not search the working folder.
 fn inside_env(mut command: Command<'_>) -> Command<'_> {
     let program = command.arguments.first().map_or("", String::as_str);
-    if !program.contains('=') && command.files.iter().all(|(name, _)| *name != program) {
+    if command.may_use_signals && !program.contains('=') && command.files.iter().all(|(name, _)| *name != program) {
         command.arguments.splice(..0, [ENV.as_str(), "--default-signal"].map(str::to_owned));
     }
     command
