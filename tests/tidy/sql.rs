@@ -1,40 +1,37 @@
 //! Rules for the `.sql` files under `src` and `crates`.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::{PRODUCT, assert_none, code, files, sources, text_of};
 
-/// The numbers of the `$n` in a text.
-fn parameters(text: &str) -> BTreeSet<u32> {
-    let number = |rest: &str| rest.split(|character: char| !character.is_ascii_digit()).next()?.parse().ok();
-    text.split('$').skip(1).filter_map(number).collect()
-}
-
-/// The parameters that a header names, singly or in a range such as `$1 to $8`.
-fn described(header: &str) -> BTreeSet<u32> {
-    let mut numbers = parameters(header);
-    let words: Vec<&str> = header.split_whitespace().filter(|word| *word != "--").collect();
-    for range in words.windows(3).filter(|words| words[1] == "to") {
-        if let (Some(first), Some(last)) = (parameters(range[0]).pop_first(), parameters(range[2]).pop_first()) {
-            numbers.extend(first..=last);
-        }
-    }
-    numbers
-}
-
 #[test]
-fn every_sql_file_has_a_header_that_names_its_parameters() {
+fn every_sql_file_has_a_header() {
     let files = files(PRODUCT, "sql");
     assert!(files.len() > 20, "the SQL files were not found");
     let mut problems = Vec::new();
     for (path, text) in files {
-        let header: String = text.lines().take_while(|line| line.starts_with("--")).collect::<Vec<_>>().join(" ");
-        if header.is_empty() {
+        if !text.starts_with("--") {
             problems.push(format!("{path} does not begin with a comment that says what it does"));
         }
-        for number in parameters(&text).difference(&described(&header)) {
-            problems.push(format!("{path}: the header does not describe ${number}"));
+    }
+    assert_none(&problems);
+}
+
+/// The compiler checks neither: a number takes whichever argument comes there, and a comment hides an unused one.
+#[test]
+fn parameters_are_named_and_outside_comments() {
+    let follows = |text: &str, sign: char, is_next: fn(char) -> bool| {
+        text.split(sign).skip(1).any(|rest| rest.starts_with(is_next))
+    };
+    let mut problems = Vec::new();
+    for (path, text) in files(PRODUCT, "sql").into_iter().filter(|(path, _)| !path.contains("/oracle/")) {
+        for (number, line) in (1..).zip(text.lines()) {
+            if follows(line, '$', |next| next.is_ascii_digit()) {
+                problems.push(format!("{path}:{number}: write a parameter as {{name}}"));
+            }
+            if line.split_once("--").is_some_and(|(_, comment)| follows(comment, '{', char::is_alphabetic)) {
+                problems.push(format!("{path}:{number}: in a comment, write a parameter as `name`"));
+            }
         }
     }
     assert_none(&problems);

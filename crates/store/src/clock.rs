@@ -3,13 +3,11 @@
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::BigInt;
 use diesel_async::RunQueryDsl;
 use tokio::time::Instant;
 
-use super::sql::clock_timestamp;
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::{clock_timestamp, sql};
 
 /// PostgreSQL's current time.
 pub async fn now(pool: &Pool) -> StoreResult<DateTime<Utc>> {
@@ -26,8 +24,8 @@ pub struct DatabaseClock {
 impl DatabaseClock {
     /// Reads the clock.
     pub async fn read(pool: &Pool) -> StoreResult<DatabaseClock> {
-        let sql = "select (extract(epoch from clock_timestamp()) * 1000)::bigint";
-        let then_ms = statement::<BigInt>(sql).get_result(&mut pool.get().await?).await?;
+        let statement = sql!("select (extract(epoch from clock_timestamp()) * 1000)::bigint");
+        let then_ms = statement.get_result(&mut pool.get().await?).await?;
         Ok(DatabaseClock { read_at: Instant::now(), then_ms })
     }
 

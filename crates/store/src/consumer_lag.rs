@@ -1,15 +1,14 @@
 //! How far the consumers of the event log are behind.
 
-use diesel::sql_types::{BigInt, Double, Text};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::consumer_lag::ConsumerLag;
 
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::sql_file;
 
 /// The lag of every known consumer of the log.
 pub async fn of_log(pool: &Pool) -> StoreResult<Vec<ConsumerLag>> {
-    let lags = statement::<(Text, Text, Text, BigInt, Double)>(include_str!("consumer_lag.sql"));
+    let lags = sql_file!("consumer_lag.sql");
     let lag = |(kind, tenant, name, events, seconds)| ConsumerLag { kind, tenant, name, events, seconds };
     Ok(lags.load(&mut pool.get().await?).await?.into_iter().map(lag).collect())
 }

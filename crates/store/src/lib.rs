@@ -3,7 +3,7 @@
 //! Each function is one statement or one transaction. A write repeats in its WHERE clause the state that it expects, and zero
 //! affected rows is a normal outcome. Decisions belong in `protocol`; the exception is `attempts/begin_fast.sql`.
 //!
-//! * A long statement is a `.sql` file beside its module. Its header describes the result and the parameters.
+//! * A long statement is a `.sql` file beside its module. Its header describes the result. See [`mod@sql`].
 //! * A simple statement uses diesel's query builder with [`schema`], so that the compiler checks it.
 //! * A short statement stays a string if it is on the hot path (diesel does not cache its UPDATEs), uses SQL that the builder lacks,
 //!   or needs a literal: the builder binds every value, and a generic plan cannot match a parameter to a partial index.
@@ -13,8 +13,7 @@ pub mod pool;
 pub mod timeline;
 mod transaction;
 
-mod sql;
-pub mod statement;
+pub mod sql;
 
 pub mod migrations;
 

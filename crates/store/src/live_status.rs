@@ -3,8 +3,6 @@
 use std::collections::HashMap;
 
 use chrono::{DateTime, Utc};
-use diesel::Queryable;
-use diesel::sql_types::{Array, BigInt, Bool, Double, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
@@ -12,17 +10,19 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::statement::statement;
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
+use crate::sql::{row, sql, sql_file};
 
-/// How far the judging of a submission has come.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Queryable, Serialize, Deserialize, ToSchema)]
-pub struct CaseProgress {
-    /// The cases that have ended or were skipped.
-    pub cases_done: i32,
-    /// All cases.
-    pub cases_total: i32,
+row! {
+    /// How far the judging of a submission has come.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct CaseProgress {
+        /// The cases that have ended or were skipped.
+        pub cases_done: i32,
+        /// All cases.
+        pub cases_total: i32,
+    }
 }
 
 impl CaseProgress {
@@ -38,25 +38,27 @@ impl CaseProgress {
     }
 }
 
-/// The part of a submission whose change ends a wait. Browsers see all of it.
-#[derive(Clone, Debug, PartialEq, Queryable, Serialize)]
-pub struct LiveStatus {
-    /// The submission.
-    pub id: Uuid,
-    pub state: OrUnknown<State>,
-    pub generation: i32,
-    /// Its current verdict, which is of an earlier generation during a rejudge.
-    pub verdict: Option<OrUnknown<Verdict>>,
-    /// Has an operator excluded it?
-    pub excluded: bool,
-    /// It is no part of the version, so it ends no long poll.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub progress: Option<CaseProgress>,
-    /// The points of the verdict, if it has any. They change only with the version.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub score: Option<f64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub max_score: Option<f64>,
+row! {
+    /// The part of a submission whose change ends a wait. Browsers see all of it.
+    #[derive(Clone, Debug, PartialEq, Serialize)]
+    pub struct LiveStatus {
+        /// The submission.
+        pub id: Uuid,
+        pub state: OrUnknown<State>,
+        pub generation: i32,
+        /// Its current verdict, which is of an earlier generation during a rejudge.
+        pub verdict: Option<OrUnknown<Verdict>>,
+        /// Has an operator excluded it?
+        pub excluded: bool,
+        /// It is no part of the version, so it ends no long poll.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub progress: Option<CaseProgress>,
+        /// The points of the verdict, if it has any. They change only with the version.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub score: Option<f64>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub max_score: Option<f64>,
+    }
 }
 
 impl LiveStatus {
@@ -100,27 +102,18 @@ pub async fn poll(pool: &Pool, ids: &[Uuid], tenants: &[&str]) -> StoreResult<Po
 type Row = (String, Option<LiveStatus>, Option<(i64, DateTime<Utc>)>);
 
 async fn load(pool: &Pool, ids: &[Uuid], tenants: &[&str]) -> StoreResult<Vec<Row>> {
-    type StatusTypes = (
-        SqlUuid,
-        Text,
-        Integer,
-        Nullable<Text>,
-        Bool,
-        Nullable<(Integer, Integer)>,
-        Nullable<Double>,
-        Nullable<Double>,
-    );
-    let read =
-        statement::<(Text, Nullable<StatusTypes>, Nullable<(BigInt, Timestamptz)>)>(include_str!("live_status.sql"))
-            .bind::<Array<SqlUuid>, _>(ids)
-            .bind::<Array<Text>, _>(tenants);
+    let read = sql_file!("live_status.sql", ids, tenants);
     Ok(read.load(&mut pool.get().await?).await?)
 }
 
 /// A tenant's submissions with one of these external ids.
 pub async fn with_external_ids(pool: &Pool, tenant: &str, external_ids: &[String]) -> StoreResult<Vec<Uuid>> {
-    let sql = "select s.id from (select distinct unnest($2::text[]) as external_id) wanted
-               cross join lateral (select id from submissions where tenant = $1 and external_id = wanted.external_id offset 0) s";
-    let ids = statement::<SqlUuid>(sql).bind::<Text, _>(tenant).bind::<Array<Text>, _>(external_ids);
+    let ids = sql!(
+        "select s.id from (select distinct unnest({external_ids}::text[]) as external_id) wanted
+         cross join lateral (select id from submissions
+             where tenant = {tenant} and external_id = wanted.external_id offset 0) s",
+        tenant,
+        external_ids
+    );
     Ok(ids.load(&mut pool.get().await?).await?)
 }

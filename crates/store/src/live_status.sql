@@ -1,4 +1,4 @@
--- The status of the submissions $1, then the newest logged event of each tenant in $2.
+-- The status of the submissions `ids`, then the newest logged event of each tenant in `tenants`.
 select
     tenant, id, state, generation, verdict, excluded_at is not null, live.cases_done, live.cases_total,
     score::float8, max_score::float8, null::bigint, null::timestamptz
@@ -7,10 +7,10 @@ left join lateral (
     select cases_done, cases_total from judge_attempts a
     where s.state = 'judging' and a.submission_id = s.id and a.purpose = 'live' and a.finished_at is null
     limit 1) live on true
-where id = any($1)
+where id = any({ids})
 union all
 select newest.tenant, null, null, null, null, null, null, null, null, null, newest.position, newest.logged_at
-from unnest($2::text[]) as wanted (tenant) cross join lateral (
+from unnest({tenants}::text[]) as wanted (tenant) cross join lateral (
     -- A range, so that the planner cannot follow the primary key through the events of all tenants.
     select e.tenant, e.position, e.logged_at from event_log e
     where e.tenant between wanted.tenant and wanted.tenant

@@ -2,14 +2,12 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use diesel::Queryable;
-use diesel::sql_types::{Array, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::named_enum;
 use uuid::Uuid;
 
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::{row, sql};
 
 named_enum! {
     /// What has a name.
@@ -35,47 +33,50 @@ impl Names {
     }
 }
 
-const LOOK_UP: &str = "
-    select (select name from display_names n where n.tenant = $1 and n.kind = asked.kind and n.id = asked.id)
-    from unnest($2::text[], $3::text[]) with ordinality as asked (kind, id, place)
-    order by place";
-
 /// The current names of these ids.
 pub async fn look_up(pool: &Pool, tenant: &str, ids: impl IntoIterator<Item = (NameKind, &str)>) -> StoreResult<Names> {
     let asked: BTreeSet<(NameKind, &str)> = ids.into_iter().collect();
     let (kinds, ids): (Vec<&str>, Vec<&str>) = asked.iter().map(|(kind, id)| (kind.as_str(), *id)).unzip();
-    let found: Vec<Option<String>> = statement::<Nullable<Text>>(LOOK_UP)
-        .bind::<Text, _>(tenant)
-        .bind::<Array<Text>, _>(kinds)
-        .bind::<Array<Text>, _>(ids)
-        .load(&mut pool.get().await?)
-        .await?;
+    let look_up = sql!(
+        "select (select name from display_names n
+             where n.tenant = {tenant} and n.kind = asked.kind and n.id = asked.id)
+         from unnest({kinds}::text[], {ids}::text[]) with ordinality as asked (kind, id, place)
+         order by place",
+        tenant,
+        kinds,
+        ids
+    );
+    let found: Vec<Option<String>> = look_up.load(&mut pool.get().await?).await?;
     let named = asked.into_iter().zip(found).filter_map(|((kind, id), name)| Some(((kind, id.to_owned()), name?)));
     Ok(Names(named.collect()))
 }
 
-/// A submission as people know it.
-#[derive(Clone, Debug, Queryable)]
-pub struct NamedSubmission {
-    pub id: Uuid,
-    /// The caller's own id.
-    pub external_id: Option<String>,
-    pub user_id: String,
-    pub user_name: Option<String>,
-    pub problem_id: String,
-    pub problem_name: Option<String>,
+row! {
+    /// A submission as people know it.
+    #[derive(Clone, Debug)]
+    pub struct NamedSubmission {
+        pub id: Uuid,
+        /// The caller's own id.
+        pub external_id: Option<String>,
+        pub user_id: String,
+        pub user_name: Option<String>,
+        pub problem_id: String,
+        pub problem_name: Option<String>,
+    }
 }
-
-const OF_SUBMISSIONS: &str = "
-    select s.id, s.external_id,
-           s.user_id, (select name from display_names n where (n.tenant, n.kind, n.id) = ($1, 'user', s.user_id)),
-           s.problem_id, (select name from display_names n where (n.tenant, n.kind, n.id) = ($1, 'problem', s.problem_id))
-    from unnest($2::uuid[]) as asked (id), lateral (select * from submissions where id = asked.id offset 0) s
-    where s.tenant = $1";
 
 /// Those of these submissions that the tenant has.
 pub async fn of_submissions(pool: &Pool, tenant: &str, ids: &[Uuid]) -> StoreResult<Vec<NamedSubmission>> {
-    type Types = (SqlUuid, Nullable<Text>, Text, Nullable<Text>, Text, Nullable<Text>);
-    let query = statement::<Types>(OF_SUBMISSIONS).bind::<Text, _>(tenant).bind::<Array<SqlUuid>, _>(ids);
+    let query = sql!(
+        "select s.id, s.external_id,
+                s.user_id, (select name from display_names n
+                where (n.tenant, n.kind, n.id) = ({tenant}, 'user', s.user_id)),
+                s.problem_id, (select name from display_names n
+                where (n.tenant, n.kind, n.id) = ({tenant}, 'problem', s.problem_id))
+         from unnest({ids}::uuid[]) as asked (id), lateral (select * from submissions where id = asked.id offset 0) s
+         where s.tenant = {tenant}",
+        tenant,
+        ids
+    );
     Ok(query.load(&mut pool.get().await?).await?)
 }

@@ -1,12 +1,11 @@
 //! Analyses the tables of a new installation as soon as they fill. PostgreSQL keeps plans that it made for empty tables
 //! until the next ANALYZE. Autovacuum checks only once a minute, and a first contest should not wait for that.
 
-use diesel::sql_types::{BigInt, Text};
 use diesel_async::RunQueryDsl;
 
 use super::hidden::unless_hidden;
-use super::statement::{command, statement};
 use super::{Pool, StoreResult};
+use crate::sql::{Sql, sql};
 
 /// The tables that every submission writes to, and how each is analysed.
 const TABLES: [(&str, &str); 5] = [
@@ -33,21 +32,21 @@ pub enum TableState {
     Empty,
 }
 
-/// Tables that were never analysed, or only while nearly empty, as after a restore or a clean-up.
-const ESTIMATED_SMALL: &str = "
-    select s.relname::text, s.n_live_tup from pg_stat_user_tables s join pg_class c on c.oid = s.relid
-    where s.schemaname = current_schema() and c.reltuples < $1";
-
 /// Analyses the tables that have outgrown the planner's estimate.
 pub async fn analyse(pool: &Pool) -> StoreResult<TableState> {
     let mut connection = pool.get().await?;
-    let new = statement::<(Text, BigInt)>(ESTIMATED_SMALL).bind::<BigInt, _>(ROWS_MIN);
+    // Tables that were never analysed, or only while nearly empty, as after a restore or a clean-up.
+    let new = sql!(
+        "select s.relname::text, s.n_live_tup from pg_stat_user_tables s join pg_class c on c.oid = s.relid
+         where s.schemaname = current_schema() and c.reltuples < {rows_min}",
+        rows_min = ROWS_MIN
+    );
     // Without the statistics, it is left to autovacuum.
     let new = unless_hidden(new.load::<(String, i64)>(&mut connection).await)?.unwrap_or_default();
     let mut state = TableState::Analysed;
     for (table, analyse) in TABLES {
         match new.iter().find(|(name, _)| name == table) {
-            Some((_, ROWS_MIN..)) => drop(command(analyse).execute(&mut connection).await?),
+            Some((_, ROWS_MIN..)) => drop(Sql::fixed(analyse).execute(&mut connection).await?),
             Some((_, ROWS_SOON..)) => state = TableState::Filling,
             Some(_) if state == TableState::Analysed => state = TableState::Empty,
             _ => {}

@@ -8,6 +8,7 @@ use diesel::sql_types::Text;
 use judge_relay_protocol::named::Named;
 use serde::{Deserialize, Serialize};
 
+use crate::sql::SqlTyped;
 use crate::{StoreError, StoreResult};
 
 /// A value of the enum `T`, or a name that only a newer version knows. During an upgrade, an old replica shows such a
@@ -65,6 +66,10 @@ impl<T: Named> fmt::Display for OrUnknown<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())
     }
+}
+
+impl<T> SqlTyped for OrUnknown<T> {
+    type SqlType = Text;
 }
 
 impl<T: Named> FromSql<Text, Pg> for OrUnknown<T> {

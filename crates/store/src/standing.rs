@@ -1,22 +1,20 @@
 //! The columns of a submission that every decision about it reads.
 
-use diesel::Queryable;
-use diesel::sql_types::{Integer, Text};
 use judge_relay_protocol::Generation;
 use judge_relay_protocol::submission::{Standing, State};
 use uuid::Uuid;
 
+use crate::sql::row;
 use crate::{OrUnknown, StoreResult};
 
-pub(crate) type StandingTypes = (Text, Integer, Integer, Integer, Integer);
-
-#[derive(Queryable)]
-pub(crate) struct StandingRow {
-    state: OrUnknown<State>,
-    generation: i32,
-    last_generation: i32,
-    attempts_used: i32,
-    rescues_used: i32,
+row! {
+    pub(crate) struct StandingRow {
+        state: OrUnknown<State>,
+        generation: i32,
+        last_generation: i32,
+        attempts_used: i32,
+        rescues_used: i32,
+    }
 }
 
 impl StandingRow {

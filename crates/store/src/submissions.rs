@@ -5,7 +5,6 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, Binary, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::{JudgeRequest, Warning};
@@ -17,10 +16,10 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::schema::submissions;
-use super::statement::statement;
 use super::{Pool, StoreResult, transitions};
 use crate::OrUnknown;
 use crate::hidden_tenant::{HiddenTenant, RESERVED_FOR_DELETED, RESERVED_FOR_SHADOWS};
+use crate::sql::{column, row, sql};
 
 /// A validated submission, ready to be stored.
 #[derive(Clone, Debug)]
@@ -154,22 +153,17 @@ pub enum Submitted {
     OtherLanguage { languages: String },
 }
 
-/// A row of [`KNOWN`].
-#[derive(diesel::Queryable)]
-struct Known {
-    tenant: String,
-    key: String,
-    id: Uuid,
-    body_hash: Vec<u8>,
-    content_hash: Option<Vec<u8>>,
-    request: Option<String>,
+row! {
+    /// A row of [`KNOWN`].
+    struct Known {
+        tenant: String,
+        key: String,
+        id: Uuid,
+        body_hash: Vec<u8>,
+        content_hash: Option<Vec<u8>>,
+        request: Option<String>,
+    }
 }
-
-const KNOWN: &str = "
-    select s.tenant, s.idempotency_key, s.id, s.body_hash, s.content_hash,
-           (select body from judge_requests r where s.content_hash is null and r.submission_id = s.id and r.generation = 1)
-    from unnest($1::text[], $2::text[]) as item (tenant, key)
-    join submissions s on s.tenant = item.tenant and s.idempotency_key = item.key";
 
 /// Stores the new submissions of one tenant, and returns the outcomes in the order of `items`.
 pub async fn submit(pool: &Pool, tenant: &str, items: &[NewSubmission]) -> StoreResult<Vec<Submitted>> {
@@ -185,18 +179,6 @@ pub async fn submit_all(pool: &Pool, items: &[(&str, &NewSubmission)]) -> StoreR
     let mut stored = store(&mut connection, &storable).await?.into_iter();
     Ok(ready.into_iter().filter_map(|item| item.err().or_else(|| stored.next())).collect())
 }
-
-const VERSIONS: &str = "
-    select v.id, v.case_count, v.cpu_time_ms, v.compile_time_ms, v.exceeded_room,
-           (select refusing_languages(languages, request) from problem_versions
-            where id = v.id and languages is not null
-                -- A retry gets its earlier submission, whatever the problem takes by now.
-                and not exists (select from submissions s
-                                where s.tenant in (item.tenant, '~shadow:' || item.tenant) and s.idempotency_key = key))
-    from unnest($1::text[], $2::text[], $3::text[], $4::int[], $5::text[])
-        with ordinality as item (tenant, problem_id, key, bytes, request, place)
-    left join lateral version_to_submit(tenant, problem_id, key, bytes) v on true
-    order by place";
 
 /// Each item as it is stored, or its refusal. Only items in the short form cost a statement, which they share.
 async fn with_versions<'a>(
@@ -214,16 +196,27 @@ async fn with_versions<'a>(
     }
     let texts = |pick: fn(&NewSubmission) -> &str| short.iter().map(|(at, _)| pick(items[*at].1)).collect::<Vec<_>>();
     let sizes: Vec<i32> = short.iter().map(|(_, sent)| sent.source_bytes().try_into().unwrap_or(i32::MAX)).collect();
-    type Types = (Nullable<(SqlUuid, Integer, Integer, Integer)>, Nullable<Integer>, Nullable<Text>);
     type Row = (Option<(Uuid, i32, i32, i32)>, Option<i32>, Option<String>);
-    let versions: Vec<Row> = statement::<Types>(VERSIONS)
-        .bind::<Array<Text>, _>(short.iter().map(|(at, _)| items[*at].0).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(texts(|item| &item.problem_id))
-        .bind::<Array<Text>, _>(texts(|item| &item.idempotency_key))
-        .bind::<Array<Integer>, _>(&sizes)
-        .bind::<Array<Text>, _>(texts(|item| StoredRequest::without_source(&item.request)))
-        .load(connection)
-        .await?;
+    let statement = sql!(
+        "select v.id, v.case_count, v.cpu_time_ms, v.compile_time_ms, v.exceeded_room,
+                (select refusing_languages(languages, request) from problem_versions
+                 where id = v.id and languages is not null
+                     -- A retry gets its earlier submission, whatever the problem takes by now.
+                     and not exists (select from submissions s
+                                     where s.tenant in (item.tenant, '~shadow:' || item.tenant)
+                                     and s.idempotency_key = key))
+         from unnest({tenants}::text[], {problem_ids}::text[], {idempotency_keys}::text[], {sizes}::int[],
+             {requests}::text[])
+             with ordinality as item (tenant, problem_id, key, bytes, request, place)
+         left join lateral version_to_submit(tenant, problem_id, key, bytes) v on true
+         order by place",
+        tenants = column(&short, |(at, _)| items[*at].0),
+        problem_ids = texts(|item| &item.problem_id),
+        idempotency_keys = texts(|item| &item.idempotency_key),
+        sizes = &sizes,
+        requests = texts(|item| StoredRequest::without_source(&item.request))
+    );
+    let versions: Vec<Row> = statement.load(connection).await?;
     for (((at, sent), bytes), found) in short.into_iter().zip(sizes).zip(versions) {
         ready[at] = match found {
             (None, ..) => Err(Submitted::NoProblem),
@@ -260,11 +253,17 @@ async fn store(connection: &mut AsyncPgConnection, items: &[(&str, &NewSubmissio
         .unzip();
     let mut known: Vec<Known> = Vec::new();
     if !keys.is_empty() {
-        known = statement::<(Text, Text, SqlUuid, Binary, Nullable<Binary>, Nullable<Text>)>(KNOWN)
-            .bind::<Array<Text>, _>(tenants)
-            .bind::<Array<Text>, _>(keys)
-            .load(connection)
-            .await?;
+        known = sql!(
+            "select s.tenant, s.idempotency_key, s.id, s.body_hash, s.content_hash,
+                    (select body from judge_requests r
+                    where s.content_hash is null and r.submission_id = s.id and r.generation = 1)
+             from unnest({tenants}::text[], {keys}::text[]) as item (tenant, key)
+             join submissions s on s.tenant = item.tenant and s.idempotency_key = item.key",
+            tenants,
+            keys
+        )
+        .load(connection)
+        .await?;
     }
     let known: HashMap<(&str, &str), &Known> = known.iter().map(|row| ((&*row.tenant, &*row.key), row)).collect();
     let outcomes = all().map(|((tenant, item), (mode, is_new))| match mode {

@@ -1,11 +1,10 @@
 //! Distinguishes a server that a failover has replaced from its successor: every promotion starts a higher timeline.
 
 use diesel::QueryResult;
-use diesel::sql_types::BigInt;
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::position::Timeline;
 
-use super::statement::statement;
+use crate::sql::Sql;
 
 /// From the name of the current WAL file: the control file has the new timeline only after a checkpoint. Fails on a standby.
 pub(super) const SQL: &str =
@@ -14,6 +13,6 @@ pub(super) const SQL: &str =
 
 /// The timeline of this connection's server.
 pub async fn of(connection: &mut AsyncPgConnection) -> QueryResult<Timeline> {
-    let (system, number): (i64, i64) = statement::<(BigInt, BigInt)>(SQL).get_result(connection).await?;
+    let (system, number): (i64, i64) = Sql::fixed(SQL).get_result(connection).await?;
     Ok(Timeline { system, number: u32::try_from(number).unwrap_or(u32::MAX) })
 }

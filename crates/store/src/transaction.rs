@@ -7,7 +7,7 @@ use diesel::connection::TransactionManagerStatus;
 use diesel_async::{AnsiTransactionManager, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection, TransactionManager};
 
 use super::StoreResult;
-use super::statement::command;
+use crate::sql::Sql;
 
 /// An open transaction. If it is dropped before its commit, the pool discards the connection and PostgreSQL rolls back.
 pub(super) struct Transaction<'a> {
@@ -45,7 +45,7 @@ impl<'a> Transaction<'a> {
     /// If PostgreSQL rejects a statement, the COMMIT becomes a rollback. A statement that cannot even be sent would not
     /// have that effect, but that takes a value above 2 GiB, which no batch approaches.
     pub(super) async fn commit(&self, sql: &'static str) -> StoreResult<()> {
-        command(sql).execute(&mut self.shared()).await?;
+        Sql::fixed(sql).execute(&mut self.shared()).await?;
         Ok(())
     }
 

@@ -1,6 +1,7 @@
 //! Texts and numbers that survive one program and not the next: refused with their place, or carried byte for byte.
 
 use judge_relay_protocol::heng::request::JudgeRequest;
+use judge_relay_store::sql::sql;
 use serde_json::json;
 
 use crate::harness::engine::{Options, on_relay};
@@ -34,9 +35,8 @@ async fn a_source_of_many_bytes_in_few_characters_is_kept_whole_or_refused_as_to
     let taken = scene.submit("fits", &source(30_000)).await;
     assert_eq!(taken.status, 202, "{taken:?}");
     assert_eq!(scene.submit("too-large", &source(40_000)).await.paths(), ["$.request"]);
-    let sql = "select body like '%' || repeat('判', 30000) || '\"%' from judge_requests";
     use diesel_async::RunQueryDsl;
-    let whole = judge_relay_store::statement::statement::<diesel::sql_types::Bool>(sql);
+    let whole = sql!("select body like '%' || repeat('判', 30000) || '\"%' from judge_requests");
     let whole: Vec<bool> = whole.load(&mut scene.pool.get().await.unwrap()).await.unwrap();
     assert_eq!(whole, [true]);
 }

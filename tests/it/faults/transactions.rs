@@ -6,7 +6,7 @@ use judge_relay::actors::PublishBatch;
 use judge_relay::actors::delivery::stream_publisher::publish;
 use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_store::attempts::JudgingRequest;
-use judge_relay_store::statement::statement;
+use judge_relay_store::sql::sql;
 use judge_relay_store::submissions::{self, Submitted};
 use judge_relay_store::{attempts, outbox};
 use tokio::time::Instant;
@@ -86,9 +86,9 @@ fn the_isolation_that_claims_rest_on_is_set_whatever_the_database_prefers() {
         let fresh = pool(&relay.database.stores.database_url, 2);
         let shown = async |name: &'static str| -> String {
             use diesel_async::RunQueryDsl;
-            let setting = statement::<diesel::sql_types::Text>("select current_setting($1)");
+            let setting = sql!("select current_setting({name})", name);
             let mut connection = fresh.get().await.unwrap();
-            setting.bind::<diesel::sql_types::Text, _>(name).get_result(&mut connection).await.unwrap()
+            setting.get_result(&mut connection).await.unwrap()
         };
         assert_eq!(shown("transaction_isolation").await, "read committed");
         assert_eq!(shown("TimeZone").await, "UTC");

@@ -3,7 +3,6 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use diesel::sql_types::BigInt;
 use diesel_async::RunQueryDsl;
 use futures_util::future::join_all;
 use futures_util::poll;
@@ -11,7 +10,7 @@ use judge_relay_api::Intake;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_store::Pool;
 use judge_relay_store::pool::PoolOptions;
-use judge_relay_store::statement::{command, statement};
+use judge_relay_store::sql::{Sql, sql};
 use judge_relay_store::submissions::{NewSubmission, Submitted};
 use serde_json::{Value, json};
 
@@ -21,10 +20,12 @@ use crate::harness::seed::new_submission;
 use crate::harness::wait::Wait;
 
 async fn rows(scene: &Scene) -> i64 {
-    let sql = "select count(*) from submissions s join outbox_events o on o.aggregate_id = s.id
-               join judge_requests r on r.submission_id = s.id";
     let mut connection = scene.pool.get().await.expect("a connection");
-    statement::<BigInt>(sql).get_result(&mut connection).await.expect("a count")
+    let statement = sql!(
+        "select count(*) from submissions s join outbox_events o on o.aggregate_id = s.id
+               join judge_requests r on r.submission_id = s.id"
+    );
+    statement.get_result(&mut connection).await.expect("a count")
 }
 
 #[actix::test]
@@ -298,7 +299,7 @@ async fn submissions_that_come_while_others_are_written_are_committed_together()
         "begin",
         "select pg_advisory_xact_lock(-1)",
     ] {
-        command(sql).execute(&mut lock).await.expect("the gate");
+        Sql::fixed(sql).execute(&mut lock).await.expect("the gate");
     }
     let one = async |number: usize| match number {
         // An old submission, a key that is taken, and another tenant's submission under a key of ours.
@@ -313,7 +314,7 @@ async fn submissions_that_come_while_others_are_written_are_committed_together()
         while METRICS.intake_uncommitted.get() < MANY as i64 {
             wait.pause(format!("{} submissions wait", METRICS.intake_uncommitted.get())).await;
         }
-        command("commit").execute(&mut lock).await.expect("the end of the lock");
+        sql!("commit").execute(&mut lock).await.expect("the end of the lock");
     };
     let (answers, ()) = tokio::join!(join_all((0..MANY).map(one)), release);
     let statuses: Vec<u16> = answers.iter().map(|answer| answer.status).collect();
@@ -324,8 +325,8 @@ async fn submissions_that_come_while_others_are_written_are_committed_together()
     let ids: HashSet<String> = answers.iter().skip(2).map(|answer| answer.json()["id"].to_string()).collect();
     assert_eq!(ids.len(), MANY - 2, "each has its own");
     assert_eq!(rows(&scene).await, MANY as i64 - 1);
-    let sql = "select count(distinct xmin::text) from submissions";
-    let transactions: i64 = statement::<BigInt>(sql).get_result(&mut lock).await.expect("a count");
+    let statement = sql!("select count(distinct xmin::text) from submissions");
+    let transactions: i64 = statement.get_result(&mut lock).await.expect("a count");
     assert!(transactions <= 5, "{transactions} transactions for {MANY} submissions");
 }
 

@@ -11,7 +11,7 @@ use judge_relay_protocol::{Destination, Generation, JudgeId, SubmissionId};
 use judge_relay_store::attempts::{self, AttemptProgress, Begun, JudgingRequest, SendOutcome, Sent};
 use judge_relay_store::outbox::{self, Leased, Published};
 use judge_relay_store::results::{self, Incoming, Via};
-use judge_relay_store::statement::command;
+use judge_relay_store::sql::Sql;
 use judge_relay_store::{dead_letters, instances};
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -120,7 +120,7 @@ impl Tracked {
 
     pub async fn run(&self, sql: &'static str) {
         let mut connection = self.scene.pool.get().await.expect("a connection");
-        command(sql).execute(&mut connection).await.expect("executed");
+        Sql::fixed(sql).execute(&mut connection).await.expect("executed");
     }
 
     /// From the outbox to the controller.

@@ -1,9 +1,8 @@
 //! `/v1/admin`: redrive, rejudge, cancel and batches, seen from outside: who may, what is answered, what is on record.
 
-use diesel::sql_types::Text;
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::{Generation, SubmissionId};
-use judge_relay_store::statement::statement;
+use judge_relay_store::sql::Sql;
 use judge_relay_store::transitions::{Park, park};
 use serde_json::{Value, json};
 
@@ -45,7 +44,7 @@ impl Scene {
 
     pub async fn one(&self, sql: &'static str) -> String {
         let mut connection = self.pool.get().await.expect("a connection");
-        statement::<Text>(sql).get_result(&mut connection).await.expect("a row")
+        Sql::fixed(sql).get_result(&mut connection).await.expect("a row")
     }
 }
 

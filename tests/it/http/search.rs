@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use diesel_async::RunQueryDsl;
 use judge_relay_store::selection::look_up;
-use judge_relay_store::statement::command;
+use judge_relay_store::sql::sql;
 use serde_json::json;
 use tokio_postgres::Client;
 
@@ -62,13 +62,14 @@ async fn a_search_does_not_scan_another_tenant() {
     database.rows("analyze").await;
     // One connection in one transaction, whose own counters say what was read.
     let pool = pool(&database.stores.database_url, 1);
-    command("begin").execute(&mut pool.get().await.unwrap()).await.unwrap();
+    sql!("begin").execute(&mut pool.get().await.unwrap()).await.unwrap();
     for (text, expected) in [("0bbbbb", 3), ("0aaaaa", 0)] {
         let found = look_up(&pool, "small", text, None).await.unwrap();
         assert_eq!((found.ids.len(), found.next), (expected, None));
     }
-    let sql = "select sum(pg_stat_get_xact_tuples_returned(oid))::bigint from pg_class where relname ~ '^(submissions|judge_attempts|outbox_events)'";
-    let read = judge_relay_store::statement::statement::<diesel::sql_types::BigInt>(sql);
+    let read = sql!(
+        "select sum(pg_stat_get_xact_tuples_returned(oid))::bigint from pg_class where relname ~ '^(submissions|judge_attempts|outbox_events)'"
+    );
     let read: i64 = read.get_result(&mut pool.get().await.unwrap()).await.unwrap();
     assert!((1..100).contains(&read), "{read} rows and index entries");
 

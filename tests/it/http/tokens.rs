@@ -1,7 +1,7 @@
 //! `POST` and `DELETE /v1/admin/tokens`: made once, shown once, gone when deleted.
 
 use diesel_async::RunQueryDsl;
-use judge_relay_store::statement::statement;
+use judge_relay_store::sql::sql;
 use serde_json::{Value, json};
 
 use super::{ADMIN, CLIENT, OLD_ADMIN, Scene, submission};
@@ -45,9 +45,11 @@ async fn only_the_hash_of_a_token_is_stored_and_every_action_is_on_record() {
     let made = make(&scene, ADMIN, &json!({"name": "ci", "tenant": "judge", "role": "viewer"})).await;
     let token = made.json()["token"].as_str().expect("a token").to_owned();
     delete(&scene, ADMIN, "ci").await;
-    let sql = "select (select string_agg(t::text, ' ') from api_tokens t) || (select string_agg(a::text, ' ' order by at) from operator_actions a)";
     let mut connection = scene.pool.get().await.expect("a connection");
-    let stored: String = statement::<diesel::sql_types::Text>(sql).get_result(&mut connection).await.expect("text");
+    let statement = sql!(
+        "select (select string_agg(t::text, ' ') from api_tokens t) || (select string_agg(a::text, ' ' order by at) from operator_actions a)"
+    );
+    let stored: String = statement.get_result(&mut connection).await.expect("text");
     assert!(!stored.contains(&token[3..]), "{stored}");
     for action in ["environment-admin,token.create,ci,done", "environment-admin,token.revoke,ci,done"] {
         assert!(stored.contains(action), "{stored}");

@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use diesel::sql_types::BigInt;
 use diesel_async::SimpleAsyncConnection;
 use judge_relay::actors::recovery::reconciler::Reconciler;
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::fair_order::Admission;
 use judge_relay_store::Pool;
 use judge_relay_store::outbox::{Claim, Leased, Lines, REFRESH_ROWS};
-use judge_relay_store::statement::statement;
+use judge_relay_store::sql::Sql;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use uuid::Uuid;
@@ -46,7 +45,7 @@ async fn counted_claim(pool: &Pool, lines: &mut Lines) -> (Vec<Leased>, i64) {
     use diesel_async::RunQueryDsl;
     let sql =
         "select sum(pg_stat_get_xact_tuples_returned(oid))::bigint from pg_class where relname like 'outbox_events%'";
-    let read = async || statement::<BigInt>(sql).get_result::<i64>(&mut pool.get().await.unwrap()).await.unwrap();
+    let read = async || Sql::fixed(sql).get_result::<i64>(&mut pool.get().await.unwrap()).await.unwrap();
     // Inside a transaction the counts are not flushed.
     pool.get().await.unwrap().batch_execute("begin").await.unwrap();
     let before = read().await;

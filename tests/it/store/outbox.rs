@@ -3,14 +3,13 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use diesel::sql_types::Text;
 use diesel_async::SimpleAsyncConnection;
 use judge_relay_protocol::{Destination, Fence};
 use judge_relay_store::outbox::{
     Leased, Published, Unpublished, claim_events, claim_lanes, mark_published, release, release_all,
 };
 use judge_relay_store::quarantine::{self, Repair};
-use judge_relay_store::statement::statement;
+use judge_relay_store::sql::sql;
 use judge_relay_store::submissions::NewSubmission;
 use uuid::Uuid;
 
@@ -292,7 +291,7 @@ async fn a_mark_does_not_wait_for_the_disk_and_what_follows_on_its_connection_do
     pool.get().await.unwrap().batch_execute("set synchronous_commit = on").await.unwrap();
     let published = Published { event_id: leased.event_id, fence: leased.fence, stream_id: "1-1".to_owned() };
     assert_eq!(mark_published(&pool, &[published]).await.unwrap(), 1);
-    let setting = statement::<Text>("select current_setting('synchronous_commit')");
+    let setting = sql!("select current_setting('synchronous_commit')");
     let after: String = setting.get_result(&mut pool.get().await.unwrap()).await.unwrap();
     assert_eq!(after, "on", "a verdict might be next");
 }

@@ -34,28 +34,28 @@ async fn no_list_reads_a_whole_table() {
     let database = TestDatabase::fresh().await;
     database.execute(FILLED).await;
     let (nil, max) = ("'00000000-0000-0000-0000-000000000000'", "'ffffffff-ffff-ffff-ffff-ffffffffffff'");
-    let record = |conditions: &str| format!("'tenant 1', {max}, {conditions}, null, null, 51, '{{}}', '{{}}', '{{}}'");
+    // The values of the parameters, in the order of the statement's arguments.
+    let record = |conditions: &str| {
+        format!("'tenant 1', {max}, {conditions}, null, null, 51, '{{}}', '{{}}', '{{}}', 'tenant 1', '{{}}'")
+    };
+    let waiting = outbox_reads::Condition { tenant: "t", destination: "judge:default", after: None, state: None };
+    let any = audit::AuditFilter::default();
+    let by_action = audit::AuditFilter { action: Some(String::new()), ..Default::default() };
+    let by_actor = audit::AuditFilter { actor: Some(String::new()), ..Default::default() };
+    let by_target = audit::AuditFilter { target: Some(String::new()), ..Default::default() };
     for (sql, values, index) in [
         (outbox_reads::summary_sql(), String::new(), "outbox_events_due"),
-        (outbox_reads::waiting_sql(), format!("'t', 'judge:default', {nil}, null, 51"), "outbox_events_due"),
-        (audit::AuditFilter::default().sql(), record("null, null, null"), "operator_actions_by_tenant"),
         (
-            audit::AuditFilter { action: Some(String::new()), ..Default::default() }.sql(),
-            record("null, null, 'lane'"),
-            "operator_actions_by_thing",
+            outbox_reads::waiting_sql(&waiting, 51),
+            format!("'t', 'judge:default', {nil}, null, 51"),
+            "outbox_events_due",
         ),
-        (
-            audit::AuditFilter { actor: Some(String::new()), ..Default::default() }.sql(),
-            record("null, 'person 7', null"),
-            "operator_actions_by_actor",
-        ),
-        (
-            audit::AuditFilter { target: Some(String::new()), ..Default::default() }.sql(),
-            record("'thing 7', null, null"),
-            "operator_actions_by_target",
-        ),
+        (any.sql("", &[], 51), record("null, null, null"), "operator_actions_by_tenant"),
+        (by_action.sql("", &[], 51), record("null, null, 'lane'") + ", 'lane'", "operator_actions_by_thing"),
+        (by_actor.sql("", &[], 51), record("null, 'person 7', null") + ", 'person 7'", "operator_actions_by_actor"),
+        (by_target.sql("", &[], 51), record("'thing 7', null, null") + ", 'thing 7'", "operator_actions_by_target"),
     ] {
-        let plan = database.plan(sql, &values).await;
+        let plan = database.plan(sql.text(), &values).await;
         let is_scanned = |table: &str| plan.contains(&format!("Seq Scan on {table}"));
         assert!(
             plan.contains(index) && !is_scanned("outbox_events") && !is_scanned("operator_actions"),

@@ -6,7 +6,7 @@ use super::installation::{Installation, Plan};
 use super::report::Figure;
 use super::rounds::{Rounds, nothing, observed, timed};
 use super::{BenchSettings, ProgressSink};
-use crate::sql::publish::{self, INSERT, PUBLISH};
+use crate::sql::publish::{self, Method};
 
 const CONNECTIONS: usize = 4;
 const AGGREGATES: usize = 1_000;
@@ -16,18 +16,19 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
     let plan = Plan { connections: u32::try_from(CONNECTIONS)? + 1, ..Plan::default() };
     let (here, count) = (Installation::without_service(plan).await?, options.submissions);
     publish::prepare(&here.pool).await?;
-    let round = async |sql: &'static str| {
+    let round = async |method: Method| {
         let share = async |first: usize| {
             let mut connection = here.pool.get().await?;
             for number in (first..count).step_by(CONNECTIONS) {
-                publish::commit(&mut connection, sql, number % AGGREGATES).await?;
+                publish::commit(&mut connection, method, number % AGGREGATES).await?;
             }
             anyhow::Ok(())
         };
         let all = async { try_join_all((0..CONNECTIONS).map(share)).await.map(drop) };
         observed(&here, nothing(), async |()| timed(all).await).await
     };
-    let (ours, plain) = (async |_| round(PUBLISH).await, async |_| round(INSERT).await);
+    let ours = async |_| round(Method::Publish).await;
+    let plain = async |_| round(Method::Insert).await;
     let rounds = Rounds::run(("publish", "calls of publish()", count), options, progress, ours, plain).await?;
     let (found, expected) = (publish::count(&here.pool).await?, i64::try_from(count * options.rounds)?);
     anyhow::ensure!(found == expected, "there are {found} own events instead of {expected}");

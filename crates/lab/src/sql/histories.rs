@@ -1,9 +1,8 @@
 //! Reads the stored history of every submission, page by page. The drills check it against the model.
 
-use diesel::sql_types::{Integer, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_store::reports::decoded;
-use judge_relay_store::statement::statement;
+use judge_relay_store::sql::sql_file;
 use judge_relay_store::{Pool, StoreResult};
 use serde::Deserialize;
 use uuid::Uuid;
@@ -83,10 +82,6 @@ pub struct ResultRecord {
 
 /// The next `limit` submissions after `after`, in the order of their ids.
 pub async fn page(pool: &Pool, after: Uuid, limit: i32) -> StoreResult<Vec<History>> {
-    let rows: Vec<String> = statement::<Text>(include_str!("histories.sql"))
-        .bind::<SqlUuid, _>(after)
-        .bind::<Integer, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
+    let rows: Vec<String> = sql_file!("histories.sql", after, limit).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }

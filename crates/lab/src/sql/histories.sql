@@ -1,7 +1,6 @@
 -- Returns a page of submissions with their outbox rows, attempts and results, as JSON for `History`.
 --
--- $1: id after which the page starts
--- $2: page size
+-- `after`: id after which the page starts
 
 select json_build_object(
     'id', s.id,
@@ -66,6 +65,6 @@ select json_build_object(
     )
 )::text
 from submissions s
-where s.id > $1
+where s.id > {after}
 order by s.id
-limit $2
+limit {limit}

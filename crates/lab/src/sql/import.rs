@@ -1,26 +1,27 @@
 //! The baseline and the final check of the bench's part `import`.
 
-use diesel::sql_types::{Array, BigInt, Text};
 use diesel_async::RunQueryDsl;
-use judge_relay_store::statement::{command, statement};
+use judge_relay_store::sql::{sql, sql_file};
 use judge_relay_store::{Pool, StoreResult};
 
 /// Creates a copy of `submissions` with its indexes, but without triggers and foreign keys.
 pub async fn prepare(pool: &Pool) -> StoreResult<()> {
-    command("create table plain_submissions (like submissions including all)").execute(&mut pool.get().await?).await?;
+    sql!("create table plain_submissions (like submissions including all)").execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
 /// Commits lines of the bench's file to that copy.
 pub async fn insert(pool: &Pool, lines: &[String]) -> StoreResult<()> {
-    command(include_str!("import.sql")).bind::<Array<Text>, _>(lines).execute(&mut pool.get().await?).await?;
+    sql_file!("import.sql", lines).execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
 /// The number of submissions: in their table, in the counters of problems, and in those of users.
 pub async fn counts(pool: &Pool) -> StoreResult<Vec<i64>> {
-    let sql = "select count(*) from submissions
-               union all select sum(submits)::bigint from problem_stats_now
-               union all select sum(submits)::bigint from user_stats_now";
-    Ok(statement::<BigInt>(sql).load(&mut pool.get().await?).await?)
+    let statement = sql!(
+        "select count(*) from submissions
+         union all select sum(submits)::bigint from problem_stats_now
+         union all select sum(submits)::bigint from user_stats_now"
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
 }

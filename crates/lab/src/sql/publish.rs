@@ -1,28 +1,43 @@
 //! The two sides of the bench's part `publish`.
 
 use diesel::QueryDsl;
-use diesel::sql_types::Text;
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_store::schema::own_events;
-use judge_relay_store::statement::command;
+use judge_relay_store::sql::sql;
 use judge_relay_store::{Pool, StoreResult};
 
-/// One event through `publish()`.
-pub const PUBLISH: &str = "select publish('order', $1, 'OrderChanged', $2)";
-/// The same values in a table with only a primary key.
-pub const INSERT: &str = "insert into plain_events values (default, 'order', $1, 'OrderChanged', $2::jsonb)";
+/// How an event is written.
+#[derive(Clone, Copy)]
+pub enum Method {
+    /// Through `publish()`.
+    Publish,
+    /// The same values in a table with only a primary key.
+    Insert,
+}
 
-/// Creates the table of [`INSERT`].
+/// Creates the table of [`Method::Insert`].
 pub async fn prepare(pool: &Pool) -> StoreResult<()> {
-    let sql = "create table plain_events (id bigserial primary key, aggregate_type text, aggregate_id text, type text, payload jsonb)";
-    command(sql).execute(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "create table plain_events (id bigserial primary key, aggregate_type text, aggregate_id text, type text,
+             payload jsonb)"
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
-/// Commits one event with one of the two statements.
-pub async fn commit(connection: &mut AsyncPgConnection, sql: &'static str, order: usize) -> StoreResult<()> {
+/// Commits one event.
+pub async fn commit(connection: &mut AsyncPgConnection, method: Method, order: usize) -> StoreResult<()> {
     let payload = r#"{"customer": "c-1042", "cents": 12900, "items": [{"article": "a-7", "count": 3}]}"#;
-    command(sql).bind::<Text, _>(order.to_string()).bind::<Text, _>(payload).execute(connection).await?;
+    let id = order.to_string();
+    let statement = match method {
+        Method::Publish => sql!("select publish('order', {id}, 'OrderChanged', {payload})", id, payload),
+        Method::Insert => sql!(
+            "insert into plain_events values (default, 'order', {id}, 'OrderChanged', {payload}::jsonb)",
+            id,
+            payload
+        ),
+    };
+    statement.execute(connection).await?;
     Ok(())
 }
 

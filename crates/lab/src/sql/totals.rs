@@ -4,11 +4,10 @@
 use std::collections::BTreeMap;
 
 use diesel::QueryDsl;
-use diesel::sql_types::Text;
 use diesel_async::RunQueryDsl;
 use judge_relay_store::reports::decoded;
 use judge_relay_store::schema::submissions;
-use judge_relay_store::statement::statement;
+use judge_relay_store::sql::sql_file;
 use judge_relay_store::{Pool, StoreResult};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -89,14 +88,13 @@ pub struct Totals {
 
 /// Reads the progress of a run.
 pub async fn progress(pool: &Pool) -> StoreResult<RunProgress> {
-    let sql = include_str!("totals_progress.sql");
-    let text: String = statement::<Text>(sql).get_result(&mut pool.get().await?).await?;
+    let text: String = sql_file!("totals_progress.sql").get_result(&mut pool.get().await?).await?;
     decoded(&text)
 }
 
 /// Counts everything.
 pub async fn read(pool: &Pool) -> StoreResult<Totals> {
-    let text: String = statement::<Text>(include_str!("totals.sql")).get_result(&mut pool.get().await?).await?;
+    let text: String = sql_file!("totals.sql").get_result(&mut pool.get().await?).await?;
     decoded(&text)
 }
 

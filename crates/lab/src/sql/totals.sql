@@ -5,7 +5,7 @@ select json_build_object(
     'judged', s.judged,
     'parked', s.parked,
     'verdicts', (
-        select coalesce(json_object_agg(verdict, number), '{}')
+        select coalesce(json_object_agg(verdict, number), '{{}}')
         from (
             select verdict, count(*) as number
             from submissions

@@ -1,8 +1,7 @@
 //! The archive's side in PostgreSQL: its switch, the queue of deleted rows, and putting archived events back.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Double, Text, Timestamptz, Uuid as SqlUuid};
-use diesel::{ExpressionMethods, QueryDsl, Queryable};
+use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 use uuid::Uuid;
 
@@ -10,19 +9,20 @@ use super::event_replays::{NewReplay, create_in};
 use super::operator::Creation;
 use super::operator::audit::{self, Action, DONE};
 use super::schema::{archive_queue, archive_switch, event_replays};
-use super::sql::clock_timestamp;
-use super::statement::{command, statement};
 use super::{Pool, StoreResult};
+use crate::sql::{clock_timestamp, row, sql, sql_file};
 
-/// A deleted row that is in no file yet.
-#[derive(Clone, Debug, Queryable)]
-pub struct ArchiveRow {
-    /// Its id in the queue.
-    pub id: i64,
-    /// Its line of JSON.
-    pub line: String,
-    /// When it was deleted.
-    pub queued_at: DateTime<Utc>,
+row! {
+    /// A deleted row that is in no file yet.
+    #[derive(Clone, Debug)]
+    pub struct ArchiveRow {
+        /// Its id in the queue.
+        pub id: i64,
+        /// Its line of JSON.
+        pub line: String,
+        /// When it was deleted.
+        pub queued_at: DateTime<Utc>,
+    }
 }
 
 /// An event from the archive.
@@ -59,11 +59,13 @@ pub async fn stop(pool: &Pool, by: &str) -> StoreResult<usize> {
 
 /// The rows of the next file: up to 20,000, or about 8 MB.
 pub async fn queued(pool: &Pool) -> StoreResult<Vec<ArchiveRow>> {
-    let sql = "select id, line, queued_at
-               from (select *, sum(octet_length(line)) over (order by id) - octet_length(line) as bytes_before
-                     from archive_queue order by id limit 20000) oldest
-               where bytes_before < 8000000 order by id";
-    Ok(statement::<(BigInt, Text, Timestamptz)>(sql).load(&mut pool.get().await?).await?)
+    let statement = sql!(
+        "select id, line, queued_at
+         from (select *, sum(octet_length(line)) over (order by id) - octet_length(line) as bytes_before
+               from archive_queue order by id limit 20000) oldest
+         where bytes_before < 8000000 order by id"
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
 }
 
 /// Deletes rows that are in a verified file.
@@ -74,9 +76,11 @@ pub async fn dequeue(pool: &Pool, ids: &[i64]) -> StoreResult<usize> {
 
 /// For how long the oldest queued row has waited; 0 if there is none.
 pub async fn oldest_seconds(pool: &Pool) -> StoreResult<f64> {
-    let sql = "select coalesce((select extract(epoch from clock_timestamp() - queued_at)::float8
-                                from archive_queue order by id limit 1), 0)";
-    Ok(statement::<Double>(sql).get_result(&mut pool.get().await?).await?)
+    let statement = sql!(
+        "select coalesce((select extract(epoch from clock_timestamp() - queued_at)::float8
+         from archive_queue order by id limit 1), 0)"
+    );
+    Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
 /// Puts events back into their tables as published, and creates a replay of them, all in one transaction.
@@ -96,7 +100,7 @@ pub async fn replay(
                 for batch in batches {
                     restore(connection, replay.id, &batch?).await?;
                 }
-                command(include_str!("log_again.sql")).bind::<SqlUuid, _>(replay.id).execute(connection).await?;
+                sql_file!("log_again.sql", replay = replay.id).execute(connection).await?;
                 let row = event_replays::table.find(replay.id);
                 let selected_at = diesel::NullableExpressionMethods::nullable(clock_timestamp());
                 diesel::update(row).set(event_replays::selected_at.eq(selected_at)).execute(connection).await?;
@@ -107,16 +111,16 @@ pub async fn replay(
 }
 
 async fn restore(connection: &mut AsyncPgConnection, replay: Uuid, events: &[Restored]) -> StoreResult<()> {
-    for (is_own, sql) in [
-        (true, include_str!("restore_aggregates.sql")),
-        (true, include_str!("restore_own_events.sql")),
-        (false, include_str!("restore_outbox_events.sql")),
-        (false, include_str!("mark_published.sql")),
-    ] {
-        let rows: Vec<&str> = events.iter().filter(|event| event.is_own == is_own).map(|event| &*event.row).collect();
-        if !rows.is_empty() {
-            command(sql).bind::<Array<Text>, _>(rows).bind::<SqlUuid, _>(replay).execute(connection).await?;
-        }
+    let rows_of = |is_own: bool| events.iter().filter(move |event| event.is_own == is_own).map(|event| &*event.row);
+    let own: Vec<&str> = rows_of(true).collect();
+    let of_submissions: Vec<&str> = rows_of(false).collect();
+    if !own.is_empty() {
+        sql_file!("restore_aggregates.sql", rows = &own).execute(connection).await?;
+        sql_file!("restore_own_events.sql", rows = &own, replay).execute(connection).await?;
+    }
+    if !of_submissions.is_empty() {
+        sql_file!("restore_outbox_events.sql", rows = &of_submissions, replay).execute(connection).await?;
+        sql_file!("mark_published.sql", rows = &of_submissions).execute(connection).await?;
     }
     Ok(())
 }

@@ -1,11 +1,11 @@
 -- Makes the aggregates of archived own events cover their sequence numbers. This changes and locks nothing unless the
 -- database is new or was restored from an older backup.
 --
--- $1: archived rows as JSON
+-- `rows`: archived rows as JSON
 
 insert into own_aggregates as a (tenant, aggregate_type, aggregate_id, aggregate_key, last_sequence)
 select distinct on (1, 2, 3) e.tenant, e.aggregate_type, e.aggregate_id, e.aggregate_key, e.sequence
-from unnest($1::text[]) as line, jsonb_populate_record(null::own_events, line::jsonb) e
+from unnest({rows}::text[]) as line, jsonb_populate_record(null::own_events, line::jsonb) e
 where not exists (
     select
     from own_aggregates known

@@ -1,12 +1,11 @@
 -- Inserts archived events of submissions and adds them to a replay. They are superseded until mark_published.sql has
 -- run, so that the event log does not take them in the order of the files.
 --
--- $1: archived rows as JSON
--- $2: replay id
+-- `rows`: archived rows as JSON
 
 with archived as (
     select distinct on (e.event_id) e.*
-    from unnest($1::text[]) as line, jsonb_populate_record(null::outbox_events, line::jsonb) e
+    from unnest({rows}::text[]) as line, jsonb_populate_record(null::outbox_events, line::jsonb) e
     order by e.event_id, e.replay desc
 ),
 
@@ -31,7 +30,7 @@ noted as (
 )
 
 insert into event_replay_items (replay_id, submission_id, from_sequence)
-select $2, aggregate_id, min(aggregate_sequence)
+select {replay}, aggregate_id, min(aggregate_sequence)
 from archived
 group by aggregate_id
 on conflict (replay_id, submission_id) do update

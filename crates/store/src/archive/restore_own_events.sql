@@ -1,12 +1,11 @@
 -- Inserts archived own events as published and adds their aggregates to a replay. Their idempotency keys have expired
 -- and are left out. It fails if another event has taken a sequence number.
 --
--- $1: archived rows as JSON
--- $2: replay id
+-- `rows`: archived rows as JSON
 
 with archived as (
     select e.*, a.aggregate_key as current_key
-    from unnest($1::text[]) as line
+    from unnest({rows}::text[]) as line
     cross join jsonb_populate_record(null::own_events, line::jsonb) e
     join own_aggregates a using (tenant, aggregate_type, aggregate_id)
 ),
@@ -24,7 +23,7 @@ restored as (
 )
 
 insert into event_replay_items (replay_id, submission_id, from_sequence, is_own)
-select $2, current_key, min(sequence), true
+select {replay}, current_key, min(sequence), true
 from archived
 -- In a new database, later events must not get a lower serial number.
 where serial < (select nextval('own_events_serial_seq'))

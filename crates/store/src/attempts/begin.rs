@@ -2,8 +2,6 @@
 
 use std::collections::{HashMap, HashSet};
 
-use diesel::Queryable;
-use diesel::sql_types::{Array, BigInt, Bool, Double, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::deadline::{DeadlinePolicy, Deadlines};
 use judge_relay_protocol::heng::request::JudgeRequest;
@@ -13,9 +11,8 @@ use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use uuid::Uuid;
 
 use crate::outbox::milliseconds;
-use crate::sql::template;
-use crate::standing::{StandingRow, StandingTypes};
-use crate::statement::{command, statement};
+use crate::sql::{Sql, column, row, sql, sql_file};
+use crate::standing::StandingRow;
 use crate::transaction::Transaction;
 use crate::transitions::{self, Park};
 use crate::{OrUnknown, Pool, StoreError, StoreResult};
@@ -77,35 +74,30 @@ pub struct AttemptRules {
 
 /// No other statement may have this text. A connection sends a statement that it has prepared before one that it has
 /// not, and the rows must not be read before they are locked.
-pub(super) const LOCK: &str = "select s.id from submissions s where s.id = any($1) order by s.id for update";
-
-/// What a job is built from.
-#[derive(Default, Queryable)]
-struct Texts {
-    tenant: String,
-    user_id: String,
-    body: Option<String>,
-    definition: Option<String>,
-    details: Option<String>,
+pub(super) fn lock_submissions(ids: &[Uuid]) -> Sql<'_> {
+    sql!("select s.id from submissions s where s.id = any({ids}) order by s.id for update", ids)
 }
 
-type TextsTypes = (Text, Text, Nullable<Text>, Nullable<Text>, Nullable<Text>);
+row! {
+    /// What a job is built from.
+    #[derive(Default)]
+    struct Texts {
+        tenant: String,
+        user_id: String,
+        body: Option<String>,
+        definition: Option<String>,
+        details: Option<String>,
+    }
+}
 
-type ReadTypes = (
-    SqlUuid,
-    StandingTypes,
-    TextsTypes,
-    Nullable<(Integer, Integer, Integer)>,
-    Nullable<(SqlUuid, Text, Nullable<Text>)>,
-);
-
-#[derive(Queryable)]
-struct ReadRow {
-    id: Uuid,
-    standing: StandingRow,
-    texts: Texts,
-    facts: Option<(i32, i32, i32)>,
-    live: Option<(Uuid, OrUnknown<AttemptState>, Option<String>)>,
+row! {
+    struct ReadRow {
+        id: Uuid,
+        standing: StandingRow,
+        texts: Texts,
+        facts: Option<(i32, i32, i32)>,
+        live: Option<(Uuid, OrUnknown<AttemptState>, Option<String>)>,
+    }
 }
 
 /// A locked submission with its request and live attempt.
@@ -163,10 +155,9 @@ pub async fn begin(pool: &Pool, requests: &[JudgingRequest], rules: &AttemptRule
     opened?;
     let plan = decide_all(requests, found?, rules);
     if plan.parked.is_empty() && plan.rescued.is_empty() && !plan.planned.is_empty() {
-        let sql = template!("begin_insert.sql", commit_setting = ASYNC_COMMIT);
         let (inserted, committed) = tokio::join!(
             biased;
-            insert(transaction.shared(), sql, &plan.planned, rules.instance),
+            insert(transaction.shared(), ASYNC_COMMIT, &plan.planned, rules.instance),
             transaction.commit("commit -- attempts"),
         );
         inserted.and(committed)?;
@@ -191,19 +182,20 @@ async fn begin_fast(
 ) -> StoreResult<Option<Vec<ToSend>>> {
     let judge_ids: Vec<Uuid> = requests.iter().map(|_| Uuid::now_v7()).collect();
     let DeadlinePolicy { factor, queue_allowance, floor, ceiling } = rules.deadlines;
-    let bodies: Vec<(Uuid, Texts)> = statement::<(SqlUuid, TextsTypes)>(include_str!("begin_fast.sql"))
-        .bind::<Array<SqlUuid>, _>(&judge_ids)
-        .bind::<Array<SqlUuid>, _>(requests.iter().map(|request| request.submission.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(requests.iter().map(|request| request.generation.0).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(requests.iter().map(|request| request.event_id).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(requests.iter().map(|request| &*request.stream_id).collect::<Vec<_>>())
-        .bind::<SqlUuid, _>(rules.instance)
-        .bind::<Double, _>(factor)
-        .bind::<Integer, _>(milliseconds(queue_allowance))
-        .bind::<Integer, _>(milliseconds(floor))
-        .bind::<Integer, _>(milliseconds(ceiling))
-        .load(connection)
-        .await?;
+    let statement = sql_file!(
+        "begin_fast.sql",
+        judge_ids = &judge_ids,
+        submissions = column(requests, |request| request.submission.0),
+        generations = column(requests, |request| request.generation.0),
+        event_ids = column(requests, |request| request.event_id),
+        stream_ids = column(requests, |request| &*request.stream_id),
+        instance = rules.instance,
+        factor,
+        queue_allowance_ms = milliseconds(queue_allowance),
+        floor_ms = milliseconds(floor),
+        ceiling_ms = milliseconds(ceiling)
+    );
+    let bodies: Vec<(Uuid, Texts)> = statement.load(connection).await?;
     let mut bodies: HashMap<Uuid, Texts> = bodies.into_iter().collect();
     let to_send = |(request, judge_id): (&JudgingRequest, Uuid)| {
         let Texts { tenant, user_id, body, definition, details } = bodies.remove(&judge_id)?;
@@ -225,7 +217,7 @@ async fn begin_fast(
 async fn write_step_by_step(connection: &mut AsyncPgConnection, plan: &Plan, instance: Uuid) -> StoreResult<()> {
     transitions::close_attempts(connection, &plan.rescued, "sender_died").await?;
     if !plan.planned.is_empty() {
-        insert(connection, template!("begin_insert.sql", commit_setting = "true"), &plan.planned, instance).await?;
+        insert(connection, "true", &plan.planned, instance).await?;
     }
     transitions::park(connection, &plan.parked).await
 }
@@ -289,8 +281,8 @@ async fn lock_and_read(shared: &AsyncPgConnection, requests: &[JudgingRequest]) 
     // `biased` sends the lock first. Without it, `join!` rotates the order in which it polls.
     let (lock, rows) = tokio::join!(
         biased;
-        command(LOCK).bind::<Array<SqlUuid>, _>(&ids).execute(&mut &*shared),
-        statement::<ReadTypes>(include_str!("begin_read.sql")).bind::<Array<SqlUuid>, _>(&ids).load::<ReadRow>(&mut &*shared),
+        lock_submissions(&ids).execute(&mut &*shared),
+        sql_file!("begin_read.sql", ids = &ids).load::<ReadRow>(&mut &*shared),
     );
     lock?;
     rows?.into_iter().map(locked).collect()
@@ -353,23 +345,24 @@ const ASYNC_COMMIT: &str = "(select set_config('synchronous_commit', 'off', true
 
 async fn insert(
     connection: &AsyncPgConnection,
-    sql: &'static str,
+    commit_setting: &'static str,
     planned: &[Planned],
     instance: Uuid,
 ) -> StoreResult<()> {
-    let ids = |pick: fn(&Planned) -> Uuid| planned.iter().map(pick).collect::<Vec<_>>();
     let total = |plan: &Planned| i64::from(milliseconds(plan.deadlines.total));
-    command(sql)
-        .bind::<Array<SqlUuid>, _>(ids(|plan| plan.to_send.judge_id.0))
-        .bind::<Array<SqlUuid>, _>(ids(|plan| plan.to_send.submission.0))
-        .bind::<Array<Integer>, _>(planned.iter().map(|plan| plan.to_send.generation.0).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(ids(|plan| plan.request.event_id))
-        .bind::<Array<Text>, _>(planned.iter().map(|plan| &*plan.request.stream_id).collect::<Vec<_>>())
-        .bind::<Array<Bool>, _>(planned.iter().map(|plan| plan.to_send.is_rescue).collect::<Vec<_>>())
-        .bind::<Array<BigInt>, _>(planned.iter().map(total).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(planned.iter().map(|p| milliseconds(p.deadlines.running)).collect::<Vec<_>>())
-        .bind::<SqlUuid, _>(instance)
-        .execute(&mut &*connection)
-        .await?;
+    let statement = sql_file!(
+        "begin_insert.sql",
+        judge_ids = column(planned, |plan| plan.to_send.judge_id.0),
+        submissions = column(planned, |plan| plan.to_send.submission.0),
+        generations = column(planned, |plan| plan.to_send.generation.0),
+        event_ids = column(planned, |plan| plan.request.event_id),
+        stream_ids = column(planned, |plan| &*plan.request.stream_id),
+        are_rescues = column(planned, |plan| plan.to_send.is_rescue),
+        total_ms = column(planned, total),
+        running_ms = column(planned, |p| milliseconds(p.deadlines.running)),
+        instance,
+        commit_setting = Sql::fixed(commit_setting)
+    );
+    statement.execute(&mut &*connection).await?;
     Ok(())
 }

@@ -5,27 +5,21 @@
 -- then takes the slow path. The decision equals `protocol::submission::begin` and the deadlines equal
 -- `DeadlinePolicy::deadlines`; tests compare them.
 --
--- $1: judge ids
--- $2: submission ids
--- $3: generations
--- $4: event ids of the intents
--- $5: stream entry ids
--- $6: this replica
--- $7: deadline factor
--- $8: queue allowance in ms
--- $9: shortest deadline in ms
--- $10: longest deadline in ms
+-- `factor`: deadline factor
+-- `floor_ms`: shortest deadline in ms
+-- `ceiling_ms`: longest deadline in ms
 
 with requested as materialized (
     select *
-    from unnest($1::uuid[], $2::uuid[], $3::int[], $4::uuid[], $5::text[])
-        as requested (judge_id, submission_id, generation, event_id, stream_id)
+    from unnest(
+        {judge_ids}::uuid[], {submissions}::uuid[], {generations}::int[], {event_ids}::uuid[], {stream_ids}::text[]
+    ) as requested (judge_id, submission_id, generation, event_id, stream_id)
 ),
 
 pending as materialized (
     select s.id, s.generation, s.tenant, s.user_id
     from submissions s
-    where s.id = any($2)
+    where s.id = any({submissions})
         and s.state = 'pending'
         and (
             select a.judge_id
@@ -46,7 +40,7 @@ pending as materialized (
 ready as materialized (
     select
         requested.*, pending.tenant, pending.user_id, r.body, r.problem_version,
-        greatest(r.case_count, 1)::float8 * r.cpu_time_ms * $7 + r.compile_time_ms as running_ms
+        greatest(r.case_count, 1)::float8 * r.cpu_time_ms * {factor} + r.compile_time_ms as running_ms
     from requested
     join pending on pending.id = requested.submission_id and pending.generation = requested.generation
     cross join lateral (
@@ -64,7 +58,7 @@ ready as materialized (
 begun as materialized (
     select *
     from ready
-    where (select count(*) from ready) = cardinality($2)
+    where (select count(*) from ready) = cardinality({submissions})
 ),
 
 inserted as (
@@ -72,9 +66,10 @@ inserted as (
         judge_id, submission_id, generation, event_id, stream_id, instance_id, deadline_at, running_limit_ms
     )
     select
-        judge_id, submission_id, generation, event_id, stream_id, $6,
-        clock_timestamp() + least(greatest(running_ms + $8, $9), $10) * interval '1 ms',
-        trunc(least(greatest(running_ms, $9), $10))
+        judge_id, submission_id, generation, event_id, stream_id, {instance},
+        clock_timestamp()
+            + least(greatest(running_ms + {queue_allowance_ms}, {floor_ms}), {ceiling_ms}) * interval '1 ms',
+        trunc(least(greatest(running_ms, {floor_ms}), {ceiling_ms}))
     from begun
 ),
 

@@ -2,8 +2,6 @@
 --
 -- Answers and updates are recorded without the submission's lock. Without the attempt's lock, one could prove that the
 -- controller has the job after this read, and the job would be sent again all the same.
---
--- $1: submission ids
 
 with live as materialized (
     select submission_id, judge_id, state, stream_id
@@ -17,7 +15,7 @@ with live as materialized (
                 and a.purpose = 'live'
                 and a.finished_at is null
         )
-        from unnest($1::uuid[]) as requested (id)
+        from unnest({ids}::uuid[]) as requested (id)
     ))
     -- The same lock order as in record_answered.sql.
     order by judge_id
@@ -32,4 +30,4 @@ from submissions s
 left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
 left join lateral (select definition, details from problem_versions where id = r.problem_version offset 0) v on true
 left join live on live.submission_id = s.id
-where s.id = any($1)
+where s.id = any({ids})

@@ -1,15 +1,11 @@
 -- Returns whether a generation is still open and has no live attempt, except one that this same entry left in
 -- `sending`.
---
--- $1: submission id
--- $2: generation
--- $3: stream entry id
 
 select exists (
     select 1
     from submissions s
-    where s.id = $1
-        and s.generation = $2
+    where s.id = {submission}
+        and s.generation = {generation}
         and s.state in ('pending', 'judging')
         and not exists (
             select 1
@@ -18,7 +14,7 @@ select exists (
                 and a.purpose = 'live'
                 and (
                     a.state in ('accepted', 'ambiguous')
-                    or a.state = 'sending' and a.stream_id is distinct from $3
+                    or a.state = 'sending' and a.stream_id is distinct from {stream_id}
                 )
         )
 )

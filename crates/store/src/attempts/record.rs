@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use diesel::Queryable;
-use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::limit::Start;
@@ -14,11 +12,11 @@ use judge_relay_protocol::submission::AttemptState;
 use judge_relay_protocol::{Generation, JudgeId, OutboxCause, SubmissionId};
 use uuid::Uuid;
 
-use super::begin::{AttemptRules, LOCK};
+use super::begin::{AttemptRules, lock_submissions};
 use crate::dead_letters::LANGUAGE_NOT_OFFERED;
 use crate::live_status::CaseProgress;
 use crate::outbox::milliseconds;
-use crate::statement::{command, statement};
+use crate::sql::{column, row, sql_file};
 use crate::transitions::{self, BudgetChange, Park, Requeue};
 use crate::{Pool, StoreResult};
 
@@ -55,14 +53,15 @@ async fn record_answered(connection: &mut AsyncPgConnection, sent: &[&Sent]) -> 
         SendOutcome::Accepted => AttemptState::Accepted.as_str(),
         _ => AttemptState::Ambiguous.as_str(),
     };
-    command(include_str!("record_answered.sql"))
-        .bind::<Array<SqlUuid>, _>(sent.iter().map(|sent| sent.judge_id.0).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(sent.iter().map(state).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Integer>>, _>(sent.iter().map(|s| s.http_status.map(i32::from)).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(sent.iter().map(|sent| sent.outcome.message()).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(sent.iter().map(|sent| milliseconds(sent.took)).collect::<Vec<_>>())
-        .execute(connection)
-        .await?;
+    let statement = sql_file!(
+        "record_answered.sql",
+        judge_ids = column(sent, |sent| sent.judge_id.0),
+        states = column(sent, state),
+        http_statuses = column(sent, |s| s.http_status.map(i32::from)),
+        messages = column(sent, |sent| sent.outcome.message()),
+        took_ms = column(sent, |sent| milliseconds(sent.took))
+    );
+    statement.execute(connection).await?;
     Ok(())
 }
 
@@ -73,15 +72,16 @@ async fn record_failed(
     random: f64,
 ) -> StoreResult<()> {
     let (ids, judge_ids): (Vec<Uuid>, Vec<Uuid>) = sent.iter().map(|sent| (sent.submission.0, sent.judge_id.0)).unzip();
-    command(LOCK).bind::<Array<SqlUuid>, _>(ids).execute(connection).await?;
+    lock_submissions(&ids).execute(connection).await?;
     let reason = |sent: &&Sent| if matches!(sent.outcome, SendOutcome::Unavailable(_)) { "door" } else { "refused" };
-    let closed: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(include_str!("record_failed.sql"))
-        .bind::<Array<SqlUuid>, _>(&judge_ids)
-        .bind::<Array<Text>, _>(sent.iter().map(reason).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Integer>>, _>(sent.iter().map(|s| s.http_status.map(i32::from)).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(sent.iter().map(|sent| sent.outcome.message()).collect::<Vec<_>>())
-        .load(connection)
-        .await?;
+    let statement = sql_file!(
+        "record_failed.sql",
+        judge_ids = &judge_ids,
+        close_reasons = column(sent, reason),
+        http_statuses = column(sent, |s| s.http_status.map(i32::from)),
+        messages = column(sent, |sent| sent.outcome.message())
+    );
+    let closed: Vec<(Uuid, i32)> = statement.load(connection).await?;
     let (mut again, mut parks) = (Vec::new(), Vec::new());
     for (judge_id, used) in closed {
         let Some(sent) = sent.iter().find(|sent| sent.judge_id.0 == judge_id) else { continue };
@@ -147,26 +147,26 @@ pub struct Progressed {
 
 /// Stores the newest progress of each attempt; at most one per attempt.
 pub async fn progress(pool: &Pool, progress: &[AttemptProgress]) -> StoreResult<Progressed> {
-    #[derive(Queryable)]
-    struct Row {
-        judge_id: Uuid,
-        is_stored: bool,
-        is_first: bool,
-        sent_at: Time,
-        answered_at: Time,
-        last_finish_at: Time,
-        now: Time,
+    row! {
+        struct Row {
+            judge_id: Uuid,
+            is_stored: bool,
+            is_first: bool,
+            sent_at: Time,
+            answered_at: Time,
+            last_finish_at: Time,
+            now: Time,
+        }
     }
-    let rows: Vec<Row> = statement::<(SqlUuid, Bool, Bool, Timestamptz, Timestamptz, Timestamptz, Timestamptz)>(
-        include_str!("record_progress.sql"),
-    )
-    .bind::<Array<SqlUuid>, _>(progress.iter().map(|row| row.judge_id.0).collect::<Vec<_>>())
-    .bind::<Array<Text>, _>(progress.iter().map(|row| &*row.state).collect::<Vec<_>>())
-    .bind::<Array<Bool>, _>(progress.iter().map(|row| row.is_running).collect::<Vec<_>>())
-    .bind::<Array<Nullable<Integer>>, _>(progress.iter().map(|row| Some(row.cases?.cases_done)).collect::<Vec<_>>())
-    .bind::<Array<Nullable<Integer>>, _>(progress.iter().map(|row| Some(row.cases?.cases_total)).collect::<Vec<_>>())
-    .load(&mut pool.get().await?)
-    .await?;
+    let statement = sql_file!(
+        "record_progress.sql",
+        judge_ids = column(progress, |row| row.judge_id.0),
+        states = column(progress, |row| &*row.state),
+        are_running = column(progress, |row| row.is_running),
+        cases_done = column(progress, |row| Some(row.cases?.cases_done)),
+        cases_total = column(progress, |row| Some(row.cases?.cases_total))
+    );
+    let rows: Vec<Row> = statement.load(&mut pool.get().await?).await?;
     let mut progressed = Progressed::default();
     for Row { judge_id, is_stored, is_first, sent_at, answered_at, last_finish_at, now } in rows {
         if !is_stored {

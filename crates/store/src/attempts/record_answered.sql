@@ -1,16 +1,12 @@
 -- Records POSTs after which the controller has the job, or may have it.
 --
--- $1: judge ids
--- $2: new states
--- $3: HTTP statuses
--- $4: answer texts
--- $5: durations in ms
+-- `messages`: answer texts
 
 -- Lock in the same order as a batch of verdicts, because the finishes can arrive before this statement runs.
 with locked as materialized (
     select judge_id
     from judge_attempts
-    where judge_id = any($1) and state = 'sending'
+    where judge_id = any({judge_ids}) and state = 'sending'
     order by judge_id
     for no key update
 )
@@ -18,10 +14,10 @@ with locked as materialized (
 update judge_attempts a
 set
     answered_at = clock_timestamp(),
-    state = ($2::text[])[array_position($1::uuid[], a.judge_id)],
-    http_status = ($3::int[])[array_position($1::uuid[], a.judge_id)],
-    answer = ($4::text[])[array_position($1::uuid[], a.judge_id)],
-    answer_ms = ($5::int[])[array_position($1::uuid[], a.judge_id)]
+    state = ({states}::text[])[array_position({judge_ids}::uuid[], a.judge_id)],
+    http_status = ({http_statuses}::int[])[array_position({judge_ids}::uuid[], a.judge_id)],
+    answer = ({messages}::text[])[array_position({judge_ids}::uuid[], a.judge_id)],
+    answer_ms = ({took_ms}::int[])[array_position({judge_ids}::uuid[], a.judge_id)]
 where a.judge_id = any(array(select judge_id from locked))
     and a.state = 'sending'
     -- The commit does not wait for the disk. After a crash the attempt is `sending` again, and its callback corrects

@@ -1,9 +1,6 @@
 -- Closes attempts whose POST failed. Returns those whose generation is still open, with the number of attempts used.
 --
--- $1: judge ids
--- $2: close reasons
--- $3: HTTP statuses
--- $4: answer texts
+-- `messages`: answer texts
 
 with closed as (
     update judge_attempts a
@@ -14,8 +11,9 @@ with closed as (
         finished_at = clock_timestamp(),
         http_status = r.status,
         answer = r.message
-    from unnest($1::uuid[], $2::text[], $3::int[], $4::text[]) as r (judge_id, reason, status, message)
-    where a.judge_id = any($1)
+    from unnest({judge_ids}::uuid[], {close_reasons}::text[], {http_statuses}::int[], {messages}::text[])
+        as r (judge_id, reason, status, message)
+    where a.judge_id = any({judge_ids})
         and a.judge_id = r.judge_id
         and a.state = 'sending'
     returning a.judge_id, a.submission_id, a.generation

@@ -4,16 +4,15 @@
 -- Returns for each job: its id, whether the progress was stored, whether this is its first update, and the times of its
 -- POST, of the answer, of the latest finish of any job, and now.
 --
--- $1: judge ids
--- $2: reported states
--- $3: whether each job is running, which starts its shorter deadline
--- $4: numbers of cases that have ended, or nulls
--- $5: numbers of all cases, or nulls
+-- `states`: reported states
+-- `are_running`: whether each job is running, which starts its shorter deadline
+-- `cases_done`: numbers of cases that have ended, or nulls
+-- `cases_total`: numbers of all cases, or nulls
 
 with in_flight as materialized (
     select judge_id, started_at, answered_at, progress_at
     from judge_attempts a
-    where judge_id = any($1)
+    where judge_id = any({judge_ids})
         and (
             state in ('sending', 'accepted', 'ambiguous')
             or exists (select 1 from withdrawn_jobs w where w.judge_id = a.judge_id)
@@ -23,14 +22,15 @@ with in_flight as materialized (
 stored as (
     update judge_attempts a
     set
-        progress = ($2::text[])[array_position($1::uuid[], a.judge_id)],
+        progress = ({states}::text[])[array_position({judge_ids}::uuid[], a.judge_id)],
         progress_at = clock_timestamp(),
-        cases_done = ($4::int[])[array_position($1::uuid[], a.judge_id)],
-        cases_total = ($5::int[])[array_position($1::uuid[], a.judge_id)],
+        cases_done = ({cases_done}::int[])[array_position({judge_ids}::uuid[], a.judge_id)],
+        cases_total = ({cases_total}::int[])[array_position({judge_ids}::uuid[], a.judge_id)],
         state = case when a.finished_at is null then 'accepted' else a.state end,
         answered_at = coalesce(a.answered_at, case when a.finished_at is null then clock_timestamp() end),
         deadline_at = case
-            when ($3::bool[])[array_position($1::uuid[], a.judge_id)] and a.running_limit_ms is not null
+            when ({are_running}::bool[])[array_position({judge_ids}::uuid[], a.judge_id)]
+                and a.running_limit_ms is not null
                 then clock_timestamp() + a.running_limit_ms * interval '1 ms'
             else a.deadline_at
         end

@@ -3,13 +3,12 @@
 
 use std::time::Duration;
 
-use diesel::sql_types::{Array, Bool, Integer, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::OutboxCause;
 use uuid::Uuid;
 
 use crate::outbox::milliseconds;
-use crate::statement::{command, statement};
+use crate::sql::{sql, sql_file};
 use crate::transitions::{self, BudgetChange, Requeue};
 use crate::{Pool, StoreResult};
 
@@ -19,31 +18,29 @@ pub const HOLD: Duration = Duration::from_secs(3600);
 
 /// Releases up to `limit` held intents, and returns how many.
 pub async fn release(pool: &Pool, limit: i32) -> StoreResult<usize> {
-    let release =
-        command(include_str!("held_release.sql")).bind::<Integer, _>(limit).bind::<Integer, _>(milliseconds(HOLD));
+    let release = sql_file!("held_release.sql", limit, hold_ms = milliseconds(HOLD));
     Ok(release.execute(&mut pool.get().await?).await?)
 }
 
 /// Makes the submission that failed longest ago due. Returns 1 if there is one.
 pub async fn release_probe(pool: &Pool) -> StoreResult<usize> {
-    Ok(command(include_str!("held_release_probe.sql")).execute(&mut pool.get().await?).await?)
+    Ok(sql_file!("held_release_probe.sql").execute(&mut pool.get().await?).await?)
 }
-
-const LOCK: &str = "
-    select id from submissions where id = any(array(select submission_id from judge_attempts where judge_id = any($1)))
-    order by id for update";
 
 /// Refunds attempts, each at most once, and reinstates the submissions that were parked because of them.
 pub async fn refund(pool: &Pool, judge_ids: &[Uuid]) -> StoreResult<()> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            command(LOCK).bind::<Array<SqlUuid>, _>(judge_ids).execute(connection).await?;
+            let statement = sql!(
+                "select id from submissions
+                 where id = any(array(select submission_id from judge_attempts where judge_id = any({judge_ids})))
+                 order by id for update",
+                judge_ids
+            );
+            statement.execute(connection).await?;
             let (mut model, _) = super::lock(connection).await?;
-            let refunded: Vec<(Uuid, bool)> = statement::<(SqlUuid, Bool)>(include_str!("held_refund.sql"))
-                .bind::<Array<SqlUuid>, _>(judge_ids)
-                .load(connection)
-                .await?;
+            let refunded: Vec<(Uuid, bool)> = sql_file!("held_refund.sql", judge_ids).load(connection).await?;
             let parked: Vec<Uuid> =
                 refunded.into_iter().filter_map(|(id, is_parked)| is_parked.then_some(id)).collect();
             transitions::end_open_work(connection, &parked, "the workers were at fault", "judge-relay").await?;

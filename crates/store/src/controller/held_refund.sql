@@ -1,12 +1,10 @@
 -- Removes attempts from their submissions' budgets, each at most once. Returns each submission, and whether it is
 -- parked because its budget was spent.
---
--- $1: judge ids
 
 with refunded as (
     update judge_attempts a
     set refunded_at = clock_timestamp()
-    where a.judge_id = any($1)
+    where a.judge_id = any({judge_ids})
         and a.refunded_at is null
         and a.event_id is not null
         and a.generation = (select generation from submissions where id = a.submission_id)

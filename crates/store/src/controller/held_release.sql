@@ -1,11 +1,8 @@
 -- Removes the hold from intents and keeps their backoff. Without the backoff, every verdict would retry all submissions
 -- that always fail. `streak` is the stored cause for consecutive judge failures.
---
--- $1: maximum number of intents
--- $2: length of the hold in ms
 
 update outbox_events
-set available_at = greatest(available_at - $2 * interval '1 ms', clock_timestamp())
+set available_at = greatest(available_at - {hold_ms} * interval '1 ms', clock_timestamp())
 where event_id = any(array(
     select event_id
     from outbox_events
@@ -14,8 +11,8 @@ where event_id = any(array(
         and superseded_at is null
         and quarantined_at is null
         and available_at > clock_timestamp()
-        and available_at > occurred_at + $2 * interval '1 ms' - interval '1 minute'
+        and available_at > occurred_at + {hold_ms} * interval '1 ms' - interval '1 minute'
     order by available_at
-    limit $1
+    limit {limit}
     for update skip locked
 ))

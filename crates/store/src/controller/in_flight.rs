@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use diesel::sql_types::{Bool, Nullable, Text, Timestamptz};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::controller::Time;
 use judge_relay_protocol::controller::limit::Unstarted;
@@ -11,12 +10,13 @@ use serde::Deserialize;
 use uuid::Uuid;
 
 use crate::reports::decoded;
-use crate::sql::template;
-use crate::statement::statement;
+use crate::sql::{Sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// A subquery for the attempts of these jobs.
-pub const JOBS: &str = include_str!("jobs.sql");
+pub fn jobs() -> Sql<'static> {
+    sql_file!("jobs.sql")
+}
 
 /// Jobs in flight whose deadline has not passed.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -35,10 +35,7 @@ pub struct JobsInFlight {
 
 /// Counts the jobs. The unstarted ones are listed only `with_unstarted`, and without those answered before `started_until`.
 pub async fn count(pool: &Pool, with_unstarted: bool, started_until: Option<Time>) -> StoreResult<JobsInFlight> {
-    let counted: String = statement::<Text>(template!("in_flight.sql", jobs = JOBS))
-        .bind::<Bool, _>(with_unstarted)
-        .bind::<Nullable<Timestamptz>, _>(started_until)
-        .get_result(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!("in_flight.sql", with_unstarted, started_until, jobs = jobs());
+    let counted: String = statement.get_result(&mut pool.get().await?).await?;
     decoded(&counted)
 }

@@ -1,7 +1,7 @@
 -- Counts the jobs in flight by lane and lists those that have not started, as JSON for `InFlight`.
 --
--- $1: whether to list unstarted jobs
--- $2: leave out unstarted jobs that were answered before this time, or null
+-- `with_unstarted`: whether to list unstarted jobs
+-- `started_until`: leave out unstarted jobs that were answered before this time, or null
 
 with job as materialized (
     select judge_id, s.lane, s.tenant, s.user_id, started_at as sent_at, answered_at, progress_at
@@ -20,14 +20,16 @@ select json_build_object(
         from (select lane, count(*) as jobs from job group by 1) l
     ),
     'lane_of', (
-        select coalesce(json_object_agg(judge_id, lane), json_build_object()) from job where $1 and progress_at is null
+        select coalesce(json_object_agg(judge_id, lane), json_build_object())
+        from job
+        where {with_unstarted} and progress_at is null
     ),
     'active_users', (
         select coalesce(json_object_agg(lane, users), json_build_object())
         from (
             select lane, array_agg(user_tag(tenant, user_id)) as users
             from job
-            where $1 and progress_at is not null
+            where {with_unstarted} and progress_at is not null
             group by 1
         ) l
     ),
@@ -36,12 +38,12 @@ select json_build_object(
         from (
             select judge_id, sent_at, answered_at
             from job
-            where $1
+            where {with_unstarted}
                 and progress_at is null
                 and sent_at <= clock_timestamp()
                 -- A POST that hangs, or whose sender died, must not block the others. It counts as answered after a
                 -- second.
-                and least(answered_at, sent_at + interval '1 second') >= coalesce($2, '-infinity')
+                and least(answered_at, sent_at + interval '1 second') >= coalesce({started_until}, '-infinity')
         ) u
     )
 )::text

@@ -1,22 +1,21 @@
 //! What follows from the list of jobs in the status of `judge-relay judger`.
 
-use diesel::sql_types::{Array, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
-use crate::statement::{command, statement};
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult, transitions};
 
 /// Keeps jobs that wait for a slot from being taken for lost or overdue.
 pub async fn confirm_waiting(pool: &Pool, judge_ids: &[Uuid]) -> StoreResult<()> {
-    let confirm = command(include_str!("listed_jobs_confirm.sql")).bind::<Array<SqlUuid>, _>(judge_ids);
+    let confirm = sql_file!("listed_jobs_confirm.sql", judge_ids);
     confirm.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
 /// Those of these jobs whose result can no longer count.
 pub async fn obsolete(pool: &Pool, judge_ids: &[Uuid]) -> StoreResult<Vec<Uuid>> {
-    let find = statement::<SqlUuid>(include_str!("listed_jobs_obsolete.sql")).bind::<Array<SqlUuid>, _>(judge_ids);
+    let find = sql_file!("listed_jobs_obsolete.sql", judge_ids);
     Ok(find.load(&mut pool.get().await?).await?)
 }
 

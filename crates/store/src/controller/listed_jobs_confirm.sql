@@ -2,8 +2,6 @@
 -- overtook them runs before then. Older replicas read the same columns. A short wait costs no write.
 --
 -- `pending` is heng's word for a job that waits in a judger. `progress_at` stays null, because the job has not started.
---
--- $1: judge ids
 
 update judge_attempts
 set
@@ -14,7 +12,7 @@ set
 where judge_id = any(array(
     select judge_id
     from judge_attempts
-    where judge_id = any($1)
+    where judge_id = any({judge_ids})
         and state in ('accepted', 'ambiguous')
         and (
             least(deadline_at, overtaken_at) < clock_timestamp() + interval '30 seconds'

@@ -6,7 +6,6 @@ pub mod listed_jobs;
 pub mod status;
 
 use diesel::QueryDsl;
-use diesel::sql_types::{Array, Jsonb, Nullable, Text, Timestamptz};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::controller::{Model, Time};
@@ -15,8 +14,8 @@ use judge_relay_protocol::judger_status::JudgerStatus;
 use serde_json::{Value, json};
 
 use super::schema::controller_reports;
-use super::statement::{command, statement};
 use super::{Pool, StoreResult};
+use crate::sql::{Sql, sql};
 
 const READ: &str = "select model, last_heard_at, started_until, clock_timestamp() from controller_state";
 /// The outer query reads the clock after the wait for the lock.
@@ -24,9 +23,7 @@ const LOCK: &str = "select *, clock_timestamp() from (select model, last_heard_a
 
 async fn load(connection: &AsyncPgConnection, sql: &'static str) -> StoreResult<(Model, Time)> {
     let (model, last_heard_at, started_until, now): (Value, Option<Time>, Option<Time>, Time) =
-        statement::<(Jsonb, Nullable<Timestamptz>, Nullable<Timestamptz>, Timestamptz)>(sql)
-            .get_result(&mut &*connection)
-            .await?;
+        Sql::fixed(sql).get_result(&mut &*connection).await?;
     // The model can be learned again, so an unreadable one is reset and times in the future (after a clock jump) are
     // dropped. Neither may block verdicts.
     let past = |at: Option<Time>| at.filter(|at| *at <= now);
@@ -46,16 +43,20 @@ pub async fn knows_icpc_rules(pool: &Pool) -> StoreResult<Option<bool>> {
 
 /// What the judge can do beyond heng's request; `None` until a replica has reached it.
 pub async fn features(pool: &Pool) -> StoreResult<Option<Features>> {
-    let read = statement::<Nullable<Array<Text>>>("select features from controller_state");
+    let read = sql!("select features from controller_state");
     let names: Option<Vec<String>> = read.get_result(&mut pool.get().await?).await?;
     Ok(names.map(Features))
 }
 
 /// Stores the features that the judge has named.
 pub async fn store_features(pool: &Pool, features: &Features) -> StoreResult<()> {
-    let sql = "update controller_state set features = $1
-               where features is distinct from $1 and (select set_config('synchronous_commit', 'off', true)) is not null";
-    command(sql).bind::<Array<Text>, _>(&features.0).execute(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "update controller_state set features = {features}
+         where features is distinct
+         from {features} and (select set_config('synchronous_commit', 'off', true)) is not null",
+        features = &features.0
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
@@ -70,13 +71,15 @@ pub(super) async fn lock(connection: &AsyncPgConnection) -> StoreResult<(Model, 
 
 /// Writes the model that the caller has locked.
 pub(super) async fn write(connection: &mut AsyncPgConnection, model: &Model) -> StoreResult<()> {
-    command("update controller_state set model = $1, state = $2, last_heard_at = $3, started_until = $4")
-        .bind::<Jsonb, _>(json!(model))
-        .bind::<Text, _>(model.state().as_str())
-        .bind::<Nullable<Timestamptz>, _>(model.last_heard_at)
-        .bind::<Nullable<Timestamptz>, _>(model.started_until)
-        .execute(connection)
-        .await?;
+    let statement = sql!(
+        "update controller_state
+         set model = {model}, state = {state}, last_heard_at = {last_heard_at}, started_until = {started_until}",
+        model = json!(model),
+        state = model.state().as_str(),
+        last_heard_at = model.last_heard_at,
+        started_until = model.started_until
+    );
+    statement.execute(connection).await?;
     Ok(())
 }
 
@@ -85,7 +88,7 @@ pub async fn change<T: Send>(pool: &Pool, change: impl FnOnce(&mut Model, Time) 
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            command("set local synchronous_commit = off").execute(connection).await?;
+            sql!("set local synchronous_commit = off").execute(connection).await?;
             let (before, now) = lock(connection).await?;
             let mut model = before.clone();
             let result = change(&mut model, now);
@@ -111,12 +114,14 @@ pub async fn report(pool: &Pool) -> StoreResult<Option<SystemStatus>> {
 /// Claims the next poll for this replica, unless another poll began within the last second. Returns the last report and
 /// the time.
 pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(SystemStatus, Time)>> {
-    let sql = "update controller_reports set polled_at = clock_timestamp()
-               where (polled_at is null or polled_at not between clock_timestamp() - interval '950 ms' and clock_timestamp())
-                 and (select set_config('synchronous_commit', 'off', true)) is not null
-               returning report, polled_at";
-    let mut claimed: Vec<(Option<Value>, Time)> =
-        statement::<(Nullable<Jsonb>, Timestamptz)>(sql).load(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "update controller_reports set polled_at = clock_timestamp()
+         where (polled_at is null or polled_at not between clock_timestamp() - interval '950 ms'
+             and clock_timestamp())
+           and (select set_config('synchronous_commit', 'off', true)) is not null
+         returning report, polled_at"
+    );
+    let mut claimed: Vec<(Option<Value>, Time)> = statement.load(&mut pool.get().await?).await?;
     Ok(claimed.pop().map(|(report, at)| (report_of(report).unwrap_or_default(), at)))
 }
 
@@ -131,8 +136,9 @@ pub async fn store_judger_status(pool: &Pool, status: JudgerStatus, at: Time) ->
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let sql = "update controller_reports set polled_at = clock_timestamp() returning report, polled_at";
-            let (before, now) = statement::<(Nullable<Jsonb>, Timestamptz)>(sql).get_result(connection).await?;
+            let statement =
+                sql!("update controller_reports set polled_at = clock_timestamp() returning report, polled_at");
+            let (before, now) = statement.get_result(connection).await?;
             let before = report_of(before).unwrap_or_default();
             let report = before.with_judger(status, at, now);
             let is_new = report.starts.changed_at != before.starts.changed_at;
@@ -143,12 +149,12 @@ pub async fn store_judger_status(pool: &Pool, status: JudgerStatus, at: Time) ->
 }
 
 async fn write_poll(connection: &mut AsyncPgConnection, polled: &Result<SystemStatus, String>) -> StoreResult<()> {
-    let sql = "update controller_reports set report = coalesce($1, report), error = $2
-               where (select set_config('synchronous_commit', 'off', true)) is not null";
-    command(sql)
-        .bind::<Nullable<Jsonb>, _>(polled.as_ref().ok().map(|report| json!(report)))
-        .bind::<Nullable<Text>, _>(polled.as_ref().err())
-        .execute(connection)
-        .await?;
+    let statement = sql!(
+        "update controller_reports set report = coalesce({report}, report), error = {error}
+         where (select set_config('synchronous_commit', 'off', true)) is not null",
+        report = polled.as_ref().ok().map(|report| json!(report)),
+        error = polled.as_ref().err()
+    );
+    statement.execute(connection).await?;
     Ok(())
 }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Nullable, Text};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::controller::failures::FailedChecker;
 use judge_relay_protocol::controller::lost_judgers::LostJudgers;
@@ -15,7 +14,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::in_flight;
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult};
 
 /// Without a report, no worker is assumed when nothing runs and a job has waited this long.
@@ -87,8 +86,7 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     let report = super::report(pool).await?.filter(|report| report.is_fresh(now));
     let starts_in_order = report.as_ref().is_none_or(|report| report.waiting.is_none());
     let jobs = in_flight::count(pool, true, model.started_until.filter(|_| starts_in_order)).await?;
-    let (held, observer_error) =
-        statement::<(BigInt, Nullable<Text>)>(include_str!("status.sql")).get_result(&mut pool.get().await?).await?;
+    let (held, observer_error) = sql_file!("status.sql").get_result(&mut pool.get().await?).await?;
     let since = model.outage().and_then(|outage| outage.changed_at);
     let lasted = elapsed(since.unwrap_or(now), now);
     let is_long_ago = |at| elapsed(at, now) >= NO_JUDGER_AFTER;

@@ -1,7 +1,6 @@
 //! The `deployment_marks` table: whether a replica belongs to this database, or an operator must say "original" or "copy".
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::callback_url::CallbackKeys;
@@ -10,17 +9,13 @@ use uuid::Uuid;
 
 use crate::instances::DEAD_AFTER_SECONDS;
 use crate::operator::audit::{self, Action, DONE};
-use crate::statement::{command, statement};
+use crate::sql::{Sql, sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// The mark that accepts the next replica. It names the database and this run of its server, so it is void in every copy.
-macro_rules! permit {
-    () => {
-        "current_database() || ' ' || extract(epoch from pg_postmaster_start_time())"
-    };
+fn permit() -> Sql<'static> {
+    sql!("current_database() || ' ' || extract(epoch from pg_postmaster_start_time())")
 }
-
-const ADMIT: &str = concat!("with permit (mark) as (select ", permit!(), "),\n", include_str!("decision_admit.sql"));
 
 /// Whether a replica with this address and these keys may send jobs and webhooks. If so, they are known from now on.
 pub async fn admit(connection: &mut AsyncPgConnection, address: &str, keys: &CallbackKeys) -> StoreResult<bool> {
@@ -28,7 +23,7 @@ pub async fn admit(connection: &mut AsyncPgConnection, address: &str, keys: &Cal
     let hash: String = Sha256::digest(address).iter().map(|byte| format!("{byte:02x}")).collect();
     let marks: Vec<String> =
         keys.fingerprints().map(|key| format!("key {key}")).chain([format!("address {hash}")]).collect();
-    Ok(statement::<Bool>(ADMIT).bind::<Array<Text>, _>(marks).get_result(connection).await?)
+    Ok(sql_file!("decision_admit.sql", marks, permit = permit()).get_result(connection).await?)
 }
 
 /// What [`admit`] would answer. Nothing is stored.
@@ -41,67 +36,76 @@ pub async fn would_admit(connection: &mut AsyncPgConnection, address: &str, keys
 
 /// Records for the status whether this replica waits for the decision.
 pub async fn set_waiting(connection: &mut AsyncPgConnection, instance: Uuid, is_waiting: bool) -> StoreResult<()> {
-    command("update instances set awaits_decision = $2 where instance_id = $1 and awaits_decision <> $2")
-        .bind::<SqlUuid, _>(instance)
-        .bind::<Bool, _>(is_waiting)
-        .execute(connection)
-        .await?;
+    let statement = sql!(
+        "update instances set awaits_decision = {is_waiting}
+         where instance_id = {instance} and awaits_decision <> {is_waiting}",
+        instance,
+        is_waiting
+    );
+    statement.execute(connection).await?;
     Ok(())
 }
 
 /// The hosts of the live replicas that wait for the decision.
 pub async fn waiting_hosts(pool: &Pool) -> StoreResult<Vec<String>> {
-    let sql = "select distinct hostname from instances
-               where awaits_decision and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1 order by 1";
-    Ok(statement::<Text>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(&mut pool.get().await?).await?)
+    let statement = sql!(
+        "select distinct hostname from instances
+         where awaits_decision and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < {dead_after_seconds}
+         order by 1",
+        dead_after_seconds = DEAD_AFTER_SECONDS
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
 }
 
 /// The newest fresh heartbeat of a replica that does not wait for the decision.
 pub async fn working_heartbeat(pool: &Pool) -> StoreResult<Option<DateTime<Utc>>> {
-    let sql = "select max(heartbeat_at) from instances
-               where not awaits_decision and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1";
-    let newest = statement::<Nullable<Timestamptz>>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS);
+    let newest = sql!(
+        "select max(heartbeat_at) from instances
+         where not awaits_decision
+             and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < {dead_after_seconds}",
+        dead_after_seconds = DEAD_AFTER_SECONDS
+    );
     Ok(newest.get_result(&mut pool.get().await?).await?)
 }
 
 /// The role of the replica that was accepted last.
 pub async fn service_role(connection: &mut AsyncPgConnection) -> StoreResult<Option<String>> {
-    let sql = "select (select role from deployment_marks where role is not null order by seen_at desc limit 1)";
-    Ok(statement::<Nullable<Text>>(sql).get_result(connection).await?)
+    let statement =
+        sql!("select (select role from deployment_marks where role is not null order by seen_at desc limit 1)");
+    Ok(statement.get_result(connection).await?)
 }
 
 /// The tenants and ids of the rejudge batches that would begin further judgings.
 pub async fn running_batches(pool: &Pool) -> StoreResult<Vec<(String, Uuid)>> {
-    let sql = "select tenant, id from rejudge_batches where state = 'running'";
-    Ok(statement::<(Text, SqlUuid)>(sql).load(&mut pool.get().await?).await?)
+    Ok(sql!("select tenant, id from rejudge_batches where state = 'running'").load(&mut pool.get().await?).await?)
 }
 
 /// All submissions that wait for a verdict, sorted by tenant. It reads the whole table, and so finds orphaned ones too.
 pub async fn open_submissions(pool: &Pool) -> StoreResult<Vec<(String, SubmissionId)>> {
-    let sql = "select tenant, id from submissions where state in ('pending', 'judging', 'parked')";
-    let mut rows: Vec<(String, Uuid)> = statement::<(Text, SqlUuid)>(sql).load(&mut pool.get().await?).await?;
+    let statement = sql!("select tenant, id from submissions where state in ('pending', 'judging', 'parked')");
+    let mut rows: Vec<(String, Uuid)> = statement.load(&mut pool.get().await?).await?;
     rows.sort_unstable();
     Ok(rows.into_iter().map(|(tenant, id)| (tenant, SubmissionId(id))).collect())
 }
 
 /// Accepts the next replica that asks, beside the known ones.
 pub async fn record_original(pool: &Pool, by: &str, details: serde_json::Value) -> StoreResult<()> {
-    let sql = concat!("insert into deployment_marks (mark) select ", permit!(), " on conflict do nothing");
-    record(pool, sql, Action { actor: by, action: "database.original", target: "database", outcome: DONE, details })
+    let insert = sql!("insert into deployment_marks (mark) select {permit} on conflict do nothing", permit = permit());
+    record(pool, insert, Action { actor: by, action: "database.original", target: "database", outcome: DONE, details })
         .await
 }
 
 /// Forgets the replicas of the original, so that the next one that asks is the first.
 pub async fn record_copy(pool: &Pool, by: &str, details: serde_json::Value) -> StoreResult<()> {
     let action = Action { actor: by, action: "database.copy", target: "database", outcome: DONE, details };
-    record(pool, "delete from deployment_marks", action).await
+    record(pool, sql!("delete from deployment_marks"), action).await
 }
 
-async fn record(pool: &Pool, sql: &'static str, action: Action<'_>) -> StoreResult<()> {
+async fn record(pool: &Pool, statement: Sql<'_>, action: Action<'_>) -> StoreResult<()> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            command(sql).execute(connection).await?;
+            statement.execute(connection).await?;
             audit::record(connection, &action).await
         })
         .await

@@ -1,7 +1,7 @@
 -- Returns whether a replica is accepted, and stores its marks if it is. It is accepted if it is the first, if one of its marks is
--- known, or if an operator has left a permit, which it uses up. The caller begins the statement with the table `permit`.
---
--- $1: the replica's marks
+-- known, or if an operator has left a permit, which it uses up.
+
+with permit (mark) as (select {permit}),
 
 used as (
     delete from deployment_marks
@@ -11,13 +11,13 @@ used as (
 
 decision as (
     select not exists (select 1 from deployment_marks where role is not null)
-        or exists (select 1 from deployment_marks where mark = any($1))
+        or exists (select 1 from deployment_marks where mark = any({marks}))
         or exists (table used) as is_accepted
 ),
 
 stored as (
     insert into deployment_marks (mark, role)
-    select distinct unnest($1), current_user
+    select distinct unnest({marks}), current_user
     from decision
     where is_accepted
     -- Replicas that start together lock the rows in the same order.

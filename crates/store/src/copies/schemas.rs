@@ -1,17 +1,14 @@
 //! Finds an installation in another schema than the one that migrations would use. Another role or search path overlooks it.
 
-use diesel::sql_types::{Nullable, Text};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 
 use crate::StoreResult;
 use crate::hidden::unless_hidden;
-use crate::statement::statement;
+use crate::sql::sql_file;
 
 /// Why migrating would build a second installation, and what to do. `None`: it would not.
 pub async fn overlooked(connection: &mut AsyncPgConnection) -> StoreResult<Option<String>> {
-    let found = statement::<(Text, Text, Nullable<Text>)>(include_str!("schemas.sql"))
-        .get_result::<(String, String, Option<String>)>(connection)
-        .await;
+    let found = sql_file!("schemas.sql").get_result::<(String, String, Option<String>)>(connection).await;
     let Some((role, database, Some(schema))) = unless_hidden(found)? else { return Ok(None) };
     Ok(Some(format!(
         "judge-relay is installed in the schema {schema}, but the role {role} would build a second, empty installation in another \

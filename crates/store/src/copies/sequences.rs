@@ -1,7 +1,7 @@
 //! Advances sequences that are behind their tables. Logical replication copies the rows, but not the values of sequences.
 
 use diesel::dsl::sql;
-use diesel::sql_types::{Array, BigInt, Bool, Nullable, Text};
+use diesel::sql_types::{BigInt, Nullable};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 
 use crate::StoreResult;
@@ -9,7 +9,7 @@ use crate::connect::Connector;
 use crate::hidden::unless_hidden;
 use crate::recovery::watermarks;
 use crate::schema::TABLES;
-use crate::statement::{command, statement};
+use crate::sql::{Sql, sql, sql_file};
 
 /// Replicas that start together take turns. The number is arbitrary.
 const LOCK: &str = "select pg_advisory_xact_lock(7306652951287013154)";
@@ -17,11 +17,8 @@ const LOCK: &str = "select pg_advisory_xact_lock(7306652951287013154)";
 /// Advances them and logs what it did. A large table is read only if the database may have moved.
 pub async fn advance(connector: &Connector, connection: &mut AsyncPgConnection) -> StoreResult<()> {
     let may_have_moved = watermarks::may_have_moved(connector, connection).await?;
-    let listed = statement::<(Text, Text, Bool)>(include_str!("sequences.sql"))
-        .bind::<Array<Text>, _>(TABLES)
-        .bind::<Bool, _>(may_have_moved)
-        .load::<(String, String, bool)>(connection)
-        .await;
+    let statement = sql_file!("sequences.sql", tables = TABLES, may_have_moved);
+    let listed = statement.load::<(String, String, bool)>(connection).await;
     let Some(sequences) = unless_hidden(listed)? else {
         if may_have_moved {
             log::warn!(
@@ -39,7 +36,7 @@ async fn advance_in(
     sequences: &[(String, String, bool)],
     may_have_moved: bool,
 ) -> StoreResult<()> {
-    command(LOCK).execute(connection).await?;
+    Sql::fixed(LOCK).execute(connection).await?;
     let mut was_behind = false;
     for (sequence, highest, may_change) in sequences {
         if !may_change {
@@ -55,11 +52,12 @@ async fn advance_in(
             format!("(select n from ({highest}) t (n), {sequence} where n > last_value - (not is_called)::int)");
         let found: Option<i64> = diesel::select(sql::<Nullable<BigInt>>(&behind)).get_result(connection).await?;
         if let Some(value) = found {
-            command("select setval($1::regclass, greatest($2, nextval($1::regclass)))")
-                .bind::<Text, _>(sequence)
-                .bind::<BigInt, _>(value)
-                .execute(connection)
-                .await?;
+            let statement = sql!(
+                "select setval({sequence}::regclass, greatest({value}, nextval({sequence}::regclass)))",
+                sequence,
+                value
+            );
+            statement.execute(connection).await?;
             log::warn!("the sequence {sequence} was behind its table, as after a move; it now continues after {value}");
             was_behind = true;
         }

@@ -3,15 +3,14 @@
 //! "Solved" is not derived from other submissions, because their snapshot may be stale. Instead
 //! `first_accepts.accepted_count` changes under its row lock, and the user's counters change when it crosses zero.
 
-use diesel::sql_types::BigInt;
 use diesel_async::RunQueryDsl;
 
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::sql_file;
 
 /// Sums the oldest deltas, of about `limit` verdicts, and returns the number of verdicts.
 pub async fn sum(pool: &Pool, limit: i64) -> StoreResult<i64> {
-    Ok(statement::<BigInt>(include_str!("sum.sql")).bind::<BigInt, _>(limit).get_result(&mut pool.get().await?).await?)
+    Ok(sql_file!("sum.sql", limit).get_result(&mut pool.get().await?).await?)
 }
 
 /// The interval between two sums.

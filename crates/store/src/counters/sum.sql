@@ -7,7 +7,7 @@
 -- needed, and the remaining ones last to first. `(select count(*) from accepted) >= 0` therefore makes `accepted` run
 -- first.
 --
--- $1: number of verdicts after which no further row of deltas is taken
+-- `limit`: number of verdicts after which no further row of deltas is taken
 
 with oldest as (
     select id, sum(cardinality(submits)) over (order by id) - cardinality(submits) as before
@@ -21,7 +21,7 @@ taken as (
     where id = any(array(
         select id
         from counter_moves
-        where id = any(array(select id from oldest where before < $1))
+        where id = any(array(select id from oldest where before < {limit}))
         order by id
         for update skip locked
     ))

@@ -1,12 +1,11 @@
 -- Stores old verdicts with the keys of shadows, and returns their outcomes as a JSON list.
 --
--- $1: tenant
--- $2: a JSON list of `OldVerdict`
+-- `verdicts`: a JSON list of `OldVerdict`
 
 with item as materialized (
     select given.*, k.idempotency_key as shadow_key
     from rows from (
-        jsonb_to_recordset($2) as (
+        jsonb_to_recordset({verdicts}) as (
             idempotency_key text, external_id text, verdict text, time_ms bigint, memory_bytes bigint, judged_at timestamptz
         )
     ) with ordinality as given
@@ -15,13 +14,15 @@ with item as materialized (
         select k.idempotency_key
         from (
             select id, idempotency_key from submissions
-            where tenant = '~shadow:' || $1 and idempotency_key = given.idempotency_key
+            where tenant = '~shadow:' || {tenant} and idempotency_key = given.idempotency_key
             union all
             select id, idempotency_key from submissions
-            where tenant = '~shadow:' || $1 and external_id = given.external_id and given.idempotency_key is null
+            where tenant = '~shadow:' || {tenant} and external_id = given.external_id and given.idempotency_key is null
             offset 0
         ) s
-        cross join lateral (select * from submission_keys where tenant = $1 and idempotency_key = s.idempotency_key offset 0) k
+        cross join lateral (
+            select * from submission_keys where tenant = {tenant} and idempotency_key = s.idempotency_key offset 0
+        ) k
         order by s.id desc
         limit 1
     ) k on true
@@ -30,7 +31,7 @@ with item as materialized (
 -- The key exists, so this always updates. Unlike UPDATE, it locks in the given order. The last item for a key wins.
 attached as (
     insert into submission_keys (tenant, idempotency_key, mode, old_verdict, old_time_ms, old_memory_bytes, old_judged_at)
-    select distinct on (shadow_key) $1, shadow_key, 'shadow', verdict, time_ms, memory_bytes, judged_at
+    select distinct on (shadow_key) {tenant}, shadow_key, 'shadow', verdict, time_ms, memory_bytes, judged_at
     from item
     where shadow_key is not null
     order by shadow_key, ordinality desc
@@ -46,9 +47,11 @@ select to_json(array(
     select case
         when shadow_key is not null then 'attached'
         when exists (
-            select from submissions where tenant = $1 and idempotency_key = item.idempotency_key
+            select from submissions where tenant = {tenant} and idempotency_key = item.idempotency_key
             union all
-            select from submissions where tenant = $1 and external_id = item.external_id and item.idempotency_key is null
+            select
+            from submissions
+            where tenant = {tenant} and external_id = item.external_id and item.idempotency_key is null
         ) then 'live'
         else 'unknown'
     end

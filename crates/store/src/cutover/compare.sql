@@ -1,11 +1,9 @@
 -- Compares shadows with their old verdicts, newest first, as JSON for `Comparison`.
 --
--- $1: tenant
--- $2: only ids below this one
--- $3: the most shadows to scan
--- $4: the most differences to list
--- $5, $6: optional range of the time of submission
--- $7: optional problem
+-- `after`: only ids below this one
+-- `scan_max`: the most shadows to scan
+-- `limit`: the most differences to list
+-- `from`, `to`: optional range of the time of submission
 
 with scanned as materialized (
     select
@@ -13,9 +11,9 @@ with scanned as materialized (
         memory_max_bytes, judged_at
     from submissions
     -- A range, so that the planner cannot follow the primary key through the submissions of all tenants.
-    where tenant between '~shadow:' || $1 and '~shadow:' || $1 and id < $2
+    where tenant between '~shadow:' || {tenant} and '~shadow:' || {tenant} and id < {after}
     order by tenant, id desc
-    limit $3
+    limit {scan_max}
 ),
 
 compared as materialized (
@@ -33,16 +31,16 @@ compared as materialized (
     cross join lateral (
         select coalesce(submitted_at, s.created_at) as submitted_at, old_verdict, old_time_ms, old_memory_bytes, old_judged_at
         from submission_keys
-        where tenant = $1 and idempotency_key = s.idempotency_key
+        where tenant = {tenant} and idempotency_key = s.idempotency_key
         offset 0
     ) k
-    where submitted_at >= coalesce($5, '-infinity')
-        and submitted_at < coalesce($6, 'infinity')
-        and ($7 is null or problem_id = $7)
+    where submitted_at >= coalesce({from}, '-infinity')
+        and submitted_at < coalesce({to}, 'infinity')
+        and ({problem_id} is null or problem_id = {problem_id})
 ),
 
 listed as materialized (
-    select * from compared where outcome in ('different', 'parked') order by id desc limit $4
+    select * from compared where outcome in ('different', 'parked') order by id desc limit {limit}
 )
 
 select json_build_object(
@@ -55,10 +53,11 @@ select json_build_object(
         'cancelled', count(*) filter (where outcome = 'cancelled')
     ),
     'differences', array(select to_json(listed) from listed order by id desc),
-    'is_complete', (select count(*) < $3 from scanned),
+    'is_complete', (select count(*) < {scan_max} from scanned),
     'next', case
-        when count(*) filter (where outcome in ('different', 'parked')) > $4 then (select id from listed order by id limit 1)
-        when (select count(*) = $3 from scanned) then (select id from scanned order by id limit 1)
+        when count(*) filter (where outcome in ('different', 'parked')) > {limit}
+            then (select id from listed order by id limit 1)
+        when (select count(*) = {scan_max} from scanned) then (select id from scanned order by id limit 1)
     end
 )::text
 from compared

@@ -1,7 +1,6 @@
 //! Stores the old pipeline's verdicts of shadow submissions, and compares them with those of this service.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::import::ForeignStatus as Status;
@@ -10,7 +9,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::reports::decoded;
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The most shadows that one statement compares.
@@ -61,11 +60,8 @@ pub enum Attachment {
 
 /// Stores up to [`ATTACH_MAX`] old verdicts, and returns their outcomes in order. It writes to no submission.
 pub async fn attach(pool: &Pool, tenant: &str, verdicts: &[OldVerdict]) -> StoreResult<Vec<Attachment>> {
-    let text: String = statement::<Text>(include_str!("attach.sql"))
-        .bind::<Text, _>(tenant)
-        .bind::<Jsonb, _>(serde_json::json!(verdicts))
-        .get_result(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!("attach.sql", tenant, verdicts = serde_json::json!(verdicts));
+    let text: String = statement.get_result(&mut pool.get().await?).await?;
     decoded(&text)
 }
 
@@ -167,15 +163,16 @@ pub struct Comparison {
 
 /// Compares the next shadows, and lists up to `limit` differences.
 pub async fn compare(pool: &Pool, tenant: &str, filter: &ComparisonFilter, limit: i64) -> StoreResult<Comparison> {
-    let text: String = statement::<Text>(include_str!("compare.sql"))
-        .bind::<Text, _>(tenant)
-        .bind::<SqlUuid, _>(filter.after.unwrap_or(Uuid::max()))
-        .bind::<BigInt, _>(SCAN_MAX)
-        .bind::<BigInt, _>(limit)
-        .bind::<Nullable<Timestamptz>, _>(filter.from)
-        .bind::<Nullable<Timestamptz>, _>(filter.to)
-        .bind::<Nullable<Text>, _>(&filter.problem_id)
-        .get_result(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!(
+        "compare.sql",
+        tenant,
+        after = filter.after.unwrap_or(Uuid::max()),
+        scan_max = SCAN_MAX,
+        limit,
+        from = filter.from,
+        to = filter.to,
+        problem_id = &filter.problem_id
+    );
+    let text: String = statement.get_result(&mut pool.get().await?).await?;
     decoded(&text)
 }

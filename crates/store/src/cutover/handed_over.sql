@@ -1,12 +1,10 @@
 -- Whether one of these submissions was cancelled so that another pipeline judges it: by its key, by the current
 -- rollback, or as the import of that pipeline's verdict shows. A verdict here would count it twice.
---
--- $1: submission ids
 
 select exists (
     select
     from submissions s
-    where s.id = any($1)
+    where s.id = any({ids})
         and s.state = 'cancelled'
         and not exists (select from imported_submissions i where i.submission_id = s.id offset 0)
         and (

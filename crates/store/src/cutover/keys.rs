@@ -1,6 +1,5 @@
 //! Cancels an idempotency key, so that a caller who got no answer can use its old pipeline instead.
 
-use diesel::sql_types::Text;
 use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
@@ -12,8 +11,7 @@ use crate::hidden_tenant::HiddenTenant;
 use crate::operator::Answered;
 use crate::operator::audit::{self, Action, DONE};
 use crate::schema::{submission_keys, submissions};
-use crate::sql::clock_timestamp;
-use crate::statement::statement;
+use crate::sql::{clock_timestamp, sql};
 use crate::{Pool, StoreResult, cancel};
 
 /// A key that has no live verdict and will get none.
@@ -25,18 +23,19 @@ pub struct CancelledKey {
     pub submission_id: Option<Uuid>,
 }
 
-/// Waits for a request that is storing this key, and makes later ones wait.
-const LOCK: &str = "
-    insert into submission_keys as k (tenant, idempotency_key, mode) values ($1, $2, 'live')
-    on conflict (tenant, idempotency_key) do update set mode = k.mode returning mode";
-
 /// Cancels the key and its open submission. It can be repeated, and is refused if the submission has a live verdict.
 pub async fn cancel(pool: &Pool, tenant: &str, key: &str, by: &str) -> StoreResult<Answered<CancelledKey>> {
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let mode: String =
-                statement::<Text>(LOCK).bind::<Text, _>(tenant).bind::<Text, _>(key).get_result(connection).await?;
+            // Waits for a request that is storing this key, and makes later ones wait.
+            let lock = sql!(
+                "insert into submission_keys as k (tenant, idempotency_key, mode) values ({tenant}, {key}, 'live')
+                 on conflict (tenant, idempotency_key) do update set mode = k.mode returning mode",
+                tenant,
+                key
+            );
+            let mode: String = lock.get_result(connection).await?;
             let stored_under = if mode == "live" { tenant.to_owned() } else { HiddenTenant::Shadows.of(tenant) };
             let found: Option<(Uuid, Option<String>)> = submissions::table
                 .filter(submissions::tenant.eq(&stored_under))

@@ -7,7 +7,6 @@ pub mod keys;
 pub mod rollback;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, Bool, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::{SubmissionId, Verdict};
@@ -17,8 +16,8 @@ use utoipa::ToSchema;
 use super::operator::audit::{self, Action, DONE};
 use super::reports::decoded;
 use super::schema::cutover_rules;
-use super::statement::{command, statement};
 use super::{Pool, StoreResult};
+use crate::sql::{sql, sql_file};
 
 /// The most contests that a rule may list.
 pub const CONTESTS_MAX: usize = 1_000;
@@ -135,8 +134,7 @@ pub async fn rule(pool: &Pool, tenant: &str) -> StoreResult<CutoverRule> {
 }
 
 async fn read(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<CutoverRule> {
-    let text: String =
-        statement::<Text>(include_str!("rule.sql")).bind::<Text, _>(tenant).get_result(connection).await?;
+    let text: String = sql_file!("rule.sql", tenant).get_result(connection).await?;
     decoded(&text)
 }
 
@@ -146,7 +144,7 @@ pub(super) async fn is_any_handed_over(
     ids: impl Iterator<Item = &SubmissionId>,
 ) -> StoreResult<bool> {
     let ids: Vec<_> = ids.map(|id| id.0).collect();
-    Ok(statement::<Bool>(include_str!("handed_over.sql")).bind::<Array<SqlUuid>, _>(ids).get_result(connection).await?)
+    Ok(sql_file!("handed_over.sql", ids).get_result(connection).await?)
 }
 
 /// Changes the rule for all replicas at once, writes the audit log, and returns the new rule.
@@ -162,8 +160,11 @@ async fn write(
     by: &str,
     action: &'static str,
 ) -> StoreResult<CutoverRule> {
-    let lock = "insert into cutover_rules (tenant) values ($1) on conflict (tenant) do update set tenant = $1";
-    command(lock).bind::<Text, _>(tenant).execute(connection).await?;
+    let lock = sql!(
+        "insert into cutover_rules (tenant) values ({tenant}) on conflict (tenant) do update set tenant = {tenant}",
+        tenant
+    );
+    lock.execute(connection).await?;
     let before = read(connection, tenant).await?;
     let mut rule = before.clone();
     rule.apply(change);

@@ -5,7 +5,6 @@
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, Text};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::submission::State;
@@ -18,7 +17,7 @@ use super::RuleChange;
 use crate::rejudge_batches::{self, Control};
 use crate::reports::decoded;
 use crate::schema::{self, submissions};
-use crate::statement::{command, statement};
+use crate::sql::{Sql, sql, sql_file};
 use crate::{OrUnknown, Pool, StoreResult, cancel};
 
 const LOOK_EVERY: Duration = Duration::from_millis(50);
@@ -74,8 +73,12 @@ async fn stop_live_intake(pool: &Pool, tenant: &str, by: &str) -> StoreResult<()
     connection
         .transaction(async |connection| {
             super::write(connection, tenant, &RuleChange::none_live(), by, "cutover.rollback").await?;
-            let sql = "update cutover_rules set rolled_back_at = coalesce(rolled_back_at, clock_timestamp()) where tenant = $1";
-            command(sql).bind::<Text, _>(tenant).execute(connection).await?;
+            let statement = sql!(
+                "update cutover_rules set rolled_back_at = coalesce(rolled_back_at, clock_timestamp())
+                 where tenant = {tenant}",
+                tenant
+            );
+            statement.execute(connection).await?;
             Ok(())
         })
         .await
@@ -84,10 +87,10 @@ async fn stop_live_intake(pool: &Pool, tenant: &str, by: &str) -> StoreResult<()
 /// Returns how many are left. It polls, because waiting for a lock would block all new submissions meanwhile.
 async fn wait_for_submitters(pool: &Pool, patience: Duration) -> StoreResult<usize> {
     let (deadline, mut connection) = (Instant::now() + patience, pool.get().await?);
-    let mut earlier: Vec<String> = statement::<Text>(SUBMITTING).load(&mut connection).await?;
+    let mut earlier: Vec<String> = Sql::fixed(SUBMITTING).load(&mut connection).await?;
     while !earlier.is_empty() && Instant::now() < deadline {
         tokio::time::sleep(LOOK_EVERY).await;
-        let current: Vec<String> = statement::<Text>(SUBMITTING).load(&mut connection).await?;
+        let current: Vec<String> = Sql::fixed(SUBMITTING).load(&mut connection).await?;
         earlier.retain(|transaction| current.contains(transaction));
     }
     Ok(earlier.len())
@@ -124,11 +127,7 @@ pub struct Listed {
 
 /// Lists them, oldest first.
 pub async fn list(pool: &Pool, tenant: &str, old: &OldOpen) -> StoreResult<Vec<Listed>> {
-    let rows: Vec<String> = statement::<Text>(include_str!("rolled_back.sql"))
-        .bind::<Text, _>(tenant)
-        .bind::<Array<Text>, _>(&old.keys)
-        .bind::<Array<Text>, _>(&old.external_ids)
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!("rolled_back.sql", tenant, keys = &old.keys, external_ids = &old.external_ids);
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }

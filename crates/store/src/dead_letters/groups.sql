@@ -1,6 +1,4 @@
 -- Groups dead letters by cause and actor, largest group first, as JSON for `Group`.
---
--- matching.sql describes $1 to $9.
 
 select json_build_object(
     'cause_class', cause_class,

@@ -1,17 +1,13 @@
 -- Subquery of the statements that read dead letters: those that match a `TenantScope` and a `Filter`, with the fields
 -- of `DeadLetter`.
 --
--- Placeholder `index_condition` repeats the filter whose index the plan should use. `has_words` is the condition on $9.
+-- Placeholder `index_condition` repeats the filter whose index the plan should use.
 --
--- $1: tenant
--- $2: whether to include dead letters without a known submission
--- $3: true for open ones, false for resolved ones, null for both
--- $4: cause class, or null
--- $5: actor that wrote them, or null
--- $6: problem id, or null
--- $7: earliest creation time, or null
--- $8: only dead letters with a lower id
--- $9: folded words that the submission must have
+-- `include_unowned`: whether to include dead letters without a known submission
+-- `is_open`: true for open ones, false for resolved ones, null for both
+-- `boundary`: actor that wrote them, or null
+-- `since`: earliest creation time, or null
+-- `before`: only dead letters with a lower id
 
 select
     d.id, d.boundary, d.cause_class, d.summary, d.message, d.created_at, d.submission_id, d.generation,
@@ -25,12 +21,12 @@ select
     d.resolved_at, d.resolved_by, d.resolution
 from dead_letters d
 left join submissions s on s.id = d.submission_id
-where (s.tenant = $1 or $2 and s.id is null)
+where (s.tenant = {tenant} or {include_unowned} and s.id is null)
     and {index_condition}
-    and ($3::bool is null or (d.resolved_at is null) = $3)
-    and ($4::text is null or d.cause_class = $4)
-    and ($5::text is null or d.boundary = $5)
-    and ($6::text is null or s.problem_id = $6)
-    and ($7::timestamptz is null or d.created_at >= $7)
-    and d.id < $8
+    and ({is_open}::bool is null or (d.resolved_at is null) = {is_open})
+    and ({cause_class}::text is null or d.cause_class = {cause_class})
+    and ({boundary}::text is null or d.boundary = {boundary})
+    and ({problem_id}::text is null or s.problem_id = {problem_id})
+    and ({since}::timestamptz is null or d.created_at >= {since})
+    and d.id < {before}
     and {has_words}

@@ -3,7 +3,6 @@
 //! A redrive, a rejudge, a cancel and a late verdict resolve the dead letters of their submission themselves.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Binary, Bool, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel::upsert::DecoratableTarget;
 use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
@@ -18,11 +17,10 @@ use super::operator::{self, Answered};
 use super::reports::decoded;
 use super::schema::dead_letters;
 use super::search::{submission_has_words, words_for_list};
-use super::sql::{clock_timestamp, template};
-use super::statement::statement;
 use super::transitions::{Park, park_with};
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
+use crate::sql::{Sql, clock_timestamp, sql, sql_file};
 
 /// An item that cannot be processed and is to be dead-lettered.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -198,28 +196,27 @@ pub struct Group {
     pub example: DeadLetter,
 }
 
-/// Open dead letters are few among many resolved ones, and have their own indexes.
-const OPEN: &str = "d.resolved_at is null";
-
-fn matching(index_condition: &str) -> String {
-    let has_words = submission_has_words("$1", "d.submission_id", "$9");
-    format!(include_str!("matching.sql"), index_condition = index_condition, has_words = has_words)
-}
-
-/// Binds the parameters of `matching.sql`. It is a macro because each bind changes the statement's type.
-macro_rules! bind_filter {
-    ($statement:expr, $scope:expr, $filter:expr, $words:expr) => {
-        $statement
-            .bind::<Text, _>($scope.tenant)
-            .bind::<Bool, _>($scope.include_unowned)
-            .bind::<Nullable<Bool>, _>($filter.is_open)
-            .bind::<Nullable<Text>, _>($filter.cause_class.as_deref())
-            .bind::<Nullable<Text>, _>($filter.boundary.as_deref())
-            .bind::<Nullable<Text>, _>($filter.problem_id.as_deref())
-            .bind::<Nullable<Timestamptz>, _>($filter.since)
-            .bind::<SqlUuid, _>($filter.before.unwrap_or(Uuid::max()))
-            .bind::<Array<Text>, _>($words)
+/// The subquery of the dead letters that match. `words` are those of the filter's search.
+fn matching<'a>(scope: TenantScope<'a>, filter: &'a DeadLetterFilter, words: &[String], id: Option<Uuid>) -> Sql<'a> {
+    let index_condition = match (id, filter.is_open) {
+        (Some(id), _) => sql!("d.id = {id}", id),
+        // Open dead letters are few among many resolved ones, and have their own indexes.
+        (None, Some(true)) => sql!("d.resolved_at is null"),
+        (None, _) => sql!("true"),
     };
+    sql_file!(
+        "matching.sql",
+        tenant = scope.tenant,
+        include_unowned = scope.include_unowned,
+        is_open = filter.is_open,
+        cause_class = &filter.cause_class,
+        boundary = &filter.boundary,
+        problem_id = &filter.problem_id,
+        since = filter.since,
+        before = filter.before.unwrap_or(Uuid::max()),
+        index_condition,
+        has_words = submission_has_words(scope.tenant, sql!("d.submission_id"), words)
+    )
 }
 
 /// Lists up to `limit` dead letters, newest first.
@@ -229,27 +226,17 @@ pub async fn list(
     filter: &DeadLetterFilter,
     limit: i64,
 ) -> StoreResult<Vec<DeadLetter>> {
-    let sql = match filter.is_open {
-        Some(true) => template!("list.sql", matching = matching(OPEN)),
-        _ => template!("list.sql", matching = matching("true")),
-    };
     let words = words_for_list(pool, filter.search.as_deref()).await;
-    let rows: Vec<String> = bind_filter!(statement::<Text>(sql), scope, filter, words)
-        .bind::<BigInt, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
+    let matching = matching(scope, filter, &words, None);
+    let rows: Vec<String> = sql_file!("list.sql", matching, limit).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
 /// Groups the dead letters by cause and actor, and returns the 200 largest groups.
 pub async fn groups(pool: &Pool, scope: TenantScope<'_>, filter: &DeadLetterFilter) -> StoreResult<Vec<Group>> {
-    let sql = match filter.is_open {
-        Some(true) => template!("groups.sql", matching = matching(OPEN)),
-        _ => template!("groups.sql", matching = matching("true")),
-    };
     let words = words_for_list(pool, filter.search.as_deref()).await;
-    let rows: Vec<String> =
-        bind_filter!(statement::<Text>(sql), scope, filter, words).load(&mut pool.get().await?).await?;
+    let matching = matching(scope, filter, &words, None);
+    let rows: Vec<String> = sql_file!("groups.sql", matching).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
@@ -258,24 +245,20 @@ pub(crate) const LANGUAGE_NOT_OFFERED: &str = "the judger does not offer the lan
 
 /// Counts the tenant's open dead letters for a language that the judger does not offer.
 pub async fn count_unknown_languages(pool: &Pool, tenant: &str) -> StoreResult<i64> {
-    let sql = "select count(*) from dead_letters d join submissions s on s.id = d.submission_id
-               where d.resolved_at is null and d.summary = $1 and s.tenant = $2";
-    let count = statement::<BigInt>(sql).bind::<Text, _>(LANGUAGE_NOT_OFFERED).bind::<Text, _>(tenant);
+    let count = sql!(
+        "select count(*) from dead_letters d join submissions s on s.id = d.submission_id
+         where d.resolved_at is null and d.summary = {summary} and s.tenant = {tenant}",
+        summary = LANGUAGE_NOT_OFFERED,
+        tenant
+    );
     Ok(count.get_result(&mut pool.get().await?).await?)
 }
 
 /// Reads one dead letter and its payload.
 pub async fn read(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<Option<(DeadLetter, Option<Vec<u8>>)>> {
-    let sql = template!("read.sql", matching = matching("d.id = $10"));
-    let rows: Vec<(String, Option<Vec<u8>>)> = bind_filter!(
-        statement::<(Text, Nullable<Binary>)>(sql),
-        scope,
-        DeadLetterFilter::default(),
-        Vec::<String>::new()
-    )
-    .bind::<SqlUuid, _>(id)
-    .load(&mut pool.get().await?)
-    .await?;
+    let any = DeadLetterFilter::default();
+    let statement = sql_file!("read.sql", matching = matching(scope, &any, &[], Some(id)));
+    let rows: Vec<(String, Option<Vec<u8>>)> = statement.load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|(text, payload)| Ok((decoded(&text)?, payload))).transpose()
 }
 
@@ -290,12 +273,9 @@ pub async fn oldest_open(
 ) -> StoreResult<(Vec<Uuid>, i64)> {
     let (cause_class, boundary) = (Some(cause.to_owned()), boundary.map(str::to_owned));
     let filter = DeadLetterFilter { is_open: Some(true), cause_class, boundary, ..DeadLetterFilter::default() };
-    let sql = template!("oldest.sql", matching = matching(OPEN));
-    let rows: Vec<(Uuid, i64)> = bind_filter!(statement::<(SqlUuid, BigInt)>(sql), scope, filter, Vec::<String>::new())
-        .bind::<Bool, _>(is_waited_for)
-        .bind::<BigInt, _>(i64::try_from(limit).unwrap_or(i64::MAX))
-        .load(&mut pool.get().await?)
-        .await?;
+    let limit = i64::try_from(limit).unwrap_or(i64::MAX);
+    let statement = sql_file!("oldest.sql", matching = matching(scope, &filter, &[], None), is_waited_for, limit);
+    let rows: Vec<(Uuid, i64)> = statement.load(&mut pool.get().await?).await?;
     let (ids, mut totals): (Vec<Uuid>, Vec<i64>) = rows.into_iter().unzip();
     Ok((ids, totals.pop().unwrap_or(0)))
 }
@@ -333,7 +313,6 @@ pub async fn dismiss(pool: &Pool, ids: &[Uuid], dismissal: &Dismissal<'_>) -> St
     connection.transaction(async |connection| dismiss_in(connection, ids, dismissal).await).await
 }
 
-type LockedTypes = (SqlUuid, Nullable<SqlUuid>, Text, Nullable<Text>, Bool);
 type LockedRow = (Uuid, Option<Uuid>, String, Option<String>, bool);
 
 async fn dismiss_in(
@@ -351,12 +330,8 @@ async fn dismiss_in(
         .await?;
     let submissions: Vec<SubmissionId> = submissions.into_iter().map(SubmissionId).collect();
     operator::lock(connection, scope.tenant, &submissions).await?;
-    let found: Vec<LockedRow> = statement::<LockedTypes>(include_str!("lock.sql"))
-        .bind::<Array<SqlUuid>, _>(ids)
-        .bind::<Text, _>(scope.tenant)
-        .bind::<Bool, _>(scope.include_unowned)
-        .load(connection)
-        .await?;
+    let statement = sql_file!("lock.sql", ids, tenant = scope.tenant, include_unowned = scope.include_unowned);
+    let found: Vec<LockedRow> = statement.load(connection).await?;
     let handled: Vec<Handled> = ids.iter().map(|id| decide_dismissal(*id, &found)).collect();
     if !dismissal.dry_run {
         write_dismissals(connection, &handled, dismissal).await?;

@@ -1,8 +1,8 @@
--- Deletes the log through position $1 and moves its start there. The lock on the start admits one replica at a time.
+-- Deletes the log through `position` and moves its start there. The lock on the start admits one replica at a time.
 with start as (
-    select position from event_log_start where position < $1 for update skip locked
+    select position from event_log_start where position < {position} for update skip locked
 ), deleted as (
-    delete from event_log where position > (select position from start) and position <= $1
+    delete from event_log where position > (select position from start) and position <= {position}
     returning position, id, logged_at
 ), moved as (
     update event_log_start set position = last.position, id = last.id, logged_at = last.logged_at

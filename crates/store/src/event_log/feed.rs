@@ -1,14 +1,13 @@
 //! Reading the log with a cursor, and what is stored about the feed's readers.
 
 use diesel::QueryDsl;
-use diesel::sql_types::{BigInt, Bool, Integer, Nullable, Text, Timestamptz};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::cursor::{Cursor, Resume};
 
-use super::{CursorRow, CursorTypes, LoggedEvent, read_on, start_on};
+use super::{CursorRow, LoggedEvent, read_on, start_on};
 use crate::operator::audit::{self, Action, DONE};
 use crate::schema::feed_readers;
-use crate::statement::{command, statement};
+use crate::sql::{sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// A reader, and a request for judging events, is forgotten after so many days without a request.
@@ -49,13 +48,12 @@ pub struct Expired {
 /// Reads a page. All statements use one connection, so a failover cannot come between them.
 pub async fn page(pool: &Pool, tenant: &str, from: After, limit: u16) -> StoreResult<Result<FeedPage, Expired>> {
     let mut connection = pool.get().await?;
-    let sql = "select s.position, s.id, s.logged_at, h.position, h.id, h.logged_at, e.position, e.id, e.logged_at
-               from event_log_start s cross join event_log_head h left join event_log e on e.position = $1";
-    let (start, head, found): (CursorRow, CursorRow, Option<CursorRow>) =
-        statement::<(CursorTypes, CursorTypes, Nullable<CursorTypes>)>(sql)
-            .bind::<BigInt, _>(if let After::Cursor(cursor) = from { cursor.position } else { 0 })
-            .get_result(&mut connection)
-            .await?;
+    let statement = sql!(
+        "select s.position, s.id, s.logged_at, h.position, h.id, h.logged_at, e.position, e.id, e.logged_at
+         from event_log_start s cross join event_log_head h left join event_log e on e.position = {position}",
+        position = if let After::Cursor(cursor) = from { cursor.position } else { 0 }
+    );
+    let (start, head, found): (CursorRow, CursorRow, Option<CursorRow>) = statement.get_result(&mut connection).await?;
     let (start, head) = (Cursor::from(start), Cursor::from(head));
     let after = match from {
         After::Start => start.position,
@@ -63,7 +61,7 @@ pub async fn page(pool: &Pool, tenant: &str, from: After, limit: u16) -> StoreRe
         After::Cursor(cursor) => match cursor.resume(found.map(Cursor::from), start) {
             Resume::After(position) => position,
             Resume::Since(time) => {
-                let before = statement::<BigInt>("select event_log_position_before($1)").bind::<Timestamptz, _>(time);
+                let before = sql!("select event_log_position_before({time})", time);
                 before.get_result(&mut connection).await?
             }
             Resume::Expired => return Ok(Err(Expired { oldest: start })),
@@ -87,13 +85,8 @@ pub async fn page(pool: &Pool, tenant: &str, from: After, limit: u16) -> StoreRe
 
 /// Stores how far a reader has processed the log. False: it is new, and its tenant has [`READERS_MAX`] readers.
 pub async fn note_reader(pool: &Pool, tenant: &str, name: &str, position: i64) -> StoreResult<bool> {
-    Ok(statement::<Bool>(include_str!("note_reader.sql"))
-        .bind::<Text, _>(tenant)
-        .bind::<Text, _>(name)
-        .bind::<BigInt, _>(position)
-        .bind::<BigInt, _>(READERS_MAX)
-        .get_result(&mut pool.get().await?)
-        .await?)
+    let statement = sql_file!("note_reader.sql", tenant, name, position, readers_max = READERS_MAX);
+    Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
 /// Forgets a reader on an operator's request. False: there is none of that name.
@@ -114,19 +107,27 @@ pub async fn forget_reader(pool: &Pool, tenant: &str, name: &str, by: &str) -> S
 
 /// Turns a tenant's judging events on, or keeps them on. It writes at most once a day.
 pub async fn subscribe_to_judging(pool: &Pool, tenant: &str) -> StoreResult<()> {
-    let sql = "insert into judging_event_subscriptions (tenant, subscriber, expires_at)
-               select $1, 'feed', clock_timestamp() + ($2 + 1) * interval '1 day'
-               where not exists (select from judging_event_subscriptions
-                                 where tenant = $1 and subscriber = 'feed' and expires_at > clock_timestamp() + $2 * interval '1 day')
-               on conflict (tenant, subscriber) do update set expires_at = excluded.expires_at";
-    command(sql).bind::<Text, _>(tenant).bind::<Integer, _>(REMEMBERED_DAYS).execute(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "insert into judging_event_subscriptions (tenant, subscriber, expires_at)
+         select {tenant}, 'feed', clock_timestamp() + ({days} + 1) * interval '1 day'
+         where not exists (select from judging_event_subscriptions
+                           where tenant = {tenant} and subscriber = 'feed'
+                           and expires_at > clock_timestamp() + {days} * interval '1 day')
+         on conflict (tenant, subscriber) do update set expires_at = excluded.expires_at",
+        tenant,
+        days = REMEMBERED_DAYS
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
 /// Deletes the readers and subscriptions that no request has renewed.
 pub async fn forget_unused(pool: &Pool) -> StoreResult<()> {
-    let sql = "with subscriptions as (delete from judging_event_subscriptions where expires_at < clock_timestamp())
-               delete from feed_readers where seen_at < clock_timestamp() - $1 * interval '1 day'";
-    command(sql).bind::<Integer, _>(REMEMBERED_DAYS).execute(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "with subscriptions as (delete from judging_event_subscriptions where expires_at < clock_timestamp())
+         delete from feed_readers where seen_at < clock_timestamp() - {days} * interval '1 day'",
+        days = REMEMBERED_DAYS
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }

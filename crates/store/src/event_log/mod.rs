@@ -8,8 +8,8 @@ use std::ops::RangeInclusive;
 use chrono::{DateTime, Utc};
 use diesel::deserialize::{FromSql, FromSqlRow};
 use diesel::pg::{Pg, PgValue};
-use diesel::sql_types::{BigInt, Bool, Integer, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
-use diesel::{ExpressionMethods, QueryDsl, Queryable};
+use diesel::sql_types::Jsonb;
+use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::cursor::Cursor;
 use serde::{Deserialize, Serialize};
@@ -17,19 +17,22 @@ use serde_json::value::RawValue;
 use uuid::Uuid;
 
 use super::schema::{event_log, event_log_start};
-use super::statement::{command, statement};
 use super::{Pool, StoreResult};
+use crate::sql::{SqlTyped, row, sql, sql_file};
 
 /// The type of the optional event that is written when a submission is sent to the controller.
 pub const JUDGING: &str = "SubmissionJudging";
 
-type CursorTypes = (BigInt, SqlUuid, Timestamptz);
 type CursorRow = (i64, Uuid, DateTime<Utc>);
 
 /// A payload as JSON text. It is never parsed into numbers, which would round large integers and decimals.
 #[derive(Clone, Debug, FromSqlRow, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Payload(pub Box<RawValue>);
+
+impl SqlTyped for Payload {
+    type SqlType = Jsonb;
+}
 
 impl FromSql<Jsonb, Pg> for Payload {
     fn from_sql(value: PgValue<'_>) -> diesel::deserialize::Result<Self> {
@@ -38,28 +41,30 @@ impl FromSql<Jsonb, Pg> for Payload {
     }
 }
 
-/// A row of the log.
-#[derive(Clone, Debug, Queryable, Serialize, Deserialize)]
-pub struct LoggedEvent {
-    pub position: i64,
-    /// The event's id.
-    pub id: Uuid,
-    pub tenant: String,
-    /// The kind of object that it concerns.
-    pub aggregate_type: String,
-    /// That object's id.
-    pub aggregate_id: String,
-    /// What happened.
-    pub event_type: String,
-    pub payload: Payload,
-    /// Its place among the events of its aggregate.
-    pub sequence: i64,
-    /// The version of the payload's format.
-    pub schema_version: i32,
-    /// When it happened.
-    pub occurred_at: DateTime<Utc>,
-    /// When it entered the log.
-    pub logged_at: DateTime<Utc>,
+row! {
+    /// A row of the log.
+    #[derive(Clone, Debug, Serialize, Deserialize)]
+    pub struct LoggedEvent {
+        pub position: i64,
+        /// The event's id.
+        pub id: Uuid,
+        pub tenant: String,
+        /// The kind of object that it concerns.
+        pub aggregate_type: String,
+        /// That object's id.
+        pub aggregate_id: String,
+        /// What happened.
+        pub event_type: String,
+        pub payload: Payload,
+        /// Its place among the events of its aggregate.
+        pub sequence: i64,
+        /// The version of the payload's format.
+        pub schema_version: i32,
+        /// When it happened.
+        pub occurred_at: DateTime<Utc>,
+        /// When it entered the log.
+        pub logged_at: DateTime<Utc>,
+    }
 }
 
 impl LoggedEvent {
@@ -73,16 +78,13 @@ impl LoggedEvent {
 ///
 /// `release_held` also checks every event that waits for a repair.
 pub async fn append(pool: &Pool, limit: i32, release_held: bool) -> StoreResult<Option<i64>> {
-    Ok(statement::<Nullable<BigInt>>("select append_event_log($1, $2)")
-        .bind::<Integer, _>(limit)
-        .bind::<Bool, _>(release_held)
-        .get_result(&mut pool.get().await?)
-        .await?)
+    let statement = sql!("select append_event_log({limit}, {release_held})", limit, release_held);
+    Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
 /// The cursor after the newest event.
 pub async fn head(pool: &Pool) -> StoreResult<Cursor> {
-    let head = statement::<CursorTypes>("select position, id, logged_at from event_log_head");
+    let head = sql!("select position, id, logged_at from event_log_head");
     Ok(head.get_result::<CursorRow>(&mut pool.get().await?).await?.into())
 }
 
@@ -109,12 +111,7 @@ async fn read_on(
     after: i64,
     limit: i64,
 ) -> StoreResult<Vec<LoggedEvent>> {
-    Ok(statement::<event_log::SqlType>(include_str!("read.sql"))
-        .bind::<Text, _>(tenant)
-        .bind::<BigInt, _>(after)
-        .bind::<BigInt, _>(limit)
-        .load(connection)
-        .await?)
+    Ok(sql_file!("read.sql", tenant, after, limit).load(connection).await?)
 }
 
 /// The events at these positions that have not expired, in the order of the log.
@@ -128,23 +125,29 @@ pub async fn expired(pool: &Pool, days: i32, limit: i64) -> StoreResult<Option<R
     if days == 0 {
         return Ok(None);
     }
-    let sql =
-        "select position, event_log_position_before(clock_timestamp() - $1 * interval '1 day') from event_log_start";
-    let (start, last): (i64, i64) =
-        statement::<(BigInt, BigInt)>(sql).bind::<Integer, _>(days).get_result(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "select position, event_log_position_before(clock_timestamp() - {days} * interval '1 day')
+         from event_log_start",
+        days
+    );
+    let (start, last): (i64, i64) = statement.get_result(&mut pool.get().await?).await?;
     Ok((last > start).then(|| start + 1..=last.min(start + limit)))
 }
 
 /// Deletes the log up to and including this position; returns how many events.
 pub async fn delete_through(pool: &Pool, position: i64) -> StoreResult<usize> {
-    Ok(command(include_str!("delete_through.sql")).bind::<BigInt, _>(position).execute(&mut pool.get().await?).await?)
+    Ok(sql_file!("delete_through.sql", position).execute(&mut pool.get().await?).await?)
 }
 
 /// The types among a tenant's last 10,000 events.
 pub async fn recent_types(pool: &Pool, tenant: &str) -> StoreResult<Vec<String>> {
     // read.sql explains the form of the range.
-    let sql = "select distinct type from (
-                   select type from event_log where tenant >= $1 and tenant <= $1 order by tenant desc, position desc limit 10000
-               ) recent";
-    Ok(statement::<Text>(sql).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?)
+    let statement = sql!(
+        "select distinct type from (
+             select type from event_log where tenant >= {tenant} and tenant <= {tenant}
+             order by tenant desc, position desc limit 10000
+         ) recent",
+        tenant
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
 }

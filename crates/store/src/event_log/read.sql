@@ -1,7 +1,8 @@
--- The next $3 events of tenant $1 after position $2.
--- With `tenant = $1` the planner may follow the primary key, through the events of all tenants. This range fits only the tenant's index.
+-- The next `limit` events of a tenant after the position `after`.
+-- With an equality on the tenant, the planner may follow the primary key, through the events of all tenants. This range
+-- fits only the tenant's index.
 select position, id, tenant, aggregatetype, aggregateid, type, payload, sequence, schema_version, occurred_at, logged_at
 from event_log
-where (tenant, position) > ($1, $2) and tenant <= $1
+where (tenant, position) > ({tenant}, {after}) and tenant <= {tenant}
 order by tenant, position
-limit $3
+limit {limit}

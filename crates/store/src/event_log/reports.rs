@@ -1,10 +1,9 @@
 //! The judger's reports behind verdict events.
 
-use diesel::sql_types::{Array, BigInt, Integer, Jsonb, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
-use crate::statement::statement;
+use crate::sql::{column, sql_file};
 use crate::{Pool, StoreResult};
 
 /// Names the verdict of one generation.
@@ -25,11 +24,12 @@ pub async fn of(
     if verdicts.is_empty() {
         return Ok(Vec::new());
     }
-    Ok(statement::<Nullable<Jsonb>>(include_str!("reports.sql"))
-        .bind::<Array<Text>, _>(verdicts.iter().map(|verdict| verdict.tenant).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(verdicts.iter().map(|verdict| verdict.submission).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(verdicts.iter().map(|verdict| verdict.generation).collect::<Vec<_>>())
-        .bind::<BigInt, _>(i64::try_from(bytes_max).unwrap_or(i64::MAX))
-        .load(&mut pool.get().await?)
-        .await?)
+    let statement = sql_file!(
+        "reports.sql",
+        tenants = column(verdicts, |verdict| verdict.tenant),
+        submissions = column(verdicts, |verdict| verdict.submission),
+        generations = column(verdicts, |verdict| verdict.generation),
+        bytes_max = i64::try_from(bytes_max).unwrap_or(i64::MAX)
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
 }

@@ -1,4 +1,4 @@
--- One row for each tenant in $1, submission in $2 and generation in $3: its applied report, or null if that is gone or exceeds $4 bytes.
+-- One row for each given verdict: its applied report, or null if that is gone or exceeds `bytes_max` bytes.
 -- The report gains `case_names` from the uploaded problem, because not every judge reports names.
 select (
     select r.report || jsonb_build_object('case_names', (
@@ -9,8 +9,9 @@ select (
     ))
     from results r
     where r.submission_id = wanted.id and r.generation = wanted.generation and r.disposition = 'applied'
-      and octet_length(r.body) <= $4
+      and octet_length(r.body) <= {bytes_max}
       and (select s.tenant from submissions s where s.id = wanted.id) = wanted.tenant
     limit 1)
-from unnest($1::text[], $2::uuid[], $3::int[]) with ordinality as wanted (tenant, id, generation, number)
+from unnest({tenants}::text[], {submissions}::uuid[], {generations}::int[])
+    with ordinality as wanted (tenant, id, generation, number)
 order by wanted.number

@@ -1,14 +1,13 @@
 -- Makes the events of the next waiting items due again. Returns the number of items.
 --
--- $1: replay id
--- $2: window: the maximum number of replayed events that wait to be published
--- $3: number of waiting live events at which the replay pauses
+-- `window`: the maximum number of replayed events that wait to be published
+-- `busy`: number of waiting live events at which the replay pauses
 
 -- Empty if another replica is working on the replay.
 with locked_replay as (
     select id
     from event_replays
-    where id = $1 and state = 'running' and selected_at is not null
+    where id = {replay} and state = 'running' and selected_at is not null
     for update skip locked
 ),
 
@@ -31,7 +30,7 @@ load as (
                     and q.published_at is null
                     and q.superseded_at is null
             )
-        limit $2 + $3
+        limit {window} + {busy}
     ) e
 ),
 
@@ -64,9 +63,9 @@ candidate as (
                     and q.superseded_at is null
             )
         order by w.submission_id
-        limit greatest($2 - load.replayed, 0)
+        limit greatest({window} - load.replayed, 0)
     ) i
-    where load.live < $3
+    where load.live < {busy}
 ),
 
 -- Take the items that fit. An item that is larger than the window starts alone.
@@ -77,7 +76,7 @@ next as (
         from candidate
     ) c
     cross join load
-    where c.running_total <= $2 - load.replayed
+    where c.running_total <= {window} - load.replayed
         or c.running_total = c.events and load.replayed = 0
 ),
 
@@ -111,7 +110,7 @@ begun as (
     update event_replay_items i
     set state = 'begun'
     from next
-    where i.replay_id = $1 and i.submission_id = next.submission_id
+    where i.replay_id = {replay} and i.submission_id = next.submission_id
     returning i.submission_id
 ),
 

@@ -1,13 +1,11 @@
 -- Finishes a replay that has no item in progress and will start no more.
---
--- $1: replay id
 
 update event_replays r
 set
     state = case when r.state = 'running' then 'done' else r.state end,
     finished_at = clock_timestamp(),
     updated_at = clock_timestamp()
-where r.id = $1
+where r.id = {replay}
     and r.finished_at is null
     and (
         r.state = 'cancelled'

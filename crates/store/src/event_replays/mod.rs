@@ -7,7 +7,6 @@
 pub mod work;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Binary, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::ReplayState;
@@ -20,10 +19,9 @@ use super::operator::{Answered, Creation, find_by_key, hash_of};
 use super::own_events::{SUBMISSION, replay as own};
 use super::reports::decoded;
 use super::schema::event_replays;
-use super::sql::{clock_timestamp, template};
-use super::statement::{command, statement};
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
+use crate::sql::{clock_timestamp, sql, sql_file};
 
 /// The maximum number of events that can be listed by id.
 pub const IDS_MAX: usize = 5_000;
@@ -95,19 +93,21 @@ pub async fn preview(pool: &Pool, tenant: &str, selection: &Selection) -> StoreR
     if !selection.includes_submissions() {
         return Ok(own);
     }
-    let sql = match selection {
-        Selection { ids: Some(_), .. } => template!("preview.sql", index_condition = "o.event_id = any($2)"),
-        Selection { problem_id: Some(_), .. } => template!("preview.sql", index_condition = "s.problem_id = $3"),
-        _ => template!("preview.sql", index_condition = "true"),
+    let index_condition = match selection {
+        Selection { ids: Some(ids), .. } => sql!("o.event_id = any({ids})", ids),
+        Selection { problem_id: Some(id), .. } => sql!("s.problem_id = {id}", id),
+        _ => sql!("true"),
     };
-    let (selected, submissions, events): (i64, i64, i64) = statement::<(BigInt, BigInt, BigInt)>(sql)
-        .bind::<Text, _>(tenant)
-        .bind::<Nullable<Array<SqlUuid>>, _>(selection.ids.as_deref())
-        .bind::<Nullable<Text>, _>(selection.problem_id.as_deref())
-        .bind::<Nullable<Timestamptz>, _>(selection.from)
-        .bind::<Nullable<Timestamptz>, _>(selection.to)
-        .get_result(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!(
+        "preview.sql",
+        tenant,
+        event_ids = selection.ids.as_deref(),
+        problem_id = selection.problem_id.as_deref(),
+        from = selection.from,
+        to = selection.to,
+        index_condition
+    );
+    let (selected, submissions, events): (i64, i64, i64) = statement.get_result(&mut pool.get().await?).await?;
     Ok(Preview {
         selected: selected + own.selected,
         submissions: submissions + own.submissions,
@@ -152,32 +152,28 @@ pub(super) async fn create_in(
         if replay.selection.includes_submissions() { replay.selection.problem_id.as_deref() } else { Some("") };
     let content = serde_json::json!({ "selection": selection, "reason": replay.reason });
     let hash = hash_of(&content);
-    let inserted = command(include_str!("create.sql"))
-        .bind::<SqlUuid, _>(replay.id)
-        .bind::<Text, _>(&replay.tenant)
-        .bind::<Nullable<Text>, _>(replay.reason.as_deref())
-        .bind::<Text, _>(&replay.created_by)
-        .bind::<Jsonb, _>(&selection)
-        .bind::<Nullable<Text>, _>(problem_id)
-        .bind::<Nullable<Timestamptz>, _>(replay.selection.from)
-        .bind::<Nullable<Timestamptz>, _>(replay.selection.to)
-        .bind::<Nullable<Text>, _>(replay.idempotency_key.as_deref())
-        .bind::<Nullable<Binary>, _>(replay.idempotency_key.as_ref().map(|_| hash.to_vec()))
-        .execute(connection)
-        .await?;
+    let statement = sql_file!(
+        "create.sql",
+        id = replay.id,
+        tenant = &replay.tenant,
+        reason = replay.reason.as_deref(),
+        created_by = &replay.created_by,
+        selection = &selection,
+        problem_id,
+        from = replay.selection.from,
+        to = replay.selection.to,
+        idempotency_key = replay.idempotency_key.as_deref(),
+        body_hash = replay.idempotency_key.as_ref().map(|_| hash.to_vec())
+    );
+    let inserted = statement.execute(connection).await?;
     if let (0, Some(key)) = (inserted, &replay.idempotency_key) {
-        let sql = "select id, body_hash from event_replays where tenant = $1 and idempotency_key = $2";
-        return find_by_key(connection, sql, &replay.tenant, key, &hash).await;
+        return find_by_key(connection, "event_replays", &replay.tenant, key, &hash).await;
     }
     if archive.is_none() && replay.selection.includes_own() {
         own::start(connection, replay).await?;
     }
     if let (Some(ids), None) = (&replay.selection.ids, archive) {
-        command(include_str!("select_by_ids.sql"))
-            .bind::<SqlUuid, _>(replay.id)
-            .bind::<Array<SqlUuid>, _>(ids)
-            .execute(connection)
-            .await?;
+        sql_file!("select_by_ids.sql", replay = replay.id, ids).execute(connection).await?;
     }
     let details = serde_json::json!({ "tenant": replay.tenant, "selection": selection, "reason": replay.reason });
     let (actor, target) = (&*replay.created_by, replay.id.to_string());
@@ -250,22 +246,15 @@ pub struct Replay {
 
 /// Up to `limit` replays of a tenant, the newest first; only those older than `before`, if it is given.
 pub async fn list(pool: &Pool, tenant: &str, before: Option<Uuid>, limit: i64) -> StoreResult<Vec<Replay>> {
-    let rows: Vec<String> =
-        statement::<Text>(template!("read.sql", condition = "and r.id < $2 order by r.id desc limit $3"))
-            .bind::<Text, _>(tenant)
-            .bind::<SqlUuid, _>(before.unwrap_or(Uuid::max()))
-            .bind::<BigInt, _>(limit)
-            .load(&mut pool.get().await?)
-            .await?;
+    let before = before.unwrap_or(Uuid::max());
+    let condition = sql!("and r.id < {before} order by r.id desc limit {limit}", before, limit);
+    let rows: Vec<String> = sql_file!("read.sql", tenant, condition).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
 /// One replay of the tenant.
 pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Replay>> {
-    let rows: Vec<String> = statement::<Text>(template!("read.sql", condition = "and r.id = $2"))
-        .bind::<Text, _>(tenant)
-        .bind::<SqlUuid, _>(id)
-        .load(&mut pool.get().await?)
-        .await?;
+    let condition = sql!("and r.id = {id}", id);
+    let rows: Vec<String> = sql_file!("read.sql", tenant, condition).load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|text| decoded(&text)).transpose()
 }

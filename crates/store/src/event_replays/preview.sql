@@ -2,11 +2,8 @@
 --
 -- Placeholder `index_condition` repeats the filter whose index the plan should use.
 --
--- $1: tenant
--- $2: event ids, or null
--- $3: problem id, or null
--- $4: earliest publication time, or null
--- $5: end of the time range (exclusive), or null
+-- `from`: earliest publication time, or null
+-- `to`: end of the time range (exclusive), or null
 
 with selected as materialized (
     select o.aggregate_id, o.aggregate_sequence
@@ -14,12 +11,12 @@ with selected as materialized (
     join submissions s on s.id = o.aggregate_id
     where o.destination = 'events'
         and o.published_at is not null
-        and s.tenant = $1
+        and s.tenant = {tenant}
         and {index_condition}
-        and ($2::uuid[] is null or o.event_id = any($2))
-        and ($3::text is null or s.problem_id = $3)
-        and o.published_at >= coalesce($4, '-infinity')
-        and o.published_at < coalesce($5, 'infinity')
+        and ({event_ids}::uuid[] is null or o.event_id = any({event_ids}))
+        and ({problem_id}::text is null or s.problem_id = {problem_id})
+        and o.published_at >= coalesce({from}, '-infinity')
+        and o.published_at < coalesce({to}, 'infinity')
     limit 100000
 ),
 

@@ -1,8 +1,4 @@
 -- Returns replays with their progress, as JSON for `Replay`. Placeholder `condition` selects one replay or a page.
---
--- $1: tenant
--- $2: the replay's id, or the id below which the page starts
--- $3: page size (only for a page)
 
 select json_build_object(
     'id', r.id,
@@ -28,4 +24,4 @@ cross join lateral (
     from event_replay_items
     where replay_id = r.id
 ) i
-where r.tenant = $1 {condition}
+where r.tenant = {tenant} {condition}

@@ -1,6 +1,4 @@
 -- Part of select_page.sql: the problem's next submissions, in id order, and their events.
---
--- $2: page size
 
 page as materialized (
     select null::timestamptz as at, p.id
@@ -12,7 +10,7 @@ page as materialized (
             and s.problem_id = locked_replay.problem_id
             and s.id > coalesce(locked_replay.cursor_id, '00000000-0000-0000-0000-000000000000')
         order by s.id
-        limit $2
+        limit {limit}
     ) p
 ),
 

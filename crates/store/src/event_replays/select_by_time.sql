@@ -1,6 +1,4 @@
 -- Part of select_page.sql: the next events, in order of publication.
---
--- $2: page size
 
 page as materialized (
     select e.at, e.id, e.submission_id, e.sequence, s.tenant = locked_replay.tenant as is_own
@@ -21,7 +19,7 @@ page as materialized (
                 or (o.published_at, o.event_id) > (locked_replay.cursor_at, locked_replay.cursor_id)
             )
         order by o.published_at, o.event_id
-        limit $2
+        limit {limit}
     ) e
     left join submissions s on s.id = e.submission_id
 ),

@@ -3,15 +3,12 @@
 --
 -- An event that is published again meanwhile moves beyond the replay's time range, so the cursor neither visits it
 -- twice nor skips another event.
---
--- $1: replay id
--- $2: page size
 
 -- Empty if another replica is working on the replay.
 with locked_replay as (
     select *
     from event_replays
-    where id = $1 and state = 'running' and selected_at is null
+    where id = {replay} and state = 'running' and selected_at is null
     for update skip locked
 ),
 
@@ -19,7 +16,7 @@ with locked_replay as (
 
 item as (
     insert into event_replay_items (replay_id, submission_id, from_sequence)
-    select $1, f.submission_id, min(f.sequence)
+    select {replay}, f.submission_id, min(f.sequence)
     from selected f
     group by f.submission_id
     on conflict (replay_id, submission_id) do update
@@ -37,7 +34,7 @@ update event_replays r
 set
     cursor_at = coalesce((select at from last), r.cursor_at),
     cursor_id = coalesce((select id from last), r.cursor_id),
-    selected_at = case when (select count(*) from page) < $2 then clock_timestamp() end,
+    selected_at = case when (select count(*) from page) < {limit} then clock_timestamp() end,
     updated_at = clock_timestamp()
 from locked_replay
 where r.id = locked_replay.id

@@ -2,15 +2,12 @@
 --
 -- An event that was leased just when earlier ones became due may have entered the stream before them. Its item then
 -- waits again from that event on, so that the last copies of all events are in order.
---
--- $1: replay id
--- $2: maximum number of items
 
 -- Empty if another replica is working on the replay.
 with locked_replay as (
     select id
     from event_replays
-    where id = $1
+    where id = {replay}
     for update skip locked
 ),
 
@@ -26,7 +23,7 @@ sent as (
         from event_replay_items b
         where b.replay_id = locked_replay.id and b.state = 'begun'
         order by b.submission_id
-        limit $2
+        limit {limit}
     ) i
     left join outbox_events o
         on o.aggregate_id = i.submission_id
@@ -57,6 +54,6 @@ set
     state = case when e.first_out_of_order is null then 'done' else 'waiting' end,
     from_sequence = coalesce(e.first_out_of_order, i.from_sequence)
 from ended e
-where i.replay_id = $1
+where i.replay_id = {replay}
     and i.submission_id = e.submission_id
     and i.state = 'begun'

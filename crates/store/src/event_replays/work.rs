@@ -1,14 +1,12 @@
 //! The bounded steps of a replay. They only make events due; the outbox publishes them like any other event.
 
-use diesel::sql_types::{BigInt, Integer, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::states::ReplayState;
 use uuid::Uuid;
 
 use crate::schema::event_replays;
-use crate::sql::template;
-use crate::statement::{command, statement};
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult};
 
 /// A replay that is not finished.
@@ -44,40 +42,29 @@ pub async fn open(pool: &Pool, limit: i32) -> StoreResult<Vec<OpenReplay>> {
 /// Creates items from the next `limit` events or submissions. Returns false if another replica holds the replay, or if
 /// the selection is already complete.
 pub async fn select(pool: &Pool, replay: &OpenReplay, limit: i32) -> StoreResult<bool> {
-    let sql = if replay.is_of_problem {
-        template!("select_page.sql", page = include_str!("select_by_problem.sql"))
+    let page = if replay.is_of_problem {
+        sql_file!("select_by_problem.sql", limit)
     } else {
-        template!("select_page.sql", page = include_str!("select_by_time.sql"))
+        sql_file!("select_by_time.sql", limit)
     };
-    let moved =
-        command(sql).bind::<SqlUuid, _>(replay.id).bind::<Integer, _>(limit).execute(&mut pool.get().await?).await?;
+    let moved = sql_file!("select_page.sql", replay = replay.id, limit, page).execute(&mut pool.get().await?).await?;
     Ok(moved > 0)
 }
 
 /// Starts as many items as fit into `window`, and returns their number. Starts none while at least `busy` live events
 /// wait to be published.
 pub async fn begin(pool: &Pool, replay: Uuid, window: i32, busy: i32) -> StoreResult<i64> {
-    Ok(statement::<BigInt>(include_str!("begin.sql"))
-        .bind::<SqlUuid, _>(replay)
-        .bind::<Integer, _>(window)
-        .bind::<Integer, _>(busy)
-        .get_result(&mut pool.get().await?)
-        .await?)
+    Ok(sql_file!("begin.sql", replay, window, busy).get_result(&mut pool.get().await?).await?)
 }
 
 /// Checks whether the events of up to `limit` started items were published in order. Returns how many items changed
 /// state.
 pub async fn settle(pool: &Pool, replay: Uuid, limit: i32) -> StoreResult<usize> {
-    let settled = command(include_str!("settle.sql"))
-        .bind::<SqlUuid, _>(replay)
-        .bind::<Integer, _>(limit)
-        .execute(&mut pool.get().await?)
-        .await?;
+    let settled = sql_file!("settle.sql", replay, limit).execute(&mut pool.get().await?).await?;
     Ok(settled)
 }
 
 /// Finishes a replay that has no work left. Returns whether this call finished it.
 pub async fn finish(pool: &Pool, replay: Uuid) -> StoreResult<bool> {
-    let sql = include_str!("finish.sql");
-    Ok(command(sql).bind::<SqlUuid, _>(replay).execute(&mut pool.get().await?).await? > 0)
+    Ok(sql_file!("finish.sql", replay).execute(&mut pool.get().await?).await? > 0)
 }

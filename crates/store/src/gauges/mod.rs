@@ -1,10 +1,9 @@
 //! The table counts behind the gauges. They are bounded, because a gauge must not scan millions of rows.
 
-use diesel::sql_types::{BigInt, Double, Text};
 use diesel_async::RunQueryDsl;
 
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::sql_file;
 
 /// The upper limit of a count.
 pub const COUNT_MAX: i64 = 100_000;
@@ -22,8 +21,7 @@ pub struct Backlog {
 
 /// The backlog of each destination.
 pub async fn backlog(pool: &Pool) -> StoreResult<Vec<Backlog>> {
-    let sql = include_str!("backlog.sql");
-    let rows: Vec<(String, i64, f64)> = statement::<(Text, BigInt, Double)>(sql).load(&mut pool.get().await?).await?;
+    let rows: Vec<(String, i64, f64)> = sql_file!("backlog.sql").load(&mut pool.get().await?).await?;
     Ok(rows
         .into_iter()
         .map(|(destination, rows, oldest_seconds)| Backlog { destination, rows, oldest_seconds })
@@ -32,6 +30,5 @@ pub async fn backlog(pool: &Pool) -> StoreResult<Vec<Backlog>> {
 
 /// Live attempts by state, open dead letters by cause, quarantined rows, open data losses: kind, label, value.
 pub async fn counts(pool: &Pool) -> StoreResult<Vec<(String, String, i64)>> {
-    let sql = include_str!("counts.sql");
-    Ok(statement::<(Text, Text, BigInt)>(sql).load(&mut pool.get().await?).await?)
+    Ok(sql_file!("counts.sql").load(&mut pool.get().await?).await?)
 }

@@ -1,29 +1,28 @@
 -- Returns what is stored about each row of a file, in their order: its earlier import, or else a submission with its
 -- key or external id. The last column is the key of its shadow, which replaces the row's own.
 --
--- $1: tenant
--- $2: external ids
--- $3: idempotency keys
--- $4: user ids
--- $5: problem ids
+-- `keys`: idempotency keys
 
 select
     earlier.submission_id, earlier.identity_hash, earlier.result_hash, earlier.request_hash,
     coalesce((select last_generation = 1 from submissions s where s.id = earlier.submission_id), false),
     other.id, other.is_same, other.is_cancelled, shadow.key
-from unnest($2, $3, $4, $5) with ordinality as item (external_id, key, user_id, problem_id, place)
+from unnest({external_ids}, {keys}, {user_ids}, {problem_ids})
+    with ordinality as item (external_id, key, user_id, problem_id, place)
 left join lateral (
-    select * from imported_submissions i where i.tenant = $1 and i.external_id = item.external_id offset 0
+    select * from imported_submissions i where i.tenant = {tenant} and i.external_id = item.external_id offset 0
 ) earlier
     on true
 -- With another key, the shadow could still be submitted live and count again.
 left join lateral (
     select s.idempotency_key as key
-    from (select * from submissions where tenant = '~shadow:' || $1 and external_id = item.external_id offset 0) s
+    from (select * from submissions where tenant = '~shadow:' || {tenant} and external_id = item.external_id offset 0) s
     where earlier.submission_id is null
         and (s.user_id, s.problem_id) = (item.user_id, item.problem_id)
         -- The shadows of rejudges have no such row.
-        and exists (select from submission_keys k where k.tenant = $1 and k.idempotency_key = s.idempotency_key offset 0)
+        and exists (
+            select from submission_keys k where k.tenant = {tenant} and k.idempotency_key = s.idempotency_key offset 0
+        )
     order by s.idempotency_key = item.key desc, s.id desc
     limit 1
 ) shadow
@@ -37,9 +36,9 @@ left join lateral (
             and (coalesce(s.external_id, item.external_id) = item.external_id or item.key = item.external_id)
             and not exists (select from imported_submissions i where i.submission_id = s.id offset 0) as is_same
     from (
-        select * from submissions where tenant = $1 and idempotency_key = coalesce(shadow.key, item.key)
+        select * from submissions where tenant = {tenant} and idempotency_key = coalesce(shadow.key, item.key)
         union all
-        select * from submissions where tenant = $1 and external_id = item.external_id
+        select * from submissions where tenant = {tenant} and external_id = item.external_id
     ) s
     where earlier.submission_id is null
     order by is_cancelled, is_same desc

@@ -1,17 +1,16 @@
 -- Reverses write.sql for unchanged submissions. Their requests follow by cascade. Returns the users, problems and contests
 -- that they had, each with its kind.
 --
--- $1: submission ids
--- $2: id for the counter deltas
+-- `deltas`: id for the counter deltas
 
 with deleted as (
     delete from submissions
-    where id = any($1)
+    where id = any({ids})
     returning id, tenant, user_id, problem_id, contest_id, course_id, verdict, created_at
 ),
 
 recorded as (
-    delete from imported_submissions where submission_id = any($1)
+    delete from imported_submissions where submission_id = any({ids})
 ),
 
 accepts as (
@@ -31,7 +30,8 @@ accepts as (
 deltas as (
     insert into counter_moves (id, tenants, user_ids, problem_ids, contest_ids, course_ids, submits, accepts, eligible)
     select
-        $2, array_agg(tenant), array_agg(user_id), array_agg(problem_id), array_agg(contest_id), array_agg(course_id),
+        {deltas}, array_agg(tenant), array_agg(user_id), array_agg(problem_id), array_agg(contest_id),
+        array_agg(course_id),
         array_agg(-1),
         array_agg(-(verdict = 'accepted')::integer),
         array_agg(-(not starts_with(verdict, 'compile_'))::integer)

@@ -1,23 +1,25 @@
 -- Deletes what an undone import leaves behind: counters that are zero, and names that no submission uses. It waits for no lock, so
 -- it cannot deadlock with a sum or the indexer.
---
--- $1: tenant
--- $2: kinds of the names
--- $3: their ids
 
 with problems as (
     delete from problem_stats
-    where ctid = any(array(select ctid from problem_stats where tenant = $1 and submits = 0 and accepts = 0 for update skip locked))
+    where ctid = any(array(
+        select ctid from problem_stats where tenant = {tenant} and submits = 0 and accepts = 0 for update skip locked
+    ))
 ),
 
 users as (
     delete from user_stats
-    where ctid = any(array(select ctid from user_stats where tenant = $1 and submits = 0 and accepts = 0 for update skip locked))
+    where ctid = any(array(
+        select ctid from user_stats where tenant = {tenant} and submits = 0 and accepts = 0 for update skip locked
+    ))
 ),
 
 scopes as (
     delete from scope_user_stats
-    where ctid = any(array(select ctid from scope_user_stats where tenant = $1 and submits = 0 and accepts = 0 for update skip locked))
+    where ctid = any(array(
+        select ctid from scope_user_stats where tenant = {tenant} and submits = 0 and accepts = 0 for update skip locked
+    ))
 ),
 
 -- A problem that a rejudge has made unsolved keeps its row.
@@ -26,11 +28,12 @@ accepts as (
     where ctid = any(array(
         select ctid
         from first_accepts f
-        where tenant = $1
+        where tenant = {tenant}
             and accepted_count = 0
             and not exists (
                 select from accepted_submissions_scoped a
-                where (a.tenant, a.problem_id, a.user_id, a.scope_kind, a.scope_id) = ($1, f.problem_id, f.user_id, f.scope_kind, f.scope_id)
+                where (a.tenant, a.problem_id, a.user_id, a.scope_kind, a.scope_id)
+                    = ({tenant}, f.problem_id, f.user_id, f.scope_kind, f.scope_id)
                 offset 0
             )
         for update skip locked
@@ -40,12 +43,14 @@ accepts as (
 delete from names
 where ctid = any(array(
     select n.ctid
-    from unnest($2, $3) as given (kind, id)
-    cross join lateral (select ctid from names where tenant = $1 and kind = given.kind and id = given.id for update skip locked) n
+    from unnest({kinds}, {ids}) as given (kind, id)
+    cross join lateral (
+        select ctid from names where tenant = {tenant} and kind = given.kind and id = given.id for update skip locked
+    ) n
     where not case given.kind
-        when 'user' then exists (select from submissions where tenant = $1 and user_id = given.id offset 0)
-        when 'problem' then exists (select from submissions where tenant = $1 and problem_id = given.id offset 0)
-            or exists (select from problem_versions where tenant = $1 and problem_id = given.id offset 0)
-        else exists (select from submissions where tenant = $1 and contest_id = given.id offset 0)
+        when 'user' then exists (select from submissions where tenant = {tenant} and user_id = given.id offset 0)
+        when 'problem' then exists (select from submissions where tenant = {tenant} and problem_id = given.id offset 0)
+            or exists (select from problem_versions where tenant = {tenant} and problem_id = given.id offset 0)
+        else exists (select from submissions where tenant = {tenant} and contest_id = given.id offset 0)
     end
 ))

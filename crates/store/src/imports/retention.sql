@@ -1,7 +1,5 @@
 -- Returns the days for which the replicas keep submissions (0: for ever, or no replica has run), and the period in which
 -- they have deleted live submissions of a tenant.
---
--- $1: tenant
 
 select
     -- Replicas that keep submissions for ever do not sweep them, so the last sweep falls behind their heartbeats.
@@ -13,5 +11,5 @@ select
     first_at - interval '1 minute',
     last_at + interval '1 minute'
 from sweeps
-left join expired_periods on tenant = $1
+left join expired_periods on tenant = {tenant}
 where kind = 'submissions'

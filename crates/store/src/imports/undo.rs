@@ -3,17 +3,15 @@
 use std::collections::BTreeSet;
 
 use chrono::{DateTime, Utc};
-use diesel::Queryable;
-use diesel::sql_types::{Array, BigInt, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::ONE_AT_A_TIME;
+use super::lock_imports;
 use crate::operator::Answered;
 use crate::operator::audit::{self, Action, DONE};
 use crate::search::index;
-use crate::statement::{command, statement};
+use crate::sql::{row, sql, sql_file};
 use crate::{Pool, StoreResult, counters};
 
 /// The submissions of one statement.
@@ -21,25 +19,29 @@ const REMOVED_TOGETHER: usize = 2_000;
 /// The changed submissions that a refusal names.
 const EXAMPLES: usize = 5;
 
-/// A run that has added submissions.
-#[derive(Debug, Queryable, Serialize)]
-pub struct RunRow {
-    pub id: Uuid,
-    /// When it stored its first rows.
-    pub created_at: DateTime<Utc>,
-    /// The operator.
-    pub created_by: String,
-    /// The name of the file.
-    pub source: String,
-    /// The number of submissions.
-    pub added: i64,
+row! {
+    /// A run that has added submissions.
+    #[derive(Debug, Serialize)]
+    pub struct RunRow {
+        pub id: Uuid,
+        /// When it stored its first rows.
+        pub created_at: DateTime<Utc>,
+        /// The operator.
+        pub created_by: String,
+        /// The name of the file.
+        pub source: String,
+        /// The number of submissions.
+        pub added: i64,
+    }
 }
 
 /// The runs of a tenant that were not undone, newest first.
 pub async fn runs(pool: &Pool, tenant: &str) -> StoreResult<Vec<RunRow>> {
-    let sql = "select id, created_at, created_by, source, added from import_runs where tenant = $1 order by id desc";
-    type Types = (SqlUuid, Timestamptz, Text, Text, BigInt);
-    Ok(statement::<Types>(sql).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?)
+    let statement = sql!(
+        "select id, created_at, created_by, source, added from import_runs where tenant = {tenant} order by id desc",
+        tenant
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
 }
 
 /// What an undo has removed.
@@ -58,13 +60,9 @@ pub async fn undo(pool: &Pool, tenant: &str, run: Uuid, by: &str, dry_run: bool)
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            command(ONE_AT_A_TIME).bind::<Text, _>(tenant).execute(connection).await?;
-            let sources: Vec<String> =
-                statement::<Text>("select source from import_runs where id = $1 and tenant = $2")
-                    .bind::<SqlUuid, _>(run)
-                    .bind::<Text, _>(tenant)
-                    .load(connection)
-                    .await?;
+            lock_imports(tenant).execute(connection).await?;
+            let statement = sql!("select source from import_runs where id = {run} and tenant = {tenant}", run, tenant);
+            let sources: Vec<String> = statement.load(connection).await?;
             let Some(source) = sources.into_iter().next() else { return Ok(Answered::Missing) };
             let (ids, refusal) = lock(connection, run).await?;
             let mut removed = Removed { count: ids.len(), ..Removed::default() };
@@ -84,11 +82,7 @@ pub async fn undo(pool: &Pool, tenant: &str, run: Uuid, by: &str, dry_run: bool)
 
 /// Locks the submissions of a run. Returns them, and why they cannot be removed.
 async fn lock(connection: &mut AsyncPgConnection, run: Uuid) -> StoreResult<(Vec<Uuid>, Option<String>)> {
-    let rows: Vec<(Uuid, Option<(String, String)>)> =
-        statement::<(SqlUuid, Nullable<(Text, Text)>)>(include_str!("lock_run.sql"))
-            .bind::<SqlUuid, _>(run)
-            .load(connection)
-            .await?;
+    let rows: Vec<(Uuid, Option<(String, String)>)> = sql_file!("lock_run.sql", run).load(connection).await?;
     let changed = || rows.iter().filter_map(|(_, change)| change.as_ref());
     let examples: Vec<String> = changed().take(EXAMPLES).map(|(id, change)| format!("{id:?} {change}")).collect();
     let refusal = (!examples.is_empty()).then(|| {
@@ -106,25 +100,23 @@ async fn lock(connection: &mut AsyncPgConnection, run: Uuid) -> StoreResult<(Vec
 async fn remove(connection: &mut AsyncPgConnection, run: Uuid, ids: &[Uuid], removed: &mut Removed) -> StoreResult<()> {
     for ids in ids.chunks(REMOVED_TOGETHER) {
         let deltas = Uuid::now_v7();
-        let names: Vec<(String, String)> = statement::<(Text, Text)>(include_str!("remove.sql"))
-            .bind::<Array<SqlUuid>, _>(ids)
-            .bind::<SqlUuid, _>(deltas)
-            .load(connection)
-            .await?;
+        let names: Vec<(String, String)> = sql_file!("remove.sql", ids, deltas).load(connection).await?;
         removed.deltas.push(deltas);
         removed.names.extend(names);
     }
-    command("delete from import_runs where id = $1").bind::<SqlUuid, _>(run).execute(connection).await?;
+    sql!("delete from import_runs where id = {run}", run).execute(connection).await?;
     Ok(())
 }
 
 /// Updates the counters and the search index after an undo, and deletes what is empty then. A corrected file that is imported
 /// next has the same submission ids, and would keep their old entries and names.
 pub async fn clean_up(pool: &Pool, tenant: &str, removed: &Removed) -> StoreResult<()> {
-    // The lock waits for a replica that is summing them.
-    const UNSUMMED: &str = "select count(*) from (select from counter_moves where id = any($1) for update) locked";
     loop {
-        let unsummed = statement::<BigInt>(UNSUMMED).bind::<Array<SqlUuid>, _>(&removed.deltas);
+        // The lock waits for a replica that is summing them.
+        let unsummed = sql!(
+            "select count(*) from (select from counter_moves where id = any({deltas}) for update) locked",
+            deltas = &removed.deltas
+        );
         let left: i64 = unsummed.get_result(&mut pool.get().await?).await?;
         if left == 0 {
             break;
@@ -132,11 +124,8 @@ pub async fn clean_up(pool: &Pool, tenant: &str, removed: &Removed) -> StoreResu
         counters::sum(pool, counters::SUM_VERDICTS_MAX).await?;
     }
     while index::step(pool).await? {}
-    command(include_str!("remove_unused.sql"))
-        .bind::<Text, _>(tenant)
-        .bind::<Array<Text>, _>(removed.names.iter().map(|(kind, _)| &**kind).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(removed.names.iter().map(|(_, id)| &**id).collect::<Vec<_>>())
-        .execute(&mut pool.get().await?)
-        .await?;
+    let (kinds, ids): (Vec<&str>, Vec<&str>) = removed.names.iter().map(|(kind, id)| (&**kind, &**id)).unzip();
+    let statement = sql_file!("remove_unused.sql", tenant, kinds, ids);
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }

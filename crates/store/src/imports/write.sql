@@ -1,16 +1,16 @@
 -- Inserts or updates imported submissions with their requests, accepts and counter deltas, and without outbox rows.
 -- Returns their ids. A row is left out if a live submission has just taken its key, or a rejudge has just started.
 --
--- $1: tenant
--- $2: id for the counter deltas
--- $3 to $23: one array for each column of `item`
--- $24: id of the run
--- $25: name of its file
--- $26: its operator
+-- `deltas_id`: id for the counter deltas
+-- `source`: name of its file
 
 with item as (
     select *, case when verdict is null then 'cancelled' else 'judged' end as state
-    from unnest($3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23) as item (
+    from unnest(
+        {ids}, {keys}, {external_ids}, {user_ids}, {problem_ids}, {contest_ids}, {course_ids}, {verdicts},
+        {submitted_at}, {judged_at}, {time_max_ms}, {time_total_ms}, {memory_max_bytes}, {identity_hashes},
+        {result_hashes}, {request_hashes}, {requests}, {case_counts}, {cpu_time_ms}, {compile_time_ms}, {are_updates}
+    ) as item (
         id, key, external_id, user_id, problem_id, contest_id, course_id, verdict, submitted_at, judged_at, time_max_ms,
         time_total_ms, memory_max_bytes, identity_hash, result_hash, request_hash, request, case_count, cpu_time_ms,
         compile_time_ms, is_update
@@ -25,7 +25,7 @@ added as (
     )
     select
         -- No body has this hash, so a live submission with the key is refused.
-        id, $1, key, decode(repeat('00', 32), 'hex'), external_id, user_id, problem_id, contest_id, course_id,
+        id, {tenant}, key, decode(repeat('00', 32), 'hex'), external_id, user_id, problem_id, contest_id, course_id,
         case when contest_id is null then 'default' else 'contest' end,
         state, verdict, verdict,
         case when state = 'judged' then 1 end,
@@ -79,7 +79,9 @@ written as not materialized (
 recorded as (
     insert into imported_submissions as i
         (tenant, external_id, submission_id, identity_hash, result_hash, request_hash, run_id, run_hash)
-    select $1, external_id, id, identity_hash, result_hash, request_hash, $24, result_hash # coalesce(request_hash, 0)
+    select
+        {tenant}, external_id, id, identity_hash, result_hash, request_hash, {run}, result_hash # coalesce(request_hash,
+        0)
     from written
     on conflict (tenant, external_id) do update
     set
@@ -89,7 +91,7 @@ recorded as (
 
 run as (
     insert into import_runs as r (id, tenant, source, created_by, added)
-    select $24, $1, $25, $26, count(*)
+    select {run}, {tenant}, {source}, {actor}, count(*)
     from added
     having count(*) > 0
     on conflict (id) do update set added = r.added + excluded.added
@@ -109,7 +111,7 @@ requests as (
 accepts as (
     insert into accepted_submissions
         (tenant, problem_id, user_id, submitted_at, submission_id, contest_id, course_id, is_imported)
-    select $1, problem_id, user_id, submitted_at, id, contest_id, course_id, true
+    select {tenant}, problem_id, user_id, submitted_at, id, contest_id, course_id, true
     from written
     where verdict = 'accepted'
     on conflict do nothing
@@ -118,7 +120,8 @@ accepts as (
 deltas as (
     insert into counter_moves (id, tenants, user_ids, problem_ids, contest_ids, course_ids, submits, accepts, eligible)
     select
-        $2, array_agg($1), array_agg(user_id), array_agg(problem_id), array_agg(contest_id), array_agg(course_id),
+        {deltas_id}, array_agg({tenant}), array_agg(user_id), array_agg(problem_id), array_agg(contest_id),
+        array_agg(course_id),
         array_agg(sign),
         array_agg(sign * (counted = 'accepted')::integer),
         array_agg(sign * (not starts_with(counted, 'compile_'))::integer)

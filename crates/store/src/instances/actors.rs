@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, Bool, Integer, Jsonb, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::named_enum;
@@ -16,8 +15,7 @@ use crate::instances::DEAD_AFTER_SECONDS;
 use crate::operator::audit::{self, Action, DONE};
 use crate::reports::decoded;
 use crate::schema::actor_orders;
-use crate::sql::clock_timestamp;
-use crate::statement::{command, statement};
+use crate::sql::{clock_timestamp, sql, sql_file};
 use crate::{OrUnknown, Pool, StoreError, StoreResult};
 
 /// One actor as its replica reported it. The replica may run another version, so the values are plain strings.
@@ -89,17 +87,17 @@ pub struct InstanceActors {
 
 /// Stores the state of a replica's actors. Returns false if the replica has no row in `instances` yet.
 pub async fn report(pool: &Pool, instance: Uuid, drills: bool, actors: &[ActorSnapshot]) -> StoreResult<bool> {
-    let sql = "insert into instance_actors (instance_id, drills, actors)
-               select instance_id, $2, $3 from instances where instance_id = $1
-               on conflict (instance_id) do update
-               set reported_at = clock_timestamp(), drills = excluded.drills, actors = excluded.actors";
     let actors = serde_json::to_value(actors).map_err(|error| StoreError::Refused(error.to_string()))?;
-    let written = command(sql)
-        .bind::<SqlUuid, _>(instance)
-        .bind::<Bool, _>(drills)
-        .bind::<Jsonb, _>(&actors)
-        .execute(&mut pool.get().await?)
-        .await?;
+    let statement = sql!(
+        "insert into instance_actors (instance_id, drills, actors)
+         select instance_id, {drills}, {actors} from instances where instance_id = {instance}
+         on conflict (instance_id) do update
+         set reported_at = clock_timestamp(), drills = excluded.drills, actors = excluded.actors",
+        instance,
+        drills,
+        actors = &actors
+    );
+    let written = statement.execute(&mut pool.get().await?).await?;
     Ok(written > 0)
 }
 
@@ -110,10 +108,8 @@ pub async fn list(pool: &Pool) -> StoreResult<Vec<InstanceActors>> {
 }
 
 async fn list_in(connection: &mut AsyncPgConnection) -> StoreResult<Vec<InstanceActors>> {
-    let rows: Vec<String> = statement::<Text>(include_str!("actors_list.sql"))
-        .bind::<Integer, _>(DEAD_AFTER_SECONDS)
-        .load(connection)
-        .await?;
+    let statement = sql_file!("actors_list.sql", dead_after_seconds = DEAD_AFTER_SECONDS);
+    let rows: Vec<String> = statement.load(connection).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
@@ -238,21 +234,22 @@ async fn insert_commands(
         hostname: process.hostname.clone(),
     };
     let commands: Vec<IssuedCommand> = targets.map(command_for).collect();
-    // A replica that has shut down meanwhile has no row and needs no command.
-    let sql = "insert into actor_orders (id, instance_id, actor, what, ordered_by)
-               select o.id, i.instance_id, $3, $4, $5
-               from instances i join unnest($1::uuid[], $2::uuid[]) as o (id, instance_id) on o.instance_id = i.instance_id
-               for key share of i";
     let (ids, instances): (Vec<Uuid>, Vec<Uuid>) =
         commands.iter().map(|command| (command.id, command.instance_id)).unzip();
-    command(sql)
-        .bind::<Array<SqlUuid>, _>(&ids)
-        .bind::<Array<SqlUuid>, _>(&instances)
-        .bind::<Text, _>(request.actor)
-        .bind::<Text, _>(request.action.as_str())
-        .bind::<Text, _>(request.by)
-        .execute(connection)
-        .await?;
+    // A replica that has shut down meanwhile has no row and needs no command.
+    let statement = sql!(
+        "insert into actor_orders (id, instance_id, actor, what, ordered_by)
+         select o.id, i.instance_id, {actor}, {action}, {by}
+         from instances i
+         join unnest({ids}::uuid[], {instances}::uuid[]) as o (id, instance_id) on o.instance_id = i.instance_id
+         for key share of i",
+        ids = &ids,
+        instances = &instances,
+        actor = request.actor,
+        action = request.action.as_str(),
+        by = request.by
+    );
+    statement.execute(connection).await?;
     Ok(commands)
 }
 

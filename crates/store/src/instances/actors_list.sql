@@ -1,6 +1,6 @@
 -- Lists the actors of each live replica, as JSON for `InstanceActors`. Liveness is defined as in `instances::alive`.
 --
--- $1: age of a heartbeat, in seconds, from which its replica is dead
+-- `dead_after_seconds`: age of a heartbeat, in seconds, from which its replica is dead
 
 select row_to_json(l)::text
 from (
@@ -10,7 +10,7 @@ from (
         coalesce(a.actors, '[]') as actors
     from instances i
     left join instance_actors a using (instance_id)
-    where i.heartbeat_at > clock_timestamp() - $1 * interval '1 second'
-        and i.heartbeat_at < clock_timestamp() + $1 * interval '1 second'
+    where i.heartbeat_at > clock_timestamp() - {dead_after_seconds} * interval '1 second'
+        and i.heartbeat_at < clock_timestamp() + {dead_after_seconds} * interval '1 second'
     order by i.hostname, i.instance_id
 ) l

@@ -1,6 +1,5 @@
 //! Checks whether PostgreSQL would accept a submission, and stores each replica's findings in `instances.troubles`.
 
-use diesel::sql_types::{Bool, Integer, Jsonb, Text, Uuid as SqlUuid};
 use diesel_async::{RunQueryDsl, SimpleAsyncConnection};
 use judge_relay_protocol::health::{HealthCause, HealthReport, StoreFault};
 use uuid::Uuid;
@@ -8,7 +7,7 @@ use uuid::Uuid;
 use crate::hidden::unless_hidden;
 use crate::instances::DEAD_AFTER_SECONDS;
 use crate::reports::decoded;
-use crate::statement::{command, statement};
+use crate::sql::{Sql, sql};
 use crate::{Pool, StoreResult};
 
 const WRITE_BLOCKERS: &str = "
@@ -22,9 +21,9 @@ const READ_ONLY: &str = "select current_setting('transaction_read_only')::bool, 
 pub async fn write_blocker(pool: &Pool) -> StoreResult<Option<HealthCause>> {
     let mut connection = pool.get().await?;
     let (is_read_only, waits): (bool, bool) =
-        match unless_hidden(statement::<(Bool, Bool)>(WRITE_BLOCKERS).get_result(&mut connection).await)? {
+        match unless_hidden(Sql::fixed(WRITE_BLOCKERS).get_result(&mut connection).await)? {
             Some(found) => found,
-            None => statement::<(Bool, Bool)>(READ_ONLY).get_result(&mut connection).await?,
+            None => Sql::fixed(READ_ONLY).get_result(&mut connection).await?,
         };
     Ok(is_read_only.then_some(HealthCause::PostgresReadOnly).or(waits.then_some(HealthCause::PostgresNoStandby)))
 }
@@ -43,19 +42,22 @@ pub async fn try_inserts(pool: &Pool) -> StoreResult<()> {
 
 /// Stores the problems that one replica has found.
 pub async fn write(pool: &Pool, instance: Uuid, troubles: &[StoreFault]) -> StoreResult<()> {
-    command("update instances set troubles = $2 where instance_id = $1 and troubles <> $2")
-        .bind::<SqlUuid, _>(instance)
-        .bind::<Jsonb, _>(serde_json::json!(troubles))
-        .execute(&mut pool.get().await?)
-        .await?;
+    let statement = sql!(
+        "update instances set troubles = {troubles} where instance_id = {instance} and troubles <> {troubles}",
+        instance,
+        troubles = serde_json::json!(troubles)
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
 /// The reports of the live replicas that have found problems.
 pub async fn reports(pool: &Pool) -> StoreResult<Vec<HealthReport>> {
-    let sql = "select json_build_object('hostname', hostname, 'troubles', troubles)::text from instances
-               where troubles <> '[]' and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1";
-    let rows: Vec<String> =
-        statement::<Text>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "select json_build_object('hostname', hostname, 'troubles', troubles)::text from instances
+         where troubles <> '[]' and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < {dead_after_seconds}",
+        dead_after_seconds = DEAD_AFTER_SECONDS
+    );
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }

@@ -1,13 +1,13 @@
 -- Lists the replicas as JSON for `InstanceReport`, live ones first.
 --
--- $1: age of a heartbeat, in seconds, from which its replica is dead
+-- `dead_after_seconds`: age of a heartbeat, in seconds, from which its replica is dead
 
 select row_to_json(r)::text
 from (
     select
         i.instance_id, i.hostname, i.version, i.started_at, i.heartbeat_at, a.drills,
-        i.heartbeat_at > clock_timestamp() - $1 * interval '1 second'
-            and i.heartbeat_at < clock_timestamp() + $1 * interval '1 second' as is_alive,
+        i.heartbeat_at > clock_timestamp() - {dead_after_seconds} * interval '1 second'
+            and i.heartbeat_at < clock_timestamp() + {dead_after_seconds} * interval '1 second' as is_alive,
         array(
             select actor ->> 'name'
             from jsonb_array_elements(a.actors) actor

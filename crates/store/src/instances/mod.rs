@@ -5,7 +5,6 @@ pub mod health_checks;
 
 use chrono::{DateTime, Utc};
 use diesel::QueryDsl;
-use diesel::sql_types::{Array, Bool, Integer, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::job::Features;
 use serde::{Deserialize, Serialize};
@@ -14,8 +13,8 @@ use uuid::Uuid;
 
 use super::reports::decoded;
 use super::schema::instances;
-use super::statement::{command, statement};
 use super::{Pool, StoreResult};
+use crate::sql::{sql, sql_file};
 
 /// A replica is dead if its last heartbeat is older than this. Heartbeats are sent every two seconds.
 pub const DEAD_AFTER_SECONDS: i32 = 6;
@@ -26,24 +25,27 @@ const GAP_SECONDS: i32 = 3;
 
 /// Records a heartbeat of this replica.
 pub async fn heartbeat(pool: &Pool, instance: Uuid, hostname: &str) -> StoreResult<()> {
-    let sql = include_str!("heartbeat.sql");
-    command(sql)
-        .bind::<SqlUuid, _>(instance)
-        .bind::<Text, _>(hostname)
-        .bind::<Text, _>(judge_relay_base::version::get())
-        .bind::<Integer, _>(GAP_SECONDS)
-        .bind::<Array<Text>, _>(Features::all().0)
-        .execute(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!(
+        "heartbeat.sql",
+        instance,
+        hostname,
+        version = judge_relay_base::version::get(),
+        gap_seconds = GAP_SECONDS,
+        features = Features::all().0
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
 /// The replicas with a fresh heartbeat. A heartbeat far in the future is not fresh: the clock has jumped back since.
 pub async fn alive(pool: &Pool) -> StoreResult<Vec<Uuid>> {
-    let sql = "select instance_id from instances
-               where heartbeat_at > clock_timestamp() - $1 * interval '1 second'
-                 and heartbeat_at < clock_timestamp() + $1 * interval '1 second'";
-    let alive = statement::<SqlUuid>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "select instance_id from instances
+         where heartbeat_at > clock_timestamp() - {dead_after_seconds} * interval '1 second'
+           and heartbeat_at < clock_timestamp() + {dead_after_seconds} * interval '1 second'",
+        dead_after_seconds = DEAD_AFTER_SECONDS
+    );
+    let alive = statement.load(&mut pool.get().await?).await?;
     Ok(alive)
 }
 
@@ -72,26 +74,26 @@ pub struct InstanceReport {
 
 /// Lists the live replicas, and those that died without a shutdown within the last day, newest first.
 pub async fn list(pool: &Pool) -> StoreResult<Vec<InstanceReport>> {
-    let sql = include_str!("list.sql");
-    let rows: Vec<String> =
-        statement::<Text>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(&mut pool.get().await?).await?;
+    let statement = sql_file!("list.sql", dead_after_seconds = DEAD_AFTER_SECONDS);
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
 /// Whether this replica may treat others as dead. Its own heartbeats must have been unbroken for
 /// [`DEAD_AFTER_SECONDS`], because all heartbeats are old after an outage of PostgreSQL.
 pub async fn may_declare_others_dead(pool: &Pool, instance: Uuid) -> StoreResult<bool> {
-    let sql = "select exists (
-                   select 1 from instances
-                   where instance_id = $1 and started_at <= clock_timestamp() - $2 * interval '1 second'
-                     and heartbeat_at > clock_timestamp() - $3 * interval '1 second'
-                     and heartbeat_at <= clock_timestamp())";
-    let may = statement::<Bool>(sql)
-        .bind::<SqlUuid, _>(instance)
-        .bind::<Integer, _>(DEAD_AFTER_SECONDS)
-        .bind::<Integer, _>(GAP_SECONDS)
-        .get_result(&mut pool.get().await?)
-        .await?;
+    let statement = sql!(
+        "select exists (
+         select 1 from instances
+         where instance_id = {instance}
+             and started_at <= clock_timestamp() - {dead_after_seconds} * interval '1 second'
+           and heartbeat_at > clock_timestamp() - {gap_seconds} * interval '1 second'
+           and heartbeat_at <= clock_timestamp())",
+        instance,
+        dead_after_seconds = DEAD_AFTER_SECONDS,
+        gap_seconds = GAP_SECONDS
+    );
+    let may = statement.get_result(&mut pool.get().await?).await?;
     Ok(may)
 }
 
@@ -103,6 +105,6 @@ pub async fn leave(pool: &Pool, instance: Uuid) -> StoreResult<()> {
 
 /// Checks that PostgreSQL accepts writes, with an update that changes nothing.
 pub async fn takes_writes(pool: &Pool) -> StoreResult<()> {
-    command("update controller_state set only_row = only_row").execute(&mut pool.get().await?).await?;
+    sql!("update controller_state set only_row = only_row").execute(&mut pool.get().await?).await?;
     Ok(())
 }

@@ -2,7 +2,6 @@
 //! nothing.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Bool, Integer, Nullable, Text, Timestamptz};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Destination;
@@ -12,10 +11,8 @@ use utoipa::ToSchema;
 use super::operator::Answered;
 use super::operator::audit::{self, Action, DONE};
 use super::schema::lanes;
-use super::sql::clock_timestamp;
-use super::sql::template;
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::{Sql, clock_timestamp, row, sql, sql_file};
 
 /// A lane as an operator set it.
 #[derive(Clone, Debug, PartialEq, Eq, diesel::Queryable)]
@@ -55,65 +52,76 @@ pub async fn list(pool: &Pool) -> StoreResult<Vec<Lane>> {
 /// Counts, by lane, the live attempts that are within their deadline. `offset 0` forces a lookup per attempt instead of
 /// a scan of all submissions.
 pub async fn in_flight(pool: &Pool) -> StoreResult<Vec<(String, i64)>> {
-    let sql = "select s.lane, count(*) from judge_attempts a
-               cross join lateral (select lane from submissions where id = a.submission_id offset 0) s
-               where a.finished_at is null and a.deadline_at > clock_timestamp()
-               group by s.lane";
-    let rows = statement::<(Text, BigInt)>(sql).load(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "select s.lane, count(*) from judge_attempts a
+         cross join lateral (select lane from submissions where id = a.submission_id offset 0) s
+         where a.finished_at is null and a.deadline_at > clock_timestamp()
+         group by s.lane"
+    );
+    let rows = statement.load(&mut pool.get().await?).await?;
     Ok(rows)
 }
 
 /// Whether the lane of this destination is paused.
 pub async fn is_paused(pool: &Pool, destination: &str) -> StoreResult<bool> {
-    let sql = "select exists (select 1 from lanes where paused and 'judge:' || name = $1)";
-    Ok(statement::<Bool>(sql).bind::<Text, _>(destination).get_result(&mut pool.get().await?).await?)
+    let statement =
+        sql!("select exists (select 1 from lanes where paused and 'judge:' || name = {destination})", destination);
+    Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
-/// A lane with its backlog and its jobs in flight.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema, diesel::Queryable)]
-pub struct LaneReport {
-    /// Its name.
-    #[schema(example = "default")]
-    pub name: String,
-    /// Share of the permits while several lanes wait.
-    pub weight: i32,
-    /// At most this many at the judge; null: only the global cap.
-    pub in_flight_cap: Option<i32>,
-    /// This many of the global cap are kept for it.
-    pub reserve: i32,
-    /// Nothing is claimed or dispatched.
-    pub paused: bool,
-    /// When somebody last changed it.
-    pub updated_at: DateTime<Utc>,
-    /// Submissions that wait to be sent, in PostgreSQL or in the lane's stream; counted up to 100,000.
-    pub waiting: i64,
-    /// Live attempts whose deadline has not passed.
-    pub in_flight: i64,
+row! {
+    /// A lane with its backlog and its jobs in flight.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+    pub struct LaneReport {
+        /// Its name.
+        #[schema(example = "default")]
+        pub name: String,
+        /// Share of the permits while several lanes wait.
+        pub weight: i32,
+        /// At most this many at the judge; null: only the global cap.
+        pub in_flight_cap: Option<i32>,
+        /// This many of the global cap are kept for it.
+        pub reserve: i32,
+        /// Nothing is claimed or dispatched.
+        pub paused: bool,
+        /// When somebody last changed it.
+        pub updated_at: DateTime<Utc>,
+        /// Submissions that wait to be sent, in PostgreSQL or in the lane's stream; counted up to 100,000.
+        pub waiting: i64,
+        /// Live attempts whose deadline has not passed.
+        pub in_flight: i64,
+    }
 }
 
-pub(crate) const OPEN_INTENTS: &str = include_str!("open_intents.sql");
-pub(crate) const WAITING: &str = include_str!("waiting.sql");
+pub(crate) fn open_intents() -> Sql<'static> {
+    sql_file!("open_intents.sql")
+}
+
+pub(crate) fn waiting() -> Sql<'static> {
+    sql_file!("waiting.sql")
+}
 
 /// Lists the lanes with their load, in their configured order.
 pub async fn report(pool: &Pool) -> StoreResult<Vec<LaneReport>> {
-    type Types = (Text, Integer, Nullable<Integer>, Integer, Bool, Timestamptz, BigInt, BigInt);
-    let sql = template!("report.sql", open_intents = OPEN_INTENTS, waiting = WAITING);
-    Ok(statement::<Types>(sql).load(&mut pool.get().await?).await?)
+    let statement = sql_file!("report.sql", open_intents = open_intents(), waiting = waiting());
+    Ok(statement.load(&mut pool.get().await?).await?)
 }
 
-/// The submission that has waited longest for its first verdict.
-#[derive(Clone, Debug, PartialEq, Eq, diesel::Queryable)]
-pub struct OldestWaiting {
-    pub id: uuid::Uuid,
-    pub tenant: String,
-    /// When it was submitted.
-    pub created_at: DateTime<Utc>,
+row! {
+    /// The submission that has waited longest for its first verdict.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub struct OldestWaiting {
+        pub id: uuid::Uuid,
+        pub tenant: String,
+        /// When it was submitted.
+        pub created_at: DateTime<Utc>,
+    }
 }
 
 /// Finds it among the next submissions of 5,000 users in each lane, so that a backlog does not make the search slow.
 pub async fn oldest_waiting(pool: &Pool) -> StoreResult<Option<OldestWaiting>> {
-    let query = statement::<(diesel::sql_types::Uuid, Text, Timestamptz)>(include_str!("oldest_waiting.sql"));
-    Ok(query.bind::<BigInt, _>(5_000).load(&mut pool.get().await?).await?.pop())
+    let query = sql_file!("oldest_waiting.sql", scanned_max = 5_000_i64);
+    Ok(query.load(&mut pool.get().await?).await?.pop())
 }
 
 /// The largest weight.

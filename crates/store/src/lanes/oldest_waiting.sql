@@ -3,7 +3,7 @@
 --
 -- The inner orders and limits keep the planner on the indexes.
 --
--- $1: maximum number of users, and of published intents, that are read in each lane
+-- `scanned_max`: maximum number of users, and of published intents, that are read in each lane
 
 with recursive lane as (
     select 'judge:' || l.name as destination, coalesce(m.settled_until, '-infinity') as settled_until
@@ -29,7 +29,7 @@ first_intent (destination, fair_tag, id, number) as (
         order by o.fair_tag, o.event_id
         limit 1
     ) next
-    where previous.number < $1
+    where previous.number < {scanned_max}
 ),
 
 candidate as (
@@ -44,7 +44,7 @@ candidate as (
             and o.published_at is not null
             and o.published_at >= lane.settled_until
         order by o.published_at
-        limit $1
+        limit {scanned_max}
     ) sent
     union
     select submission_id from judge_attempts where finished_at is null

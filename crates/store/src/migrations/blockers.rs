@@ -6,22 +6,16 @@ use std::convert::Infallible;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use diesel::sql_types::{Bool, Integer, Nullable, Text};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 
 use crate::StoreResult;
 use crate::connect::Connector;
 use crate::hidden::unless_hidden;
-use crate::statement::statement;
+use crate::sql::{row, sql, sql_file};
 
 /// Several looks fit into a migration's wait for a lock.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 const LOG_EVERY: Duration = Duration::from_secs(15);
-
-/// The session's statement is left out, because it may contain secrets.
-const SESSION: &str = "
-    select concat_ws(', ', coalesce(nullif(application_name, ''), backend_type), 'role ' || usename)
-    from pg_stat_activity where pid = $1";
 
 /// What the watch has found.
 #[derive(Default)]
@@ -29,12 +23,14 @@ pub(super) struct Blockers {
     vacuumed_tables: Mutex<BTreeSet<String>>,
 }
 
-#[derive(PartialEq, diesel::Queryable)]
-struct Blocker {
-    pid: i32,
-    /// `None`: the migration waits for something else, such as the end of the transaction.
-    table: Option<String>,
-    is_vacuum: bool,
+row! {
+    #[derive(PartialEq)]
+    struct Blocker {
+        pid: i32,
+        /// `None`: the migration waits for something else, such as the end of the transaction.
+        table: Option<String>,
+        is_vacuum: bool,
+    }
 }
 
 impl Blockers {
@@ -58,10 +54,7 @@ impl Blockers {
         let mut next_log = Instant::now();
         loop {
             tokio::time::sleep(LOOK_EVERY).await;
-            let blockers: Vec<Blocker> = statement::<(Integer, Nullable<Text>, Bool)>(include_str!("blockers.sql"))
-                .bind::<Integer, _>(pid)
-                .load(&mut *session)
-                .await?;
+            let blockers: Vec<Blocker> = sql_file!("blockers.sql", pid).load(&mut *session).await?;
             if blockers.is_empty() {
                 continue;
             }
@@ -85,7 +78,13 @@ impl Blockers {
 
 impl Blocker {
     async fn log(&self, connection: &mut AsyncPgConnection) -> StoreResult<()> {
-        let found = statement::<Text>(SESSION).bind::<Integer, _>(self.pid).load::<String>(connection).await;
+        // The session's statement is left out, because it may contain secrets.
+        let statement = sql!(
+            "select concat_ws(', ', coalesce(nullif(application_name, ''), backend_type), 'role ' || usename)
+             from pg_stat_activity where pid = {pid}",
+            pid = self.pid
+        );
+        let found = statement.load::<String>(connection).await;
         let session = unless_hidden(found)?.unwrap_or_default().concat();
         let holder = match self.pid {
             0 => "a prepared transaction".to_owned(),

@@ -1,10 +1,10 @@
 -- Returns the sessions that a session waits for: (process, the table or null, whether it holds the lock that vacuum takes).
 -- The process of a prepared transaction is 0.
 --
--- $1: the process of the waiting session
+-- `pid`: the process of the waiting session
 
 select distinct blocker.pid, c.oid::regclass::text, held.pid is not null
-from unnest(pg_blocking_pids($1)) as blocker (pid)
-join pg_locks awaited on awaited.pid = $1 and not awaited.granted
+from unnest(pg_blocking_pids({pid})) as blocker (pid)
+join pg_locks awaited on awaited.pid = {pid} and not awaited.granted
 left join pg_class c on c.oid = awaited.relation and c.relkind = 'r'
 left join pg_locks held on held.pid = blocker.pid and held.relation = c.oid and held.mode = 'ShareUpdateExclusiveLock'

@@ -1,18 +1,19 @@
 //! The table of applied migrations. A back end that shares the database may have such a table too.
 
-use diesel::sql_types::{Bool, Text};
+use diesel::sql_types::Text;
 use diesel_async::{AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 
 use super::Migration;
-use crate::statement::statement;
+use crate::sql::{row, sql_file};
 use crate::{StoreError, StoreResult};
 
-/// Our table in one schema.
-#[derive(diesel::Queryable)]
-pub(super) struct History {
-    /// With its schema, and quoted as in SQL.
-    table: String,
-    exists: bool,
+row! {
+    /// Our table in one schema.
+    pub(super) struct History {
+        /// With its schema, and quoted as in SQL.
+        table: String,
+        exists: bool,
+    }
 }
 
 impl History {
@@ -61,5 +62,5 @@ impl History {
 }
 
 async fn on_search_path(connection: &mut AsyncPgConnection) -> StoreResult<Vec<History>> {
-    Ok(statement::<(Text, Bool)>(include_str!("history.sql")).load(connection).await?)
+    Ok(sql_file!("history.sql").load(connection).await?)
 }

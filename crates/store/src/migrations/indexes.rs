@@ -3,14 +3,10 @@
 //! PostgreSQL runs such a statement only alone and outside a transaction, so each must be safe to repeat. It needs no
 //! lock timeout, because no read or write waits behind it.
 
-use diesel::sql_types::Text;
 use diesel_async::{AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 
 use crate::StoreResult;
-use crate::statement::statement;
-
-const INVALID_INDEX: &str =
-    "select indexrelid::regclass::text from pg_index where indexrelid = to_regclass($1) and not indisvalid";
+use crate::sql::sql;
 
 /// One statement of such a migration.
 pub(super) struct IndexChange {
@@ -39,8 +35,12 @@ impl IndexChange {
 
     /// An interrupted build leaves an invalid index, which `if not exists` would keep. That index is dropped first.
     pub(super) async fn apply(&self, connection: &mut AsyncPgConnection) -> StoreResult<()> {
-        let invalid: Vec<String> =
-            statement::<Text>(INVALID_INDEX).bind::<Text, _>(&self.index).load(connection).await?;
+        let invalid_index = sql!(
+            "select indexrelid::regclass::text from pg_index
+             where indexrelid = to_regclass({index}) and not indisvalid",
+            index = &self.index
+        );
+        let invalid: Vec<String> = invalid_index.load(connection).await?;
         for index in invalid {
             log::info!("dropping the index {index}, which an interrupted migration left invalid");
             connection.batch_execute(&format!("drop index concurrently {index}")).await?;

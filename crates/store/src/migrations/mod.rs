@@ -9,13 +9,12 @@ mod runner;
 
 use std::time::Duration;
 
-use diesel::sql_types::Bool;
 use diesel_async::{AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 
 use self::history::History;
 use super::connect::{Connector, ReadyConnection};
-use super::statement::statement;
 use super::{StoreError, StoreResult, pool, privileges};
+use crate::sql::Sql;
 
 /// The migrations of this version, oldest first.
 pub const ALL: &[Migration<'static>] = include!(concat!(env!("OUT_DIR"), "/migrations.rs"));
@@ -83,7 +82,7 @@ pub async fn apply(
 /// snapshots when it builds an index: the two would deadlock.
 async fn lock(connection: &mut AsyncPgConnection) -> StoreResult<()> {
     let mut is_logged = false;
-    while !statement::<Bool>(TRY_LOCK).get_result::<bool>(connection).await? {
+    while !Sql::fixed(TRY_LOCK).get_result::<bool>(connection).await? {
         if !is_logged {
             log::info!("waiting for another process, which is migrating the database");
             is_logged = true;

@@ -5,14 +5,13 @@
 
 use std::time::Duration;
 
-use diesel::sql_types::Integer;
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 
 use super::blockers::Blockers;
 use super::history::History;
 use super::{Migration, indexes};
 use crate::connect::Connector;
-use crate::statement::statement;
+use crate::sql::sql;
 use crate::{StoreError, StoreResult};
 
 /// Far below the time limit of a request. It is also below the default `deadlock_timeout`, so in a deadlock the
@@ -43,7 +42,7 @@ pub(super) async fn apply_pending(
 ) -> StoreResult<Vec<String>> {
     let history = History::of_current_schema(connection).await?;
     let pending = history.pending(connection, migrations).await?;
-    let pid = statement::<Integer>("select pg_backend_pid()").get_result::<i32>(connection).await?;
+    let pid = sql!("select pg_backend_pid()").get_result::<i32>(connection).await?;
     let blockers = Blockers::default();
     let apply_all = async {
         for migration in &pending {

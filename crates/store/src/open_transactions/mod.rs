@@ -3,25 +3,26 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use diesel::sql_types::{Double, Nullable, Text};
 use diesel_async::RunQueryDsl;
 use tokio::time::Instant;
 
 use super::hidden::unless_hidden;
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::{row, sql_file};
 
-/// A transaction and its owner.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, diesel::Queryable)]
-pub struct OpenTransaction {
-    /// Its server process, or `prepared`.
-    pub pid: String,
-    /// Its role.
-    pub user: String,
-    /// Its `application_name`, or the name of the prepared transaction.
-    pub application: String,
-    /// Tells it from the next transaction of the same process.
-    horizon: String,
+row! {
+    /// A transaction and its owner.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+    pub struct OpenTransaction {
+        /// Its server process, or `prepared`.
+        pub pid: String,
+        /// Its role.
+        pub user: String,
+        /// Its `application_name`, or the name of the prepared transaction.
+        pub application: String,
+        /// Tells it from the next transaction of the same process.
+        horizon: String,
+    }
 }
 
 /// When each open transaction was first seen. PostgreSQL shows the start of another role's transaction only to privileged roles.
@@ -31,9 +32,7 @@ pub struct OpenTransactions(HashMap<OpenTransaction, Instant>);
 impl OpenTransactions {
     /// The oldest, and for how long it has been open at least.
     pub async fn oldest(&mut self, pool: &Pool) -> StoreResult<Option<(OpenTransaction, Duration)>> {
-        let rows = statement::<((Text, Text, Text, Text), Nullable<Double>)>(include_str!("list.sql"))
-            .load::<(OpenTransaction, Option<f64>)>(&mut pool.get().await?)
-            .await;
+        let rows = sql_file!("list.sql").load::<(OpenTransaction, Option<f64>)>(&mut pool.get().await?).await;
         let rows = unless_hidden(rows)?.unwrap_or_default();
         let before = std::mem::take(&mut self.0);
         let with_age = rows.into_iter().map(|(transaction, seconds)| {

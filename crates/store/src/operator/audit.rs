@@ -2,7 +2,6 @@
 
 use chrono::{DateTime, Utc};
 use diesel::ExpressionMethods;
-use diesel::sql_types::{Array, BigInt, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -11,8 +10,7 @@ use uuid::Uuid;
 use crate::reports::decoded;
 use crate::schema::operator_actions;
 use crate::search::words::{submission_has_word, typed_words, words_for_list};
-use crate::sql::template;
-use crate::statement::statement;
+use crate::sql::{Sql, sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// The outcome of a successful action.
@@ -107,46 +105,39 @@ pub struct AuditFilter {
 }
 
 impl AuditFilter {
-    /// The variant of the list statement that uses the best index for this filter. Public so that tests can check its plan.
-    pub fn sql(&self) -> &'static str {
-        macro_rules! using {
-            ($index_condition:literal) => {
-                template!(
-                    "audit_list.sql",
-                    index_condition = $index_condition,
-                    has_word = submission_has_word("$1", "$11"),
-                    submissions_max = SUBMISSIONS_MAX,
-                )
-            };
-        }
-        if self.target.is_some() {
-            using!("target = $3")
-        } else if self.actor.is_some() {
-            using!("actor = $4")
-        } else if self.action.is_some() {
-            using!("split_part(action, '.', 1) = split_part($5, '.', 1)")
-        } else {
-            using!("true")
-        }
+    /// The statement of [`list`], with the best index for this filter. Public so that tests can check its plan.
+    pub fn sql<'a>(&'a self, tenant: &'a str, words: &'a [String], limit: i64) -> Sql<'a> {
+        let index_condition = match self {
+            AuditFilter { target: Some(target), .. } => sql!("target = {target}", target),
+            AuditFilter { actor: Some(actor), .. } => sql!("actor = {actor}", actor),
+            AuditFilter { action: Some(action), .. } => {
+                sql!("split_part(action, '.', 1) = split_part({action}, '.', 1)", action)
+            }
+            _ => sql!("true"),
+        };
+        sql_file!(
+            "audit_list.sql",
+            tenant,
+            before = self.before.unwrap_or(Uuid::max()),
+            target = &self.target,
+            actor = &self.actor,
+            action = &self.action,
+            from = self.from,
+            to = self.to,
+            limit,
+            typed_words = self.search.as_deref().map(typed_words).unwrap_or_default(),
+            also_actions = &self.also_actions,
+            words,
+            has_word = submission_has_word(tenant, words),
+            submissions_max = Sql::new([], |[]| SUBMISSIONS_MAX.to_string()),
+            index_condition
+        )
     }
 }
 
 /// Lists up to `limit` entries that concern this tenant or all tenants, newest first.
 pub async fn list(pool: &Pool, tenant: &str, filter: &AuditFilter, limit: i64) -> StoreResult<Vec<RecordedAction>> {
     let words = words_for_list(pool, filter.search.as_deref()).await;
-    let rows: Vec<String> = statement::<Text>(filter.sql())
-        .bind::<Text, _>(tenant)
-        .bind::<SqlUuid, _>(filter.before.unwrap_or(Uuid::max()))
-        .bind::<Nullable<Text>, _>(filter.target.as_deref())
-        .bind::<Nullable<Text>, _>(filter.actor.as_deref())
-        .bind::<Nullable<Text>, _>(filter.action.as_deref())
-        .bind::<Nullable<Timestamptz>, _>(filter.from)
-        .bind::<Nullable<Timestamptz>, _>(filter.to)
-        .bind::<BigInt, _>(limit)
-        .bind::<Array<Text>, _>(filter.search.as_deref().map(typed_words).unwrap_or_default())
-        .bind::<Array<Text>, _>(&filter.also_actions)
-        .bind::<Array<Text>, _>(words)
-        .load(&mut pool.get().await?)
-        .await?;
+    let rows: Vec<String> = filter.sql(tenant, &words, limit).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }

@@ -9,8 +9,7 @@ pub mod rejudge;
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
-use diesel::{ExpressionMethods, QueryDsl, Queryable};
+use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::submission::Standing;
 use judge_relay_protocol::{Generation, SubmissionId};
@@ -18,9 +17,9 @@ use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use super::StoreResult;
-use super::statement::statement;
 use crate::schema::submissions;
-use crate::standing::{StandingRow, StandingTypes};
+use crate::sql::{Sql, row, sql};
+use crate::standing::StandingRow;
 
 /// A submission that was read under its row lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,20 +46,14 @@ pub enum Answered<T> {
     Missing,
 }
 
-const READ: &str = "
-    select s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used, s.verdict_generation,
-           (select max(r.generation) from results r where r.submission_id = s.id and r.disposition = 'future'), s.excluded_at is not null
-    from submissions s where s.id = any($1) and s.tenant = $2";
-
-type Types = (SqlUuid, StandingTypes, Nullable<Integer>, Nullable<Integer>, Bool);
-
-#[derive(Queryable)]
-struct Row {
-    id: Uuid,
-    standing: StandingRow,
-    verdict_generation: Option<i32>,
-    newest_heard: Option<i32>,
-    is_excluded: bool,
+row! {
+    struct Row {
+        id: Uuid,
+        standing: StandingRow,
+        verdict_generation: Option<i32>,
+        newest_heard: Option<i32>,
+        is_excluded: bool,
+    }
 }
 
 /// Locks a tenant's submissions in id order, like every other writer. A second statement reads them, so that its
@@ -79,8 +72,15 @@ pub(super) async fn lock(
         .for_update()
         .execute(connection)
         .await?;
-    let rows: Vec<Row> =
-        statement::<Types>(READ).bind::<Array<SqlUuid>, _>(&ids).bind::<Text, _>(tenant).load(connection).await?;
+    let read = sql!(
+        "select s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used, s.verdict_generation,
+                (select max(r.generation) from results r where r.submission_id = s.id and r.disposition = 'future'),
+                s.excluded_at is not null
+         from submissions s where s.id = any({ids}) and s.tenant = {tenant}",
+        ids = &ids,
+        tenant
+    );
+    let rows: Vec<Row> = read.load(connection).await?;
     rows.into_iter().map(from_row).collect()
 }
 
@@ -107,17 +107,21 @@ pub(super) fn hash_of(content: &serde_json::Value) -> [u8; 32] {
     Sha256::digest(content.to_string()).into()
 }
 
-/// Compares `hash` with that of the command on whose key an insert has just conflicted. `sql` selects its id and hash
-/// by tenant (`$1`) and key (`$2`).
+/// Compares `hash` with that of the command on whose key an insert into `table` has just conflicted.
 pub(super) async fn find_by_key(
     connection: &mut AsyncPgConnection,
-    sql: &'static str,
+    table: &'static str,
     tenant: &str,
     key: &str,
     hash: &[u8; 32],
 ) -> StoreResult<Creation> {
-    let (id, known): (Uuid, Vec<u8>) =
-        statement::<(SqlUuid, Binary)>(sql).bind::<Text, _>(tenant).bind::<Text, _>(key).get_result(connection).await?;
+    let statement = sql!(
+        "select id, body_hash from {table} where tenant = {tenant} and idempotency_key = {key}",
+        table = Sql::fixed(table),
+        tenant,
+        key
+    );
+    let (id, known): (Uuid, Vec<u8>) = statement.get_result(connection).await?;
     Ok(if known == hash { Creation::Known(id) } else { Creation::KeyTaken(id) })
 }
 

@@ -3,7 +3,6 @@
 
 use std::collections::{HashMap, HashSet};
 
-use diesel::sql_types::{Array, Integer, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, JoinOnDsl, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::submission::operator;
@@ -14,7 +13,7 @@ use super::Answered;
 use super::audit::{self, Action, DONE};
 use super::rejudge::{self, RejudgeItem, RejudgeOrder};
 use crate::schema::{dead_letters, submissions};
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::transitions::{self, BudgetChange, Requeue};
 use crate::{Pool, StoreResult};
 
@@ -96,11 +95,7 @@ async fn move_to_current_versions(
     parked: &[Uuid],
     command: &RedriveOrder<'_>,
 ) -> StoreResult<HashSet<Uuid>> {
-    let outdated: Vec<(Uuid, i32, String)> =
-        statement::<(SqlUuid, Integer, Text)>(include_str!("redrive_outdated.sql"))
-            .bind::<Array<SqlUuid>, _>(parked)
-            .load(connection)
-            .await?;
+    let outdated: Vec<(Uuid, i32, String)> = sql_file!("redrive_outdated.sql", parked).load(connection).await?;
     let mut by_lane: HashMap<&str, Vec<RejudgeItem>> = HashMap::new();
     for (id, from, lane) in &outdated {
         let item = RejudgeItem { submission: SubmissionId(*id), from: Generation(*from), request: None };
@@ -118,10 +113,7 @@ async fn release(
     ids: impl Iterator<Item = &SubmissionId>,
 ) -> StoreResult<HashSet<Uuid>> {
     let ids: Vec<Uuid> = ids.map(|id| id.0).collect();
-    let released: Vec<Uuid> = statement::<SqlUuid>(include_str!("redrive_release.sql"))
-        .bind::<Array<SqlUuid>, _>(ids)
-        .load(connection)
-        .await?;
+    let released: Vec<Uuid> = sql_file!("redrive_release.sql", ids).load(connection).await?;
     Ok(released.into_iter().collect())
 }
 

@@ -1,12 +1,10 @@
 -- Returns those of the submissions whose current request names an older version of their problem: id, generation and lane.
 -- A submission stays with its version if the current one does not take its language.
---
--- $1: submission ids
 
 select s.id, s.generation, s.lane
 from submissions s
 join judge_requests r on r.submission_id = s.id and r.generation = s.generation
-where s.id = any($1)
+where s.id = any({parked})
     and r.problem_version <> (
         select case when refusing_languages(languages, r.body) is null then id end
         from problem_versions

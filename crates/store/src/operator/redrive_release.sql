@@ -1,7 +1,5 @@
 -- Ends the quarantine of these submissions' outbox rows, and returns the submission of each. The rows keep their
 -- position, because events must stay in sequence.
---
--- $1: submission ids
 
 update outbox_events o
 set
@@ -17,7 +15,7 @@ set
         when destination in (select 'judge:' || name from lanes) then destination
         else (select 'judge:' || lane from submissions where id = o.aggregate_id)
     end
-where aggregate_id = any($1)
+where aggregate_id = any({ids})
     and quarantined_at is not null
     and published_at is null
     and superseded_at is null

@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{BigInt, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel::{BoolExpressionMethods, ExpressionMethods, JoinOnDsl, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::{JudgeRequest, Patch, RequestFacts};
@@ -14,7 +13,7 @@ use super::audit::{self, Action, DONE};
 use super::{Answered, Creation, hash_of};
 use crate::schema::{judge_requests, rejudge_keys, submissions};
 use crate::selection::{COUNTED_MAX, Count, SCANNED_MAX};
-use crate::statement::statement;
+use crate::sql::{sql, sql_file};
 use crate::{Pool, StoreError, StoreResult, cutover, transitions};
 
 /// The lane of rejudges unless another one is named.
@@ -135,24 +134,23 @@ pub async fn rejudge_once(
     command: &RejudgeOrder<'_>,
     key: &str,
 ) -> StoreResult<(Creation, Answered<Generation>)> {
-    // The update changes nothing; it waits for a concurrent use of the key, and returns its row.
-    const TAKE: &str = "
-        insert into rejudge_keys as k (tenant, idempotency_key, submission_id, body_hash) values ($1, $2, $3, $4)
-        on conflict (tenant, idempotency_key) do update set generation = k.generation
-        returning submission_id, submission_id = $3 and body_hash = $4, generation";
     let hash = hash_of(&serde_json::json!({ "lane": command.lane, "patch": command.patch.map(Patch::sorted) }));
     let key_row = rejudge_keys::table.find((command.tenant, key));
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let (id, is_same, earlier): (Uuid, bool, Option<i32>) =
-                statement::<(SqlUuid, Bool, Nullable<Integer>)>(TAKE)
-                    .bind::<Text, _>(command.tenant)
-                    .bind::<Text, _>(key)
-                    .bind::<SqlUuid, _>(item.submission.0)
-                    .bind::<Binary, _>(hash.to_vec())
-                    .get_result(connection)
-                    .await?;
+            // The update changes nothing; it waits for a concurrent use of the key, and returns its row.
+            let take = sql!(
+                "insert into rejudge_keys as k (tenant, idempotency_key, submission_id, body_hash)
+                 values ({tenant}, {key}, {submission}, {hash})
+                 on conflict (tenant, idempotency_key) do update set generation = k.generation
+                 returning submission_id, submission_id = {submission} and body_hash = {hash}, generation",
+                tenant = command.tenant,
+                key,
+                submission = item.submission.0,
+                hash = hash.to_vec()
+            );
+            let (id, is_same, earlier): (Uuid, bool, Option<i32>) = take.get_result(connection).await?;
             if let Some(generation) = earlier {
                 let creation = if is_same { Creation::Known(id) } else { Creation::KeyTaken(id) };
                 return Ok((creation, Answered::Done(Generation(generation))));
@@ -217,10 +215,7 @@ pub async fn request(pool: &Pool, tenant: &str, id: SubmissionId) -> StoreResult
 /// Counts the submissions that have a verdict from an older version of the problem, or wait for one. A batch with the filter
 /// `outdated` rejudges them.
 pub async fn count_outdated(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<Count> {
-    let count = statement::<(BigInt, Bool)>(include_str!("count_outdated.sql"))
-        .bind::<Text, _>(tenant)
-        .bind::<Text, _>(problem_id)
-        .bind::<BigInt, _>(COUNTED_MAX)
-        .bind::<BigInt, _>(SCANNED_MAX);
+    let count =
+        sql_file!("count_outdated.sql", tenant, problem_id, counted_max = COUNTED_MAX, scanned_max = SCANNED_MAX);
     Ok(count.get_result(&mut pool.get().await?).await?)
 }

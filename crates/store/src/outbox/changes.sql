@@ -1,17 +1,18 @@
 -- The lanes, and the waiting rows that were committed since a snapshot, as JSON for `Changes`.
 --
--- $1: that snapshot, or null for no rows
--- $2: maximum number of rows
+-- `snapshot`: that snapshot, or null for no rows
 
 with new_row as (
     select e.*
     -- Transactions that were running in the snapshot, and those that began after it.
     from (
         select id::text::bigint, id::text::bigint + 1
-        from pg_snapshot_xip($1::pg_snapshot) id
+        from pg_snapshot_xip({snapshot}::pg_snapshot) id
         where pg_visible_in_snapshot(id, pg_current_snapshot())
         union all
-        select pg_snapshot_xmax($1::pg_snapshot)::text::bigint, pg_snapshot_xmax(pg_current_snapshot())::text::bigint
+        select
+            pg_snapshot_xmax({snapshot}::pg_snapshot)::text::bigint,
+            pg_snapshot_xmax(pg_current_snapshot())::text::bigint
     ) as transactions (first, until)
     cross join lateral (
         select destination, fair_tag, event_id, cause
@@ -24,7 +25,7 @@ with new_row as (
         order by written_by
         offset 0
     ) e
-    limit $2
+    limit {limit}
 )
 
 select json_build_object(

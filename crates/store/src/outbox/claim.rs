@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::fair_order::{Admission, Choice, FairTag, QueueRead, ReadRow};
 use uuid::Uuid;
 
-use super::{DestinationLine, Leased, LeasedRow, LeasedTypes, Lines, bigint, milliseconds};
-use crate::sql::template;
-use crate::statement::statement;
+use super::{DestinationLine, Leased, LeasedRow, Lines, bigint, milliseconds};
+use crate::sql::{Sql, column, sql_file};
 use crate::{Pool, StoreResult};
 
-const IS_DUE: &str = include_str!("is_due.sql");
+fn is_due() -> Sql<'static> {
+    sql_file!("is_due.sql")
+}
 
 /// The leases of one batch. They are collected here, so that an error loses none that were taken before it.
 #[derive(Debug)]
@@ -69,13 +69,9 @@ impl Claim {
 
     /// Leaves out the rows that another replica has taken or locked.
     async fn lease(&self, pool: &Pool, ids: Vec<Uuid>) -> StoreResult<Vec<(FairTag, Leased)>> {
-        let sql = template!("claim.sql", is_due = IS_DUE);
-        let rows: Vec<(LeasedRow, i64, bool)> = statement::<(LeasedTypes, BigInt, Bool)>(sql)
-            .bind::<SqlUuid, _>(self.owner)
-            .bind::<Integer, _>(milliseconds(self.lease))
-            .bind::<Array<SqlUuid>, _>(ids)
-            .load(&mut pool.get().await?)
-            .await?;
+        let statement =
+            sql_file!("claim.sql", owner = self.owner, lease_ms = milliseconds(self.lease), ids, is_due = is_due());
+        let rows: Vec<(LeasedRow, i64, bool)> = statement.load(&mut pool.get().await?).await?;
         let expired = rows.iter().filter(|(_, _, had_expired)| *had_expired).count();
         METRICS.outbox_lease_expired_total.inc_by(expired as u64);
         Ok(rows.into_iter().map(|(row, tag, _)| (FairTag(tag), row.into())).collect())
@@ -110,16 +106,17 @@ async fn read_queues(pool: &Pool, destinations: Vec<&str>, reads: &[QueueRead]) 
         single_ids.extend(&read.ids);
         single_reads.resize(single_ids.len(), bigint(index));
     }
-    let sql = template!("read_queues.sql", is_due = IS_DUE);
-    let rows: Vec<(i64, Uuid, bool)> = statement::<(BigInt, SqlUuid, Bool)>(sql)
-        .bind::<Array<Text>, _>(destinations)
-        .bind::<Array<BigInt>, _>(reads.iter().map(|read| read.tag.0).collect::<Vec<_>>())
-        .bind::<Array<Nullable<SqlUuid>>, _>(reads.iter().map(|read| read.from).collect::<Vec<_>>())
-        .bind::<Array<BigInt>, _>(reads.iter().map(|read| bigint(read.limit)).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(single_ids)
-        .bind::<Array<BigInt>, _>(single_reads)
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!(
+        "read_queues.sql",
+        destinations,
+        tags = column(reads, |read| read.tag.0),
+        first_ids = column(reads, |read| read.from),
+        limits = column(reads, |read| bigint(read.limit)),
+        single_ids,
+        single_reads,
+        is_due = is_due()
+    );
+    let rows: Vec<(i64, Uuid, bool)> = statement.load(&mut pool.get().await?).await?;
     let mut results = vec![Vec::new(); reads.len()];
     for (index, id, is_due) in rows {
         results[index as usize].push(ReadRow { id, is_due });

@@ -1,22 +1,20 @@
 -- Leases those of the chosen rows that are still due, and returns them in the given order.
 --
--- $1: the replica that gets the leases
--- $2: length of a lease in ms
--- $3: event ids
+-- `owner`: the replica that gets the leases
 
 with claimed as (
     update outbox_events o
     set
-        claimed_by = $1,
+        claimed_by = {owner},
         claimed_at = clock_timestamp(),
-        claim_until = clock_timestamp() + $2 * interval '1 ms',
+        claim_until = clock_timestamp() + {lease_ms} * interval '1 ms',
         claim_fence = claim_fence + 1,
         attempt_count = attempt_count + 1
     -- `any(array(...))` keeps a generic plan from joining the whole table.
     where o.event_id = any(array(
         select e.event_id
         from outbox_events e
-        where e.event_id = any($3)
+        where e.event_id = any({ids})
             -- `coalesce` keeps the planner from scanning a partial index instead.
             and coalesce(e.published_at, e.superseded_at, e.quarantined_at) is null
             and (
@@ -37,4 +35,4 @@ with claimed as (
             and (select claim_until is not null from outbox_events where event_id = o.event_id) as had_expired
 )
 
-select * from claimed order by array_position($3::uuid[], event_id)
+select * from claimed order by array_position({ids}::uuid[], event_id)

@@ -3,7 +3,6 @@
 //! A scan finds the queues once. After that, each refresh reads only the rows that were committed since the last one,
 //! however long their transactions took.
 
-use diesel::sql_types::{BigInt, Nullable, Text};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::fair_order::{FairTag, Line, Rank, WaitingRow};
@@ -11,7 +10,7 @@ use serde::Deserialize;
 
 use super::{FoundRow, Scan, bigint};
 use crate::reports::decoded;
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult};
 
 /// The most new rows that a refresh reads, and the size of its page of the scan.
@@ -61,11 +60,8 @@ impl Lines {
 
     /// Reads the lanes, the new rows, and a page of any unfinished scan.
     pub async fn refresh(&mut self, pool: &Pool) -> StoreResult<()> {
-        let changes: String = statement::<Text>(include_str!("changes.sql"))
-            .bind::<Nullable<Text>, _>(&self.snapshot)
-            .bind::<BigInt, _>(bigint(REFRESH_ROWS))
-            .get_result(&mut pool.get().await?)
-            .await?;
+        let statement = sql_file!("changes.sql", snapshot = &self.snapshot, limit = bigint(REFRESH_ROWS));
+        let changes: String = statement.get_result(&mut pool.get().await?).await?;
         let changes: Changes = decoded(&changes)?;
         self.snapshot = Some(changes.snapshot);
         self.set_lanes(&changes.lanes);

@@ -10,7 +10,6 @@ mod under_way;
 
 use std::time::Duration;
 
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, SmallInt, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::fair_order::Admission;
 use judge_relay_protocol::{Destination, Fence, Generation};
@@ -20,8 +19,8 @@ pub use self::claim::Claim;
 pub use self::lines::{DestinationLine, Lines, REFRESH_ROWS};
 pub use self::scan::{FoundRow, Scan};
 pub use self::under_way::jobs_by_user;
-use super::statement::command;
 use super::{Pool, StoreResult};
+use crate::sql::{column, row, sql, sql_file};
 
 /// A row that this process may publish until its lease ends.
 #[derive(Clone, Debug, PartialEq)]
@@ -52,22 +51,21 @@ pub struct Leased {
     pub replay: i32,
 }
 
-pub type LeasedTypes = (SqlUuid, BigInt, SqlUuid, BigInt, Integer, Text, Text, SmallInt, Text, Jsonb, BigInt, Integer);
-
-#[derive(diesel::Queryable)]
-pub struct LeasedRow {
-    event_id: Uuid,
-    fence: i64,
-    aggregate_id: Uuid,
-    aggregate_sequence: i64,
-    generation: i32,
-    destination: String,
-    event_type: String,
-    schema_version: i16,
-    cause: String,
-    payload: serde_json::Value,
-    occurred_ms: i64,
-    replay: i32,
+row! {
+    pub struct LeasedRow {
+        event_id: Uuid,
+        fence: i64,
+        aggregate_id: Uuid,
+        aggregate_sequence: i64,
+        generation: i32,
+        destination: String,
+        event_type: String,
+        schema_version: i16,
+        cause: String,
+        payload: serde_json::Value,
+        occurred_ms: i64,
+        replay: i32,
+    }
 }
 
 impl From<LeasedRow> for Leased {
@@ -123,12 +121,13 @@ pub struct Published {
 
 /// Marks rows as published and returns their number. A row whose fence has changed has another owner and is skipped.
 pub async fn mark_published(pool: &Pool, published: &[Published]) -> StoreResult<usize> {
-    let marked = command(include_str!("mark_published.sql"))
-        .bind::<Array<SqlUuid>, _>(published.iter().map(|row| row.event_id).collect::<Vec<_>>())
-        .bind::<Array<BigInt>, _>(published.iter().map(|row| row.fence.0).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(published.iter().map(|row| &*row.stream_id).collect::<Vec<_>>())
-        .execute(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!(
+        "mark_published.sql",
+        event_ids = column(published, |row| row.event_id),
+        fences = column(published, |row| row.fence.0),
+        stream_ids = column(published, |row| &*row.stream_id)
+    );
+    let marked = statement.execute(&mut pool.get().await?).await?;
     Ok(marked)
 }
 
@@ -147,22 +146,26 @@ pub struct Unpublished {
 
 /// Gives leases up: rows are due again after `delay`, or quarantined when they are poison.
 pub async fn release(pool: &Pool, rows: &[Unpublished], delay: Duration) -> StoreResult<usize> {
-    let released = command(include_str!("release.sql"))
-        .bind::<Array<SqlUuid>, _>(rows.iter().map(|row| row.event_id).collect::<Vec<_>>())
-        .bind::<Array<BigInt>, _>(rows.iter().map(|row| row.fence.0).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(rows.iter().map(|row| &*row.error).collect::<Vec<_>>())
-        .bind::<Array<Bool>, _>(rows.iter().map(|row| row.is_poison).collect::<Vec<_>>())
-        .bind::<Integer, _>(milliseconds(delay))
-        .execute(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!(
+        "release.sql",
+        event_ids = column(rows, |row| row.event_id),
+        fences = column(rows, |row| row.fence.0),
+        errors = column(rows, |row| &*row.error),
+        are_poison = column(rows, |row| row.is_poison),
+        delay_ms = milliseconds(delay)
+    );
+    let released = statement.execute(&mut pool.get().await?).await?;
     Ok(released)
 }
 
 /// Gives up every lease of one process: its rows are due at once.
 pub async fn release_all(pool: &Pool, owner: Uuid) -> StoreResult<usize> {
-    let sql = "update outbox_events set claimed_by = null, claim_until = null
-               where claimed_by = $1 and published_at is null and superseded_at is null and quarantined_at is null";
-    Ok(command(sql).bind::<SqlUuid, _>(owner).execute(&mut pool.get().await?).await?)
+    let statement = sql!(
+        "update outbox_events set claimed_by = null, claim_until = null
+         where claimed_by = {owner} and published_at is null and superseded_at is null and quarantined_at is null",
+        owner
+    );
+    Ok(statement.execute(&mut pool.get().await?).await?)
 }
 
 /// Milliseconds as SQL's integer; longer than 24 days saturates.

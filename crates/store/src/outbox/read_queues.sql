@@ -1,7 +1,8 @@
 -- Reads waiting rows of several queues. Returns the index of the read, the row's id, and whether it is due.
 --
--- For each read: $1 the queue's destination, $2 its fair tag, $3 the first id of a range or null, $4 the range's limit
--- For each single row: $5 its id, $6 the index of its read
+-- `destinations`, `tags`: the queue of each read
+-- `first_ids`, `limits`: the range of each read; a null id means none
+-- `single_ids`, `single_reads`: the id of each single row, and the index of its read
 
 select
     e.read, e.event_id,
@@ -10,12 +11,12 @@ select
     ) is true
 from (
     select single.read, o.*
-    from unnest($5::uuid[], $6::bigint[]) as single (id, read)
+    from unnest({single_ids}::uuid[], {single_reads}::bigint[]) as single (id, read)
     cross join lateral (select * from outbox_events where event_id = single.id offset 0) o
     where coalesce(o.published_at, o.superseded_at, o.quarantined_at) is null
     union all
     select queue.number - 1, o.*
-    from unnest($1::text[], $2::bigint[], $3::uuid[], $4::bigint[]) with ordinality
+    from unnest({destinations}::text[], {tags}::bigint[], {first_ids}::uuid[], {limits}::bigint[]) with ordinality
         as queue (destination, fair_tag, first_id, size, number)
     cross join lateral (
         select *

@@ -2,23 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use diesel::sql_types::{Array, BigInt, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Destination;
 use serde::Deserialize;
 use uuid::Uuid;
 
 use super::bigint;
-use crate::statement::statement;
+use crate::sql::{row, sql_file};
 use crate::{Pool, StoreResult};
 
-/// A row that was neither published, superseded nor quarantined.
-#[derive(Debug, Deserialize, diesel::Queryable)]
-pub struct FoundRow {
-    pub(super) destination: String,
-    pub(super) fair_tag: i64,
-    pub(super) event_id: Uuid,
-    pub(super) cause: String,
+row! {
+    /// A row that was neither published, superseded nor quarantined.
+    #[derive(Debug, Deserialize)]
+    pub struct FoundRow {
+        pub(super) destination: String,
+        pub(super) fair_tag: i64,
+        pub(super) event_id: Uuid,
+        pub(super) cause: String,
+    }
 }
 
 #[derive(Debug, Default)]
@@ -43,13 +44,14 @@ impl Scan {
             return Ok(Vec::new());
         }
         let (tags, ids): (Vec<i64>, Vec<Uuid>) = self.positions.values().copied().unzip();
-        let rows: Vec<FoundRow> = statement::<(Text, BigInt, SqlUuid, Text)>(include_str!("scan.sql"))
-            .bind::<Array<Text>, _>(self.positions.keys().cloned().collect::<Vec<_>>())
-            .bind::<Array<BigInt>, _>(tags)
-            .bind::<Array<SqlUuid>, _>(ids)
-            .bind::<BigInt, _>(bigint(size))
-            .load(&mut pool.get().await?)
-            .await?;
+        let statement = sql_file!(
+            "scan.sql",
+            destinations = self.positions.keys().cloned().collect::<Vec<_>>(),
+            tags,
+            ids,
+            size = bigint(size)
+        );
+        let rows: Vec<FoundRow> = statement.load(&mut pool.get().await?).await?;
         self.positions.retain(|destination, position| {
             let page = || rows.iter().filter(|row| row.destination == *destination);
             *position = page().map(|row| (row.fair_tag, row.event_id)).fold(*position, Ord::max);

@@ -3,22 +3,21 @@
 -- It looks up single rows. The index of live attempts would be shorter to write, but beside an open `pg_dump` it keeps
 -- an entry for every attempt that has ended since.
 --
--- $1: lane
--- $2: how many of its last published intents to read
--- $3: attempts that were queued in the judger; their intents may be older
--- $4: attempts that wait for their language
+-- `intents`: how many of its last published intents to read
+-- `queued`: attempts that were queued in the judger; their intents may be older
+-- `blocked`: attempts that wait for their language
 
 with turn as (
     (
         select aggregate_id as submission_id, aggregate_sequence as sequence, published_at
         from outbox_events
         -- After the clock was set back, old rows lie in the future. The subquery lets the index use the time.
-        where destination = 'judge:' || $1 and published_at <= (select clock_timestamp())
+        where destination = 'judge:' || {lane} and published_at <= (select clock_timestamp())
         order by published_at desc
-        limit $2
+        limit {intents}
     )
     union all
-    select submission_id, null, null from judge_attempts where judge_id = any($3::uuid[] || $4::uuid[])
+    select submission_id, null, null from judge_attempts where judge_id = any({queued}::uuid[] || {blocked}::uuid[])
 ),
 
 job as (
@@ -34,12 +33,12 @@ job as (
         select tenant, user_id, lane, state, last_sequence from submissions where id = t.submission_id offset 0
     ) s
     left join lateral (
-        select progress_at is not null as has_started, judge_id = any($4) as is_blocked
+        select progress_at is not null as has_started, judge_id = any({blocked}) as is_blocked
         from judge_attempts
         where s.state = 'judging' and submission_id = t.submission_id and finished_at is null
         offset 0
     ) a on true
-    where s.lane = $1
+    where s.lane = {lane}
 )
 
 select

@@ -2,7 +2,6 @@
 //! reads only a bounded part of a backlog.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::states::OutboxState;
 use serde::{Deserialize, Serialize};
@@ -10,9 +9,8 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::reports::decoded;
-use super::sql::template;
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::{Sql, sql_file};
 
 /// The number of rows that `waiting.sql` scans for one page, however few of them match.
 const SCANNED_MAX: i64 = 5_000;
@@ -45,13 +43,13 @@ pub struct Waiting {
 }
 
 /// The statement of [`summary`]. Public so that tests can check its plan.
-pub fn summary_sql() -> &'static str {
-    template!("summary.sql", state = include_str!("state.sql"))
+pub fn summary_sql() -> Sql<'static> {
+    sql_file!("summary.sql", state = sql_file!("state.sql"))
 }
 
 /// The backlog of each destination, for all tenants together.
 pub async fn summary(pool: &Pool) -> StoreResult<Vec<Waiting>> {
-    let rows: Vec<String> = statement::<Text>(summary_sql()).load(&mut pool.get().await?).await?;
+    let rows: Vec<String> = summary_sql().load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
@@ -99,7 +97,7 @@ pub struct Condition<'a> {
     pub tenant: &'a str,
     /// For this destination.
     pub destination: &'a str,
-    /// One of [`WAITING`]; none: all of them.
+    /// One of [`waiting`]; none: all of them.
     pub state: Option<&'a str>,
     /// Only rows after this one, in the list's order.
     pub after: Option<Uuid>,
@@ -114,8 +112,16 @@ pub struct OutboxPage {
 }
 
 /// The statement of [`waiting`]. Public so that tests can check its plan.
-pub fn waiting_sql() -> &'static str {
-    template!("waiting.sql", state = include_str!("state.sql"))
+pub fn waiting_sql<'a>(condition: &Condition<'a>, limit: i64) -> Sql<'a> {
+    sql_file!(
+        "waiting.sql",
+        tenant = condition.tenant,
+        destination = condition.destination,
+        after = condition.after.unwrap_or_default(),
+        wanted_state = condition.state,
+        limit,
+        state = sql_file!("state.sql")
+    )
 }
 
 /// The result of `waiting.sql`.
@@ -128,14 +134,7 @@ struct Scan {
 
 /// Lists up to `limit` unpublished rows, queue by queue.
 pub async fn waiting(pool: &Pool, condition: &Condition<'_>, limit: i64) -> StoreResult<OutboxPage> {
-    let text: String = statement::<Text>(waiting_sql())
-        .bind::<Text, _>(condition.tenant)
-        .bind::<Text, _>(condition.destination)
-        .bind::<SqlUuid, _>(condition.after.unwrap_or_default())
-        .bind::<Nullable<Text>, _>(condition.state)
-        .bind::<BigInt, _>(limit + 1)
-        .get_result(&mut pool.get().await?)
-        .await?;
+    let text: String = waiting_sql(condition, limit + 1).get_result(&mut pool.get().await?).await?;
     let Scan { mut rows, last, scanned } = decoded(&text)?;
     let length = usize::try_from(limit).unwrap_or(usize::MAX);
     let next = if rows.len() > length {
@@ -149,12 +148,8 @@ pub async fn waiting(pool: &Pool, condition: &Condition<'_>, limit: i64) -> Stor
 
 /// The newest 200 rows of a tenant's submission, published ones included, the oldest of them first.
 pub async fn of_submission(pool: &Pool, tenant: &str, submission: Uuid) -> StoreResult<Vec<OutboxRow>> {
-    let sql = template!("of_submission.sql", state = include_str!("state.sql"));
-    let rows: Vec<String> = statement::<Text>(sql)
-        .bind::<SqlUuid, _>(submission)
-        .bind::<Text, _>(tenant)
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!("of_submission.sql", submission, tenant, state = sql_file!("state.sql"));
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
@@ -173,11 +168,7 @@ pub struct WholeOutboxRow {
 
 /// One row of a tenant's submissions.
 pub async fn read(pool: &Pool, tenant: &str, event_id: Uuid) -> StoreResult<Option<WholeOutboxRow>> {
-    let sql = template!("read.sql", state = include_str!("state.sql"));
-    let rows: Vec<String> = statement::<Text>(sql)
-        .bind::<SqlUuid, _>(event_id)
-        .bind::<Text, _>(tenant)
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!("read.sql", event_id, tenant, state = sql_file!("state.sql"));
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|text| decoded(&text)).transpose()
 }

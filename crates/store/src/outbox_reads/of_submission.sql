@@ -1,7 +1,4 @@
 -- Returns the newest 200 outbox rows of a submission in sequence order, as JSON for `OutboxRow`.
---
--- $1: submission id
--- $2: tenant
 
 select row_to_json(r)::text
 from (
@@ -16,7 +13,7 @@ from (
         ) as state
     from outbox_events o
     join submissions s on s.id = o.aggregate_id
-    where o.aggregate_id = $1 and s.tenant = $2
+    where o.aggregate_id = {submission} and s.tenant = {tenant}
     order by o.aggregate_sequence desc, o.replay desc
     limit 200
 ) r

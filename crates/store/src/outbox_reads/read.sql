@@ -1,7 +1,4 @@
 -- Returns all columns of one outbox row, as JSON for `WholeOutboxRow`.
---
--- $1: event id
--- $2: tenant
 
 select json_build_object(
     'state', (
@@ -13,4 +10,4 @@ select json_build_object(
 from outbox_events o
 join submissions s on s.id = o.aggregate_id
 left join instances i on i.instance_id = o.claimed_by
-where o.event_id = $1 and s.tenant = $2
+where o.event_id = {event_id} and s.tenant = {tenant}

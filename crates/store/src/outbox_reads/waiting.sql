@@ -1,11 +1,7 @@
 -- Scans a bounded part of a destination's backlog, queue by queue. Returns the matching rows and where the scan
 -- ended, as JSON for `Scan`.
 --
--- $1: tenant
--- $2: destination
--- $3: event id after which the scan starts, or the nil id
--- $4: state, or null
--- $5: page size
+-- `after`: event id after which the scan starts, or the nil id
 
 with scanned as materialized (
     select
@@ -18,11 +14,13 @@ with scanned as materialized (
             {state}
         ) as state
     from outbox_events o
-    where o.destination = $2
+    where o.destination = {destination}
         and o.published_at is null
         and o.superseded_at is null
         and o.quarantined_at is null
-        and (o.fair_tag, o.event_id) > (coalesce((select fair_tag from outbox_events where event_id = $3), -1), $3)
+        and (o.fair_tag, o.event_id) > (coalesce((
+            select fair_tag from outbox_events where event_id = {after}
+        ), -1), {after})
     order by o.fair_tag, o.event_id
     -- `SCANNED_MAX` as a literal, because the planner must know the limit.
     limit 5000
@@ -36,9 +34,9 @@ select json_build_object(
                 select scanned.*
                 from scanned
                 join submissions s on s.id = scanned.submission_id
-                where s.tenant = $1 and ($4::text is null or scanned.state = $4)
+                where s.tenant = {tenant} and ({wanted_state}::text is null or scanned.state = {wanted_state})
                 order by scanned.fair_tag, scanned.event_id
-                limit $5
+                limit {limit}
             ) r
         ),
         '[]'

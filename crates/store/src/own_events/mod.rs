@@ -7,7 +7,6 @@ pub mod replay;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use diesel::sql_types::{BigInt, Double, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::cursor::{Cursor, OVERLAP};
 use serde::Deserialize;
@@ -15,9 +14,8 @@ use uuid::Uuid;
 
 use super::event_log::LoggedEvent;
 use super::reports::decoded;
-use super::schema::event_log;
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::{sql, sql_file};
 
 /// The aggregate type of all other events.
 pub const SUBMISSION: &str = "submission";
@@ -66,35 +64,37 @@ pub enum Written {
 
 /// Commits one event. It waits only briefly for an aggregate that a transaction of the judge has locked.
 pub async fn write(pool: &Pool, tenant: &str, event: &NewEvent<'_>) -> StoreResult<Written> {
-    let sql = "select row_to_json(write_own_event($1, $2, $3, $4, $5, $6, $7))::text
-               from set_config('lock_timeout', '250ms', true)";
-    let row: String = statement::<Text>(sql)
-        .bind::<Text, _>(&event.aggregate_type)
-        .bind::<Text, _>(&event.aggregate_id)
-        .bind::<Text, _>(&event.event_type)
-        .bind::<Text, _>(event.payload)
-        .bind::<Text, _>(tenant)
-        .bind::<BigInt, _>(event.schema_version)
-        .bind::<Text, _>(&event.idempotency_key)
-        .get_result(&mut pool.get().await?)
-        .await?;
+    let statement = sql!(
+        "select row_to_json(write_own_event({aggregate_type}, {aggregate_id}, {event_type}, {payload}, {tenant},
+             {schema_version}, {idempotency_key}))::text
+         from set_config('lock_timeout', '250ms', true)",
+        aggregate_type = &event.aggregate_type,
+        aggregate_id = &event.aggregate_id,
+        event_type = &event.event_type,
+        payload = event.payload,
+        tenant,
+        schema_version = event.schema_version,
+        idempotency_key = &event.idempotency_key
+    );
+    let row: String = statement.get_result(&mut pool.get().await?).await?;
     decoded(&row)
 }
 
 /// Queues up to `limit` pending events for the event log, or quarantines or blocks them. Returns how many.
 pub async fn forward(pool: &Pool, limit: i32) -> StoreResult<i64> {
-    let forward = statement::<BigInt>("select forward_own_events($1)").bind::<Integer, _>(limit);
+    let forward = sql!("select forward_own_events({limit})", limit);
     Ok(forward.get_result(&mut pool.get().await?).await?)
 }
 
 /// The next own events in the log, of all tenants. Without a cursor they begin `age` ago.
 pub async fn logged(pool: &Pool, after: Option<Cursor>, age: Duration, limit: u16) -> StoreResult<Vec<LoggedEvent>> {
-    Ok(statement::<event_log::SqlType>(include_str!("logged.sql"))
-        .bind::<Nullable<BigInt>, _>(after.map(|cursor| cursor.position))
-        .bind::<Nullable<SqlUuid>, _>(after.map(|cursor| cursor.id))
-        .bind::<Nullable<Timestamptz>, _>(after.map(|cursor| cursor.logged_at))
-        .bind::<Double, _>(if after.is_some() { OVERLAP.as_seconds_f64() } else { age.as_secs_f64() })
-        .bind::<BigInt, _>(i64::from(limit))
-        .load(&mut pool.get().await?)
-        .await?)
+    let statement = sql_file!(
+        "logged.sql",
+        position = after.map(|cursor| cursor.position),
+        event_id = after.map(|cursor| cursor.id),
+        logged_at = after.map(|cursor| cursor.logged_at),
+        back_seconds = if after.is_some() { OVERLAP.as_seconds_f64() } else { age.as_secs_f64() },
+        limit = i64::from(limit)
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
 }

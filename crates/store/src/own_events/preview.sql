@@ -1,6 +1,4 @@
 -- Counts the selected own events, their aggregates, and the events that a replay would send, each up to 100,000.
---
--- matching.sql describes $1 to $4.
 
 with selected as materialized (
     {matching}

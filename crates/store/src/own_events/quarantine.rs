@@ -1,6 +1,5 @@
 //! The steps of a repair and a skip that differ for own events. `store::quarantine` runs them in its transaction.
 
-use diesel::sql_types::{Array, Nullable, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::json::Problem;
@@ -9,11 +8,11 @@ use uuid::Uuid;
 use crate::StoreResult;
 use crate::quarantine::{Repair, Skip};
 use crate::schema::own_events;
-use crate::statement::{command, statement};
+use crate::sql::{sql, sql_file};
 
 /// Stops all other changes of state. Returns the tenant's own events among `ids`, and whether each is quarantined.
 pub async fn lock(connection: &mut AsyncPgConnection, tenant: &str, ids: &[Uuid]) -> StoreResult<Vec<(Uuid, bool)>> {
-    command("select pg_advisory_xact_lock(own_events_lock())").execute(connection).await?;
+    sql!("select pg_advisory_xact_lock(own_events_lock())").execute(connection).await?;
     Ok(own_events::table
         .filter(own_events::event_id.eq_any(ids))
         .filter(own_events::tenant.eq(tenant))
@@ -24,32 +23,33 @@ pub async fn lock(connection: &mut AsyncPgConnection, tenant: &str, ids: &[Uuid]
 
 /// Replaces the payload of a quarantined event, or returns what is wrong with the new one.
 pub async fn repair(connection: &mut AsyncPgConnection, repair: &Repair<'_>) -> StoreResult<Vec<Problem>> {
-    let check = statement::<Nullable<Text>>("select problem from read_own_payload($1)").bind::<Text, _>(repair.payload);
+    let check = sql!("select problem from read_own_payload({payload})", payload = repair.payload);
     if let Some(rule) = check.get_result::<Option<String>>(connection).await? {
         return Ok(vec![Problem::new("$", rule)]);
     }
-    command(include_str!("repair.sql"))
-        .bind::<SqlUuid, _>(repair.event_id)
-        .bind::<Text, _>(repair.by)
-        .bind::<Nullable<Text>, _>(repair.reason)
-        .bind::<Text, _>(repair.payload)
-        .execute(connection)
-        .await?;
+    let statement = sql_file!(
+        "repair.sql",
+        event_id = repair.event_id,
+        by = repair.by,
+        reason = repair.reason,
+        payload = repair.payload
+    );
+    statement.execute(connection).await?;
     Ok(Vec::new())
 }
 
 /// Skips the own events among these quarantined rows.
 pub async fn skip(connection: &mut AsyncPgConnection, ids: &[Uuid], skip: &Skip<'_>) -> StoreResult<()> {
-    let sql = "update own_events
-               set state = 'skipped', changed_at = clock_timestamp(),
-                   last_error = format('skipped by %s: %s; was: %s', $2, $3, last_error)
-               where event_id = any($1)";
-    command(sql)
-        .bind::<Array<SqlUuid>, _>(ids)
-        .bind::<Text, _>(skip.by)
-        .bind::<Text, _>(skip.reason)
-        .execute(connection)
-        .await?;
-    command(include_str!("unblock.sql")).bind::<Array<SqlUuid>, _>(ids).execute(connection).await?;
+    let statement = sql!(
+        "update own_events
+         set state = 'skipped', changed_at = clock_timestamp(),
+             last_error = format('skipped by %s: %s; was: %s', {by}, {reason}, last_error)
+         where event_id = any({ids})",
+        ids,
+        by = skip.by,
+        reason = skip.reason
+    );
+    statement.execute(connection).await?;
+    sql_file!("unblock.sql", ids).execute(connection).await?;
     Ok(())
 }

@@ -1,11 +1,8 @@
 -- Creates replay items from the next page of own events, in order of publication. Returns whether more remain, or no
 -- row if the selection was complete. It waits for the replay's lock, so that no replica moves on to submissions early.
---
--- $1: replay id
--- $2: page size
 
 with replay as (
-    select * from event_replays where id = $1 and is_selecting_own for update
+    select * from event_replays where id = {replay} and is_selecting_own for update
 ),
 
 page as materialized (
@@ -21,13 +18,13 @@ page as materialized (
                 > (coalesce(r.own_cursor_at, r.from_at), coalesce(r.own_cursor_id, '00000000-0000-0000-0000-000000000000'))
             and changed_at < r.until_at
         order by changed_at, event_id
-        limit $2
+        limit {limit}
     ) e
 ),
 
 item as (
     insert into event_replay_items (replay_id, submission_id, from_sequence, is_own)
-    select $1, aggregate_key, min(sequence), true
+    select {replay}, aggregate_key, min(sequence), true
     from page
     where is_selected
     group by aggregate_key
@@ -38,7 +35,7 @@ item as (
 update event_replays r
 set
     (own_cursor_at, own_cursor_id) = (select changed_at, event_id from page order by 1 desc, 2 desc limit 1),
-    is_selecting_own = (select count(*) from page) = $2,
+    is_selecting_own = (select count(*) from page) = {limit},
     updated_at = clock_timestamp()
 from replay
 where r.id = replay.id

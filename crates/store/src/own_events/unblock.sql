@@ -1,6 +1,6 @@
 -- Makes the first event that waits behind each skipped one pending. forward_own_events() then releases the others.
 --
--- $1: the skipped events
+-- `ids`: the skipped events
 
 update own_events
 set state = 'pending', changed_at = clock_timestamp()
@@ -13,5 +13,5 @@ where event_id = any(array(
         limit 1
     )
     from own_events skipped
-    where skipped.event_id = any($1)
+    where skipped.event_id = any({ids})
 ))

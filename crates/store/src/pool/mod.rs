@@ -9,7 +9,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use diesel::sql_types::Bool;
 use diesel_async::RunQueryDsl;
 use judge_relay_base::stale_connections::StaleConnectionCheck;
 use judge_relay_protocol::position::Timeline;
@@ -18,8 +17,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 pub use self::connection::Connection;
 use super::connect::{ConnectCause, ConnectError, Connector, Owner, Purpose, ReadyConnection};
-use super::statement::{command, statement};
 use super::{StoreError, StoreResult};
+use crate::sql::sql;
 
 /// Connections may lead to a server that a failover has made a standby.
 pub(super) static NO_WRITES: StaleConnectionCheck = StaleConnectionCheck::none();
@@ -166,7 +165,7 @@ impl Pool {
     /// Whether PostgreSQL answers `select 1`.
     pub async fn answers(&self) -> bool {
         let Ok(mut connection) = self.get().await else { return false };
-        command("select 1").execute(&mut connection).await.is_ok()
+        sql!("select 1").execute(&mut connection).await.is_ok()
     }
 
     /// Connections open and idle.
@@ -232,7 +231,7 @@ impl bb8::ManageConnection for Manager {
         if !NO_WRITES.reaches(session.made_at) {
             return Ok(());
         }
-        let question = statement::<Bool>("select current_setting('transaction_read_only')::bool");
+        let question = sql!("select current_setting('transaction_read_only')::bool");
         match question.get_result::<bool>(&mut session.connection).await {
             Ok(false) => Ok(()),
             Ok(true) => Err(ConnectCause::ReadOnly),

@@ -1,12 +1,11 @@
 //! Rights that are too wide or missing: on our schema, tables and functions. The service reports them and changes none.
 
-use diesel::sql_types::{Array, Bool, Nullable, Text};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 
 use super::hidden::unless_hidden;
 use super::schema::TABLES;
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::{row, sql_file};
 
 /// Our relations besides [`TABLES`].
 const OTHER_RELATIONS: &[&str] = &[
@@ -28,15 +27,17 @@ const OTHER_RELATIONS: &[&str] = &[
     "user_stats_now",
 ];
 
-/// A role whose rights are wrong.
-#[derive(Clone, Debug, PartialEq, Eq, diesel::Queryable)]
-pub struct WrongRights {
-    /// Quoted as in SQL; `PUBLIC` is every role.
-    pub role: String,
-    /// It is the service's role and lacks rights. Otherwise it is another role and has too many.
-    pub are_missing: bool,
-    /// The statements that correct them.
-    pub commands: String,
+row! {
+    /// A role whose rights are wrong.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub struct WrongRights {
+        /// Quoted as in SQL; `PUBLIC` is every role.
+        pub role: String,
+        /// It is the service's role and lacks rights. Otherwise it is another role and has too many.
+        pub are_missing: bool,
+        /// The statements that correct them.
+        pub commands: String,
+    }
 }
 
 impl std::fmt::Display for WrongRights {
@@ -60,19 +61,14 @@ impl std::fmt::Display for WrongRights {
 
 /// The roles with wrong rights on our tables and functions. `service` is the service's role; without it, that of this connection.
 pub async fn wrong_rights(connection: &mut AsyncPgConnection, service: Option<&str>) -> StoreResult<Vec<WrongRights>> {
-    let found = statement::<(Text, Bool, Text)>(include_str!("wrong_rights.sql"))
-        .bind::<Array<Text>, _>([TABLES, OTHER_RELATIONS].concat())
-        .bind::<Nullable<Text>, _>(service)
-        .load::<WrongRights>(connection)
-        .await;
+    let statement = sql_file!("wrong_rights.sql", relations = [TABLES, OTHER_RELATIONS].concat(), service);
+    let found = statement.load::<WrongRights>(connection).await;
     Ok(unless_hidden(found)?.unwrap_or_default())
 }
 
 /// Why this connection's role cannot create our tables, and the commands that allow it. `None`: it can.
 pub async fn cannot_migrate(connection: &mut AsyncPgConnection) -> StoreResult<Option<String>> {
-    let found = statement::<(Text, Text, Nullable<Text>, Bool)>(include_str!("may_create.sql"))
-        .get_result::<(String, String, Option<String>, bool)>(connection)
-        .await;
+    let found = sql_file!("may_create.sql").get_result::<(String, String, Option<String>, bool)>(connection).await;
     let Some((role, database, schema, false)) = unless_hidden(found)? else { return Ok(None) };
     let as_owner = format!("As the owner of the database {database}, run");
     Ok(Some(match schema {
@@ -89,10 +85,8 @@ pub async fn cannot_migrate(connection: &mut AsyncPgConnection) -> StoreResult<O
 /// A warning that ends with the commands to run, if ordinary roles may create objects in our schema. Such a role could add a
 /// function or an operator that our statements then run with our rights.
 pub async fn schema_warning(pool: &Pool) -> StoreResult<Option<String>> {
-    let mut rows: Vec<(String, String, Option<String>)> =
-        statement::<(Text, Text, Nullable<Text>)>(include_str!("other_creators.sql"))
-            .load(&mut pool.get().await?)
-            .await?;
+    let statement = sql_file!("other_creators.sql");
+    let mut rows: Vec<(String, String, Option<String>)> = statement.load(&mut pool.get().await?).await?;
     let Some((schema, own, Some(others))) = rows.pop() else { return Ok(None) };
     // The GRANT keeps migrations working if our own right came through one of the revoked grants.
     Ok(Some(format!(

@@ -3,21 +3,25 @@
 -- Rights are too wide if they are PUBLIC's or come from default privileges, or if they let a role change a table or read the
 -- webhooks' secrets or test data. Anybody may read the views. Members of the owner and the service's own role are left out.
 --
--- $1: our tables and views
--- $2: the service's role; null: the current one
+-- `relations`: our tables and views
+-- `service`: the service's role; null: the current one
 
 with home as (
     select relnamespace as schema from pg_class where oid = to_regclass('judge_attempts')
 ),
 
 service as (
-    select oid as role from pg_roles where rolname::text in ($2, current_user::text) order by rolname = current_user limit 1
+    select oid as role
+    from pg_roles
+    where rolname::text in ({service}, current_user::text)
+    order by rolname = current_user
+    limit 1
 ),
 
 relations as (
     select c.oid, c.relname, c.relkind, c.relowner, c.relacl
     from pg_class c
-    where c.relnamespace = (table home) and c.relname = any($1::text[]::name[])
+    where c.relnamespace = (table home) and c.relname = any({relations}::text[]::name[])
         -- Beside judge_relay_migrations, diesel's table belongs to another application.
         and (c.relname <> '__diesel_schema_migrations' or to_regclass('judge_relay_migrations') is null)
 ),

@@ -1,13 +1,11 @@
 -- Returns the submissions that have a result in which the checker or interactor failed, each with the message.
---
--- $1: submission ids
 
 select
     submission_id,
     case
         when failed ->> 'kind' = 'SystemCompileError' then concat(
             'the checker or interactor does not compile: ',
-            report #>> '{result,extra,interactor,compileMessage}', report #>> '{result,extra,spj,compileMessage}'
+            report #>> '{{result,extra,interactor,compileMessage}}', report #>> '{{result,extra,spj,compileMessage}}'
         )
         else coalesce(failed ->> 'extraMessage', failed ->> 'kind')
     end
@@ -15,4 +13,4 @@ from results
 cross join lateral jsonb_path_query_first(
     report, '$.result.cases[*] ? (@.kind starts with "System" && @.kind != "SystemError")'
 ) as failed
-where submission_id = any($1) and disposition = 'system_error' and failed is not null
+where submission_id = any({trials}) and disposition = 'system_error' and failed is not null

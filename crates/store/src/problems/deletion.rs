@@ -2,14 +2,13 @@
 //!
 //! Judged submissions keep the limits and case names of their version, and the newest version keeps its number taken.
 
-use diesel::sql_types::{BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde_json::json;
 use uuid::Uuid;
 
 use crate::operator::Answered;
 use crate::operator::audit::{self, Action, DONE};
-use crate::statement::{command, statement};
+use crate::sql::{sql, sql_file};
 use crate::{Pool, StoreResult, runs};
 
 /// Why a rejudge is refused. The trigger `judge_requests_linked` raises the same text.
@@ -24,15 +23,19 @@ pub async fn delete(pool: &Pool, tenant: &str, problem_id: &str, by: &str) -> St
         .transaction(async |connection| {
             super::upload::lock(connection, tenant).await?;
             // This waits for the transactions that are adding a request, so the next statement sees their submissions.
-            let lock = command("select from problem_versions where (tenant, problem_id) = ($1, $2) for update");
-            let versions = lock.bind::<Text, _>(tenant).bind::<Text, _>(problem_id).execute(connection).await?;
+            let lock = sql!(
+                "select from problem_versions where (tenant, problem_id) = ({tenant}, {problem_id}) for update",
+                tenant,
+                problem_id
+            );
+            let versions = lock.execute(connection).await?;
             if versions == 0 {
                 return Ok(Answered::Missing);
             }
             let refusal = open_work(connection, tenant, problem_id).await?;
             if refusal.is_none() {
-                let hide = command(include_str!("delete.sql"));
-                hide.bind::<Text, _>(tenant).bind::<Text, _>(problem_id).execute(connection).await?;
+                let hide = sql_file!("delete.sql", tenant, problem_id);
+                hide.execute(connection).await?;
                 runs::fail_for_deleted_problems(connection, tenant).await?;
             }
             let details = json!({"tenant": tenant, "count": versions});
@@ -46,11 +49,7 @@ pub async fn delete(pool: &Pool, tenant: &str, problem_id: &str, by: &str) -> St
 
 /// Why the problem cannot be deleted now.
 async fn open_work(connection: &mut AsyncPgConnection, tenant: &str, problem_id: &str) -> StoreResult<Option<String>> {
-    let found: (Option<Uuid>, i64) = statement::<(Nullable<SqlUuid>, BigInt)>(include_str!("open_work.sql"))
-        .bind::<Text, _>(tenant)
-        .bind::<Text, _>(problem_id)
-        .get_result(connection)
-        .await?;
+    let found: (Option<Uuid>, i64) = sql_file!("open_work.sql", tenant, problem_id).get_result(connection).await?;
     Ok(match found {
         (Some(batch), _) => Some(format!("rejudge batch {batch} is unfinished; wait for it, apply it or cancel it")),
         (None, 0) => None,
@@ -60,13 +59,17 @@ async fn open_work(connection: &mut AsyncPgConnection, tenant: &str, problem_id:
 
 /// Whether the problem is deleted, and none of its submissions has a request of its own to be judged by.
 pub async fn prevents_rejudges(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<bool> {
-    let read = statement::<Bool>(include_str!("prevents_rejudges.sql"));
-    Ok(read.bind::<Text, _>(tenant).bind::<Text, _>(problem_id).get_result(&mut pool.get().await?).await?)
+    let read = sql_file!("prevents_rejudges.sql", tenant, problem_id);
+    Ok(read.get_result(&mut pool.get().await?).await?)
 }
 
 /// The number of the problem's next version, which follows deleted ones too.
 pub async fn next_number(connection: &mut AsyncPgConnection, tenant: &str, problem_id: &str) -> StoreResult<i32> {
-    let sql = "select coalesce(max(number), 0) + 1 from problem_versions
-               where tenant in ($1, '~deleted:' || $1) and problem_id = $2";
-    Ok(statement::<Integer>(sql).bind::<Text, _>(tenant).bind::<Text, _>(problem_id).get_result(connection).await?)
+    let statement = sql!(
+        "select coalesce(max(number), 0) + 1 from problem_versions
+         where tenant in ({tenant}, '~deleted:' || {tenant}) and problem_id = {problem_id}",
+        tenant,
+        problem_id
+    );
+    Ok(statement.get_result(connection).await?)
 }

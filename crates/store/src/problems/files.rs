@@ -6,21 +6,22 @@
 use std::ops::Range;
 
 use diesel::OptionalExtension;
-use diesel::sql_types::{Array, BigInt, Binary, Integer, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
-use crate::statement::{command, statement};
+use crate::sql::{row, sql};
 use crate::{Pool, StoreError, StoreResult};
 
 /// The size of every chunk but a file's last. Stored files depend on it.
 pub const CHUNK_BYTES: usize = 512 * 1024;
 
-/// A file's row.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, diesel::Queryable)]
-pub struct StoredFile {
-    pub id: Uuid,
-    pub bytes: i64,
+row! {
+    /// A file's row.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub struct StoredFile {
+        pub id: Uuid,
+        pub bytes: i64,
+    }
 }
 
 impl StoredFile {
@@ -32,9 +33,13 @@ impl StoredFile {
 
 /// The file with this hash in lower-case hex, if a version of the tenant names it.
 pub async fn find(pool: &Pool, tenant: &str, sha256: &str) -> StoreResult<Option<StoredFile>> {
-    let sql = "select id, bytes from problem_files f
-               where (tenant, sha256) = ($1, $2) and exists (select from problem_version_files where file_id = f.id)";
-    let found = statement::<(SqlUuid, BigInt)>(sql).bind::<Text, _>(tenant).bind::<Text, _>(sha256);
+    let found = sql!(
+        "select id, bytes from problem_files f
+         where (tenant, sha256) = ({tenant}, {sha256})
+             and exists (select from problem_version_files where file_id = f.id)",
+        tenant,
+        sha256
+    );
     Ok(found.get_result(&mut pool.get().await?).await.optional()?)
 }
 
@@ -43,8 +48,11 @@ pub async fn chunk(pool: &Pool, file: &StoredFile, number: i32) -> StoreResult<O
     if number >= file.chunks() {
         return Ok(None);
     }
-    let sql = "select content from problem_file_chunks where (file_id, number) = ($1, $2)";
-    let found = statement::<Binary>(sql).bind::<SqlUuid, _>(file.id).bind::<Integer, _>(number);
+    let found = sql!(
+        "select content from problem_file_chunks where (file_id, number) = ({id}, {number})",
+        id = file.id,
+        number
+    );
     let content: Option<Vec<u8>> = found.get_result(&mut pool.get().await?).await.optional()?;
     content.map(Some).ok_or_else(|| StoreError::Refused(format!("chunk {number} of the file {} is gone", file.id)))
 }
@@ -52,15 +60,17 @@ pub async fn chunk(pool: &Pool, file: &StoredFile, number: i32) -> StoreResult<O
 /// A small part of a file. Chunks are stored uncompressed, so PostgreSQL reads no more than that.
 pub async fn read_range(pool: &Pool, file: &StoredFile, range: Range<u64>) -> StoreResult<Vec<u8>> {
     // A start before the chunk's first byte shortens the result accordingly.
-    let sql = "select substr(content, ($2 - number * $4 + 1)::int, ($3 - $2)::int) from problem_file_chunks
-               where file_id = $1 and number between $2 / $4 and ($3 - 1) / $4 order by number";
-    let parts: Vec<Vec<u8>> = statement::<Binary>(sql)
-        .bind::<SqlUuid, _>(file.id)
-        .bind::<BigInt, _>(range.start.cast_signed())
-        .bind::<BigInt, _>(range.end.cast_signed())
-        .bind::<BigInt, _>(CHUNK_BYTES as i64)
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql!(
+        "select substr(content, ({start} - number * {chunk_bytes} + 1)::int, ({end} - {start})::int)
+         from problem_file_chunks
+         where file_id = {id} and number between {start} / {chunk_bytes} and ({end} - 1) / {chunk_bytes}
+         order by number",
+        id = file.id,
+        start = range.start.cast_signed(),
+        end = range.end.cast_signed(),
+        chunk_bytes = CHUNK_BYTES as i64
+    );
+    let parts: Vec<Vec<u8>> = statement.load(&mut pool.get().await?).await?;
     Ok(parts.concat())
 }
 
@@ -76,27 +86,29 @@ pub async fn read(pool: &Pool, tenant: &str, sha256: &str) -> StoreResult<Option
 
 /// Adds a file's row unless it exists, and keeps retention away from it for a day. Also returns the chunks that are missing.
 pub async fn reserve(pool: &Pool, tenant: &str, sha256: &str, bytes: i64) -> StoreResult<(StoredFile, Vec<i32>)> {
-    let sql = "insert into problem_files as f (id, tenant, sha256, bytes) values ($1, $2, $3, $4)
-               on conflict (tenant, sha256) do update set used_at = clock_timestamp()
-               returning id, array(select number from problem_file_chunks where file_id = f.id order by number)";
-    let (id, stored): (Uuid, Vec<i32>) = statement::<(SqlUuid, Array<Integer>)>(sql)
-        .bind::<SqlUuid, _>(Uuid::now_v7())
-        .bind::<Text, _>(tenant)
-        .bind::<Text, _>(sha256)
-        .bind::<BigInt, _>(bytes)
-        .get_result(&mut pool.get().await?)
-        .await?;
+    let statement = sql!(
+        "insert into problem_files as f (id, tenant, sha256, bytes) values ({id}, {tenant}, {sha256}, {bytes})
+         on conflict (tenant, sha256) do update set used_at = clock_timestamp()
+         returning id, array(select number from problem_file_chunks where file_id = f.id order by number)",
+        id = Uuid::now_v7(),
+        tenant,
+        sha256,
+        bytes
+    );
+    let (id, stored): (Uuid, Vec<i32>) = statement.get_result(&mut pool.get().await?).await?;
     let file = StoredFile { id, bytes };
     Ok((file, (0..file.chunks()).filter(|number| stored.binary_search(number).is_err()).collect()))
 }
 
 /// Stores a chunk, unless another upload has.
 pub async fn write_chunk(pool: &Pool, file: &StoredFile, number: i32, content: &[u8]) -> StoreResult<()> {
-    command("insert into problem_file_chunks (file_id, number, content) values ($1, $2, $3) on conflict do nothing")
-        .bind::<SqlUuid, _>(file.id)
-        .bind::<Integer, _>(number)
-        .bind::<Binary, _>(content)
-        .execute(&mut pool.get().await?)
-        .await?;
+    let statement = sql!(
+        "insert into problem_file_chunks (file_id, number, content) values ({id}, {number}, {content})
+         on conflict do nothing",
+        id = file.id,
+        number,
+        content
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }

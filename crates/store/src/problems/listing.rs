@@ -1,19 +1,18 @@
 //! Lists and searches problems.
 
-use diesel::Queryable;
-use diesel::sql_types::{BigInt, Nullable, Text};
 use diesel_async::RunQueryDsl;
 
 use super::Version;
 use crate::search::fold;
-use crate::statement::statement;
+use crate::sql::{row, sql_file};
 use crate::{Pool, StoreResult};
 
-#[derive(Queryable)]
-struct Names {
-    problem_id: String,
-    uploaded: Option<String>,
-    submitted: Option<String>,
+row! {
+    struct Names {
+        problem_id: String,
+        uploaded: Option<String>,
+        submitted: Option<String>,
+    }
 }
 
 impl Names {
@@ -27,12 +26,8 @@ impl Names {
 pub async fn list(pool: &Pool, tenant: &str, search: &str, after: &str, limit: i64) -> StoreResult<Vec<Version>> {
     let words: Vec<String> = search.split_whitespace().map(fold).collect();
     let mut connection = pool.get().await?;
-    let mut found: Vec<Names> = statement::<(Text, Nullable<Text>, Nullable<Text>)>(include_str!("names.sql"))
-        .bind::<Text, _>(tenant)
-        .bind::<Text, _>(after)
-        .bind::<Nullable<BigInt>, _>(words.is_empty().then_some(limit))
-        .load(&mut connection)
-        .await?;
+    let statement = sql_file!("names.sql", tenant, after, limit = words.is_empty().then_some(limit));
+    let mut found: Vec<Names> = statement.load(&mut connection).await?;
     found.retain(|names| words.iter().all(|word| names.has_word(word)));
     found.truncate(usize::try_from(limit).unwrap_or(0));
     let ids: Vec<&str> = found.iter().map(|names| names.problem_id.as_str()).collect();

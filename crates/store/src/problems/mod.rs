@@ -13,14 +13,13 @@ pub mod upload;
 
 use chrono::{DateTime, Utc};
 use diesel::OptionalExtension;
-use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::problem::{Definition, Details};
 use serde::{Deserialize, Deserializer};
 use uuid::Uuid;
 
 use crate::reports::decoded;
-use crate::statement::statement;
+use crate::sql::sql;
 use crate::{Pool, StoreResult};
 
 /// One version of a problem. It never changes, so it may be cached.
@@ -58,19 +57,23 @@ fn details_or_default<'de, D: Deserializer<'de>>(stored: D) -> Result<Details, D
 
 /// The version with this id, of whichever tenant.
 pub async fn version(connection: &mut AsyncPgConnection, id: Uuid) -> StoreResult<Option<Version>> {
-    let sql = "select row_to_json(v)::text from problem_versions v where id = $1";
-    let row: Option<String> = statement::<Text>(sql).bind::<SqlUuid, _>(id).get_result(connection).await.optional()?;
+    let statement = sql!("select row_to_json(v)::text from problem_versions v where id = {id}", id);
+    let row: Option<String> = statement.get_result(connection).await.optional()?;
     row.as_deref().map(decoded).transpose()
 }
 
 /// The current versions of those of these problems that exist.
 pub async fn current(connection: &mut AsyncPgConnection, tenant: &str, problems: &[&str]) -> StoreResult<Vec<Version>> {
-    let sql = "select row_to_json(v)::text
-               from (select distinct unnest($2::text[])) as wanted (id)
-               cross join lateral (
-                   select * from problem_versions where (tenant, problem_id) = ($1, wanted.id) order by number desc limit 1) v";
-    let rows: Vec<String> =
-        statement::<Text>(sql).bind::<Text, _>(tenant).bind::<Array<Text>, _>(problems).load(connection).await?;
+    let statement = sql!(
+        "select row_to_json(v)::text
+         from (select distinct unnest({problems}::text[])) as wanted (id)
+         cross join lateral (
+             select * from problem_versions where (tenant, problem_id) = ({tenant}, wanted.id) order by number desc
+             limit 1) v",
+        tenant,
+        problems
+    );
+    let rows: Vec<String> = statement.load(connection).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
@@ -81,29 +84,30 @@ pub async fn numbered(
     problem_id: &str,
     number: Option<i32>,
 ) -> StoreResult<Option<Version>> {
-    let sql = "select row_to_json(v)::text
-               from (select * from problem_versions where (tenant, problem_id) = ($1, $2) and number = coalesce($3, number)
-                     order by number desc limit 1) v";
-    let row: Option<String> = statement::<Text>(sql)
-        .bind::<Text, _>(tenant)
-        .bind::<Text, _>(problem_id)
-        .bind::<Nullable<Integer>, _>(number)
-        .get_result(connection)
-        .await
-        .optional()?;
+    let statement = sql!(
+        "select row_to_json(v)::text
+         from (select * from problem_versions
+             where (tenant, problem_id) = ({tenant}, {problem_id}) and number = coalesce({number}, number)
+               order by number desc limit 1) v",
+        tenant,
+        problem_id,
+        number
+    );
+    let row: Option<String> = statement.get_result(connection).await.optional()?;
     row.as_deref().map(decoded).transpose()
 }
 
 /// Up to `limit` versions of a problem, the newest first.
 pub async fn history(pool: &Pool, tenant: &str, problem_id: &str, limit: i64) -> StoreResult<Vec<Version>> {
-    let sql = "select row_to_json(v)::text
-               from (select * from problem_versions where (tenant, problem_id) = ($1, $2) order by number desc limit $3) v
-               order by number desc";
-    let rows: Vec<String> = statement::<Text>(sql)
-        .bind::<Text, _>(tenant)
-        .bind::<Text, _>(problem_id)
-        .bind::<BigInt, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql!(
+        "select row_to_json(v)::text
+         from (select * from problem_versions where (tenant, problem_id) = ({tenant}, {problem_id})
+             order by number desc limit {limit}) v
+         order by number desc",
+        tenant,
+        problem_id,
+        limit
+    );
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }

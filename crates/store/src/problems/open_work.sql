@@ -1,21 +1,20 @@
 -- Returns an unfinished batch that has or may yet select a submission of the problem, and the number of open or parked
 -- submissions, of any kind, whose request names one of its versions.
---
--- $1: tenant
--- $2: problem id
 
 select
     (
         select b.id
         from rejudge_batches b
-        where b.tenant = $1
+        where b.tenant = {tenant}
             and b.state not in ('done', 'cancelled')
             and (
-                b.selected_at is null and coalesce(b.selection ->> 'problem_id', $2) = $2
+                b.selected_at is null and coalesce(b.selection ->> 'problem_id', {problem_id}) = {problem_id}
                 or exists (
                     select
                     from rejudge_items i
-                    where i.batch_id = b.id and (select problem_id from submissions where id = i.submission_id) = $2
+                    where i.batch_id = b.id and (
+                        select problem_id from submissions where id = i.submission_id
+                    ) = {problem_id}
                     offset 0
                 )
             )
@@ -26,8 +25,8 @@ select
         from problem_versions v
         cross join lateral (select * from judge_requests where problem_version = v.id offset 0) r
         cross join lateral (select * from submissions where id = r.submission_id offset 0) s
-        where v.tenant in ($1, '~verify:' || $1)
-            and v.problem_id = $2
+        where v.tenant in ({tenant}, '~verify:' || {tenant})
+            and v.problem_id = {problem_id}
             and s.generation = r.generation
             and s.state in ('pending', 'judging', 'parked')
     )

@@ -1,13 +1,10 @@
 -- Whether a problem was deleted and not uploaded again, and has no submission in the long form.
---
--- $1: tenant
--- $2: problem id
 
-select exists (select from problem_versions where (tenant, problem_id) = ('~deleted:' || $1, $2))
-    and not exists (select from problem_versions where (tenant, problem_id) = ($1, $2))
+select exists (select from problem_versions where (tenant, problem_id) = ('~deleted:' || {tenant}, {problem_id}))
+    and not exists (select from problem_versions where (tenant, problem_id) = ({tenant}, {problem_id}))
     and not exists (
         select
         from submissions s
         cross join lateral (select problem_version from judge_requests where submission_id = s.id limit 1) r
-        where (s.tenant, s.problem_id) = ($1, $2) and r.problem_version is null
+        where (s.tenant, s.problem_id) = ({tenant}, {problem_id}) and r.problem_version is null
     )

@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::problem::Definition;
@@ -12,29 +11,27 @@ use uuid::Uuid;
 use super::Version;
 use super::upload::{self, NewVersion};
 use crate::hidden_tenant::HiddenTenant;
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{Pool, StoreError, StoreResult};
 
 pub async fn submit(pool: &Pool, version: &Version, lane: &str, request: &StoredRequest) -> StoreResult<SubmissionId> {
-    let added: Vec<Uuid> = statement::<SqlUuid>(include_str!("submit_trial.sql"))
-        .bind::<SqlUuid, _>(Uuid::now_v7())
-        .bind::<SqlUuid, _>(Uuid::now_v7())
-        .bind::<Text, _>(HiddenTenant::Shadows.of(&version.tenant))
-        .bind::<Text, _>(&version.problem_id)
-        .bind::<Text, _>(lane)
-        .bind::<Text, _>(request.text())
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!(
+        "submit_trial.sql",
+        shadow_id = Uuid::now_v7(),
+        intent_id = Uuid::now_v7(),
+        tenant = HiddenTenant::Shadows.of(&version.tenant),
+        problem_id = &version.problem_id,
+        lane,
+        request = request.text()
+    );
+    let added: Vec<Uuid> = statement.load(&mut pool.get().await?).await?;
     let missing = || StoreError::Refused(format!("lane {lane} was deleted just now"));
     added.into_iter().next().map(SubmissionId).ok_or_else(missing)
 }
 
 /// What the judge has said, for those of the trials in which the checker or interactor has failed.
 pub async fn checker_failures(pool: &Pool, trials: &[Uuid]) -> StoreResult<HashMap<Uuid, String>> {
-    let rows: Vec<(Uuid, String)> = statement::<(SqlUuid, Text)>(include_str!("checker_failures.sql"))
-        .bind::<Array<SqlUuid>, _>(trials)
-        .load(&mut pool.get().await?)
-        .await?;
+    let rows: Vec<(Uuid, String)> = sql_file!("checker_failures.sql", trials).load(&mut pool.get().await?).await?;
     Ok(rows.into_iter().collect())
 }
 

@@ -1,6 +1,5 @@
 //! The end of an upload: adds a version whose files are stored.
 
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::job::{Feature, Features};
 use judge_relay_protocol::problem::{Definition, Details, FileHash, request};
@@ -11,7 +10,7 @@ use super::Version;
 use crate::instances::DEAD_AFTER_SECONDS;
 use crate::operator::audit::{self, Action, DONE};
 use crate::reports::decoded;
-use crate::statement::{command, statement};
+use crate::sql::{sql, sql_file};
 use crate::{Pool, StoreError, StoreResult};
 
 /// What an upload wants to make current.
@@ -75,8 +74,9 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
 
 /// Lets one transaction at a time number the versions of a tenant.
 pub(super) async fn lock(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<()> {
-    let sql = "select pg_advisory_xact_lock(hashtextextended('judge-relay problems ' || $1, 0))";
-    command(sql).bind::<Text, _>(tenant).execute(connection).await?;
+    let statement =
+        sql!("select pg_advisory_xact_lock(hashtextextended('judge-relay problems ' || {tenant}, 0))", tenant);
+    statement.execute(connection).await?;
     Ok(())
 }
 
@@ -85,36 +85,32 @@ pub(super) async fn insert(
     new: NewVersion<'_>,
     number: i32,
 ) -> StoreResult<Version> {
-    let sql = "insert into problem_versions as v (id, tenant, problem_id, number, definition, created_by,
-                                                  case_count, cpu_time_ms, compile_time_ms, source_room, details)
-               values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)
-               returning row_to_json(v)::text";
     let facts = request::facts(new.definition);
-    let row: String = statement::<Text>(sql)
-        .bind::<SqlUuid, _>(Uuid::now_v7())
-        .bind::<Text, _>(new.tenant)
-        .bind::<Text, _>(new.problem_id)
-        .bind::<Integer, _>(number)
-        .bind::<Jsonb, _>(json!(new.definition))
-        .bind::<Text, _>(new.by)
-        .bind::<BigInt, _>(i64::from(facts.cases))
-        .bind::<BigInt, _>(i64::from(facts.cpu_time_ms))
-        .bind::<BigInt, _>(i64::from(facts.compile_time_ms))
-        .bind::<Integer, _>(i32::try_from(request::source_room(new.definition)).unwrap_or(i32::MAX))
-        .bind::<Jsonb, _>(json!(new.details))
-        .get_result(connection)
-        .await?;
+    let statement = sql!(
+        "insert into problem_versions as v (id, tenant, problem_id, number, definition, created_by,
+                                            case_count, cpu_time_ms, compile_time_ms, source_room, details)
+         values ({id}, {tenant}, {problem_id}, {number}, {definition}, {by}, {case_count}, {cpu_time_ms},
+             {compile_time_ms}, {source_room}, {details})
+         returning row_to_json(v)::text",
+        id = Uuid::now_v7(),
+        tenant = new.tenant,
+        problem_id = new.problem_id,
+        number,
+        definition = json!(new.definition),
+        by = new.by,
+        case_count = i64::from(facts.cases),
+        cpu_time_ms = i64::from(facts.cpu_time_ms),
+        compile_time_ms = i64::from(facts.compile_time_ms),
+        source_room = i32::try_from(request::source_room(new.definition)).unwrap_or(i32::MAX),
+        details = json!(new.details)
+    );
+    let row: String = statement.get_result(connection).await?;
     decoded(&row)
 }
 
 pub(super) async fn link_files(connection: &mut AsyncPgConnection, version: &Version, owner: &str) -> StoreResult<()> {
     let hashes: Vec<String> = version.definition.files().iter().map(FileHash::to_string).collect();
-    let linked = command(include_str!("link_files.sql"))
-        .bind::<SqlUuid, _>(version.id)
-        .bind::<Text, _>(owner)
-        .bind::<Array<Text>, _>(&hashes)
-        .execute(connection)
-        .await?;
+    let linked = sql_file!("link_files.sql", version = version.id, owner, hashes = &hashes).execute(connection).await?;
     if linked < hashes.len() {
         // After a failover that lost chunks, or an upload that took more than a day. The next upload stores them again.
         return Err(StoreError::Unavailable("it has lost a part of the uploaded files; upload again".to_owned()));
@@ -128,11 +124,13 @@ pub struct Replicas(Vec<(String, Features)>);
 
 impl Replicas {
     pub async fn read(connection: &mut AsyncPgConnection) -> StoreResult<Replicas> {
-        let sql = "select distinct hostname, case when supports_jobs then features else '{icpc}' end from instances
-                   where abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1
-                   order by hostname";
-        let rows: Vec<(String, Vec<String>)> =
-            statement::<(Text, Array<Text>)>(sql).bind::<Integer, _>(DEAD_AFTER_SECONDS).load(connection).await?;
+        let statement = sql!(
+            "select distinct hostname, case when supports_jobs then features else '{{icpc}}' end from instances
+             where abs(extract(epoch from clock_timestamp() - heartbeat_at)) < {dead_after_seconds}
+             order by hostname",
+            dead_after_seconds = DEAD_AFTER_SECONDS
+        );
+        let rows: Vec<(String, Vec<String>)> = statement.load(connection).await?;
         Ok(Replicas(rows.into_iter().map(|(host, names)| (host, Features(names))).collect()))
     }
 
@@ -152,15 +150,15 @@ impl Replicas {
 
 /// The hosts of the live replicas whose version knows no uploaded problems, or no typed jobs if those are needed.
 pub async fn older_replicas(connection: &mut AsyncPgConnection, needs_jobs: bool) -> StoreResult<Vec<String>> {
-    let sql = "select distinct hostname from instances
-               where (not supports_problems or $2 and not supports_jobs)
-                   and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < $1
-               order by hostname";
-    Ok(statement::<Text>(sql)
-        .bind::<Integer, _>(DEAD_AFTER_SECONDS)
-        .bind::<Bool, _>(needs_jobs)
-        .load(connection)
-        .await?)
+    let statement = sql!(
+        "select distinct hostname from instances
+         where (not supports_problems or {needs_jobs} and not supports_jobs)
+             and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < {dead_after_seconds}
+         order by hostname",
+        dead_after_seconds = DEAD_AFTER_SECONDS,
+        needs_jobs
+    );
+    Ok(statement.load(connection).await?)
 }
 
 /// The same, but only those that cannot judge some stored problem. Such a replica started after an upload.
@@ -169,8 +167,10 @@ pub async fn older_replicas_beside_problems(pool: &Pool) -> StoreResult<Vec<Stri
     if older_replicas(&mut connection, true).await?.is_empty() {
         return Ok(Vec::new());
     }
-    let sql = "select bool_or(is_scored) from problem_versions where tenant not like '~deleted:%'";
-    match statement::<Nullable<Bool>>(sql).get_result::<Option<bool>>(&mut connection).await? {
+    match sql!("select bool_or(is_scored) from problem_versions where tenant not like '~deleted:%'")
+        .get_result::<Option<bool>>(&mut connection)
+        .await?
+    {
         Some(needs_jobs) => older_replicas(&mut connection, needs_jobs).await,
         None => Ok(Vec::new()),
     }

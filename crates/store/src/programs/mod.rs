@@ -2,40 +2,40 @@
 
 use std::collections::HashMap;
 
-use diesel::Queryable;
-use diesel::sql_types::{Array, Bool, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::{row, sql, sql_file};
 
-/// Facts about a program that reveal nothing of its source.
-#[derive(Clone, Debug, Default, Queryable)]
-pub struct Outline {
-    /// The submission.
-    pub id: Uuid,
-    /// False for a submission that was imported without its request.
-    pub has_request: bool,
-    /// The language as the request names it.
-    pub language: Option<String>,
-    /// The judger's word for the result of each case.
-    pub cases: Vec<String>,
+row! {
+    /// Facts about a program that reveal nothing of its source.
+    #[derive(Clone, Debug, Default)]
+    pub struct Outline {
+        /// The submission.
+        pub id: Uuid,
+        /// False for a submission that was imported without its request.
+        pub has_request: bool,
+        /// The language as the request names it.
+        pub language: Option<String>,
+        /// The judger's word for the result of each case.
+        pub cases: Vec<String>,
+    }
 }
 
 /// The outlines of these submissions, by id.
 pub async fn outlines(pool: &Pool, ids: &[Uuid]) -> StoreResult<HashMap<Uuid, Outline>> {
-    let rows: Vec<Outline> = statement::<(SqlUuid, Bool, Nullable<Text>, Array<Text>)>(include_str!("outlines.sql"))
-        .bind::<Array<SqlUuid>, _>(ids)
-        .load(&mut pool.get().await?)
-        .await?;
+    let rows: Vec<Outline> = sql_file!("outlines.sql", ids).load(&mut pool.get().await?).await?;
     Ok(rows.into_iter().map(|row| (row.id, row)).collect())
 }
 
 /// The current requests of those submissions that have one.
 pub async fn requests(pool: &Pool, ids: &[Uuid]) -> StoreResult<Vec<String>> {
-    let sql =
-        "select body from submissions s join judge_requests r on r.submission_id = s.id and r.generation = s.generation
-               where s.id = any($1)";
-    Ok(statement::<Text>(sql).bind::<Array<SqlUuid>, _>(ids).load(&mut pool.get().await?).await?)
+    let statement = sql!(
+        "select body from submissions s
+         join judge_requests r on r.submission_id = s.id and r.generation = s.generation
+         where s.id = any({ids})",
+        ids
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
 }

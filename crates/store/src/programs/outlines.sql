@@ -1,7 +1,5 @@
 -- Returns for each submission its id, whether it has a request, its language, and the result of each case. The cases of
 -- a very large report are left out.
---
--- $1: submission ids
 
 select s.id, q.body is not null, request_language(q.body), array(
     select coalesce(left(one ->> 'kind', 64), '')
@@ -18,4 +16,4 @@ from submissions s
 left join lateral (
     select body from judge_requests where submission_id = s.id and generation = s.generation offset 0
 ) q on true
-where s.id = any($1)
+where s.id = any({ids})

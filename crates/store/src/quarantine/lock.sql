@@ -1,7 +1,4 @@
 -- Locks outbox rows for a repair or a skip. The caller has locked their submissions.
---
--- $1: event ids
--- $2: tenant
 
 select
     o.event_id, o.aggregate_id, o.generation, o.aggregate_sequence, o.destination, o.event_type,
@@ -13,6 +10,6 @@ select
     case when s.verdict_generation = o.generation then s.verdict end
 from outbox_events o
 join submissions s on s.id = o.aggregate_id
-where o.event_id = any($1) and s.tenant = $2
+where o.event_id = any({ids}) and s.tenant = {tenant}
 order by o.event_id
 for update of o

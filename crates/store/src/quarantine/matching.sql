@@ -1,8 +1,6 @@
 -- Subquery of list.sql and read.sql: a tenant's quarantined outbox rows and own events, with the fields of `Quarantined`.
 --
--- $1: tenant
--- $2: problem id, or null
--- $3: only rows with a lower event id
+-- `before`: only rows with a lower event id
 
 select
     o.event_id, o.aggregate_type,
@@ -31,9 +29,9 @@ join submissions s on s.id = o.aggregate_id
 where o.quarantined_at is not null
     and o.published_at is null
     and o.superseded_at is null
-    and s.tenant = $1
-    and ($2::text is null or s.problem_id = $2)
-    and o.event_id < $3
+    and s.tenant = {tenant}
+    and ({problem_id}::text is null or s.problem_id = {problem_id})
+    and o.event_id < {before}
 union all
 select
     e.event_id, e.aggregate_type, e.aggregate_id, null, null, null, 'own-events', e.event_type, null, e.sequence,
@@ -41,4 +39,4 @@ select
     (select max(later.sequence) from own_events later where later.aggregate_key = e.aggregate_key) - e.sequence,
     false
 from own_events e
-where e.state = 'quarantined' and e.tenant = $1 and $2::text is null and e.event_id < $3
+where e.state = 'quarantined' and e.tenant = {tenant} and {problem_id}::text is null and e.event_id < {before}

@@ -2,8 +2,7 @@
 //! is the third way.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Jsonb, Nullable, Text, Uuid as SqlUuid};
-use diesel::{ExpressionMethods, QueryDsl, Queryable};
+use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::json::Problem;
 use judge_relay_protocol::outgoing::{self, RowFacts};
@@ -20,10 +19,9 @@ use super::operator::{self, Answered};
 use super::own_events::quarantine as own;
 use super::reports::decoded;
 use super::schema::outbox_events;
-use super::sql::template;
-use super::statement::{command, statement};
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
+use crate::sql::{row, sql, sql_file};
 
 /// The maximum number of rows that one transaction skips.
 pub const TOGETHER_MAX: usize = 500;
@@ -76,33 +74,21 @@ pub async fn list(
     before: Option<Uuid>,
     limit: i64,
 ) -> StoreResult<Vec<Quarantined>> {
-    let sql = template!("list.sql", matching = include_str!("matching.sql"));
-    let rows: Vec<String> = statement::<Text>(sql)
-        .bind::<Text, _>(tenant)
-        .bind::<Nullable<Text>, _>(problem_id)
-        .bind::<SqlUuid, _>(before.unwrap_or(Uuid::max()))
-        .bind::<BigInt, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
+    let matching = sql_file!("matching.sql", tenant, problem_id, before = before.unwrap_or(Uuid::max()));
+    let rows: Vec<String> = sql_file!("list.sql", matching, limit).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
 /// One row and its payload.
 pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<(Quarantined, Box<RawValue>)>> {
-    let sql = template!("read.sql", matching = include_str!("matching.sql"));
-    let rows: Vec<(String, Payload)> = statement::<(Text, Jsonb)>(sql)
-        .bind::<Text, _>(tenant)
-        .bind::<Nullable<Text>, _>(None::<&str>)
-        .bind::<SqlUuid, _>(Uuid::max())
-        .bind::<SqlUuid, _>(id)
-        .load(&mut pool.get().await?)
-        .await?;
+    let matching = sql_file!("matching.sql", tenant, problem_id = None::<&str>, before = Uuid::max());
+    let rows: Vec<(String, Payload)> = sql_file!("read.sql", matching, id).load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|(text, payload)| Ok((decoded(&text)?, payload.0))).transpose()
 }
 
 /// Quarantines rows whose destination is neither `events` nor a lane, which no claim would find. Returns each with the reason.
 pub async fn sweep(pool: &Pool) -> StoreResult<Vec<(Uuid, String)>> {
-    Ok(statement::<(SqlUuid, Text)>(include_str!("sweep.sql")).load(&mut pool.get().await?).await?)
+    Ok(sql_file!("sweep.sql").load(&mut pool.get().await?).await?)
 }
 
 /// A request to replace the payload of a row.
@@ -137,19 +123,18 @@ struct Row {
     facts: Option<RowFacts>,
 }
 
-type RowTypes = (SqlUuid, SqlUuid, Integer, BigInt, Text, Text, Bool, Bool, Nullable<Text>);
-
-#[derive(Queryable)]
-struct LockedRow {
-    event_id: Uuid,
-    submission: Uuid,
-    generation: i32,
-    sequence: i64,
-    destination: String,
-    event_type: String,
-    is_quarantined: bool,
-    blocks_judging: bool,
-    standing: Option<String>,
+row! {
+    struct LockedRow {
+        event_id: Uuid,
+        submission: Uuid,
+        generation: i32,
+        sequence: i64,
+        destination: String,
+        event_type: String,
+        is_quarantined: bool,
+        blocks_judging: bool,
+        standing: Option<String>,
+    }
 }
 
 /// Locks the submissions of these rows first, like every other writer, and then the rows.
@@ -162,11 +147,7 @@ async fn lock(connection: &mut AsyncPgConnection, tenant: &str, ids: &[Uuid]) ->
         .await?;
     let submissions: Vec<SubmissionId> = submissions.into_iter().map(SubmissionId).collect();
     operator::lock(connection, tenant, &submissions).await?;
-    let rows: Vec<LockedRow> = statement::<RowTypes>(include_str!("lock.sql"))
-        .bind::<Array<SqlUuid>, _>(ids)
-        .bind::<Text, _>(tenant)
-        .load(connection)
-        .await?;
+    let rows: Vec<LockedRow> = sql_file!("lock.sql", ids, tenant).load(connection).await?;
     let row = |row: LockedRow| {
         let LockedRow { event_id, sequence, destination, event_type, is_quarantined, blocks_judging, standing, .. } =
             row;
@@ -193,14 +174,15 @@ async fn repair_outbox_row(
     };
     let problems = outgoing::problems(facts, &payload);
     if problems.is_empty() {
-        command(include_str!("repair.sql"))
-            .bind::<SqlUuid, _>(repair.event_id)
-            .bind::<SqlUuid, _>(Uuid::now_v7())
-            .bind::<Text, _>(repair.by)
-            .bind::<Nullable<Text>, _>(repair.reason)
-            .bind::<Jsonb, _>(payload)
-            .execute(connection)
-            .await?;
+        let statement = sql_file!(
+            "repair.sql",
+            event_id = repair.event_id,
+            repair_id = Uuid::now_v7(),
+            by = repair.by,
+            reason = repair.reason,
+            payload
+        );
+        statement.execute(connection).await?;
     }
     Ok(problems)
 }
@@ -242,12 +224,6 @@ pub struct Skip<'a> {
     pub dry_run: bool,
 }
 
-const SKIP: &str = "
-    update outbox_events
-    set superseded_at = clock_timestamp(), quarantined_at = null, claim_fence = claim_fence + 1, claimed_by = null,
-        claim_until = null, last_error = format('skipped by %s: %s; was: %s', $2, $3, last_error)
-    where event_id = any($1)";
-
 /// Supersedes up to [`TOGETHER_MAX`] quarantined rows in one transaction, which unblocks the later events of their
 /// submissions. Returns the outcomes in the order of `ids`. An intent that its submission still needs is refused.
 pub async fn skip(pool: &Pool, ids: &[Uuid], skip: &Skip<'_>) -> StoreResult<Vec<Answered<()>>> {
@@ -272,12 +248,17 @@ async fn skip_in(connection: &mut AsyncPgConnection, ids: &[Uuid], skip: &Skip<'
     }
     let done: Vec<Uuid> =
         ids.iter().zip(&answers).filter(|(_, answer)| **answer == Answered::Done(())).map(|(id, _)| *id).collect();
-    command(SKIP)
-        .bind::<Array<SqlUuid>, _>(&done)
-        .bind::<Text, _>(skip.by)
-        .bind::<Text, _>(skip.reason)
-        .execute(connection)
-        .await?;
+    let statement = sql!(
+        "update outbox_events
+         set superseded_at = clock_timestamp(), quarantined_at = null, claim_fence = claim_fence + 1,
+             claimed_by = null,
+             claim_until = null, last_error = format('skipped by %s: %s; was: %s', {by}, {reason}, last_error)
+         where event_id = any({done})",
+        done = &done,
+        by = skip.by,
+        reason = skip.reason
+    );
+    statement.execute(connection).await?;
     own::skip(connection, &done, skip).await?;
     let refusals: Vec<&str> = answers
         .iter()

@@ -1,8 +1,4 @@
 -- Returns one quarantined row as JSON, and its payload.
---
--- matching.sql describes $1 to $3.
---
--- $4: event id
 
 select
     row_to_json(q)::text,
@@ -13,4 +9,4 @@ select
 from (
     {matching}
 ) q
-where q.event_id = $4
+where q.event_id = {id}

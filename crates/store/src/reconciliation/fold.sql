@@ -1,10 +1,8 @@
 -- Adds the oldest deltas to the totals and deletes them. A concurrent call finds them deleted.
---
--- $1: maximum number of deltas
 
 with taken as (
     delete from ledger_moves
-    where id = any(array(select id from ledger_moves order by id limit $1))
+    where id = any(array(select id from ledger_moves order by id limit {limit}))
     returning *
 )
 

@@ -3,44 +3,42 @@
 //! Triggers count the committed and the finished submissions (tables `ledger` and `ledger_moves`). Those in progress
 //! are counted independently, from the outbox and the attempts. An orphaned submission therefore shows as a difference.
 
-use diesel::sql_types::{BigInt, Bool, Integer};
 use diesel_async::{AsyncConnection, RunQueryDsl, SimpleAsyncConnection};
 use serde::Serialize;
 
-use super::sql::template;
-use super::statement::{command, statement};
 use super::{Pool, StoreResult, lanes};
+use crate::sql::{Sql, row, sql_file};
 
-/// The number of submissions in each stage, from one snapshot.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, diesel::Queryable)]
-pub struct ReconciliationCounts {
-    /// Waiting for a judging: in the outbox, in quarantine, or in their lane's stream.
-    pub waiting: i64,
-    /// At the controller, or on their way there.
-    pub at_controller: i64,
-    /// Whether `waiting` reached its limit, so that the counts do not add up.
-    pub is_cut_short: bool,
-    /// Ever committed.
-    pub committed: i64,
-    /// With a verdict.
-    pub judged: i64,
-    /// Parked until an operator acts.
-    pub parked: i64,
-    /// Cancelled.
-    pub cancelled: i64,
-    /// Deleted by retention.
-    pub removed: i64,
+row! {
+    /// The number of submissions in each stage, from one snapshot.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+    pub struct ReconciliationCounts {
+        /// Waiting for a judging: in the outbox, in quarantine, or in their lane's stream.
+        pub waiting: i64,
+        /// At the controller, or on their way there.
+        pub at_controller: i64,
+        /// Whether `waiting` reached its limit, so that the counts do not add up.
+        pub is_cut_short: bool,
+        /// Ever committed.
+        pub committed: i64,
+        /// With a verdict.
+        pub judged: i64,
+        /// Parked until an operator acts.
+        pub parked: i64,
+        /// Cancelled.
+        pub cancelled: i64,
+        /// Deleted by retention.
+        pub removed: i64,
+    }
 }
 
-type Types = (BigInt, BigInt, Bool, BigInt, BigInt, BigInt, BigInt, BigInt);
-
-fn read_sql() -> &'static str {
-    template!("read.sql", open_intents = lanes::OPEN_INTENTS, waiting = lanes::WAITING)
+fn read_sql() -> Sql<'static> {
+    sql_file!("read.sql", open_intents = lanes::open_intents(), waiting = lanes::waiting())
 }
 
 /// Reads the counts. They include runs.
 pub async fn read(pool: &Pool) -> StoreResult<ReconciliationCounts> {
-    Ok(statement::<Types>(read_sql()).get_result(&mut pool.get().await?).await?)
+    Ok(read_sql().get_result(&mut pool.get().await?).await?)
 }
 
 /// The counts, and the part of them that is runs.
@@ -75,8 +73,8 @@ pub async fn read_by_kind(pool: &Pool) -> StoreResult<CountsByKind> {
     connection
         .transaction(async |connection| {
             connection.batch_execute("set transaction isolation level repeatable read").await?;
-            let all = statement::<Types>(read_sql()).get_result(connection).await?;
-            let runs = statement::<Types>(include_str!("runs.sql")).get_result(connection).await?;
+            let all = read_sql().get_result(connection).await?;
+            let runs = sql_file!("runs.sql").get_result(connection).await?;
             Ok(CountsByKind { all, runs })
         })
         .await
@@ -84,6 +82,6 @@ pub async fn read_by_kind(pool: &Pool) -> StoreResult<CountsByKind> {
 
 /// Adds up to `limit` deltas to the totals, which keeps [`read`] cheap.
 pub async fn fold(pool: &Pool, limit: i32) -> StoreResult<()> {
-    command(include_str!("fold.sql")).bind::<Integer, _>(limit).execute(&mut pool.get().await?).await?;
+    sql_file!("fold.sql", limit).execute(&mut pool.get().await?).await?;
     Ok(())
 }

@@ -6,11 +6,10 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use diesel::sql_types::{Array, Integer, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use crate::statement::{command, statement};
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult, controller};
 
 /// From this many crashes on, a submission waits for its turn.
@@ -26,15 +25,15 @@ pub(super) async fn count(connection: &mut AsyncPgConnection, judge_ids: &[Uuid]
     if judge_ids.is_empty() {
         return Ok(HashMap::new());
     }
-    let count = statement::<(SqlUuid, Integer)>(include_str!("crash_suspects_count.sql"));
-    let totals: Vec<(Uuid, i32)> = count.bind::<Array<SqlUuid>, _>(judge_ids).load(connection).await?;
+    let count = sql_file!("crash_suspects_count.sql", judge_ids);
+    let totals: Vec<(Uuid, i32)> = count.load(connection).await?;
     Ok(totals.into_iter().collect())
 }
 
 /// Forgets the suspects that are no longer open, and makes the next one due if none has its turn. Returns 1 if it did.
 pub async fn release_next(pool: &Pool) -> StoreResult<usize> {
     let mut connection = pool.get().await?;
-    let forget = statement::<Integer>(include_str!("crash_suspects_forget.sql"));
+    let forget = sql_file!("crash_suspects_forget.sql");
     let most_crashes: i32 = forget.get_result(&mut connection).await?;
     if most_crashes < ISOLATED_FROM {
         return Ok(0);
@@ -43,7 +42,7 @@ pub async fn release_next(pool: &Pool) -> StoreResult<usize> {
         .transaction(async |connection| {
             // Without the lock, two replicas could each release one.
             controller::lock(connection).await?;
-            let release = command(include_str!("crash_suspects_release.sql")).bind::<Integer, _>(ISOLATED_FROM);
+            let release = sql_file!("crash_suspects_release.sql", isolated_from = ISOLATED_FROM);
             Ok(release.execute(connection).await?)
         })
         .await

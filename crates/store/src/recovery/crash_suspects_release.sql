@@ -1,13 +1,13 @@
 -- Gives the next isolated suspect its turn, unless another has it. Lanes of more weight go first.
 --
--- $1: crashes from which a suspect is isolated
+-- `isolated_from`: crashes from which a suspect is isolated
 
 with suspect as materialized (
     select c.*, l.weight
     from crash_suspects c
     cross join lateral (select lane from submissions where id = c.submission_id offset 0) s
     join lanes l on l.name = s.lane
-    where c.crashes >= $1 and not l.paused
+    where c.crashes >= {isolated_from} and not l.paused
 ),
 
 released as (

@@ -1,7 +1,6 @@
 //! The `data_losses` and `missing_submissions` tables: what PostgreSQL has lost, as far as it is known.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Bool, Nullable, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use serde::{Deserialize, Serialize};
@@ -12,8 +11,7 @@ use crate::dead_letters::TenantScope;
 use crate::operator::audit::{self, Action, DONE};
 use crate::reports::decoded;
 use crate::schema::data_losses;
-use crate::sql::clock_timestamp;
-use crate::statement::{command, statement};
+use crate::sql::{clock_timestamp, column, sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// The note that accompanies every list of losses or missing submissions.
@@ -76,12 +74,14 @@ pub struct Recent {
 
 /// The losses of the last day and those that were never searched, the oldest first.
 pub async fn recent(pool: &Pool) -> StoreResult<Vec<Recent>> {
-    let sql = "select json_build_object('id', id, 'is_open', is_confirmed and acknowledged_at is null,
-                          'is_searched', searched_at is not null,
-                          'began_ms_ago', abs(extract(epoch from clock_timestamp() - lost_from) * 1000)::bigint)::text
-               from data_losses where searched_at is null or lost_until > clock_timestamp() - interval '1 day'
-               order by after_number";
-    let rows: Vec<String> = statement::<Text>(sql).load(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "select json_build_object('id', id, 'is_open', is_confirmed and acknowledged_at is null,
+                    'is_searched', searched_at is not null,
+                    'began_ms_ago', abs(extract(epoch from clock_timestamp() - lost_from) * 1000)::bigint)::text
+         from data_losses where searched_at is null or lost_until > clock_timestamp() - interval '1 day'
+         order by after_number"
+    );
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
@@ -90,14 +90,15 @@ pub async fn note_missing(pool: &Pool, loss: Uuid, named: &[MissingSubmission]) 
     if named.is_empty() {
         return Ok(());
     }
-    command(include_str!("data_losses_note_missing.sql"))
-        .bind::<SqlUuid, _>(loss)
-        .bind::<Array<SqlUuid>, _>(named.iter().map(|one| one.submission_id).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(named.iter().map(|one| &*one.found_in).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(named.iter().map(|one| one.tenant.as_deref()).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(named.iter().map(|one| one.external_id.as_deref()).collect::<Vec<_>>())
-        .execute(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!(
+        "data_losses_note_missing.sql",
+        loss,
+        submission_ids = column(named, |one| one.submission_id),
+        found_in = column(named, |one| &*one.found_in),
+        tenants = column(named, |one| one.tenant.as_deref()),
+        external_ids = column(named, |one| one.external_id.as_deref())
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
@@ -113,18 +114,18 @@ pub async fn searched(pool: &Pool, loss: Uuid) -> StoreResult<()> {
 
 /// The newest 100 confirmed losses; with `only_open` those that nobody has acknowledged.
 pub async fn list(pool: &Pool, scope: TenantScope<'_>, only_open: bool) -> StoreResult<Vec<DataLoss>> {
-    let sql = "select row_to_json(r)::text from (
-                   select l.*, (select count(*) from missing_submissions m
-                                where m.loss_id = l.id and coalesce(m.tenant = $1, $2)) as missing
-                   from data_losses l where is_confirmed and not ($3 and acknowledged_at is not null)
-                   order by after_number desc limit 100
-               ) r";
-    let rows: Vec<String> = statement::<Text>(sql)
-        .bind::<Text, _>(scope.tenant)
-        .bind::<Bool, _>(scope.include_unowned)
-        .bind::<Bool, _>(only_open)
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql!(
+        "select row_to_json(r)::text from (
+             select l.*, (select count(*) from missing_submissions m
+                          where m.loss_id = l.id and coalesce(m.tenant = {tenant}, {include_unowned})) as missing
+             from data_losses l where is_confirmed and not ({only_open} and acknowledged_at is not null)
+             order by after_number desc limit 100
+         ) r",
+        tenant = scope.tenant,
+        include_unowned = scope.include_unowned,
+        only_open
+    );
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
@@ -136,25 +137,25 @@ pub async fn missing(
     after: Option<Uuid>,
     limit: i64,
 ) -> StoreResult<Option<Vec<MissingSubmission>>> {
-    let sql = "select to_json(array(
-                   select row_to_json(m) from missing_submissions m
-                   where m.loss_id = $1 and coalesce(m.tenant = $2, $3) and m.submission_id > $4
-                   order by m.submission_id limit $5))::text
-               from data_losses where id = $1 and is_confirmed";
-    let mut rows: Vec<String> = statement::<Text>(sql)
-        .bind::<SqlUuid, _>(loss)
-        .bind::<Text, _>(scope.tenant)
-        .bind::<Bool, _>(scope.include_unowned)
-        .bind::<SqlUuid, _>(after.unwrap_or_default())
-        .bind::<BigInt, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql!(
+        "select to_json(array(
+             select row_to_json(m) from missing_submissions m
+             where m.loss_id = {loss} and coalesce(m.tenant = {tenant}, {include_unowned})
+             and m.submission_id > {after}
+             order by m.submission_id limit {limit}))::text
+         from data_losses where id = {loss} and is_confirmed",
+        loss,
+        tenant = scope.tenant,
+        include_unowned = scope.include_unowned,
+        after = after.unwrap_or_default(),
+        limit
+    );
+    let mut rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.pop().map(|text| decoded(&text)).transpose()
 }
 
 /// Marks a loss as handled. False: there is no such loss.
 pub async fn acknowledge(pool: &Pool, loss: Uuid, actor: &str) -> StoreResult<bool> {
-    let sql = "update data_losses set acknowledged_at = coalesce(acknowledged_at, clock_timestamp()) where id = $1 and is_confirmed";
     let target = loss.to_string();
     let action = Action {
         actor,
@@ -166,7 +167,12 @@ pub async fn acknowledge(pool: &Pool, loss: Uuid, actor: &str) -> StoreResult<bo
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let exists = command(sql).bind::<SqlUuid, _>(loss).execute(connection).await? > 0;
+            let statement = sql!(
+                "update data_losses set acknowledged_at = coalesce(acknowledged_at, clock_timestamp())
+                 where id = {loss} and is_confirmed",
+                loss
+            );
+            let exists = statement.execute(connection).await? > 0;
             if exists {
                 audit::record(connection, &action).await?;
             }

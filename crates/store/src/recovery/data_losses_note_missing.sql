@@ -1,16 +1,11 @@
 -- Records those of the given submissions that the database lacks, and confirms their loss. An entry with a tenant
 -- replaces one without.
---
--- $1: loss id
--- $2: submission ids
--- $3: where each was found
--- $4: tenants, if known
--- $5: external ids, if known
 
 with noted as (
     insert into missing_submissions as m (submission_id, loss_id, found_in, tenant, external_id)
-    select distinct on (id) id, $1, found_in, tenant, external_id
-    from unnest($2::uuid[], $3::text[], $4::text[], $5::text[]) as named (id, found_in, tenant, external_id)
+    select distinct on (id) id, {loss}, found_in, tenant, external_id
+    from unnest({submission_ids}::uuid[], {found_in}::text[], {tenants}::text[], {external_ids}::text[])
+        as named (id, found_in, tenant, external_id)
     where not exists (select 1 from submissions s where s.id = named.id offset 0)
     order by id
     on conflict (submission_id) do update

@@ -1,12 +1,11 @@
 -- Makes lost events due again, with all later events of their submissions. That keeps the order, and consumers
 -- recognise the duplicates.
 --
--- $1: event ids
--- $2: the stream entry ids that were not found
+-- `stream_ids`: the stream entry ids that were not found
 
 with lost as (
     select o.aggregate_id, min(o.aggregate_sequence) as sequence
-    from unnest($1::uuid[], $2::text[]) as seen (event_id, stream_id)
+    from unnest({event_ids}::uuid[], {stream_ids}::text[]) as seen (event_id, stream_id)
     join outbox_events o on o.event_id = seen.event_id and o.stream_id = seen.stream_id
     where o.published_at is not null and o.destination = 'events'
     group by o.aggregate_id

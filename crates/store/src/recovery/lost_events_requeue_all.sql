@@ -1,9 +1,7 @@
 -- Makes recently published events due again after their stream was lost. They queue behind events that were never
 -- published.
 --
--- $1: time window in ms
--- $2: maximum number of events
--- $3: when the stream was last seen missing; later events are in the new stream
+-- `missing_at`: when the stream was last seen missing; later events are in the new stream
 
 update outbox_events o
 set
@@ -19,10 +17,10 @@ where o.event_id = any(array(
     where sent.destination = 'events'
         and sent.published_at is not null
         -- A subquery, because an index can only be searched for a value that is evaluated once.
-        and sent.published_at >= (select clock_timestamp() - $1 * interval '1 ms')
-        and sent.published_at not between $3 and clock_timestamp()
+        and sent.published_at >= (select clock_timestamp() - {window_ms} * interval '1 ms')
+        and sent.published_at not between {missing_at} and clock_timestamp()
     order by sent.published_at
-    limit $2
+    limit {limit}
     for update skip locked
 ))
     and o.published_at is not null

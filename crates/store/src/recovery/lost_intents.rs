@@ -4,13 +4,12 @@
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::OutboxCause;
 use uuid::Uuid;
 
 use crate::outbox::milliseconds;
-use crate::statement::{command, statement};
+use crate::sql::{column, sql, sql_file};
 use crate::transitions::{self, BudgetChange, Requeue};
 use crate::{Pool, StoreResult};
 
@@ -38,15 +37,8 @@ pub async fn unsettled(
     from: Option<DateTime<Utc>>,
     limit: i32,
 ) -> StoreResult<Vec<PublishedIntent>> {
-    type Types = (SqlUuid, Text, Timestamptz, Bool, BigInt);
-    let rows: Vec<(Uuid, String, DateTime<Utc>, bool, i64)> =
-        statement::<Types>(include_str!("lost_intents_unsettled.sql"))
-            .bind::<Text, _>(destination)
-            .bind::<Integer, _>(limit)
-            .bind::<Integer, _>(milliseconds(age))
-            .bind::<Nullable<Timestamptz>, _>(from)
-            .load(&mut pool.get().await?)
-            .await?;
+    let statement = sql_file!("lost_intents_unsettled.sql", destination, limit, age_ms = milliseconds(age), from);
+    let rows: Vec<(Uuid, String, DateTime<Utc>, bool, i64)> = statement.load(&mut pool.get().await?).await?;
     let intent = |(event_id, stream_id, published_at, is_waiting, last_sequence)| PublishedIntent {
         event_id,
         stream_id,
@@ -60,19 +52,26 @@ pub async fn unsettled(
 /// Advances the destination's mark: intents published before `until` need no further check. The mark moves back only if
 /// a clock jump has left it in the future.
 pub async fn settle_until(pool: &Pool, destination: &str, until: DateTime<Utc>) -> StoreResult<()> {
-    let sql = "insert into stream_marks (destination, settled_until) values ($1, least($2, clock_timestamp()))
-               on conflict (destination) do update set settled_until = excluded.settled_until
-               where stream_marks.settled_until < excluded.settled_until
-                  or stream_marks.settled_until > clock_timestamp() + interval '1 minute'";
-    command(sql).bind::<Text, _>(destination).bind::<Timestamptz, _>(until).execute(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "insert into stream_marks (destination, settled_until)
+         values ({destination}, least({until}, clock_timestamp()))
+         on conflict (destination) do update set settled_until = excluded.settled_until
+         where stream_marks.settled_until < excluded.settled_until
+            or stream_marks.settled_until > clock_timestamp() + interval '1 minute'",
+        destination,
+        until
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
 /// Requeues the submissions of lost intents, and returns their number.
 pub async fn requeue(pool: &Pool, lost: &[&PublishedIntent]) -> StoreResult<usize> {
-    let locked = statement::<SqlUuid>(include_str!("lost_intents_lock.sql"))
-        .bind::<Array<SqlUuid>, _>(lost.iter().map(|intent| intent.event_id).collect::<Vec<_>>())
-        .bind::<Array<BigInt>, _>(lost.iter().map(|intent| intent.last_sequence).collect::<Vec<_>>());
+    let locked = sql_file!(
+        "lost_intents_lock.sql",
+        event_ids = column(lost, |intent| intent.event_id),
+        last_sequences = column(lost, |intent| intent.last_sequence)
+    );
     pool.get()
         .await?
         .transaction(async |connection| requeue_locked(&locked.load(connection).await?, connection).await)

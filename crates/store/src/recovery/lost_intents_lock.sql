@@ -1,11 +1,10 @@
 -- Locks and returns the submissions that still depend on these intents. One that started an attempt meanwhile is no
 -- longer `pending`.
 --
--- $1: event ids of the intents
--- $2: `last_sequence` of each submission as the caller read it
+-- `last_sequences`: `last_sequence` of each submission as the caller read it
 
 select s.id
-from unnest($1::uuid[], $2::bigint[]) as seen (event_id, last_sequence)
+from unnest({event_ids}::uuid[], {last_sequences}::bigint[]) as seen (event_id, last_sequence)
 join outbox_events o using (event_id)
 join submissions s on s.id = o.aggregate_id
 where s.generation = o.generation

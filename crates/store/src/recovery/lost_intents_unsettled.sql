@@ -4,10 +4,8 @@
 -- Times in the future stem from a failover to a clock that is behind. Such intents are included. Such a mark is
 -- ignored, because it would hide new intents until the clock has caught up.
 --
--- $1: destination
--- $2: page size
--- $3: minimum age in ms
--- $4: time to start from, or null for the mark
+-- `age_ms`: minimum age in ms
+-- `from`: time to start from, or null for the mark
 
 select
     o.event_id, o.stream_id, o.published_at,
@@ -38,11 +36,11 @@ select
     s.last_sequence
 from outbox_events o
 join submissions s on s.id = o.aggregate_id
-where o.destination = $1
+where o.destination = {destination}
     and o.published_at is not null
     and o.destination <> 'events'
     and o.published_at >= coalesce(
-        $4,
+        {from},
         (
             select case
                 when settled_until > clock_timestamp() + interval '1 minute'
@@ -50,13 +48,13 @@ where o.destination = $1
                 else settled_until
             end
             from stream_marks
-            where destination = $1
+            where destination = {destination}
         ),
         '-infinity'
     )
     and (
-        o.published_at < clock_timestamp() - $3 * interval '1 ms'
+        o.published_at < clock_timestamp() - {age_ms} * interval '1 ms'
         or o.published_at > clock_timestamp() + interval '1 minute'
     )
 order by o.published_at
-limit $2
+limit {limit}

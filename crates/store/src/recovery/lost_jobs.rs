@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use diesel::sql_types::{Array, Bool, Integer, Nullable, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::controller::lost::Lost;
 use judge_relay_protocol::controller::{Model, Time};
@@ -13,10 +12,9 @@ use judge_relay_protocol::{Generation, JudgeId, OutboxCause, SubmissionId};
 use uuid::Uuid;
 
 use super::crash_suspects;
-use crate::controller::in_flight::JOBS;
+use crate::controller::in_flight::jobs;
 use crate::outbox::milliseconds;
-use crate::sql::template;
-use crate::statement::{command, statement};
+use crate::sql::{column, sql, sql_file};
 use crate::transitions::{self, BudgetChange, Park, Requeue};
 use crate::{Pool, StoreResult};
 
@@ -54,11 +52,13 @@ impl LostJob {
 
 /// Notes which jobs a later one has overtaken. `ceiling` is the longest deadline.
 pub async fn mark_overtaken(pool: &Pool, model: &Model, ceiling: Duration) -> StoreResult<()> {
-    command(template!("lost_jobs_mark_overtaken.sql", jobs = JOBS))
-        .bind::<Nullable<Timestamptz>, _>(model.started_until)
-        .bind::<Integer, _>(milliseconds(ceiling))
-        .execute(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!(
+        "lost_jobs_mark_overtaken.sql",
+        started_until = model.started_until,
+        ceiling_ms = milliseconds(ceiling),
+        jobs = jobs()
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
@@ -70,18 +70,19 @@ pub async fn find(
     skipped: &[SubmissionId],
     limit: i32,
 ) -> StoreResult<Vec<LostJob>> {
-    let rows: Vec<((Uuid, Uuid, i32), Time, bool)> =
-        statement::<((SqlUuid, SqlUuid, Integer), Timestamptz, Bool)>(template!("lost_jobs_find.sql", jobs = JOBS))
-            .bind::<Nullable<Timestamptz>, _>(lost.overtaken_before)
-            .bind::<Nullable<Timestamptz>, _>(lost.deadline_before)
-            .bind::<Nullable<Timestamptz>, _>(lost.accepted_before)
-            .bind::<Bool, _>(model.reserve.has_updates())
-            .bind::<Array<SqlUuid>, _>(skipped.iter().map(|submission| submission.0).collect::<Vec<_>>())
-            .bind::<Integer, _>(limit)
-            .bind::<Nullable<Timestamptz>, _>(lost.sent_before)
-            .bind::<Nullable<Timestamptz>, _>(lost.unanswered_before)
-            .load(&mut pool.get().await?)
-            .await?;
+    let statement = sql_file!(
+        "lost_jobs_find.sql",
+        overtaken_before = lost.overtaken_before,
+        deadline_before = lost.deadline_before,
+        accepted_before = lost.accepted_before,
+        has_updates = model.reserve.has_updates(),
+        skipped = column(skipped, |submission| submission.0),
+        limit,
+        sent_before = lost.sent_before,
+        unanswered_before = lost.unanswered_before,
+        jobs = jobs()
+    );
+    let rows: Vec<((Uuid, Uuid, i32), Time, bool)> = statement.load(&mut pool.get().await?).await?;
     let loss = |sent_at: Time, is_proven: bool| {
         if Some(sent_at) < lost.sent_before {
             Loss::Restart
@@ -96,23 +97,19 @@ pub async fn find(
 
 /// The live attempt that has been overdue longest.
 pub async fn most_overdue(pool: &Pool) -> StoreResult<Option<LostJob>> {
-    let sql = include_str!("lost_jobs_most_overdue.sql");
-    let mut rows = statement::<(SqlUuid, SqlUuid, Integer)>(sql).load(&mut pool.get().await?).await?;
+    let mut rows = sql_file!("lost_jobs_most_overdue.sql").load(&mut pool.get().await?).await?;
     Ok(rows.pop().map(|ids| LostJob::new(ids, Loss::Uncounted)))
 }
 
 /// Whether a job that was sent after `since` is still within its deadline. Such a job serves as the probe.
 pub async fn has_probe(pool: &Pool, since: Option<Time>) -> StoreResult<bool> {
-    let sql = "select exists (select 1 from judge_attempts where finished_at is null and started_at > $1 and deadline_at > clock_timestamp())";
-    Ok(statement::<Bool>(sql).bind::<Nullable<Timestamptz>, _>(since).get_result(&mut pool.get().await?).await?)
+    let statement = sql!(
+        "select exists (select 1 from judge_attempts
+             where finished_at is null and started_at > {since} and deadline_at > clock_timestamp())",
+        since
+    );
+    Ok(statement.get_result(&mut pool.get().await?).await?)
 }
-
-/// A row that another transaction has locked is left to the next pass.
-const LOCK: &str = "
-    select a.judge_id, s.attempts_used from judge_attempts a join submissions s on s.id = a.submission_id
-    where a.judge_id = any($1) and s.id = any($2) and a.state in ('sending', 'accepted', 'ambiguous')
-      and s.state in ('pending', 'judging') and s.generation = a.generation
-    for update of s, a skip locked";
 
 /// Gives up jobs: requeues their submissions, or parks those whose budget is spent. Returns the number of submissions.
 ///
@@ -128,11 +125,17 @@ pub async fn give_up(
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let locked: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(LOCK)
-                .bind::<Array<SqlUuid>, _>(&judge_ids)
-                .bind::<Array<SqlUuid>, _>(jobs.iter().map(|job| job.submission.0).collect::<Vec<_>>())
-                .load(connection)
-                .await?;
+            // A row that another transaction has locked is left to the next pass.
+            let lock = sql!(
+                "select a.judge_id, s.attempts_used from judge_attempts a join submissions s on s.id = a.submission_id
+                 where a.judge_id = any({judge_ids}) and s.id = any({submissions})
+                     and a.state in ('sending', 'accepted', 'ambiguous')
+                   and s.state in ('pending', 'judging') and s.generation = a.generation
+                 for update of s, a skip locked",
+                judge_ids = &judge_ids,
+                submissions = column(jobs, |job| job.submission.0)
+            );
+            let locked: Vec<(Uuid, i32)> = lock.load(connection).await?;
             let is_restart = |id: &Uuid| jobs.iter().any(|job| job.judge_id.0 == *id && job.loss == Loss::Restart);
             let restarted: Vec<Uuid> = locked.iter().map(|(judge_id, _)| *judge_id).filter(is_restart).collect();
             let crashes = crash_suspects::count(connection, &restarted).await?;

@@ -1,14 +1,14 @@
 //! Finishes that were confirmed to the controller and then lost by PostgreSQL. The controller will not repeat them, so their
 //! submissions are judged again without waiting for a deadline.
 
-use diesel::sql_types::{Array, Bool, Integer, Nullable, Uuid as SqlUuid};
+use diesel::sql_types::Bool;
 use diesel::{BoolExpressionMethods, ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::{Generation, JudgeId, OutboxCause, SubmissionId};
 use uuid::Uuid;
 
 use crate::schema::data_losses;
-use crate::statement::{command, statement};
+use crate::sql::{column, sql, sql_file};
 use crate::transitions::{self, BudgetChange, Requeue};
 use crate::{Pool, StoreResult};
 
@@ -23,16 +23,6 @@ pub struct Confirmed {
     pub was_buffered: bool,
 }
 
-const LOCK: &str =
-    "select id from submissions where id = any($1) and state in ('pending', 'judging') order by id for update";
-
-/// These intents were published during the lost time range, so their deduplication keys would suppress them now.
-const SUPERSEDE: &str = "
-    update outbox_events
-    set superseded_at = clock_timestamp(), claimed_by = null, claim_until = null, claim_fence = claim_fence + 1
-    where aggregate_id = any($1) and destination <> 'events'
-      and published_at is null and superseded_at is null and quarantined_at is null";
-
 /// Requeues the submissions that are open again despite these finishes, and returns their number. It costs them no
 /// attempt.
 pub async fn requeue(pool: &Pool, loss: Uuid, finishes: &[Confirmed]) -> StoreResult<usize> {
@@ -40,23 +30,38 @@ pub async fn requeue(pool: &Pool, loss: Uuid, finishes: &[Confirmed]) -> StoreRe
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let locked: Vec<Uuid> = statement::<SqlUuid>(LOCK).bind::<Array<SqlUuid>, _>(&ids).load(connection).await?;
-            let open: Vec<(Uuid, Option<Uuid>, bool)> =
-                statement::<(SqlUuid, Nullable<SqlUuid>, Bool)>(include_str!("lost_results_find.sql"))
-                    .bind::<Array<SqlUuid>, _>(&ids)
-                    .bind::<Array<Integer>, _>(finishes.iter().map(|finish| finish.generation.0).collect::<Vec<_>>())
-                    .bind::<Array<SqlUuid>, _>(finishes.iter().map(|finish| finish.judge_id.0).collect::<Vec<_>>())
-                    .bind::<Array<Bool>, _>(finishes.iter().map(|finish| finish.was_buffered).collect::<Vec<_>>())
-                    .bind::<Array<SqlUuid>, _>(&locked)
-                    .load(connection)
-                    .await?;
+            let lock = sql!(
+                "select id from submissions where id = any({ids}) and state in ('pending', 'judging')
+                 order by id for update",
+                ids = &ids
+            );
+            let locked: Vec<Uuid> = lock.load(connection).await?;
+            let statement = sql_file!(
+                "lost_results_find.sql",
+                ids = &ids,
+                generations = column(finishes, |finish| finish.generation.0),
+                judge_ids = column(finishes, |finish| finish.judge_id.0),
+                were_buffered = column(finishes, |finish| finish.was_buffered),
+                locked = &locked
+            );
+            let open: Vec<(Uuid, Option<Uuid>, bool)> = statement.load(connection).await?;
             if open.is_empty() {
                 return Ok(0);
             }
             let (judging, attempts): (Vec<Uuid>, Vec<Uuid>) =
                 open.iter().filter_map(|(id, live, _)| Some((*id, (*live)?))).unzip();
             let pending: Vec<Uuid> = open.iter().filter(|(_, live, _)| live.is_none()).map(|(id, ..)| *id).collect();
-            command(SUPERSEDE).bind::<Array<SqlUuid>, _>(&pending).execute(connection).await?;
+            // These intents were published during the lost time range, so their deduplication keys would suppress
+            // them now.
+            let supersede = sql!(
+                "update outbox_events
+                 set superseded_at = clock_timestamp(), claimed_by = null, claim_until = null,
+                     claim_fence = claim_fence + 1
+                 where aggregate_id = any({pending}) and destination <> 'events'
+                   and published_at is null and superseded_at is null and quarantined_at is null",
+                pending = &pending
+            );
+            supersede.execute(connection).await?;
             // As for any lost job that is not the submission's fault.
             transitions::close_attempts(connection, &attempts, "probe").await?;
             let mut again = Requeue::at_once(&judging, OutboxCause::Deadline, BudgetChange::Refund);

@@ -1,11 +1,9 @@
 -- Returns the submissions whose confirmed finish has left no result, each with its live attempt and whether the finish
 -- was buffered.
 --
--- $1: submission ids of the finishes
--- $2: their generations
--- $3: their judge ids
--- $4: whether each was buffered in Redis
--- $5: the open submissions that the caller has locked
+-- `ids`: submission ids of the finishes
+-- `were_buffered`: whether each was buffered in Redis
+-- `locked`: the open submissions that the caller has locked
 
 select distinct on (s.id)
     s.id,
@@ -17,9 +15,10 @@ select distinct on (s.id)
             and a.finished_at is null
     ),
     f.was_buffered
-from unnest($1::uuid[], $2::int[], $3::uuid[], $4::bool[]) as f (id, generation, judge_id, was_buffered)
+from unnest({ids}::uuid[], {generations}::int[], {judge_ids}::uuid[], {were_buffered}::bool[])
+    as f (id, generation, judge_id, was_buffered)
 join submissions s on s.id = f.id and s.generation = f.generation
-where s.id = any($5)
+where s.id = any({locked})
     and not exists (select 1 from results r where r.judge_id = f.judge_id offset 0)
     and not exists (
         select 1

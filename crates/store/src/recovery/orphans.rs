@@ -6,7 +6,6 @@
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::{JudgeId, OutboxCause};
 use uuid::Uuid;
@@ -14,7 +13,7 @@ use uuid::Uuid;
 use super::lost_intents::requeue_locked;
 use crate::instances::DEAD_AFTER_SECONDS;
 use crate::outbox::milliseconds;
-use crate::statement::statement;
+use crate::sql::{column, sql, sql_file};
 use crate::transitions::{self, BudgetChange, Requeue};
 use crate::{Pool, StoreResult};
 
@@ -41,14 +40,14 @@ pub async fn attempts_of_dead_senders(
     rescues_max: u32,
     limit: i32,
 ) -> StoreResult<Vec<UnansweredAttempt>> {
-    let rows: Vec<(Uuid, Uuid, String, String)> =
-        statement::<(SqlUuid, SqlUuid, Text, Text)>(include_str!("orphans_attempts.sql"))
-            .bind::<Integer, _>(RECENTLY_DEAD_SECONDS)
-            .bind::<Integer, _>(DEAD_AFTER_SECONDS)
-            .bind::<Integer, _>(i32::try_from(rescues_max).unwrap_or(i32::MAX))
-            .bind::<Integer, _>(limit)
-            .load(&mut pool.get().await?)
-            .await?;
+    let statement = sql_file!(
+        "orphans_attempts.sql",
+        recently_dead_seconds = RECENTLY_DEAD_SECONDS,
+        dead_after_seconds = DEAD_AFTER_SECONDS,
+        rescues_max = i32::try_from(rescues_max).unwrap_or(i32::MAX),
+        limit
+    );
+    let rows: Vec<(Uuid, Uuid, String, String)> = statement.load(&mut pool.get().await?).await?;
     let attempt = |(judge_id, event_id, destination, stream_id)| UnansweredAttempt {
         judge_id: JudgeId(judge_id),
         event_id,
@@ -58,20 +57,20 @@ pub async fn attempts_of_dead_senders(
     Ok(rows.into_iter().map(attempt).collect())
 }
 
-/// A row that another transaction has locked is left to the next pass.
-const LOCK: &str = "
-    select s.id, a.judge_id
-    from judge_attempts a join submissions s on s.id = a.submission_id
-    where a.judge_id = any($1) and a.state = 'sending' and s.state = 'judging' and s.generation = a.generation
-      and s.rescues_used < $2
-    for update of s, a skip locked";
-
 /// Closes orphaned attempts and requeues their submissions, unless these have changed. Returns their number. If the
 /// POST did arrive, its verdict still counts.
 pub async fn requeue_attempts(pool: &Pool, orphans: &[JudgeId], rescues_max: u32) -> StoreResult<usize> {
-    let locked = statement::<(SqlUuid, SqlUuid)>(LOCK)
-        .bind::<Array<SqlUuid>, _>(orphans.iter().map(|judge_id| judge_id.0).collect::<Vec<_>>())
-        .bind::<Integer, _>(i32::try_from(rescues_max).unwrap_or(i32::MAX));
+    // A row that another transaction has locked is left to the next pass.
+    let locked = sql!(
+        "select s.id, a.judge_id
+         from judge_attempts a join submissions s on s.id = a.submission_id
+         where a.judge_id = any({judge_ids}) and a.state = 'sending' and s.state = 'judging'
+             and s.generation = a.generation
+           and s.rescues_used < {rescues_max}
+         for update of s, a skip locked",
+        judge_ids = column(orphans, |judge_id| judge_id.0),
+        rescues_max = i32::try_from(rescues_max).unwrap_or(i32::MAX)
+    );
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
@@ -95,7 +94,6 @@ pub struct OrphanedSubmission {
     pub updated_at: DateTime<Utc>,
 }
 
-type ScanTypes = (Nullable<SqlUuid>, BigInt, Nullable<SqlUuid>, Nullable<BigInt>, Nullable<Timestamptz>);
 type ScanRow = (Option<Uuid>, i64, Option<Uuid>, Option<i64>, Option<DateTime<Utc>>);
 
 /// Scans `limit` submissions after `after` for orphans that have not changed for `age`. Returns them and the next
@@ -106,12 +104,8 @@ pub async fn scan_submissions(
     age: Duration,
     limit: i32,
 ) -> StoreResult<(Vec<OrphanedSubmission>, Uuid)> {
-    let rows: Vec<ScanRow> = statement::<ScanTypes>(include_str!("orphans_submissions.sql"))
-        .bind::<SqlUuid, _>(after)
-        .bind::<Integer, _>(limit)
-        .bind::<Integer, _>(milliseconds(age))
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!("orphans_submissions.sql", after, limit, age_ms = milliseconds(age));
+    let rows: Vec<ScanRow> = statement.load(&mut pool.get().await?).await?;
     let next = match rows.as_slice() {
         [(Some(last), count, ..), ..] if *count >= i64::from(limit) => *last,
         _ => Uuid::nil(),
@@ -125,18 +119,18 @@ pub async fn scan_submissions(
     Ok((rows.into_iter().filter_map(orphan).collect(), next))
 }
 
-const LOCK_UNCHANGED: &str = "
-    select s.id from submissions s
-    join unnest($1::uuid[], $2::bigint[], $3::timestamptz[]) as seen (id, last_sequence, updated_at)
-        using (id, last_sequence, updated_at)
-    where s.state in ('pending', 'judging') order by s.id for update of s";
-
 /// Requeues the orphans that have not changed since the scan, and returns their number.
 pub async fn requeue_submissions(pool: &Pool, orphans: &[OrphanedSubmission]) -> StoreResult<usize> {
-    let locked = statement::<SqlUuid>(LOCK_UNCHANGED)
-        .bind::<Array<SqlUuid>, _>(orphans.iter().map(|one| one.submission).collect::<Vec<_>>())
-        .bind::<Array<BigInt>, _>(orphans.iter().map(|one| one.last_sequence).collect::<Vec<_>>())
-        .bind::<Array<Timestamptz>, _>(orphans.iter().map(|one| one.updated_at).collect::<Vec<_>>());
+    let locked = sql!(
+        "select s.id from submissions s
+         join unnest({submissions}::uuid[], {last_sequences}::bigint[], {updated_at}::timestamptz[]) as seen (id,
+             last_sequence, updated_at)
+             using (id, last_sequence, updated_at)
+         where s.state in ('pending', 'judging') order by s.id for update of s",
+        submissions = column(orphans, |one| one.submission),
+        last_sequences = column(orphans, |one| one.last_sequence),
+        updated_at = column(orphans, |one| one.updated_at)
+    );
     pool.get()
         .await?
         .transaction(async |connection| requeue_locked(&locked.load(connection).await?, connection).await)

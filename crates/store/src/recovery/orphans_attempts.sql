@@ -1,14 +1,14 @@
 -- Returns the attempts that recently dead replicas left in `sending`, with their stream entries.
 --
--- $1: maximum age of the last heartbeat in seconds
--- $2: minimum age of the last heartbeat in seconds
--- $3: rescue budget
--- $4: maximum number of attempts
+-- `recently_dead_seconds`: maximum age of the last heartbeat in seconds
+-- `dead_after_seconds`: minimum age of the last heartbeat in seconds
+-- `rescues_max`: rescue budget
 
 with dead as materialized (
     select instance_id
     from instances
-    where heartbeat_at between clock_timestamp() - $1 * interval '1 second' and clock_timestamp() - $2 * interval
+    where heartbeat_at between clock_timestamp() - {recently_dead_seconds} * interval '1 second'
+        and clock_timestamp() - {dead_after_seconds} * interval
         '1 second'
 )
 
@@ -28,6 +28,6 @@ join outbox_events o using (event_id)
 join submissions s on s.id = a.submission_id
 where s.state = 'judging'
     and s.generation = a.generation
-    and s.rescues_used < $3
+    and s.rescues_used < {rescues_max}
 order by a.judge_id
-limit $4
+limit {limit}

@@ -3,16 +3,15 @@
 --
 -- Each row starts with the page's last id and its size. Without orphans there is one row, whose other columns are null.
 --
--- $1: id after which the page starts
--- $2: page size
--- $3: minimum time since the last change in ms
+-- `after`: id after which the page starts
+-- `age_ms`: minimum time since the last change in ms
 
 with page as materialized (
     select id, state, generation, last_sequence, updated_at
     from submissions
-    where id > $1
+    where id > {after}
     order by id
-    limit $2
+    limit {limit}
 )
 
 select
@@ -23,7 +22,7 @@ left join (
     select s.id, s.last_sequence, s.updated_at
     from page s
     where s.state in ('pending', 'judging')
-        and s.updated_at < clock_timestamp() - $3 * interval '1 ms'
+        and s.updated_at < clock_timestamp() - {age_ms} * interval '1 ms'
         and not exists (
             select 1
             from judge_attempts a

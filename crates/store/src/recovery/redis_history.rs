@@ -6,13 +6,12 @@
 
 use std::time::Duration;
 
-use diesel::sql_types::{Bool, Integer, Text};
 use diesel::{OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 
 use crate::outbox::milliseconds;
 use crate::schema::stream_marks;
-use crate::statement::{command, statement};
+use crate::sql::{Sql, sql};
 use crate::{Pool, StoreResult};
 
 /// How a history relates to the current one.
@@ -26,28 +25,29 @@ pub enum Seen {
     Replaced,
 }
 
-const STILL_CURRENT: &str = "
-    update stream_marks set history_seen_at = clock_timestamp()
-    where destination = 'events' and history = $1 and (select set_config('synchronous_commit', 'off', true)) is not null";
-
-/// Locks the row. Returns whether this history is current, and whether its replacement is still in use.
-const COMPARE: &str = "
-    insert into stream_marks as m (destination, settled_until, history) values ('events', clock_timestamp(), $1)
-    on conflict (destination) do update set history = coalesce(m.history, $1)
-    returning history = $1,
-              replaced_histories ? $1 and coalesce(abs(extract(epoch from clock_timestamp() - history_seen_at)) < 10, false)";
-
-/// Makes `$1` the current history, remembers the last eight replaced ones, and moves the mark back by `$2` ms.
-const REPLACE: &str = "
-    update stream_marks
-    set history = $1, history_seen_at = clock_timestamp(), settled_until = clock_timestamp() - $2 * interval '1 ms',
-        replaced_histories = (jsonb_build_array(history) || (replaced_histories - $1::text)) - 8
-    where destination = 'events'";
+/// Makes `history` the current one, remembers the last eight replaced ones, and moves the mark back by the window.
+fn replace_history(history: &str, window: Duration) -> Sql<'_> {
+    sql!(
+        "update stream_marks
+         set history = {history}, history_seen_at = clock_timestamp(),
+             settled_until = clock_timestamp() - {window_ms} * interval '1 ms',
+             replaced_histories = (jsonb_build_array(history) || (replaced_histories - {history}::text)) - 8
+         where destination = 'events'",
+        history,
+        window_ms = milliseconds(window)
+    )
+}
 
 /// The comparison continues where it ended, within the window.
-const CONTINUE: &str = "
-    update stream_marks set settled_until = greatest(settled_until, clock_timestamp() - $2 * interval '1 ms')
-    where destination = 'events' and history <> $1";
+fn continue_comparison(history: &str, window: Duration) -> Sql<'_> {
+    sql!(
+        "update stream_marks
+         set settled_until = greatest(settled_until, clock_timestamp() - {window_ms} * interval '1 ms')
+         where destination = 'events' and history <> {history}",
+        history,
+        window_ms = milliseconds(window)
+    )
+}
 
 const RECORD_LOSS: &str = "
     insert into stream_losses (id, stream, what) select gen_random_uuid(), 'events', 'history'
@@ -59,22 +59,38 @@ const RECORD_LOSS: &str = "
 /// prolonged, so that the events of the last `window` are compared with the stream.
 pub async fn note(pool: &Pool, history: &str, window: Duration) -> StoreResult<Seen> {
     let mut connection = pool.get().await?;
-    if command(STILL_CURRENT).bind::<Text, _>(history).execute(&mut connection).await? > 0 {
+    if sql!(
+        "update stream_marks set history_seen_at = clock_timestamp()
+         where destination = 'events' and history = {history}
+             and (select set_config('synchronous_commit', 'off', true)) is not null",
+        history
+    )
+    .execute(&mut connection)
+    .await?
+        > 0
+    {
         return Ok(Seen::Current);
     }
     connection
         .transaction(async |connection| {
-            let (is_current, is_replaced): (bool, bool) =
-                statement::<(Bool, Bool)>(COMPARE).bind::<Text, _>(history).get_result(connection).await?;
+            // Locks the row. Returns whether this history is current, and whether its replacement is still in use.
+            let compare = sql!(
+                "insert into stream_marks as m (destination, settled_until, history)
+                 values ('events', clock_timestamp(), {history})
+                 on conflict (destination) do update set history = coalesce(m.history, {history})
+                 returning history = {history},
+                           replaced_histories ? {history}
+                           and coalesce(abs(extract(epoch from clock_timestamp() - history_seen_at)) < 10, false)",
+                history
+            );
+            let (is_current, is_replaced): (bool, bool) = compare.get_result(connection).await?;
             if is_current {
                 return Ok(Seen::Current);
             }
-            command(if is_replaced { CONTINUE } else { REPLACE })
-                .bind::<Text, _>(history)
-                .bind::<Integer, _>(milliseconds(window))
-                .execute(connection)
-                .await?;
-            let has_events = command(RECORD_LOSS).execute(connection).await? > 0;
+            let update =
+                if is_replaced { continue_comparison(history, window) } else { replace_history(history, window) };
+            update.execute(connection).await?;
+            let has_events = Sql::fixed(RECORD_LOSS).execute(connection).await? > 0;
             Ok(match (is_replaced, has_events) {
                 (true, _) => Seen::Replaced,
                 (false, true) => Seen::New,

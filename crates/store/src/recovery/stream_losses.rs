@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Integer, Text, Timestamptz, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
 use crate::outbox::milliseconds;
 use crate::schema::stream_losses;
-use crate::statement::command;
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult};
 
 /// A loss whose repair is not finished.
@@ -26,11 +25,7 @@ pub struct Loss {
 
 /// Records a missing stream or group. Call it before recreating them. Returns false if the stream never had an entry.
 pub async fn record(pool: &Pool, stream: &str, what: &str) -> StoreResult<bool> {
-    let recorded = command(include_str!("stream_losses_record.sql"))
-        .bind::<Text, _>(stream)
-        .bind::<Text, _>(what)
-        .execute(&mut pool.get().await?)
-        .await?;
+    let recorded = sql_file!("stream_losses_record.sql", stream, what).execute(&mut pool.get().await?).await?;
     Ok(recorded > 0)
 }
 
@@ -47,12 +42,13 @@ pub async fn open(pool: &Pool) -> StoreResult<Vec<Loss>> {
 
 /// Records a repair pass, and closes the loss if it was last detected at least `age` ago.
 pub async fn repaired(pool: &Pool, loss: &Loss, requeued: usize, age: Duration) -> StoreResult<()> {
-    command(include_str!("stream_losses_repaired.sql"))
-        .bind::<SqlUuid, _>(loss.id)
-        .bind::<Integer, _>(i32::try_from(requeued).unwrap_or(i32::MAX))
-        .bind::<Timestamptz, _>(loss.found_at)
-        .bind::<Integer, _>(milliseconds(age))
-        .execute(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!(
+        "stream_losses_repaired.sql",
+        id = loss.id,
+        requeued = i32::try_from(requeued).unwrap_or(i32::MAX),
+        found_at = loss.found_at,
+        age_ms = milliseconds(age)
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }

@@ -1,14 +1,14 @@
 -- Records a loss, or renews the stream's open one. Nothing is recorded for a stream that never had an entry, as in a
 -- new installation or lane: it only has to be created.
 --
--- $1: destination, or `results`
--- $2: what was missing
+-- `stream`: destination, or `results`
+-- `what`: what was missing
 
 insert into stream_losses (id, stream, what)
-select gen_random_uuid(), $1, $2
+select gen_random_uuid(), {stream}, {what}
 where case
-    when $1 = 'results' then exists (select 1 from judge_attempts)
-    else exists (select 1 from outbox_events where destination = $1 and published_at is not null)
+    when {stream} = 'results' then exists (select 1 from judge_attempts)
+    else exists (select 1 from outbox_events where destination = {stream} and published_at is not null)
 end
 on conflict (stream)
 where recovered_at is null

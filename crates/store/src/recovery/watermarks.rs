@@ -1,13 +1,12 @@
 //! The `watermarks` table: a rising number whose copies show that the database went back in time.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Bool, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::position::{Timeline, Watermark};
 use uuid::Uuid;
 
 use crate::connect::Connector;
-use crate::statement::{command, statement};
+use crate::sql::{column, sql, sql_file};
 use crate::timeline::{self};
 use crate::{Pool, StoreResult};
 
@@ -19,29 +18,33 @@ const HIDDEN: Timeline = Timeline { system: 0, number: 0 };
 pub async fn check_and_advance(pool: &Pool, copies: &[Watermark]) -> StoreResult<(Timeline, Option<Watermark>)> {
     let mut connection = pool.get().await?;
     let server = server_of(pool.connector(), &mut connection).await;
-    command(include_str!("watermarks_record_loss.sql"))
-        .bind::<SqlUuid, _>(Uuid::now_v7())
-        .bind::<Array<BigInt>, _>(copies.iter().map(|copy| copy.number).collect::<Vec<_>>())
-        .bind::<Array<BigInt>, _>(copies.iter().map(|copy| copy.timeline).collect::<Vec<_>>())
-        .bind::<Array<Timestamptz>, _>(copies.iter().map(|copy| copy.written_at).collect::<Vec<_>>())
-        .bind::<BigInt, _>(server.system)
-        .bind::<BigInt, _>(i64::from(server.number))
-        .execute(&mut connection)
-        .await?;
-    let mut newest: Vec<(i64, i64, DateTime<Utc>)> =
-        statement::<(BigInt, BigInt, Timestamptz)>(include_str!("watermarks_advance.sql"))
-            .bind::<SqlUuid, _>(Uuid::now_v7())
-            .bind::<BigInt, _>(server.system)
-            .bind::<BigInt, _>(i64::from(server.number))
-            .load(&mut connection)
-            .await?;
+    let statement = sql_file!(
+        "watermarks_record_loss.sql",
+        loss_id = Uuid::now_v7(),
+        numbers = column(copies, |copy| copy.number),
+        timelines = column(copies, |copy| copy.timeline),
+        written_at = column(copies, |copy| copy.written_at),
+        system = server.system,
+        timeline = i64::from(server.number)
+    );
+    statement.execute(&mut connection).await?;
+    let statement = sql_file!(
+        "watermarks_advance.sql",
+        loss_id = Uuid::now_v7(),
+        system = server.system,
+        timeline = i64::from(server.number)
+    );
+    let mut newest: Vec<(i64, i64, DateTime<Utc>)> = statement.load(&mut connection).await?;
     Ok((server, newest.pop().map(|(number, timeline, written_at)| Watermark { number, timeline, written_at })))
 }
 
 /// A process has changed servers since it saw `last`. It may have written to the old one until now, even if that watermark survived.
 pub async fn extend_losses(pool: &Pool, last: Watermark) -> StoreResult<()> {
-    let sql = "update data_losses set lost_until = greatest(lost_until, clock_timestamp()) where after_number >= $1";
-    command(sql).bind::<BigInt, _>(last.number).execute(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "update data_losses set lost_until = greatest(lost_until, clock_timestamp()) where after_number >= {number}",
+        number = last.number
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
@@ -52,21 +55,25 @@ pub async fn is_harmless(
     copy: Watermark,
 ) -> StoreResult<bool> {
     let server = server_of(connector, connection).await;
-    Ok(statement::<Bool>(include_str!("watermarks_is_harmless.sql"))
-        .bind::<BigInt, _>(copy.number)
-        .bind::<Timestamptz, _>(copy.written_at)
-        .bind::<BigInt, _>(server.system)
-        .bind::<BigInt, _>(i64::from(server.number))
-        .get_result(connection)
-        .await?)
+    let statement = sql_file!(
+        "watermarks_is_harmless.sql",
+        number = copy.number,
+        written_at = copy.written_at,
+        system = server.system,
+        timeline = i64::from(server.number)
+    );
+    Ok(statement.get_result(connection).await?)
 }
 
 /// Whether the rows may have come from another database since a replica last wrote a watermark.
 pub(crate) async fn may_have_moved(connector: &Connector, connection: &mut AsyncPgConnection) -> StoreResult<bool> {
-    let sql = "select (select system = $1 and origin = current_database() || ' ' || 'watermarks'::regclass::oid
-                       from watermarks order by number desc limit 1) is not true";
     let server = server_of(connector, connection).await;
-    Ok(statement::<Bool>(sql).bind::<BigInt, _>(server.system).get_result(connection).await?)
+    let statement = sql!(
+        "select (select system = {system} and origin = current_database() || ' ' || 'watermarks'::regclass::oid
+         from watermarks order by number desc limit 1) is not true",
+        system = server.system
+    );
+    Ok(statement.get_result(connection).await?)
 }
 
 async fn server_of(connector: &Connector, connection: &mut AsyncPgConnection) -> Timeline {

@@ -1,9 +1,8 @@
 -- Writes the next watermark unless another replica has just done so, and returns the newest one. The commit waits for
 -- the disk and for standbys, like that of a submission.
 --
--- $1: id for a new loss
--- $2: the server's system identifier
--- $3: the server's timeline
+-- `system`: the server's system identifier
+-- `timeline`: the server's timeline
 
 with newest as (
     select *
@@ -15,15 +14,17 @@ with newest as (
 -- A new server may lack commits after the newest watermark. Record that as an unconfirmed loss.
 moved as (
     insert into data_losses (id, after_number, lost_from, is_confirmed)
-    select $1, number, written_at, false
+    select {loss_id}, number, written_at, false
     from newest
-    where (system, timeline) <> ($2, $3)
+    where (system, timeline) <> ({system}, {timeline})
     on conflict do nothing
 ),
 
 written as (
     insert into watermarks (number, system, timeline, origin)
-    select coalesce((select number from newest), 0) + 1, $2, $3, current_database() || ' ' || 'watermarks'::regclass::oid
+    select
+        coalesce((select number from newest), 0) + 1, {system}, {timeline},
+        current_database() || ' ' || 'watermarks'::regclass::oid
     where not exists (
         select 1
         from newest

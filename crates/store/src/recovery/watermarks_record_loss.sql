@@ -1,16 +1,13 @@
 -- Records a confirmed data loss if the database lacks a watermark of which a copy exists. The loss starts at the last
 -- watermark that survived.
 --
--- $1: id for a new loss
--- $2: numbers of the copies
--- $3: their timelines
--- $4: their times
--- $5: the server's system identifier
--- $6: the server's timeline
+-- `system`: the server's system identifier
+-- `timeline`: the server's timeline
 
 with lost as (
     select *
-    from unnest($2::bigint[], $3::bigint[], $4::timestamptz[]) as seen (number, timeline, written_at)
+    from unnest({numbers}::bigint[], {timelines}::bigint[], {written_at}::timestamptz[])
+        as seen (number, timeline, written_at)
     -- A copy that is older than all rows proves nothing.
     where seen.number >= coalesce((select min(number) from watermarks), 0)
         and seen.written_at is distinct from (select w.written_at from watermarks w where w.number = seen.number)
@@ -29,12 +26,15 @@ continued as (
             select 1
             from watermarks w
             where w.written_at between pg_postmaster_start_time() and lost.written_at
-                and (w.system, w.timeline, w.origin) = ($5, $6, current_database() || ' ' || 'watermarks'::regclass::oid)
+                and (w.system, w.timeline, w.origin)
+                    = ({system}, {timeline}, current_database() || ' ' || 'watermarks'::regclass::oid)
         )
 )
 
 insert into data_losses as l (id, after_number, lost_from, lost_until, is_confirmed)
-select $1, coalesce((table continued), kept.number, 0), kept.written_at, greatest(clock_timestamp(), lost.written_at), true
+select
+    {loss_id}, coalesce((table continued), kept.number, 0), kept.written_at, greatest(clock_timestamp(),
+    lost.written_at), true
 from lost
 left join lateral (
     select w.number, w.written_at

@@ -1,17 +1,11 @@
 -- Submits shadows and marks their items. A submission that has another generation by now, or no request, is left out.
 -- The key names the batch and the submission, so no submission has two shadows in a batch.
 --
--- $1: batch id
--- $2: tenant of the shadows
--- $3: submission ids
--- $4: their generations
--- $5: new requests; null keeps the current one, with the current version of an uploaded problem
--- $6: their numbers of cases; null: `judge_requests_linked` takes the three figures from the version
--- $7: their CPU limits in ms
--- $8: their compile limits in ms
--- $9: ids for the shadows
--- $10: ids for their intents
--- $11: lane
+-- `tenant`: tenant of the shadows
+-- `requests`: new requests; null keeps the current one, with the current version of an uploaded problem
+-- `case_counts`: their numbers of cases; null: `judge_requests_linked` takes the three figures from the version
+-- `cpu_time_ms`: their CPU limits in ms
+-- `compile_time_ms`: their compile limits in ms
 
 with item as (
     select
@@ -20,7 +14,10 @@ with item as (
         case when changed.body is null then old.case_count else given.case_count end as case_count,
         case when changed.body is null then old.cpu_time_ms else given.cpu_time_ms end as cpu_time_ms,
         case when changed.body is null then old.compile_time_ms else given.compile_time_ms end as compile_time_ms
-    from unnest($3, $4, $5, $6, $7, $8, $9, $10) with ordinality
+    from unnest(
+        {submissions}, {generations}, {requests}, {case_counts}, {cpu_time_ms}, {compile_time_ms}, {shadow_ids},
+        {intent_ids}
+    ) with ordinality
         as given (id, generation, body, case_count, cpu_time_ms, compile_time_ms, shadow_id, event_id, place)
     join submissions s on s.id = given.id and s.generation = given.generation
     join judge_requests old on old.submission_id = s.id and old.generation = s.generation
@@ -37,14 +34,14 @@ added as materialized (
     select add_submissions(
         cause => 'rejudge', ids => array_agg(shadow_id),
         event_ids => array_agg(event_id),
-        tenants => array_agg($2),
-        keys => array_agg($1::text || ':' || id::text),
+        tenants => array_agg({tenant}),
+        keys => array_agg({batch}::text || ':' || id::text),
         body_hashes => array_agg(sha256(convert_to(id::text, 'UTF8'))),
         content_hashes => null,
         external_ids => array_agg(external_id),
         user_ids => array_agg(user_id),
         problem_ids => array_agg(problem_id),
-        contest_ids => null, course_ids => null, lanes => array_agg($11), requests => array_agg(body),
+        contest_ids => null, course_ids => null, lanes => array_agg({lane}), requests => array_agg(body),
         case_counts => array_agg(case_count),
         cpu_times_ms => array_agg(cpu_time_ms),
         compile_times_ms => array_agg(compile_time_ms)
@@ -62,6 +59,6 @@ set
     updated_at = clock_timestamp()
 from item
 join added using (shadow_id)
-where i.batch_id = $1
+where i.batch_id = {batch}
     and i.submission_id = item.id
     and i.state = 'waiting'

@@ -1,12 +1,11 @@
 //! Rejudges that a client has cancelled, by the audit log. Their submissions keep a verdict that may be wrong.
 
-use diesel::sql_types::{Array, BigInt, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult};
 
 /// Submissions whose rejudge a client has cancelled, and that were neither rejudged nor excluded since.
@@ -24,11 +23,7 @@ pub struct CancelledRejudges {
 
 /// Those of one batch, or the newest five groups of a tenant.
 pub async fn list(pool: &Pool, tenant: &str, batch: Option<Uuid>) -> StoreResult<Vec<CancelledRejudges>> {
-    let rows = statement::<(Nullable<SqlUuid>, BigInt, Array<SqlUuid>)>(include_str!("cancelled.sql"))
-        .bind::<Text, _>(tenant)
-        .bind::<Nullable<SqlUuid>, _>(batch)
-        .load(&mut pool.get().await?)
-        .await?;
+    let rows = sql_file!("cancelled.sql", tenant, batch).load(&mut pool.get().await?).await?;
     let group = |(batch, count, submissions): (Option<Uuid>, i64, Vec<Uuid>)| CancelledRejudges {
         batch,
         count,

@@ -1,20 +1,19 @@
 -- Returns the submissions that keep an old verdict because a client has cancelled their rejudge, as the batch, their
 -- number and the first ids. Single rejudges form one group without a batch.
 --
--- $1: tenant
--- $2: only this batch, or null
+-- `batch`: only this batch, or null
 
 with cancelled as materialized (
     select target::uuid as id, (details ->> 'generation')::int as generation
     from operator_actions a
-    where tenant = $1
+    where tenant = {tenant}
         and action = 'submission.cancel'
         and outcome = 'done'
         and details ->> 'generation' <> '1'
         -- Release 0.3.0 records only the token's name.
         and coalesce(
             (details ->> 'by_client')::bool,
-            a.actor in (select name from api_tokens where tenant = $1 and role = 'client')
+            a.actor in (select name from api_tokens where tenant = {tenant} and role = 'client')
         )
 )
 
@@ -28,7 +27,7 @@ left join lateral (
 where s.state = 'judged'
     and s.generation < c.generation
     and s.excluded_at is null
-    and ($2::uuid is null or i.batch_id = $2)
+    and ({batch}::uuid is null or i.batch_id = {batch})
 group by i.batch_id
 order by i.batch_id desc
 limit 5

@@ -16,7 +16,7 @@
 'updated_at', b.updated_at,
 'finished_at', b.finished_at,
 'items', (
-    select coalesce(json_object_agg(state, number), '{}')
+    select coalesce(json_object_agg(state, number), '{{}}')
     from (
         select state, count(*) as number
         from rejudge_items i

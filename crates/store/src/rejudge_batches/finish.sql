@@ -1,6 +1,4 @@
 -- Finishes a batch that has no item in progress and will start no more. A running shadow batch becomes `compared`.
---
--- $1: batch id
 
 update rejudge_batches b
 set
@@ -11,7 +9,7 @@ set
     end,
     finished_at = clock_timestamp(),
     updated_at = clock_timestamp()
-where b.id = $1
+where b.id = {batch}
     and b.finished_at is null
     and (
         b.state = 'cancelled'

@@ -1,7 +1,6 @@
 //! The submissions of a batch, whatever has become of them.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::scoring::Points;
@@ -13,8 +12,7 @@ use uuid::Uuid;
 
 use super::differences::DifferenceFilter;
 use crate::reports::decoded;
-use crate::sql::template;
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The state filter that matches every item.
@@ -103,19 +101,21 @@ pub(super) async fn rows<Row: DeserializeOwned>(
     after: Option<Uuid>,
     limit: i64,
 ) -> StoreResult<Vec<Row>> {
-    let rows: Vec<String> = statement::<Text>(template!("items.sql", applicable = include_str!("applicable.sql")))
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Text, _>(tenant)
-        .bind::<SqlUuid, _>(after.unwrap_or_default())
-        .bind::<BigInt, _>(limit)
-        .bind::<Nullable<Text>, _>(&conditions.change)
-        .bind::<Nullable<Text>, _>(&conditions.old_verdict)
-        .bind::<Nullable<Text>, _>(&conditions.new_verdict)
-        .bind::<Nullable<Text>, _>(&conditions.user_id)
-        .bind::<Nullable<Text>, _>(&conditions.problem_id)
-        .bind::<Nullable<Text>, _>(&conditions.language)
-        .bind::<Nullable<Text>, _>(state)
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!(
+        "items.sql",
+        batch,
+        tenant,
+        after = after.unwrap_or_default(),
+        limit,
+        change = &conditions.change,
+        old_verdict = &conditions.old_verdict,
+        new_verdict = &conditions.new_verdict,
+        user_id = &conditions.user_id,
+        problem_id = &conditions.problem_id,
+        language = &conditions.language,
+        state,
+        applicable = sql_file!("applicable.sql")
+    );
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }

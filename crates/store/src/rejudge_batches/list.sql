@@ -1,8 +1,6 @@
 -- Lists rejudge batches as JSON for `BatchRow`, newest first, without their changes and failures.
 --
--- $1: tenant
--- $2: only batches with a lower id
--- $3: page size
+-- `before`: only batches with a lower id
 
 select json_build_object(
     {fields},
@@ -10,6 +8,6 @@ select json_build_object(
     'failures', '[]'::json
 )::text
 from rejudge_batches b
-where b.tenant = $1 and b.id < $2
+where b.tenant = {tenant} and b.id < {before}
 order by b.id desc
-limit $3
+limit {limit}

@@ -17,7 +17,6 @@ pub mod unfinished;
 pub mod work;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Bool, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::Patch;
@@ -30,10 +29,9 @@ use super::operator::{Answered, Creation, find_by_key, hash_of};
 use super::reports::decoded;
 use super::schema::rejudge_batches;
 use super::selection::{Selection, queued};
-use super::sql::{clock_timestamp, template};
-use super::statement::statement;
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
+use crate::sql::{clock_timestamp, sql, sql_file};
 
 /// The newest format of batches. A replica that does not state it cannot work on a batch that has it.
 pub(crate) const BATCH_FORMAT: i32 = 2;
@@ -125,8 +123,7 @@ async fn create_in(connection: &mut AsyncPgConnection, batch: &NewBatch) -> Stor
         {
             content["patch"] = stored.into();
         }
-        let sql = "select id, body_hash from rejudge_batches where tenant = $1 and idempotency_key = $2";
-        return find_by_key(connection, sql, &batch.tenant, key, &hash_of(&content)).await;
+        return find_by_key(connection, "rejudge_batches", &batch.tenant, key, &hash_of(&content)).await;
     }
     if include_queued {
         queued::add_batch_items(connection, batch.id, &batch.tenant, &batch.selection).await?;
@@ -149,8 +146,9 @@ async fn oldest_format(
     batch: &NewBatch,
     patch: Option<&Patch>,
 ) -> StoreResult<i32> {
-    let sql = "select exists (select from problem_versions where tenant = $1)";
-    let has_problems: bool = statement::<Bool>(sql).bind::<Text, _>(&batch.tenant).get_result(connection).await?;
+    let statement =
+        sql!("select exists (select from problem_versions where tenant = {tenant})", tenant = &batch.tenant);
+    let has_problems: bool = statement.get_result(connection).await?;
     let is_new = has_problems || batch.selection.has_lookups() || patch.is_some_and(Patch::changes_programs);
     Ok(if is_new { BATCH_FORMAT } else { 1 })
 }
@@ -323,21 +321,16 @@ pub struct BatchRow {
 
 /// Up to `limit` batches of a tenant, the newest first; only those older than `before`, if it is given.
 pub async fn list(pool: &Pool, tenant: &str, before: Option<Uuid>, limit: i64) -> StoreResult<Vec<BatchRow>> {
-    let sql = template!("list.sql", fields = include_str!("fields.sql"));
-    let rows: Vec<String> = statement::<Text>(sql)
-        .bind::<Text, _>(tenant)
-        .bind::<SqlUuid, _>(before.unwrap_or(Uuid::max()))
-        .bind::<BigInt, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement =
+        sql_file!("list.sql", tenant, before = before.unwrap_or(Uuid::max()), limit, fields = sql_file!("fields.sql"));
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.into_iter().map(|text| decoded(&text)).collect()
 }
 
 /// One batch of the tenant, with what it changed.
 pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<BatchRow>> {
-    let sql = template!("read.sql", fields = include_str!("fields.sql"));
-    let rows: Vec<String> =
-        statement::<Text>(sql).bind::<Text, _>(tenant).bind::<SqlUuid, _>(id).load(&mut pool.get().await?).await?;
+    let statement = sql_file!("read.sql", tenant, id, fields = sql_file!("fields.sql"));
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     let Some(text) = rows.into_iter().next() else { return Ok(None) };
     let batch: BatchRow = decoded(&text)?;
     let replaces = Some(replacements::of(pool, id).await?);

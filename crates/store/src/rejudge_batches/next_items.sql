@@ -1,8 +1,5 @@
 -- Returns the waiting items that a running batch may start within its `open_max`: the submission, its generation,
 -- whether it has a request, the request if the batch has a patch, and what was decided after the batch was created.
---
--- $1: batch id
--- $2: maximum number of items
 
 select
     i.submission_id, s.generation, r.submission_id is not null, case when b.patch is not null then r.body end,
@@ -20,7 +17,7 @@ cross join lateral (
         from rejudge_items
         where batch_id = b.id and state = 'waiting' and verdict_before is null
         order by submission_id
-        limit $2
+        limit {limit}
     )
     union
     (
@@ -28,12 +25,12 @@ cross join lateral (
         from rejudge_items
         where batch_id = b.id and state = 'waiting'
         order by submission_id
-        limit $2
+        limit {limit}
     )
     -- Submissions without a verdict go first, so that they are not judged twice.
     order by is_unjudged desc, submission_id
     limit least(
-        $2,
+        {limit},
         greatest(
             b.open_max - (
                 select count(*)
@@ -46,5 +43,5 @@ cross join lateral (
 ) i
 left join submissions s on s.id = i.submission_id and s.tenant = b.tenant
 left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
-where b.id = $1 and b.state = 'running'
+where b.id = {batch} and b.state = 'running'
 order by i.submission_id

@@ -1,17 +1,16 @@
 -- One page of each group of unfinished batches, in the field order of `OpenBatch`. Urgent lanes come first.
 --
--- $1: page size
--- $2: page number, modulo the group's number of pages
+-- `page`: page number, modulo the group's number of pages
 
 select b.id, tenant, state = 'running', is_shadow, repeat > 1, state = 'applying', selected_at is not null, patch, pages
 from (
     select
         *,
-        (row_number() over (peers order by id) - 1) / $1 as page,
-        (count(*) over peers - 1) / $1 + 1 as pages
+        (row_number() over (peers order by id) - 1) / {page_size} as page,
+        (count(*) over peers - 1) / {page_size} + 1 as pages
     from rejudge_batches
     where finished_at is null
     window peers as (partition by lane, state in ('running', 'applying'))
 ) b
-where page = $2 % pages
+where page = {page} % pages
 order by (select position from lanes where name = b.lane), b.id

@@ -1,7 +1,4 @@
 -- Returns one rejudge batch as JSON for `BatchRow`, with its changed verdicts, and the first failed and overtaken items.
---
--- $1: tenant
--- $2: batch id
 
 select json_build_object(
     {fields},
@@ -57,4 +54,4 @@ select json_build_object(
     )
 )::text
 from rejudge_batches b
-where b.tenant = $1 and b.id = $2
+where b.tenant = {tenant} and b.id = {id}

@@ -1,15 +1,14 @@
 -- Records the verdicts of judged shadows that have runs left. Returns each shadow and its generation.
 --
--- $1: batch id
--- $2: number of runs
--- $3: maximum number of shadows
+-- `repeat`: number of runs
 
 with judged as (
     select i.submission_id, s.generation, s.verdict, s.score
     from rejudge_items i
     cross join lateral (select * from submissions where id = i.shadow_id offset 0) s
-    where i.batch_id = $1 and i.state = 'begun' and cardinality(i.earlier_verdicts) + 1 < $2 and s.state = 'judged'
-    limit $3
+    where i.batch_id = {batch} and i.state = 'begun' and cardinality(i.earlier_verdicts) + 1 < {repeat}
+        and s.state = 'judged'
+    limit {limit}
 )
 
 update rejudge_items i
@@ -18,5 +17,5 @@ set
     earlier_scores = array_remove(i.earlier_scores || judged.score, null),
     updated_at = clock_timestamp()
 from judged
-where i.batch_id = $1 and i.submission_id = judged.submission_id
+where i.batch_id = {batch} and i.submission_id = judged.submission_id
 returning i.shadow_id, judged.generation

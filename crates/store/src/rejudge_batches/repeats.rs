@@ -1,7 +1,6 @@
 //! Further runs of a shadow batch, which reveal unstable verdicts. Each run is a rejudge of the item's shadow, so all runs have the
 //! same request, and applying the batch takes the last one.
 
-use diesel::sql_types::{Integer, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::states::BatchState;
@@ -11,7 +10,7 @@ use uuid::Uuid;
 use crate::hidden_tenant::HiddenTenant;
 use crate::rejudge::{self, RejudgeItem, RejudgeOrder};
 use crate::schema::rejudge_batches as batches;
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult};
 
 /// The maximum number of runs.
@@ -31,12 +30,7 @@ pub async fn start_next_runs(pool: &Pool, batch: Uuid, limit: i32) -> StoreResul
                 .load(connection)
                 .await?;
             let Some((tenant, lane, by, repeat)) = found.into_iter().next() else { return Ok(0) };
-            let judged: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(include_str!("record_runs.sql"))
-                .bind::<SqlUuid, _>(batch)
-                .bind::<Integer, _>(repeat)
-                .bind::<Integer, _>(limit)
-                .load(connection)
-                .await?;
+            let judged: Vec<(Uuid, i32)> = sql_file!("record_runs.sql", batch, repeat, limit).load(connection).await?;
             let item = |(id, from)| RejudgeItem { submission: SubmissionId(id), from: Generation(from), request: None };
             let items: Vec<RejudgeItem> = judged.into_iter().map(item).collect();
             if !items.is_empty() {

@@ -1,11 +1,9 @@
 -- Returns the changes of version among the first started items of a batch, as JSON for `ReplacedVersion`.
---
--- $1: batch id
 
 with started as (
     select submission_id, generation, shadow_id, shadow_id is null or state = 'applied' as has_own_generation
     from rejudge_items
-    where batch_id = $1 and generation > 0 and state not in ('overtaken', 'failed')
+    where batch_id = {batch} and generation > 0 and state not in ('overtaken', 'failed')
     order by submission_id
     limit 1000
 ),

@@ -1,7 +1,6 @@
 //! What a batch replaces in the requests: the parts of its patch, and versions of uploaded problems.
 
 use diesel::QueryDsl;
-use diesel::sql_types::{Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::heng::request::Patch;
 use judge_relay_protocol::problem::difference::Change;
@@ -11,7 +10,7 @@ use uuid::Uuid;
 
 use crate::reports::decoded;
 use crate::schema::rejudge_batches;
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult};
 
 /// What a batch replaces in the requests. It has no test data and no source code.
@@ -72,10 +71,7 @@ pub(super) async fn of(pool: &Pool, batch: Uuid) -> StoreResult<Replacements> {
         name: name.to_owned(),
         limit: limit.map(|limit| limit as i64),
     };
-    let rows: Vec<String> = statement::<Text>(include_str!("replaced_versions.sql"))
-        .bind::<SqlUuid, _>(batch)
-        .load(&mut connection)
-        .await?;
+    let rows: Vec<String> = sql_file!("replaced_versions.sql", batch).load(&mut connection).await?;
     Ok(Replacements {
         parts: patch.iter().flat_map(Patch::numbers).map(part).collect(),
         versions: rows.iter().map(|text| decoded(text)).collect::<StoreResult<_>>()?,

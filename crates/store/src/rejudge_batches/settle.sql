@@ -1,13 +1,11 @@
 -- Records how started items ended, and returns the new state of each. The trigger `rejudge_items_repeated` skips
 -- items that have runs left.
---
--- $1: batch id
 
 -- Empty if another replica is working on the batch.
 with locked_batch as (
     select id
     from rejudge_batches
-    where id = $1
+    where id = {batch}
     for update skip locked
 ),
 
@@ -36,7 +34,7 @@ set
     score_after = case when e.state = 'judged' then e.score end,
     updated_at = clock_timestamp()
 from ended e
-where i.batch_id = $1
+where i.batch_id = {batch}
     and i.submission_id = e.submission_id
     and i.state = 'begun'
     and e.state not in ('pending', 'judging')

@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl, Queryable};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::{JudgeRequest, RequestFacts};
@@ -28,8 +27,7 @@ use crate::operator::audit::{self, Action, DONE};
 use crate::rejudge::{self, NewRequest, RejudgeItem, RejudgeOrder};
 use crate::results::{self, Incoming, ResultRules, Via};
 use crate::schema::{rejudge_batches, submissions};
-use crate::sql::{clock_timestamp, template};
-use crate::statement::{command, statement};
+use crate::sql::{clock_timestamp, column, row, sql, sql_file};
 use crate::{OrUnknown, Pool, StoreError, StoreResult, cancel, cutover, transitions};
 
 /// Begins the shadows of these items inside the caller's transaction; returns how many.
@@ -41,34 +39,30 @@ pub(super) async fn begin(
 ) -> StoreResult<usize> {
     let fact = |pick: fn(RequestFacts) -> u32| items.iter().map(|item| item.fact(pick)).collect::<Vec<_>>();
     let fresh = || items.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>();
-    let begun = command(template!("begin_shadows.sql", with_current_version = transitions::WITH_CURRENT_VERSION))
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Text, _>(HiddenTenant::Shadows.of(command_of.tenant))
-        .bind::<Array<SqlUuid>, _>(items.iter().map(|item| item.submission.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(items.iter().map(|item| item.from.0).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(
-            items.iter().map(|item| item.request.as_ref().map(|request| &*request.text)).collect::<Vec<_>>(),
-        )
-        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.cases))
-        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.cpu_time_ms))
-        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.compile_time_ms))
-        .bind::<Array<SqlUuid>, _>(fresh())
-        .bind::<Array<SqlUuid>, _>(fresh())
-        .bind::<Text, _>(command_of.lane)
-        .execute(connection)
-        .await?;
+    let statement = sql_file!(
+        "begin_shadows.sql",
+        batch,
+        tenant = HiddenTenant::Shadows.of(command_of.tenant),
+        submissions = column(items, |item| item.submission.0),
+        generations = column(items, |item| item.from.0),
+        requests = column(items, |item| item.request.as_ref().map(|request| &*request.text)),
+        case_counts = fact(|facts| facts.cases),
+        cpu_time_ms = fact(|facts| facts.cpu_time_ms),
+        compile_time_ms = fact(|facts| facts.compile_time_ms),
+        shadow_ids = fresh(),
+        intent_ids = fresh(),
+        lane = command_of.lane,
+        with_current_version = transitions::with_current_version()
+    );
+    let begun = statement.execute(connection).await?;
     Ok(begun)
 }
 
 /// Cancels the shadows of a cancelled batch, and parked shadows, whose dead letters would name submissions that no user
 /// made. Returns their number.
 pub async fn withdraw(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<usize> {
-    let sql = include_str!("obsolete_shadows.sql");
-    let found: Vec<(Uuid, String)> = statement::<(SqlUuid, Text)>(sql)
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Integer, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!("obsolete_shadows.sql", batch, limit);
+    let found: Vec<(Uuid, String)> = statement.load(&mut pool.get().await?).await?;
     let Some((_, tenant)) = found.as_slice().first() else { return Ok(0) };
     let ids: Vec<SubmissionId> = found.iter().map(|(id, _)| SubmissionId(*id)).collect();
     let target = format!("shadows of batch {batch}");
@@ -155,15 +149,17 @@ pub async fn apply(
             let (mut excluded, mut left_out) = (0, 0);
             if refusal.is_none() {
                 left_out = super::unfinished::end(connection, tenant, id, None, ItemState::Excluded, by).await?.len();
-                let sql = "update rejudge_items set state = 'excluded', updated_at = clock_timestamp()
-                           where batch_id = $1 and state = 'judged' and (submission_id in (select unnest($2))) = $3";
                 let (Choice::Except(named) | Choice::Only(named)) = choice;
-                excluded = command(sql)
-                    .bind::<SqlUuid, _>(id)
-                    .bind::<Array<SqlUuid>, _>(named)
-                    .bind::<Bool, _>(matches!(choice, Choice::Except(_)))
-                    .execute(connection)
-                    .await?;
+                excluded = sql!(
+                    "update rejudge_items set state = 'excluded', updated_at = clock_timestamp()
+                     where batch_id = {id} and state = 'judged'
+                         and (submission_id in (select unnest({named}))) = {excludes_named}",
+                    id,
+                    named,
+                    excludes_named = matches!(choice, Choice::Except(_))
+                )
+                .execute(connection)
+                .await?;
                 diesel::update(rejudge_batches::table.find(id))
                     .set((
                         rejudge_batches::state.eq(BatchState::Applying.as_str()),
@@ -184,14 +180,15 @@ pub async fn apply(
         .await
 }
 
-/// A shadow's result, to be applied to the original submission.
-#[derive(Queryable)]
-struct Judged {
-    submission: Uuid,
-    judge_id: Uuid,
-    body: Vec<u8>,
-    request: String,
-    verdict_order: Option<Vec<String>>,
+row! {
+    /// A shadow's result, to be applied to the original submission.
+    struct Judged {
+        submission: Uuid,
+        judge_id: Uuid,
+        body: Vec<u8>,
+        request: String,
+        verdict_order: Option<Vec<String>>,
+    }
 }
 
 /// Applies the next verdicts of a batch. One transaction starts a new generation of each submission, applies the
@@ -211,12 +208,7 @@ pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &ResultRules, limit: i3
                 .load(connection)
                 .await?;
             let Some((tenant, lane, by)) = found.into_iter().next() else { return Ok(None) };
-            type Types = (SqlUuid, SqlUuid, Binary, Text, Nullable<Array<Text>>);
-            let rows: Vec<Judged> = statement::<Types>(include_str!("judged_shadows.sql"))
-                .bind::<SqlUuid, _>(batch)
-                .bind::<Integer, _>(limit)
-                .load(connection)
-                .await?;
+            let rows: Vec<Judged> = sql_file!("judged_shadows.sql", batch, limit).load(connection).await?;
             let command = RejudgeOrder { tenant: &tenant, lane: &lane, by: &by, patch: None, reason: None };
             apply_these(connection, batch, &rows, &command, rules).await?;
             Ok(Some(rows.len()))
@@ -226,9 +218,12 @@ pub async fn apply_next(pool: &Pool, batch: Uuid, rules: &ResultRules, limit: i3
 
 /// The submission whose shadow's verdict is the next to be applied.
 pub async fn first_judged(pool: &Pool, batch: Uuid) -> StoreResult<Option<SubmissionId>> {
-    let sql = "select submission_id from rejudge_items
-               where batch_id = $1 and state = 'judged' and shadow_id is not null order by submission_id limit 1";
-    let found: Vec<Uuid> = statement::<SqlUuid>(sql).bind::<SqlUuid, _>(batch).load(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "select submission_id from rejudge_items
+         where batch_id = {batch} and state = 'judged' and shadow_id is not null order by submission_id limit 1",
+        batch
+    );
+    let found: Vec<Uuid> = statement.load(&mut pool.get().await?).await?;
     Ok(found.into_iter().next().map(SubmissionId))
 }
 
@@ -285,12 +280,8 @@ async fn applicable(
     let ids: Vec<Uuid> = rows.iter().map(|row| row.submission).collect();
     let named = submissions::table.filter(submissions::id.eq_any(&ids)).select(submissions::id);
     named.order(submissions::id).for_update().execute(connection).await?;
-    let sql = template!("applicable_items.sql", applicable = include_str!("applicable.sql"));
-    let found: Vec<(Uuid, Option<i32>)> = statement::<(SqlUuid, Nullable<Integer>)>(sql)
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Array<SqlUuid>, _>(&ids)
-        .load(connection)
-        .await?;
+    let statement = sql_file!("applicable_items.sql", batch, ids = &ids, applicable = sql_file!("applicable.sql"));
+    let found: Vec<(Uuid, Option<i32>)> = statement.load(connection).await?;
     Ok(found.into_iter().collect())
 }
 
@@ -300,20 +291,16 @@ async fn mark(
     rows: &[Judged],
     started: &HashMap<SubmissionId, Generation>,
 ) -> StoreResult<()> {
-    let sql = "update rejudge_items i
-               set state = case when m.generation is null then 'overtaken' else 'applied' end,
-                   generation = coalesce(m.generation, i.generation), updated_at = clock_timestamp()
-               from unnest($2::uuid[], $3::int[]) as m (id, generation)
-               where i.batch_id = $1 and i.submission_id = m.id and i.state = 'judged'";
-    command(sql)
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Array<SqlUuid>, _>(rows.iter().map(|row| row.submission).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Integer>>, _>(
-            rows.iter()
-                .map(|row| started.get(&SubmissionId(row.submission)).map(|generation| generation.0))
-                .collect::<Vec<_>>(),
-        )
-        .execute(connection)
-        .await?;
+    let statement = sql!(
+        "update rejudge_items i
+         set state = case when m.generation is null then 'overtaken' else 'applied' end,
+             generation = coalesce(m.generation, i.generation), updated_at = clock_timestamp()
+         from unnest({submissions}::uuid[], {generations}::int[]) as m (id, generation)
+         where i.batch_id = {batch} and i.submission_id = m.id and i.state = 'judged'",
+        batch,
+        submissions = column(rows, |row| row.submission),
+        generations = column(rows, |row| started.get(&SubmissionId(row.submission)).map(|generation| generation.0))
+    );
+    statement.execute(connection).await?;
     Ok(())
 }

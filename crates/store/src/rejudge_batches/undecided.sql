@@ -1,7 +1,5 @@
 -- Returns the newest comparisons that wait for a decision, in the field order of `Undecided`. A running one waits if it
 -- has nothing left to start, has new verdicts to apply, and has started nothing for five minutes.
---
--- $1: tenant
 
 select b.id, b.reason, coalesce(begun.last_at, b.updated_at), begun.number
 from rejudge_batches b
@@ -10,7 +8,7 @@ cross join lateral (
     from rejudge_items i
     where i.batch_id = b.id and i.state = 'begun'
 ) begun
-where b.tenant = $1
+where b.tenant = {tenant}
     and b.is_shadow
     and b.state in ('compared', 'running')
     and (

@@ -1,6 +1,5 @@
 //! Gives up items of a shadow batch that are not judged yet, so that one hanging submission does not block the decision.
 
-use diesel::sql_types::{Array, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::states::ItemState;
@@ -10,7 +9,7 @@ use super::shadows;
 use crate::hidden_tenant::HiddenTenant;
 use crate::operator::Answered;
 use crate::operator::audit::{self, Action, DONE};
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult, cancel};
 
 /// Cancels the items of these submissions and writes the audit log. The submissions themselves do not change.
@@ -47,12 +46,8 @@ pub(super) async fn end(
     state: ItemState,
     by: &str,
 ) -> StoreResult<Vec<Uuid>> {
-    let ended: Vec<(Uuid, Option<Uuid>)> = statement::<(SqlUuid, Nullable<SqlUuid>)>(include_str!("end_items.sql"))
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Nullable<Array<SqlUuid>>, _>(ids)
-        .bind::<Text, _>(state.as_str())
-        .load(connection)
-        .await?;
+    let statement = sql_file!("end_items.sql", batch, ids, state = state.as_str());
+    let ended: Vec<(Uuid, Option<Uuid>)> = statement.load(connection).await?;
     let mut shadows: Vec<SubmissionId> = ended.iter().filter_map(|(_, shadow)| shadow.map(SubmissionId)).collect();
     // Every writer locks submissions in id order.
     shadows.sort_by_key(|shadow| shadow.0);

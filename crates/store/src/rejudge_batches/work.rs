@@ -3,8 +3,7 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
-use diesel::{ExpressionMethods, QueryDsl, Queryable};
+use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::BatchState;
 use judge_relay_protocol::{Generation, SubmissionId};
@@ -14,36 +13,37 @@ use super::shadows;
 use crate::rejudge::{self, RejudgeItem, RejudgeOrder};
 use crate::schema::rejudge_batches;
 use crate::selection::{self, Selection};
-use crate::statement::{command, statement};
+use crate::sql::{column, row, sql, sql_file};
 use crate::{Pool, StoreError, StoreResult};
 
-/// A batch that is not finished.
-#[derive(Clone, Debug, PartialEq, Queryable)]
-pub struct OpenBatch {
-    pub id: Uuid,
-    pub tenant: String,
-    /// Whether it may start more items.
-    pub is_running: bool,
-    /// Whether it judges shadow copies and keeps the current verdicts.
-    pub is_shadow: bool,
-    /// Whether it judges each shadow several times.
-    pub is_repeated: bool,
-    /// Are the verdicts of its shadows being applied?
-    pub is_applying: bool,
-    /// Whether the selection is complete.
-    pub is_selected: bool,
-    /// The patch for every request.
-    pub patch: Option<String>,
-    /// The number of pages in its group of [`open`].
-    pub pages: i64,
+row! {
+    /// A batch that is not finished.
+    #[derive(Clone, Debug, PartialEq)]
+    pub struct OpenBatch {
+        pub id: Uuid,
+        pub tenant: String,
+        /// Whether it may start more items.
+        pub is_running: bool,
+        /// Whether it judges shadow copies and keeps the current verdicts.
+        pub is_shadow: bool,
+        /// Whether it judges each shadow several times.
+        pub is_repeated: bool,
+        /// Are the verdicts of its shadows being applied?
+        pub is_applying: bool,
+        /// Whether the selection is complete.
+        pub is_selected: bool,
+        /// The patch for every request.
+        pub patch: Option<String>,
+        /// The number of pages in its group of [`open`].
+        pub pages: i64,
+    }
 }
 
 /// Lists one page of the active batches of each lane, and one of its other unfinished batches. After a group's last page
 /// comes its first again, so counting `page` up reaches every batch.
 pub async fn open(pool: &Pool, page_size: i32, page: u32) -> StoreResult<Vec<OpenBatch>> {
-    type Types = (SqlUuid, Text, Bool, Bool, Bool, Bool, Bool, Nullable<Text>, BigInt);
-    let query = statement::<Types>(include_str!("open.sql"));
-    Ok(query.bind::<Integer, _>(page_size).bind::<BigInt, _>(i64::from(page)).load(&mut pool.get().await?).await?)
+    let query = sql_file!("open.sql", page_size, page = i64::from(page));
+    Ok(query.load(&mut pool.get().await?).await?)
 }
 
 /// Adds the next submissions to a running batch and returns their number. `None` if the batch is locked or not running.
@@ -64,17 +64,19 @@ pub async fn select(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Option<
             let selection: Selection = serde_json::from_value(selection).map_err(|error| {
                 StoreError::Refused(format!("the selection of batch {batch} cannot be read: {error}"))
             })?;
-            let (added, cursor) = selection::add_batch_items(connection, batch, &tenant, &selection, cursor, limit).await?;
-            let moved = "update rejudge_batches
-                         set selected_until = coalesce($2, selected_until), item_count = item_count + $3,
-                             selected_at = case when $2 is null then clock_timestamp() end, updated_at = clock_timestamp()
-                         where id = $1";
-            command(moved)
-                .bind::<SqlUuid, _>(batch)
-                .bind::<Nullable<SqlUuid>, _>(cursor)
-                .bind::<Integer, _>(i32::try_from(added).unwrap_or(i32::MAX))
-                .execute(connection)
-                .await?;
+            let (added, cursor) =
+                selection::add_batch_items(connection, batch, &tenant, &selection, cursor, limit).await?;
+            let moved = sql!(
+                "update rejudge_batches
+                 set selected_until = coalesce({cursor}, selected_until), item_count = item_count + {added},
+                     selected_at = case when {cursor} is null then clock_timestamp() end,
+                     updated_at = clock_timestamp()
+                 where id = {batch}",
+                batch,
+                cursor,
+                added = i32::try_from(added).unwrap_or(i32::MAX)
+            );
+            moved.execute(connection).await?;
             Ok(Some(added))
         })
         .await
@@ -98,14 +100,8 @@ pub struct Next {
 
 /// Returns up to `limit` waiting items that the batch may start now.
 pub async fn next(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Vec<Next>> {
-    let sql = include_str!("next_items.sql");
-    type Types = (SqlUuid, Nullable<Integer>, Bool, Nullable<Text>, Array<Text>, Bool);
     type Row = (Uuid, Option<i32>, bool, Option<String>, Vec<String>, bool);
-    let rows: Vec<Row> = statement::<Types>(sql)
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Integer, _>(limit)
-        .load(&mut pool.get().await?)
-        .await?;
+    let rows: Vec<Row> = sql_file!("next_items.sql", batch, limit).load(&mut pool.get().await?).await?;
     let next = |(id, generation, has_request, body, newer_parts, is_overtaken): Row| Next {
         submission: SubmissionId(id),
         from: generation.map(Generation),
@@ -158,13 +154,16 @@ async fn still_waiting(
     items: &[RejudgeItem],
     open_max: i32,
 ) -> StoreResult<Vec<RejudgeItem>> {
-    let waiting = "select submission_id from rejudge_items
-                   where batch_id = $1 and state = 'waiting' and submission_id = any($2)";
-    let begun = "select count(*) from rejudge_items where batch_id = $1 and state = 'begun'";
     let ids: Vec<Uuid> = items.iter().map(|item| item.submission.0).collect();
-    let waiting: Vec<Uuid> =
-        statement::<SqlUuid>(waiting).bind::<SqlUuid, _>(batch).bind::<Array<SqlUuid>, _>(ids).load(connection).await?;
-    let begun: i64 = statement::<BigInt>(begun).bind::<SqlUuid, _>(batch).get_result(connection).await?;
+    let statement = sql!(
+        "select submission_id from rejudge_items
+         where batch_id = {batch} and state = 'waiting' and submission_id = any({ids})",
+        batch,
+        ids
+    );
+    let waiting: Vec<Uuid> = statement.load(connection).await?;
+    let statement = sql!("select count(*) from rejudge_items where batch_id = {batch} and state = 'begun'", batch);
+    let begun: i64 = statement.get_result(connection).await?;
     let room = usize::try_from(i64::from(open_max) - begun).unwrap_or(0);
     Ok(items.iter().filter(|item| waiting.contains(&item.submission.0)).take(room).cloned().collect())
 }
@@ -174,60 +173,57 @@ async fn mark_begun(
     batch: Uuid,
     started: &HashMap<SubmissionId, Generation>,
 ) -> StoreResult<()> {
-    let sql = "update rejudge_items i
-               set state = 'begun', generation = m.generation, verdict_before = s.verdict, score_before = s.score,
-                   updated_at = clock_timestamp()
-               from unnest($2::uuid[], $3::int[]) as m (id, generation) join submissions s using (id)
-               where i.batch_id = $1 and i.submission_id = m.id and i.state = 'waiting'";
-    command(sql)
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Array<SqlUuid>, _>(started.keys().map(|id| id.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(started.values().map(|generation| generation.0).collect::<Vec<_>>())
-        .execute(connection)
-        .await?;
+    let statement = sql!(
+        "update rejudge_items i
+         set state = 'begun', generation = m.generation, verdict_before = s.verdict, score_before = s.score,
+             updated_at = clock_timestamp()
+         from unnest({ids}::uuid[], {generations}::int[]) as m (id, generation) join submissions s using (id)
+         where i.batch_id = {batch} and i.submission_id = m.id and i.state = 'waiting'",
+        batch,
+        ids = started.keys().map(|id| id.0).collect::<Vec<_>>(),
+        generations = started.values().map(|generation| generation.0).collect::<Vec<_>>()
+    );
+    statement.execute(connection).await?;
     Ok(())
 }
 
 /// Marks items that cannot be started or applied as failed, each with its reason. The other items continue.
 pub async fn fail(pool: &Pool, batch: Uuid, failed: &[(SubmissionId, String)]) -> StoreResult<usize> {
-    let sql = "update rejudge_items i set state = 'failed', message = f.message, updated_at = clock_timestamp()
-               from unnest($2::uuid[], $3::text[]) as f (id, message)
-               where i.batch_id = $1 and i.submission_id = f.id
-                 and (i.state, (select b.state from rejudge_batches b where b.id = $1))
-                     in (('waiting', 'running'), ('judged', 'applying'))";
-    let marked = command(sql)
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Array<SqlUuid>, _>(failed.iter().map(|item| item.0.0).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(failed.iter().map(|item| &*item.1).collect::<Vec<_>>())
-        .execute(&mut pool.get().await?)
-        .await?;
+    let statement = sql!(
+        "update rejudge_items i set state = 'failed', message = f.message, updated_at = clock_timestamp()
+         from unnest({ids}::uuid[], {messages}::text[]) as f (id, message)
+         where i.batch_id = {batch} and i.submission_id = f.id
+           and (i.state, (select b.state from rejudge_batches b where b.id = {batch}))
+               in (('waiting', 'running'), ('judged', 'applying'))",
+        batch,
+        ids = column(failed, |item| item.0.0),
+        messages = column(failed, |item| &*item.1)
+    );
+    let marked = statement.execute(&mut pool.get().await?).await?;
     Ok(marked)
 }
 
 /// Marks waiting items as overtaken, each by the generation that its submission has. Returns their number.
 pub async fn skip(pool: &Pool, batch: Uuid, skipped: &[(SubmissionId, Generation)]) -> StoreResult<usize> {
-    let sql =
+    let statement = sql!(
         "update rejudge_items i set state = 'overtaken', generation = m.generation, updated_at = clock_timestamp()
-               from unnest($2::uuid[], $3::int[]) as m (id, generation)
-               where i.batch_id = $1 and i.submission_id = m.id and i.state = 'waiting'";
-    let marked = command(sql)
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Array<SqlUuid>, _>(skipped.iter().map(|(id, _)| id.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(skipped.iter().map(|(_, generation)| generation.0).collect::<Vec<_>>())
-        .execute(&mut pool.get().await?)
-        .await?;
+         from unnest({ids}::uuid[], {generations}::int[]) as m (id, generation)
+         where i.batch_id = {batch} and i.submission_id = m.id and i.state = 'waiting'",
+        batch,
+        ids = column(skipped, |(id, _)| id.0),
+        generations = column(skipped, |(_, generation)| generation.0)
+    );
+    let marked = statement.execute(&mut pool.get().await?).await?;
     Ok(marked)
 }
 
 /// Records how started items ended, and returns the new state of each.
 pub async fn settle(pool: &Pool, batch: Uuid) -> StoreResult<Vec<String>> {
-    let sql = include_str!("settle.sql");
-    Ok(statement::<Text>(sql).bind::<SqlUuid, _>(batch).load(&mut pool.get().await?).await?)
+    Ok(sql_file!("settle.sql", batch).load(&mut pool.get().await?).await?)
 }
 
 /// Finishes a batch that has no work left, and returns whether this call did. A shadow batch then waits for an
 /// operator.
 pub async fn finish(pool: &Pool, batch: Uuid) -> StoreResult<bool> {
-    let sql = include_str!("finish.sql");
-    Ok(command(sql).bind::<SqlUuid, _>(batch).execute(&mut pool.get().await?).await? > 0)
+    Ok(sql_file!("finish.sql", batch).execute(&mut pool.get().await?).await? > 0)
 }

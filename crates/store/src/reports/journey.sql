@@ -3,15 +3,16 @@
 -- One statement reads all parts from one snapshot, so a submission that changes state cannot seem to be in no stage.
 -- Each list uses an index and has a limit.
 --
--- $1: submission id
--- $2: tenant; its shadows are found too
+-- `tenant`: tenant; its shadows are found too
 
 select json_build_object(
     'now', clock_timestamp(),
-    'imported_at', (select imported_at from imported_submissions where submission_id = $1),
-    'has_request', exists (select from judge_requests where submission_id = $1),
+    'imported_at', (select imported_at from imported_submissions where submission_id = {id}),
+    'has_request', exists (select from judge_requests where submission_id = {id}),
     'long_request', (
-        select body from judge_requests where submission_id = $1 and generation = s.generation and problem_version is null
+        select body
+        from judge_requests
+        where submission_id = {id} and generation = s.generation and problem_version is null
     ),
     'problem', (
         select json_build_object('id', v.id, 'number', v.number, 'cases', v.definition -> 'cases')
@@ -19,7 +20,7 @@ select json_build_object(
         where v.id = (
             select problem_version
             from judge_requests
-            where submission_id = $1 and generation = coalesce(s.verdict_generation, s.generation)
+            where submission_id = {id} and generation = coalesce(s.verdict_generation, s.generation)
         )
     ),
     'lane_paused', (select paused from lanes where name = s.lane),
@@ -58,7 +59,7 @@ select json_build_object(
                     e.quarantined_at, e.attempt_count, e.last_error
                 from outbox_events e
                 left join instances i on i.instance_id = e.claimed_by
-                where e.aggregate_id = $1
+                where e.aggregate_id = {id}
                 order by e.aggregate_sequence desc, e.replay desc
                 limit 100
             ) o
@@ -76,7 +77,7 @@ select json_build_object(
                     t.finished_at, t.deadline_at, t.duplicate_count, t.conflict_count, t.cases_done, t.cases_total
                 from judge_attempts t
                 left join instances i on i.instance_id = t.instance_id
-                where t.submission_id = $1
+                where t.submission_id = {id}
                 order by t.started_at desc
                 limit 100
             ) a
@@ -89,7 +90,7 @@ select json_build_object(
             from (
                 select judge_id, generation, disposition, reason, via, received_at, applied_at
                 from results
-                where submission_id = $1
+                where submission_id = {id}
                 order by received_at desc
                 limit 100
             ) r
@@ -102,7 +103,7 @@ select json_build_object(
             from (
                 select boundary, cause_class, summary, message, created_at, resolved_at, resolved_by, resolution
                 from dead_letters
-                where submission_id = $1
+                where submission_id = {id}
                 order by created_at desc
                 limit 100
             ) d
@@ -119,11 +120,11 @@ select json_build_object(
         )
         from results
         where judge_id = s.verdict_judge_id
-            and submission_id = $1
+            and submission_id = {id}
             and disposition = 'applied'
         order by applied_at desc
         limit 1
     )
 )::text
 from submissions s
-where s.id = $1 and s.tenant in ($2, '~shadow:' || $2)
+where s.id = {id} and s.tenant in ({tenant}, '~shadow:' || {tenant})

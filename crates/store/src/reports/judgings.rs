@@ -1,7 +1,6 @@
 //! Reads the generations of a submission, each with its result and the rejudge that started it.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::scoring::Points;
@@ -10,7 +9,7 @@ use serde::Deserialize;
 use uuid::Uuid;
 
 use super::decoded;
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// One generation. `judge_relay_operations::submissions::judgings::Judging` describes the fields that it shares.
@@ -47,10 +46,6 @@ pub struct VersionRow {
 
 /// The newest 100 generations, oldest first; none when the tenant has no such submission.
 pub async fn list(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Vec<JudgingRow>> {
-    let rows: Vec<String> = statement::<Text>(include_str!("judgings.sql"))
-        .bind::<SqlUuid, _>(id)
-        .bind::<Text, _>(tenant)
-        .load(&mut pool.get().await?)
-        .await?;
+    let rows: Vec<String> = sql_file!("judgings.sql", id, tenant).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }

@@ -3,8 +3,7 @@
 -- The verdict of an earlier generation is in its event. An imported verdict has no event, and retention may have
 -- deleted it; the next rejudge has then noted the verdict that it found.
 --
--- $1: submission id
--- $2: tenant; its shadows are found too
+-- `tenant`: tenant; its shadows are found too
 
 with judging as (
     select
@@ -14,17 +13,19 @@ with judging as (
         coalesce(single.details ->> 'reason', b.reason) as reason,
         coalesce((single.details ->> 'patched')::boolean, b.patch is not null) as is_patched,
         coalesce(events.queued_at, single.at, b.created_at) as started_at,
-        case when g.generation = (select min(generation) from judge_requests where submission_id = $1) then
+        case when g.generation = (select min(generation) from judge_requests where submission_id = {id}) then
             lead(coalesce(single.details ->> 'verdict_before', b.verdict_before)) over (order by g.generation)
         end as noted_verdict
     from (
-        select generation from judge_requests where submission_id = $1
+        select generation from judge_requests where submission_id = {id}
         union
-        select generation from submissions where id = $1
+        select generation from submissions where id = {id}
         order by generation desc
         limit 100
     ) g
-    left join lateral (select * from judge_requests where submission_id = $1 and generation = g.generation offset 0) q on true
+    left join lateral (
+        select * from judge_requests where submission_id = {id} and generation = g.generation offset 0
+    ) q on true
     cross join lateral (
         select
             min(occurred_at) filter (where cause = 'rejudge') as queued_at,
@@ -32,25 +33,25 @@ with judging as (
             min((payload ->> 'score')::numeric) as event_score,
             bool_or(event_type = 'SubmissionCancelled' and payload ->> 'change' is null) as is_cancelled
         from outbox_events
-        where aggregate_id = $1 and generation = g.generation
+        where aggregate_id = {id} and generation = g.generation
     ) events
     left join lateral (
         select applied_at, case when octet_length(body) <= 1048576 then report end as report
         from results
-        where submission_id = $1 and generation = g.generation and disposition = 'applied'
+        where submission_id = {id} and generation = g.generation and disposition = 'applied'
         order by applied_at desc
         limit 1
     ) r on true
     left join lateral (
         select actor, details, at
-        from (select * from operator_actions where target = $1::text offset 0) a
+        from (select * from operator_actions where target = {id}::text offset 0) a
         where action = 'submission.rejudge' and details ->> 'generation' = g.generation::text
         limit 1
     ) single on true
     -- An item also has a generation that its batch only compared, or for which it skipped the submission.
     left join lateral (
         select b.*, i.verdict_before
-        from (select * from rejudge_items where submission_id = $1 offset 0) i
+        from (select * from rejudge_items where submission_id = {id} offset 0) i
         join rejudge_batches b on b.id = i.batch_id
         where i.generation = g.generation and g.generation > 1 and single.at is null
             and (i.state = 'applied' or not b.is_shadow)
@@ -99,5 +100,5 @@ select json_build_object(
     )
 )::text
 from submissions s, judging j
-where s.id = $1 and s.tenant in ($2, '~shadow:' || $2)
+where s.id = {id} and s.tenant in ({tenant}, '~shadow:' || {tenant})
 order by j.generation

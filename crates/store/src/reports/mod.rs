@@ -3,7 +3,6 @@
 pub mod judgings;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::heng::request::{Warning, warnings};
@@ -13,10 +12,10 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use uuid::Uuid;
 
-use super::statement::statement;
 use super::{Pool, StoreError, StoreResult};
 use crate::OrUnknown;
 use crate::live_status::CaseProgress;
+use crate::sql::{sql, sql_file};
 
 /// A row of `submissions`. States and verdicts are the stored strings.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
@@ -248,29 +247,28 @@ pub struct StoredReport {
 
 /// The journey of a tenant's submission; none when that tenant has no such submission.
 pub async fn journey(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Journey>> {
-    let rows: Vec<String> = statement::<Text>(include_str!("journey.sql"))
-        .bind::<SqlUuid, _>(id)
-        .bind::<Text, _>(tenant)
-        .load(&mut pool.get().await?)
-        .await?;
+    let rows: Vec<String> = sql_file!("journey.sql", id, tenant).load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|text| decoded(&text)).transpose()
 }
 
 /// The report of a result, unless retention has removed it.
 pub async fn report(pool: &Pool, result: Uuid) -> StoreResult<Option<serde_json::Value>> {
-    let sql = "select report::text from results where id = $1 and report is not null";
-    let rows: Vec<String> = statement::<Text>(sql).bind::<SqlUuid, _>(result).load(&mut pool.get().await?).await?;
+    let statement = sql!("select report::text from results where id = {result} and report is not null", result);
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|text| decoded(&text)).transpose()
 }
 
 /// The report for the current verdict. It is read as text, which keeps every digit of its numbers.
 pub async fn report_text(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<String>> {
-    let sql = "select r.report::text from submissions s
-               join results r on r.judge_id = s.verdict_judge_id and r.submission_id = s.id and r.disposition = 'applied'
-               where s.id = $1 and s.tenant in ($2, '~shadow:' || $2) and r.report is not null
-               order by r.applied_at desc limit 1";
-    let rows: Vec<String> =
-        statement::<Text>(sql).bind::<SqlUuid, _>(id).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "select r.report::text from submissions s
+         join results r on r.judge_id = s.verdict_judge_id and r.submission_id = s.id and r.disposition = 'applied'
+         where s.id = {id} and s.tenant in ({tenant}, '~shadow:' || {tenant}) and r.report is not null
+         order by r.applied_at desc limit 1",
+        id,
+        tenant
+    );
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     Ok(rows.into_iter().next())
 }
 

@@ -1,12 +1,9 @@
 -- Returns the cells of a page, in the field order of `Cell`.
 --
--- in_scope.sql describes $1 to $5.
---
--- $6: problem id, or null
--- $7: deadline (exclusive), or null
--- $8: whether retention has deleted any verdict
--- $9: whether the `submitted_at` of a request can meet the deadline too
--- $10: the page's last user, or null
+-- `deadline`: deadline (exclusive), or null
+-- `has_expired`: whether retention has deleted any verdict
+-- `trust_submitted_at`: whether the `submitted_at` of a request can meet the deadline too
+-- `last_user`: the page's last user, or null
 
 with entry as (
     select
@@ -23,14 +20,14 @@ with entry as (
     union all
     select user_id, problem_id, submission_id, submitted_at, score, max_score, false, false, false, false, null
     from counted_scores
-    where $8 and {in_scope}
+    where {has_expired} and {in_scope}
 
     union all
     select
         user_id, problem_id, case when not is_reconstructed then submission_id end, submitted_at, null, null,
         true, false, false, false, null
     from accepted_submissions
-    where $8 and counts and {in_scope}
+    where {has_expired} and counts and {in_scope}
 ),
 
 -- Each entry with all those of its cell, the oldest first. Unlike `group by`, a window orders all arrays with one sort.
@@ -54,16 +51,20 @@ with_cell as (
             else array_position(array_agg(is_accepted) over cell, true)
         end as best
     from entry
-    where ($6::text is null or problem_id = $6)
+    where ({problem_id}::text is null or problem_id = {problem_id})
         and (
-            $7::timestamptz is null
-            or submitted_at < $7
-            or $9 and $7 > coalesce(
-                (select k.submitted_at from submission_keys k where k.tenant = $1 and k.idempotency_key = entry.key),
+            {deadline}::timestamptz is null
+            or submitted_at < {deadline}
+            or {trust_submitted_at} and {deadline} > coalesce(
+                (
+                    select k.submitted_at
+                    from submission_keys k
+                    where k.tenant = {tenant} and k.idempotency_key = entry.key
+                ),
                 (select t.submitted_at from expired_submission_times t where t.submission_id = entry.id)
             )
         )
-        and ($10::text is null or user_id <= $10)
+        and ({last_user}::text is null or user_id <= {last_user})
     window cell as (
         partition by user_id, problem_id
         order by submitted_at, id, is_stored

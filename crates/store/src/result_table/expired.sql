@@ -1,8 +1,6 @@
 -- Returns the users of a page for whom the counters have more verdicts than are stored, each with the difference.
 --
--- in_scope.sql describes $1 to $5.
---
--- $6: the page's last user, or null
+-- `last_user`: the page's last user, or null
 
 select user_id, sum(submits)::bigint
 from (
@@ -12,9 +10,9 @@ from (
     from submissions
     where verdict is not null
         and excluded_at is null
-        and (coalesce($2, $3) is null or not starts_with(verdict, 'compile_'))
+        and (coalesce({contest_id}, {course_id}) is null or not starts_with(verdict, 'compile_'))
         and {in_scope}
 ) both_counts
-where $6::text is null or user_id <= $6
+where {last_user}::text is null or user_id <= {last_user}
 group by user_id
 having sum(submits) > 0

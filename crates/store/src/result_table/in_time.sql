@@ -1,14 +1,13 @@
 -- Condition: a row of `submissions` meets the deadline. It may be null instead of false.
 --
--- $1: tenant
--- $7: deadline (exclusive), or null
--- $9: whether the `submitted_at` of a request can meet the deadline too
+-- `deadline`: deadline (exclusive), or null
+-- `trust_submitted_at`: whether the `submitted_at` of a request can meet the deadline too
 
 (
-    $7::timestamptz is null
-    or created_at < $7
-    or $9 and $7 > (
+    {deadline}::timestamptz is null
+    or created_at < {deadline}
+    or {trust_submitted_at} and {deadline} > (
         select k.submitted_at from submission_keys k
-        where k.tenant = $1 and k.idempotency_key = submissions.idempotency_key
+        where k.tenant = {tenant} and k.idempotency_key = submissions.idempotency_key
     )
 )

@@ -6,21 +6,15 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use diesel::Queryable;
-use diesel::sql_types::{Array, BigInt, Bool, Double, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 use uuid::Uuid;
 
-use crate::sql::template;
-use crate::statement::{PushBinds, Statement, statement};
+use crate::sql::{Sql, row, sql_file};
 use crate::{Pool, StoreResult};
 
 /// The timeout of a page, as in [`SETTINGS`]. A page reads far more rows than any other request.
 pub const READ_LIMIT: Duration = Duration::from_secs(10);
 
-const IN_SCOPE: &str = include_str!("in_scope.sql");
-const IN_TIME: &str = include_str!("in_time.sql");
-const COUNTED: &str = include_str!("counted.sql");
 /// All statements share a snapshot. Their best plans depend on which filters are set, and on the size of the scope.
 const SETTINGS: &str = "set transaction isolation level repeatable read;
                         set local plan_cache_mode = force_custom_plan;
@@ -47,37 +41,25 @@ pub struct ResultFilter {
     pub trust_submitted_at: bool,
 }
 
-/// What one user has reached in one problem.
-#[derive(Debug, Queryable)]
-pub struct Cell {
-    pub user_id: String,
-    pub problem_id: String,
-    pub score: Option<f64>,
-    pub max_score: Option<f64>,
-    pub solved_at: Option<DateTime<Utc>>,
-    pub submission_id: Option<Uuid>,
-    pub submitted_at: Option<DateTime<Utc>>,
-    /// Counts only stored submissions.
-    pub attempts: i64,
-    pub is_unjudged: bool,
-    pub last_submission_id: Option<Uuid>,
-    /// Whether retention has deleted the submission that earned the result.
-    pub is_expired: bool,
+row! {
+    /// What one user has reached in one problem.
+    #[derive(Debug)]
+    pub struct Cell {
+        pub user_id: String,
+        pub problem_id: String,
+        pub score: Option<f64>,
+        pub max_score: Option<f64>,
+        pub solved_at: Option<DateTime<Utc>>,
+        pub submission_id: Option<Uuid>,
+        pub submitted_at: Option<DateTime<Utc>>,
+        /// Counts only stored submissions.
+        pub attempts: i64,
+        pub is_unjudged: bool,
+        pub last_submission_id: Option<Uuid>,
+        /// Whether retention has deleted the submission that earned the result.
+        pub is_expired: bool,
+    }
 }
-
-type CellTypes = (
-    Text,
-    Text,
-    Nullable<Double>,
-    Nullable<Double>,
-    Nullable<Timestamptz>,
-    Nullable<SqlUuid>,
-    Nullable<Timestamptz>,
-    BigInt,
-    Bool,
-    Nullable<SqlUuid>,
-    Bool,
-);
 
 pub struct CellPage {
     pub cells: Vec<Cell>,
@@ -110,59 +92,92 @@ pub async fn read(pool: &Pool, query: PageQuery<'_>) -> StoreResult<CellPage> {
 
 async fn read_in(connection: &mut AsyncPgConnection, query: PageQuery<'_>) -> StoreResult<CellPage> {
     connection.batch_execute(SETTINGS).await?;
-    let has_expired: bool = statement::<Bool>(HAS_EXPIRED).get_result(connection).await?;
+    let has_expired: bool = Sql::fixed(HAS_EXPIRED).get_result(connection).await?;
 
-    let sql = template!("users.sql", in_scope = IN_SCOPE, in_time = IN_TIME, counted = COUNTED);
-    let users = query.filtered::<Text>(sql, has_expired).bind::<BigInt, _>(i64::from(query.limit) + 1);
+    let users = sql_file!(
+        "users.sql",
+        contest_id = &query.filter.contest_id,
+        problem_id = &query.filter.problem_id,
+        in_time = query.in_time(),
+        in_scope = query.in_scope(),
+        limit = i64::from(query.limit) + 1,
+        counted = query.counted(),
+        has_expired
+    );
     let users: Vec<String> = users.load(connection).await?;
     let has_next = users.len() > query.limit.into();
     let last_user = users.into_iter().nth_back(1).filter(|_| has_next);
 
     connection.batch_execute(READ_AHEAD).await?;
-    let cells = query.filtered::<CellTypes>(template!("cells.sql", in_scope = IN_SCOPE), has_expired);
-    let cells: Vec<Cell> = cells.bind::<Nullable<Text>, _>(last_user.as_deref()).load(connection).await?;
+    let cells = sql_file!(
+        "cells.sql",
+        in_scope = query.in_scope(),
+        has_expired,
+        problem_id = &query.filter.problem_id,
+        deadline = query.filter.to,
+        trust_submitted_at = query.filter.trust_submitted_at,
+        tenant = query.tenant,
+        last_user = &last_user
+    );
+    let cells: Vec<Cell> = cells.load(connection).await?;
 
     let mut late = Vec::new();
     if query.filter.to.is_some() {
-        let sql = template!("late.sql", in_scope = IN_SCOPE, in_time = IN_TIME);
-        let counts = query.filtered::<(Text, BigInt)>(sql, has_expired);
-        late = counts.bind::<Nullable<Text>, _>(last_user.as_deref()).load(connection).await?;
+        let counts = sql_file!(
+            "late.sql",
+            problem_id = &query.filter.problem_id,
+            last_user = &last_user,
+            in_time = query.in_time(),
+            in_scope = query.in_scope()
+        );
+        late = counts.load(connection).await?;
     }
 
     connection.batch_execute("set local enable_indexscan = on").await?;
     let problems: BTreeSet<String> = cells.iter().map(|cell| cell.problem_id.clone()).collect();
-    let outdated: Vec<(String, String)> = query
-        .filtered::<(Text, Text)>(template!("outdated.sql", in_scope = IN_SCOPE, in_time = IN_TIME), has_expired)
-        .bind::<Nullable<Text>, _>(last_user.as_deref())
-        .bind::<Array<Text>, _>(Vec::from_iter(problems))
-        .load(connection)
-        .await?;
+    let outdated = sql_file!(
+        "outdated.sql",
+        problems = Vec::from_iter(problems),
+        tenant = query.tenant,
+        problem_id = &query.filter.problem_id,
+        last_user = &last_user,
+        in_time = query.in_time(),
+        in_scope = query.in_scope()
+    );
+    let outdated: Vec<(String, String)> = outdated.load(connection).await?;
 
     let mut expired = Vec::new();
     if has_expired {
-        let counts = query.scoped::<(Text, BigInt)>(template!("expired.sql", in_scope = IN_SCOPE, counted = COUNTED));
-        expired = counts.bind::<Nullable<Text>, _>(last_user.as_deref()).load(connection).await?;
+        let counts = sql_file!(
+            "expired.sql",
+            counted = query.counted(),
+            contest_id = &query.filter.contest_id,
+            course_id = &query.filter.course_id,
+            in_scope = query.in_scope(),
+            last_user = &last_user
+        );
+        expired = counts.load(connection).await?;
     }
     Ok(CellPage { cells, expired, late, outdated: outdated.into_iter().collect(), last_user })
 }
 
-impl PageQuery<'_> {
-    /// Binds `$1` to `$5`.
-    fn scoped<Row>(self, sql: &'static str) -> Statement<Row, impl PushBinds + Send> {
-        statement(sql)
-            .bind::<Text, _>(self.tenant)
-            .bind::<Nullable<Text>, _>(self.filter.contest_id.as_deref())
-            .bind::<Nullable<Text>, _>(self.filter.course_id.as_deref())
-            .bind::<Nullable<Text>, _>(self.filter.user_id.as_deref())
-            .bind::<Text, _>(self.after)
+impl<'a> PageQuery<'a> {
+    fn in_scope(self) -> Sql<'a> {
+        let ResultFilter { contest_id, course_id, user_id, .. } = self.filter;
+        sql_file!("in_scope.sql", tenant = self.tenant, contest_id, course_id, user_id, after = self.after)
     }
 
-    /// Binds `$1` to `$9`.
-    fn filtered<Row>(self, sql: &'static str, has_expired: bool) -> Statement<Row, impl PushBinds + Send> {
-        self.scoped(sql)
-            .bind::<Nullable<Text>, _>(self.filter.problem_id.as_deref())
-            .bind::<Nullable<Timestamptz>, _>(self.filter.to)
-            .bind::<Bool, _>(has_expired)
-            .bind::<Bool, _>(self.filter.trust_submitted_at)
+    fn in_time(self) -> Sql<'a> {
+        sql_file!(
+            "in_time.sql",
+            deadline = self.filter.to,
+            trust_submitted_at = self.filter.trust_submitted_at,
+            tenant = self.tenant
+        )
+    }
+
+    fn counted(self) -> Sql<'a> {
+        let ResultFilter { contest_id, course_id, user_id, .. } = self.filter;
+        sql_file!("counted.sql", tenant = self.tenant, contest_id, course_id, user_id, after = self.after)
     }
 }

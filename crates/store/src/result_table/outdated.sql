@@ -1,16 +1,14 @@
 -- Returns the user and problem of each cell that has a verdict from an older version of its problem. Any submission
 -- of the cell counts, because a rejudge may make it the best one.
 --
--- cells.sql describes $1 to $10.
---
--- $11: the problems of the page
+-- `problems`: the problems of the page
 
 with changed as materialized (
     select problem.id as problem_id, newest.id as version
-    from unnest($11::text[]) as problem (id)
+    from unnest({problems}::text[]) as problem (id)
     cross join lateral (
         select id, number from problem_versions
-        where tenant = $1 and problem_id = problem.id
+        where tenant = {tenant} and problem_id = problem.id
         order by number desc limit 1
     ) newest
     where newest.number > 1
@@ -21,8 +19,8 @@ judged as materialized (
     from submissions
     where verdict is not null
         and excluded_at is null
-        and ($6::text is null or problem_id = $6)
-        and ($10::text is null or user_id <= $10)
+        and ({problem_id}::text is null or problem_id = {problem_id})
+        and ({last_user}::text is null or user_id <= {last_user})
         and {in_time}
         and {in_scope}
 )

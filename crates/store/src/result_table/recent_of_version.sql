@@ -1,17 +1,17 @@
 -- Of the newest submissions of a problem, returns those that have compiled and have their verdict from one version.
 -- Another version may have other cases under the same numbers.
---
--- $1: tenant
--- $2: problem id
--- $3: id of the version
 
 select s.id
 from (
     -- The array keeps the planner from following the primary key through the submissions of all problems.
-    select * from submissions where tenant = any(array[$1]) and problem_id = $2 order by tenant, id desc limit 200
+    select *
+    from submissions
+    where tenant = any(array[{tenant}]) and problem_id = {problem_id}
+    order by tenant, id desc
+    limit 200
 ) s
 where s.excluded_at is null
     and not starts_with(s.verdict, 'compile_')
-    and $3 = (
+    and {version} = (
         select problem_version from judge_requests where submission_id = s.id and generation = s.verdict_generation
     )

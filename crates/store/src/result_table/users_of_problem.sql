@@ -1,23 +1,24 @@
 -- Counts the users who have a verdict in a problem, and those who have solved it. Each count is followed by whether it
 -- is exact. Of expired submissions, only scores and accepts are known.
 --
--- $1: tenant
--- $2: problem id
--- $3: the most rows of a table that are counted exactly
+-- `counted_max`: the most rows of a table that are counted exactly
 
 with submitted as (
     select user_id, verdict is not null and excluded_at is null as counts
     from submissions
-    where (tenant, problem_id) = ($1, $2)
-    limit $3 + 1
+    where (tenant, problem_id) = ({tenant}, {problem_id})
+    limit {counted_max} + 1
 ),
 
 scored as (
-    select user_id from counted_scores where (tenant, problem_id) = ($1, $2) limit $3 + 1
+    select user_id from counted_scores where (tenant, problem_id) = ({tenant}, {problem_id}) limit {counted_max} + 1
 ),
 
 accepted as (
-    select user_id, counts from accepted_submissions where (tenant, problem_id) = ($1, $2) limit $3 + 1
+    select user_id, counts
+    from accepted_submissions
+    where (tenant, problem_id) = ({tenant}, {problem_id})
+    limit {counted_max} + 1
 ),
 
 tried as (
@@ -30,7 +31,7 @@ tried as (
 
 select
     (select count(*) from tried),
-    greatest((select count(*) from submitted), (select count(*) from scored), count(*)) <= $3,
+    greatest((select count(*) from submitted), (select count(*) from scored), count(*)) <= {counted_max},
     count(distinct user_id) filter (where counts),
-    count(*) <= $3
+    count(*) <= {counted_max}
 from accepted

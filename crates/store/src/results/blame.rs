@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, Integer, Nullable, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::controller::failures::{FailedChecker, JudgeFailure};
@@ -13,17 +12,19 @@ use uuid::Uuid;
 
 use super::{Incoming, ResultRules, SubmissionForVerdict, Via};
 use crate::controller::held::HOLD;
-use crate::statement::statement;
+use crate::sql::{row, sql_file};
 use crate::{StoreResult, controller};
 
-/// The earlier system errors of a submission's generation.
-#[derive(Clone, Default, diesel::Queryable)]
-struct Earlier {
-    count: i32,
-    /// How many came after the last verdict of any job.
-    since_verdict: i32,
-    /// Their attempts; none if it has had a refund, so that broken test data parks in the end.
-    refundable: Vec<Uuid>,
+row! {
+    /// The earlier system errors of a submission's generation.
+    #[derive(Clone, Default)]
+    struct Earlier {
+        count: i32,
+        /// How many came after the last verdict of any job.
+        since_verdict: i32,
+        /// Their attempts; none if it has had a refund, so that broken test data parks in the end.
+        refundable: Vec<Uuid>,
+    }
 }
 
 /// The model under its lock, for one batch.
@@ -37,12 +38,8 @@ impl Blame {
     /// Locks the model for a batch in which these submissions have failed.
     pub(super) async fn lock(connection: &mut AsyncPgConnection, failed: &[Uuid]) -> StoreResult<Blame> {
         let (model, now) = controller::lock(connection).await?;
-        let earlier: Vec<(Uuid, Earlier)> =
-            statement::<(SqlUuid, (Integer, Integer, Array<SqlUuid>))>(include_str!("earlier_system_errors.sql"))
-                .bind::<Array<SqlUuid>, _>(failed)
-                .bind::<Nullable<Timestamptz>, _>(model.failures.verdict_at)
-                .load(connection)
-                .await?;
+        let statement = sql_file!("earlier_system_errors.sql", failed, verdict_at = model.failures.verdict_at);
+        let earlier: Vec<(Uuid, Earlier)> = statement.load(connection).await?;
         Ok(Blame { model, now, earlier: earlier.into_iter().collect() })
     }
 

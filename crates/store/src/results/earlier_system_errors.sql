@@ -1,14 +1,13 @@
 -- Returns the system errors of each submission's current generation, for `Earlier`.
 --
--- $1: submission ids
--- $2: time of the last verdict of any job, or null
+-- `verdict_at`: time of the last verdict of any job, or null
 
 select
     a.submission_id, count(*)::int,
-    (count(*) filter (where a.finished_at > coalesce($2, '-infinity')))::int,
-    case when count(a.refunded_at) = 0 then array_agg(a.judge_id) else '{}' end
+    (count(*) filter (where a.finished_at > coalesce({verdict_at}, '-infinity')))::int,
+    case when count(a.refunded_at) = 0 then array_agg(a.judge_id) else '{{}}' end
 from judge_attempts a
-where a.submission_id = any($1)
+where a.submission_id = any({failed})
     and a.close_reason = 'system_error'
     and a.generation = (select generation from submissions where id = a.submission_id)
 group by 1

@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, Binary, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::submission::{Applied, Deltas, State, deltas};
 use judge_relay_protocol::{OutboxCause, Verdict};
@@ -11,7 +10,7 @@ use uuid::Uuid;
 use super::{Blame, Decided, ResultRules, SubmissionForVerdict};
 use crate::hidden_tenant::HiddenTenant;
 use crate::outbox::milliseconds;
-use crate::statement::command;
+use crate::sql::{column, sql, sql_file};
 use crate::transitions::{self, BudgetChange, Judge, Park, Requeue};
 use crate::{StoreError, StoreResult};
 
@@ -39,16 +38,16 @@ pub(super) async fn write(
 /// Locks the attempts of these finishes and the live attempts that they overtake, in id order. The submissions' locks
 /// are not enough, because the outcomes of POSTs are written without them.
 async fn lock_attempts(connection: &mut AsyncPgConnection, decided: &[Decided<'_>]) -> StoreResult<()> {
-    let sql = "
-        select a.judge_id from judge_attempts a
-        where a.judge_id = any($1::uuid[] || array(
-            select b.judge_id from judge_attempts b where b.submission_id = any($2::uuid[]) and b.purpose = 'live' and b.finished_at is null))
-        order by a.judge_id for update";
-    command(sql)
-        .bind::<Array<SqlUuid>, _>(decided.iter().map(|one| one.incoming.judge_id.0).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(decided.iter().map(|one| one.incoming.submission.0).collect::<Vec<_>>())
-        .execute(connection)
-        .await?;
+    let statement = sql!(
+        "select a.judge_id from judge_attempts a
+         where a.judge_id = any({judge_ids}::uuid[] || array(
+             select b.judge_id from judge_attempts b
+             where b.submission_id = any({submissions}::uuid[]) and b.purpose = 'live' and b.finished_at is null))
+         order by a.judge_id for update",
+        judge_ids = column(decided, |one| one.incoming.judge_id.0),
+        submissions = column(decided, |one| one.incoming.submission.0)
+    );
+    statement.execute(connection).await?;
     Ok(())
 }
 
@@ -106,17 +105,18 @@ async fn write_attempts(connection: &AsyncPgConnection, decided: &[Decided<'_>])
         _ => ("closed", Some("late")),
     };
     let hash = |row: &(&Decided<'_>, i32, i32)| row.0.applied.has_effect().then(|| row.0.incoming.body_hash.to_vec());
-    command(include_str!("end_attempts.sql"))
-        .bind::<Array<SqlUuid>, _>(folded.iter().map(|row| row.0.incoming.judge_id.0).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(folded.iter().map(|row| row.0.incoming.submission.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(folded.iter().map(|row| row.0.incoming.generation.0).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(folded.iter().map(|row| state(row).0).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(folded.iter().map(|row| state(row).1).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Binary>>, _>(folded.iter().map(hash).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(folded.iter().map(|row| row.1).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(folded.iter().map(|row| row.2).collect::<Vec<_>>())
-        .execute(&mut &*connection)
-        .await?;
+    let statement = sql_file!(
+        "end_attempts.sql",
+        judge_ids = column(&folded, |row| row.0.incoming.judge_id.0),
+        submissions = column(&folded, |row| row.0.incoming.submission.0),
+        generations = column(&folded, |row| row.0.incoming.generation.0),
+        states = column(&folded, |row| state(row).0),
+        close_reasons = column(&folded, |row| state(row).1),
+        finish_hashes = column(&folded, hash),
+        duplicates = column(&folded, |row| row.1),
+        conflicts = column(&folded, |row| row.2)
+    );
+    statement.execute(&mut &*connection).await?;
     Ok(())
 }
 
@@ -138,28 +138,25 @@ async fn write_results(
         let order = &rows.get(&one.incoming.submission.0)?.verdict_order;
         Some(order.iter().map(|verdict| verdict.as_str()).collect::<Vec<_>>().join(","))
     };
-    command(include_str!("insert.sql"))
-        .bind::<Array<SqlUuid>, _>(kept.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(kept.iter().map(|one| one.incoming.judge_id.0).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(kept.iter().map(|one| one.incoming.submission.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(kept.iter().map(|one| one.incoming.generation.0).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(kept.iter().map(|one| one.applied.disposition()).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(kept.iter().map(reason).collect::<Vec<_>>())
-        .bind::<Array<Binary>, _>(kept.iter().map(|one| &one.incoming.body[..]).collect::<Vec<_>>())
-        .bind::<Array<Binary>, _>(kept.iter().map(|one| &one.incoming.body_hash[..]).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(kept.iter().map(|one| &*one.incoming.report.sanitised).collect::<Vec<_>>())
-        .bind::<Array<Bool>, _>(kept.iter().map(|one| one.incoming.report.sanitised_changed).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(kept.iter().map(|one| one.incoming.via.as_str()).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(kept.iter().map(|one| milliseconds(one.incoming.age)).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(kept.iter().map(order).collect::<Vec<_>>())
-        .execute(&mut &*connection)
-        .await?;
+    let statement = sql_file!(
+        "insert.sql",
+        ids = column(&kept, |_| Uuid::now_v7()),
+        judge_ids = column(&kept, |one| one.incoming.judge_id.0),
+        submissions = column(&kept, |one| one.incoming.submission.0),
+        generations = column(&kept, |one| one.incoming.generation.0),
+        dispositions = column(&kept, |one| one.applied.disposition()),
+        reasons = column(&kept, reason),
+        bodies = column(&kept, |one| &one.incoming.body[..]),
+        body_hashes = column(&kept, |one| &one.incoming.body_hash[..]),
+        reports = column(&kept, |one| &*one.incoming.report.sanitised),
+        sanitised_changed = column(&kept, |one| one.incoming.report.sanitised_changed),
+        arrived_via = column(&kept, |one| one.incoming.via.as_str()),
+        age_ms = column(&kept, |one| milliseconds(one.incoming.age)),
+        verdict_orders = column(&kept, order)
+    );
+    statement.execute(&mut &*connection).await?;
     Ok(())
 }
-
-const COUNTER_DELTAS: &str = "
-    insert into counter_moves (id, tenants, user_ids, problem_ids, contest_ids, course_ids, submits, accepts, eligible)
-    values ($1, $2, $3, $4, $5, $6, $7, $8, $9)";
 
 /// Appends the difference between each new verdict and the one that was counted before. `store::counters` sums the
 /// deltas later, so that no verdict waits for the row of a user or a problem.
@@ -180,18 +177,22 @@ async fn write_counter_deltas(
     if moved.is_empty() {
         return Ok(());
     }
-    command(COUNTER_DELTAS)
-        .bind::<SqlUuid, _>(Uuid::now_v7())
-        .bind::<Array<Text>, _>(moved.iter().map(|(row, _)| &*row.tenant).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(moved.iter().map(|(row, _)| &*row.user_id).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(moved.iter().map(|(row, _)| &*row.problem_id).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(moved.iter().map(|(row, _)| row.contest_id.as_deref()).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(moved.iter().map(|(row, _)| row.course_id.as_deref()).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(moved.iter().map(|(_, delta)| delta.submits).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(moved.iter().map(|(_, delta)| delta.accepts).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(moved.iter().map(|(_, delta)| delta.eligible).collect::<Vec<_>>())
-        .execute(&mut &*connection)
-        .await?;
+    let counter_deltas = sql!(
+        "insert into counter_moves (id, tenants, user_ids, problem_ids, contest_ids, course_ids, submits, accepts,
+             eligible)
+         values ({id}, {tenants}, {user_ids}, {problem_ids}, {contest_ids}, {course_ids}, {submits}, {accepts},
+             {eligible})",
+        id = Uuid::now_v7(),
+        tenants = column(&moved, |(row, _)| &*row.tenant),
+        user_ids = column(&moved, |(row, _)| &*row.user_id),
+        problem_ids = column(&moved, |(row, _)| &*row.problem_id),
+        contest_ids = column(&moved, |(row, _)| row.contest_id.as_deref()),
+        course_ids = column(&moved, |(row, _)| row.course_id.as_deref()),
+        submits = column(&moved, |(_, delta)| delta.submits),
+        accepts = column(&moved, |(_, delta)| delta.accepts),
+        eligible = column(&moved, |(_, delta)| delta.eligible)
+    );
+    counter_deltas.execute(&mut &*connection).await?;
     Ok(())
 }
 

@@ -1,14 +1,7 @@
 -- Ends attempts and counts their repeated finishes. An attempt that a failover has lost is recreated from its callback
 -- URL.
 --
--- $1: judge ids
--- $2: submission ids
--- $3: generations
--- $4: new states
--- $5: close reasons
--- $6: hashes of the finishes; null if the finish has no effect, so that only the counts change
--- $7: numbers of duplicates
--- $8: numbers of conflicts
+-- `finish_hashes`: hashes of the finishes; null if the finish has no effect, so that only the counts change
 
 insert into judge_attempts (
     judge_id, submission_id, generation, state, close_reason, deadline_at, finished_at, finish_hash,
@@ -17,8 +10,10 @@ insert into judge_attempts (
 select
     judge_id, submission_id, generation, state, reason, clock_timestamp(), clock_timestamp(), hash, duplicates,
     conflicts
-from unnest($1::uuid[], $2::uuid[], $3::int[], $4::text[], $5::text[], $6::bytea[], $7::int[], $8::int[])
-    as finish (judge_id, submission_id, generation, state, reason, hash, duplicates, conflicts)
+from unnest(
+    {judge_ids}::uuid[], {submissions}::uuid[], {generations}::int[], {states}::text[], {close_reasons}::text[],
+    {finish_hashes}::bytea[], {duplicates}::int[], {conflicts}::int[]
+) as finish (judge_id, submission_id, generation, state, reason, hash, duplicates, conflicts)
 -- The same lock order as in attempts/record_answered.sql.
 order by judge_id
 on conflict (judge_id) do update

@@ -1,18 +1,12 @@
 -- Stores finishes with their bodies and reports.
 --
--- $1: ids for the results
--- $2: judge ids
--- $3: submission ids
--- $4: generations
--- $5: dispositions
--- $6: reasons of system errors
--- $7: bodies as received
--- $8: their hashes
--- $9: sanitised reports
--- $10: whether sanitising changed each report
--- $11: how each arrived
--- $12: ms since each arrived
--- $13: verdict orders, separated by commas
+-- `ids`: ids for the results
+-- `reasons`: reasons of system errors
+-- `bodies`: bodies as received
+-- `reports`: sanitised reports
+-- `sanitised_changed`: whether sanitising changed each report
+-- `age_ms`: ms since each arrived
+-- `verdict_orders`: verdict orders, separated by commas
 
 insert into results (
     id, judge_id, submission_id, generation, disposition, reason, body, body_hash, report, report_sanitised, via,
@@ -23,8 +17,9 @@ select
     clock_timestamp() - age_ms * interval '1 ms',
     string_to_array(nullif(verdict_order, ''), ',')
 from unnest(
-    $1::uuid[], $2::uuid[], $3::uuid[], $4::int[], $5::text[], $6::text[], $7::bytea[], $8::bytea[], $9::text[],
-    $10::bool[], $11::text[], $12::int[], $13::text[]
+    {ids}::uuid[], {judge_ids}::uuid[], {submissions}::uuid[], {generations}::int[], {dispositions}::text[],
+    {reasons}::text[], {bodies}::bytea[], {body_hashes}::bytea[], {reports}::text[], {sanitised_changed}::bool[],
+    {arrived_via}::text[], {age_ms}::int[], {verdict_orders}::text[]
 ) as result (
     id, judge_id, submission_id, generation, disposition, reason, body, hash, report, sanitised, via, age_ms,
     verdict_order

@@ -10,7 +10,6 @@ mod read;
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-use diesel::sql_types::{Array, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_protocol::controller::limit::Start;
@@ -23,9 +22,9 @@ use uuid::Uuid;
 use self::blame::Blame;
 pub(super) use self::read::SubmissionForVerdict;
 use self::read::{AttemptRow, Read, lock_and_read};
-use super::statement::{command, statement};
 use super::transaction::Transaction;
 use super::{Pool, StoreError, StoreResult, controller};
+use crate::sql::sql;
 
 /// The consumer name of the service's own inbox rows.
 pub const CONSUMER: &str = "judge-relay";
@@ -201,12 +200,14 @@ async fn decide_all<'a>(
 async fn write_pipelined(transaction: &Transaction<'_>, batch: &Batch<'_>) -> StoreResult<()> {
     let shared = transaction.shared();
     let ids: Vec<Uuid> = batch.decided.iter().map(|one| inbox_id(one.incoming.judge_id, &one.applied)).collect();
+    let enter = sql!(
+        "insert into processed_events (consumer_name, event_id) select {consumer}, id from unnest({ids}::uuid[]) as id",
+        consumer = CONSUMER,
+        ids
+    );
     let (entered, written, committed) = tokio::join!(
         biased;
-        async {
-            let sql = "insert into processed_events (consumer_name, event_id) select $1, id from unnest($2::uuid[]) as id";
-            command(sql).bind::<Text, _>(CONSUMER).bind::<Array<SqlUuid>, _>(&ids).execute(&mut &*shared).await
-        },
+        enter.execute(&mut &*shared),
         effects::write_verdicts(shared, &batch.decided, &batch.rows, &batch.before),
         transaction.commit("commit -- verdicts"),
     );
@@ -311,10 +312,13 @@ async fn enter_inbox(connection: &mut AsyncPgConnection, decided: &mut [Decided<
     if ids.is_empty() {
         return Ok(());
     }
-    let sql = "insert into processed_events (consumer_name, event_id) select $1, id from unnest($2::uuid[]) as id
-               on conflict do nothing returning event_id";
-    let entered: Vec<Uuid> =
-        statement::<SqlUuid>(sql).bind::<Text, _>(CONSUMER).bind::<Array<SqlUuid>, _>(&ids).load(connection).await?;
+    let statement = sql!(
+        "insert into processed_events (consumer_name, event_id) select {consumer}, id from unnest({ids}::uuid[]) as id
+         on conflict do nothing returning event_id",
+        consumer = CONSUMER,
+        ids = &ids
+    );
+    let entered: Vec<Uuid> = statement.load(connection).await?;
     let entered: HashSet<Uuid> = entered.into_iter().collect();
     for one in decided.iter_mut().filter(effective) {
         if !entered.contains(&inbox_id(one.incoming.judge_id, &one.applied)) {
@@ -329,11 +333,6 @@ async fn enter_inbox(connection: &mut AsyncPgConnection, decided: &mut [Decided<
 /// disk.
 const KEPT_MAX: i64 = 16;
 
-const KEPT: &str = "
-    select attempt.judge_id,
-           (select count(*) from (select 1 from results r where r.judge_id = attempt.judge_id limit 16) kept)
-    from unnest($1::uuid[]) as attempt (judge_id)";
-
 /// Decides which finishes to store: all with an effect, and other non-duplicates up to [`KEPT_MAX`]. Returns the number
 /// that the limit excluded. Ordinary traffic needs no query here.
 async fn choose_kept(connection: &mut AsyncPgConnection, decided: &mut [Decided<'_>]) -> StoreResult<usize> {
@@ -343,10 +342,13 @@ async fn choose_kept(connection: &mut AsyncPgConnection, decided: &mut [Decided<
     let mut kept: HashMap<Uuid, i64> = if ignored.is_empty() {
         HashMap::new()
     } else {
-        let rows: Vec<(Uuid, i64)> = statement::<(SqlUuid, diesel::sql_types::BigInt)>(KEPT)
-            .bind::<Array<SqlUuid>, _>(ignored.into_iter().collect::<Vec<_>>())
-            .load(connection)
-            .await?;
+        let statement = sql!(
+            "select attempt.judge_id,
+                    (select count(*) from (select 1 from results r where r.judge_id = attempt.judge_id limit 16) kept)
+             from unnest({judge_ids}::uuid[]) as attempt (judge_id)",
+            judge_ids = ignored.into_iter().collect::<Vec<_>>()
+        );
+        let rows: Vec<(Uuid, i64)> = statement.load(connection).await?;
         rows.into_iter().collect()
     };
     let mut not_kept = 0;

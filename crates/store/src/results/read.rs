@@ -4,8 +4,6 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use diesel::Queryable;
-use diesel::sql_types::{Array, BigInt, Binary, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::controller::limit::Start;
@@ -16,8 +14,8 @@ use uuid::Uuid;
 
 use super::Incoming;
 use crate::hidden_tenant::owner_of_submission;
-use crate::standing::{StandingRow, StandingTypes};
-use crate::statement::{command, statement};
+use crate::sql::{row, sql, sql_file};
+use crate::standing::StandingRow;
 use crate::{OrUnknown, StoreResult, controller, cutover};
 
 /// The fields of a locked submission that its verdict needs.
@@ -53,63 +51,37 @@ pub(super) struct AttemptRow {
     pub(super) finish_hash: Option<Vec<u8>>,
 }
 
-/// No other statement may have this text, so that a connection prepares it together with the reads. Prepared statements
-/// are sent first, and the reads must not overtake the lock.
-const LOCK: &str = "select judged.id from submissions judged where judged.id = any($1) order by judged.id for update";
-
-type SubmissionTypes = (
-    SqlUuid,
-    Text,
-    Nullable<Text>,
-    Text,
-    Text,
-    Nullable<Text>,
-    Nullable<Text>,
-    StandingTypes,
-    Nullable<Text>,
-    BigInt,
-    Nullable<Integer>,
-    Nullable<Text>,
-    Bool,
-    Bool,
-    Nullable<Array<Text>>,
-    Bool,
-);
-
-#[derive(Queryable)]
-struct SubmissionColumns {
-    id: Uuid,
-    tenant: String,
-    external_id: Option<String>,
-    user_id: String,
-    problem_id: String,
-    contest_id: Option<String>,
-    course_id: Option<String>,
-    standing: StandingRow,
-    counted: Option<OrUnknown<Verdict>>,
-    last_sequence: i64,
-    case_count: Option<i32>,
-    body: Option<String>,
-    needs_operator: bool,
-    is_excluded: bool,
-    verdict_order: Option<Vec<String>>,
-    is_scored: bool,
+row! {
+    struct SubmissionColumns {
+        id: Uuid,
+        tenant: String,
+        external_id: Option<String>,
+        user_id: String,
+        problem_id: String,
+        contest_id: Option<String>,
+        course_id: Option<String>,
+        standing: StandingRow,
+        counted: Option<OrUnknown<Verdict>>,
+        last_sequence: i64,
+        case_count: Option<i32>,
+        body: Option<String>,
+        needs_operator: bool,
+        is_excluded: bool,
+        verdict_order: Option<Vec<String>>,
+        is_scored: bool,
+    }
 }
 
-#[derive(Queryable)]
-struct AttemptColumns {
-    judge_id: Uuid,
-    state: OrUnknown<AttemptState>,
-    finish_hash: Option<Vec<u8>>,
-    /// Null unless this finish is the attempt's first callback.
-    sent_at: Option<Time>,
-    answered_at: Option<Time>,
+row! {
+    struct AttemptColumns {
+        judge_id: Uuid,
+        state: OrUnknown<AttemptState>,
+        finish_hash: Option<Vec<u8>>,
+        /// Null unless this finish is the attempt's first callback.
+        sent_at: Option<Time>,
+        answered_at: Option<Time>,
+    }
 }
-
-const READ_ATTEMPTS: &str = "
-    select judge_id, state, finish_hash,
-           case when progress_at is null and finish_hash is null and event_id is not null then started_at end, answered_at
-    from judge_attempts where judge_id = any($1)";
 
 pub(super) type Read = (HashMap<Uuid, SubmissionForVerdict>, HashMap<Uuid, AttemptRow>, (Model, Time), Vec<Start>);
 
@@ -117,17 +89,23 @@ pub(super) type Read = (HashMap<Uuid, SubmissionForVerdict>, HashMap<Uuid, Attem
 pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incoming]) -> StoreResult<Read> {
     let ids: Vec<Uuid> = incoming.iter().map(|one| one.submission.0).collect();
     let judge_ids: Vec<Uuid> = incoming.iter().map(|one| one.judge_id.0).collect();
-    type AttemptTypes = (SqlUuid, Text, Nullable<Binary>, Nullable<Timestamptz>, Nullable<Timestamptz>);
+    let lock = sql!(
+        "select judged.id from submissions judged where judged.id = any({ids}) order by judged.id for update",
+        ids = &ids
+    );
+    let attempts = sql!(
+        "select judge_id, state, finish_hash,
+                case when progress_at is null and finish_hash is null and event_id is not null then started_at end,
+                answered_at
+         from judge_attempts where judge_id = any({judge_ids})",
+        judge_ids
+    );
     // `biased` sends the lock first. Without it, `join!` rotates the order in which it polls.
     let (lock, rows, attempts, model) = tokio::join!(
         biased;
-        command(LOCK).bind::<Array<SqlUuid>, _>(&ids).execute(&mut &*shared),
-        statement::<SubmissionTypes>(include_str!("read_submissions.sql"))
-            .bind::<Array<SqlUuid>, _>(&ids)
-            .load::<SubmissionColumns>(&mut &*shared),
-        statement::<AttemptTypes>(READ_ATTEMPTS)
-            .bind::<Array<SqlUuid>, _>(&judge_ids)
-            .load::<AttemptColumns>(&mut &*shared),
+        lock.execute(&mut &*shared),
+        sql_file!("read_submissions.sql", ids = &ids).load::<SubmissionColumns>(&mut &*shared),
+        attempts.load::<AttemptColumns>(&mut &*shared),
         controller::read_in(shared),
     );
     lock?;

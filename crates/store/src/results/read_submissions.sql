@@ -1,6 +1,4 @@
 -- Reads the locked submissions of a batch of finishes, for `Row`.
---
--- $1: submission ids
 
 select
     s.id, s.tenant, s.external_id, s.user_id, s.problem_id, s.contest_id, s.course_id, s.state, s.generation,
@@ -24,4 +22,4 @@ select
     r.problem_version is not null and (select is_scored from problem_versions where id = r.problem_version)
 from submissions s
 left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
-where s.id = any($1)
+where s.id = any({ids})

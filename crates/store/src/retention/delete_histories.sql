@@ -2,13 +2,10 @@
 -- rejudge starts from are kept.
 --
 -- Returns the name of each table and the number of rows deleted from it.
---
--- $1: retention in days
--- $2: page size
 
 -- The row lock admits one replica. Nothing is deleted while a replay is still selecting its submissions.
 with sweep as materialized (
-    select w.cursor_at, w.cursor_id, clock_timestamp() - $1 * interval '1 day' as cutoff
+    select w.cursor_at, w.cursor_id, clock_timestamp() - {days} * interval '1 day' as cutoff
     from sweeps w
     where w.kind = 'histories'
         and not exists (select 1 from event_replays where state = 'running' and selected_at is null)
@@ -28,10 +25,10 @@ page as materialized (
             and e.published_at > coalesce(sweep.cursor_at, '-infinity')
             and e.published_at < sweep.cutoff
         order by e.published_at
-        limit $2
+        limit {limit}
     ) o
     order by o.published_at
-    limit $2
+    limit {limit}
 ),
 
 deletable as materialized (
@@ -90,7 +87,7 @@ counted as (
             else (select count(*) from results where disposition in ('applied', 'system_error'))
         end,
         cursor_at = case
-            when w.kind = 'histories' and (select count(*) from page) >= $2 then (select max(at) from page)
+            when w.kind = 'histories' and (select count(*) from page) >= {limit} then (select max(at) from page)
         end
     from sweep
     where w.kind in ('histories', 'effects')

@@ -1,13 +1,10 @@
 -- Deletes the reports of current verdicts, for submissions whose history is already deleted.
 --
 -- Returns the name of each table and the number of rows deleted from it.
---
--- $1: retention in days
--- $2: page size
 
 -- The row lock admits one replica. Nothing is deleted while a replay is still selecting its submissions.
 with sweep as materialized (
-    select w.cursor_at, w.cursor_id, clock_timestamp() - $1 * interval '1 day' as cutoff
+    select w.cursor_at, w.cursor_id, clock_timestamp() - {days} * interval '1 day' as cutoff
     from sweeps w
     where w.kind = 'reports'
         and not exists (select 1 from event_replays where state = 'running' and selected_at is null)
@@ -22,7 +19,7 @@ page as materialized (
         from results r
         where r.id > coalesce(sweep.cursor_id, '00000000-0000-0000-0000-000000000000')
         order by r.id
-        limit $2
+        limit {limit}
     ) r
 ),
 
@@ -45,7 +42,7 @@ counted as (
         removed = removed + (select count(*) from reports),
         cursor_id = case
             when w.kind = 'reports'
-                and (select count(*) from page) >= $2
+                and (select count(*) from page) >= {limit}
                 and (select min(applied_at) from page) < sweep.cutoff
                 then (select id from page order by id desc limit 1)
         end

@@ -2,13 +2,10 @@
 -- solved problem stays solved.
 --
 -- Returns the name of each table and the number of rows deleted from it.
---
--- $1: retention in days
--- $2: page size
 
 -- The row lock admits one replica. Nothing is deleted while a rejudge batch is still selecting its submissions.
 with sweep as materialized (
-    select w.cursor_at, w.cursor_id, clock_timestamp() - $1 * interval '1 day' as cutoff
+    select w.cursor_at, w.cursor_id, clock_timestamp() - {days} * interval '1 day' as cutoff
     from sweeps w
     where w.kind = 'submissions'
         and not exists (select 1 from rejudge_batches where state = 'running' and selected_at is null)
@@ -24,7 +21,7 @@ page as materialized (
         from submissions s
         where s.id > coalesce(sweep.cursor_id, '00000000-0000-0000-0000-000000000000')
         order by s.id
-        limit $2
+        limit {limit}
     ) s
 ),
 
@@ -90,7 +87,7 @@ periods as (
 counted as (
     update sweeps w
     set
-        keep_days = case when w.kind = 'submissions' then $1 end,
+        keep_days = case when w.kind = 'submissions' then {days} end,
         swept_at = case when w.kind = 'submissions' then clock_timestamp() end,
         removed = removed + case w.kind
             when 'submissions' then (select count(*) from deletable)
@@ -99,7 +96,7 @@ counted as (
         end,
         cursor_id = case
             when w.kind = 'submissions'
-                and (select count(*) from page) >= $2
+                and (select count(*) from page) >= {limit}
                 and (select min(created_at) from page) < sweep.cutoff
                 then (select id from page order by id desc limit 1)
         end

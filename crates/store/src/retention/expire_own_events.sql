@@ -1,14 +1,11 @@
 -- Deletes the oldest published and skipped own events, except those that a replay may still send.
---
--- $1: maximum number of rows
--- $2: days to keep them
 
 delete from own_events
 where event_id = any(array(
     select e.event_id
     from own_events e
     where e.state in ('published', 'skipped')
-        and e.changed_at < (select clock_timestamp() - $2 * interval '1 day')
+        and e.changed_at < (select clock_timestamp() - {days} * interval '1 day')
         and not exists (select from event_replays where finished_at is null and is_selecting_own)
         and not exists (
             select
@@ -18,6 +15,6 @@ where event_id = any(array(
             offset 0
         )
     order by e.changed_at
-    limit $1
+    limit {limit}
     for update skip locked
 ))

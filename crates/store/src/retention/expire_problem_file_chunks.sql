@@ -1,7 +1,6 @@
 -- Deletes chunks of expired files, at most 64 MiB at once.
 --
--- $1: maximum number of rows
--- $2: days since the last upload that used a file
+-- `days`: days since the last upload that used a file
 
 delete from problem_file_chunks
 where ctid = any(array(
@@ -10,8 +9,8 @@ where ctid = any(array(
     where file_id = any(array(
         select id
         from problem_files
-        where sha256 is null and used_at < (select clock_timestamp() - $2 * interval '1 day')
+        where sha256 is null and used_at < (select clock_timestamp() - {days} * interval '1 day')
     ))
-    limit least($1, 128)
+    limit least({limit}, 128)
     for update skip locked
 ))

@@ -1,8 +1,7 @@
 -- Takes the hash from files that no version names and no recent upload has used, such as those of a failed upload. Nothing finds
 -- them afterwards. Deletes such rows once their chunks are gone.
 --
--- $1: maximum number of rows
--- $2: days since the last upload that used a file
+-- `days`: days since the last upload that used a file
 
 with expired as (
     update problem_files
@@ -11,9 +10,9 @@ with expired as (
         select id
         from problem_files f
         where sha256 is not null
-            and used_at < (select clock_timestamp() - $2 * interval '1 day')
+            and used_at < (select clock_timestamp() - {days} * interval '1 day')
             and not exists (select from problem_version_files where file_id = f.id)
-        limit $1
+        limit {limit}
         for update skip locked
     ))
 )
@@ -23,6 +22,6 @@ where id = any(array(
     select id
     from problem_files f
     where sha256 is null and not exists (select from problem_file_chunks where file_id = f.id offset 0)
-    limit $1
+    limit {limit}
     for update skip locked
 ))

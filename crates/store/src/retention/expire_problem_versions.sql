@@ -1,8 +1,7 @@
 -- Deletes versions of problems that were replaced some time ago and that no request names. The delay is for transactions that have
 -- read the current version and not yet stored their request. The foreign key of judge_requests protects any later one.
 --
--- $1: maximum number of rows
--- $2: days since the next version was uploaded
+-- `days`: days since the next version was uploaded
 
 delete from problem_versions
 where id = any(array(
@@ -14,10 +13,10 @@ where id = any(array(
             where (newer.tenant, newer.problem_id) = (v.tenant, v.problem_id)
                 -- A variant of `problems verify` is never current, so it counts as replaced by itself.
                 and newer.number >= v.number + case when starts_with(v.tenant, '~verify:') then 0 else 1 end
-                and newer.created_at < (select clock_timestamp() - $2 * interval '1 day')
+                and newer.created_at < (select clock_timestamp() - {days} * interval '1 day')
         )
         and not exists (select from judge_requests where problem_version = v.id offset 0)
     order by v.id
-    limit $1
+    limit {limit}
     for update of v skip locked
 ))

@@ -1,17 +1,14 @@
 -- Deletes inbox rows that are older than any redelivery. Even without them, the submission's state rejects an old
 -- result. Returns one row per deleted row.
---
--- $1: maximum number of rows
--- $2: retention in days
 
 with deleted as (
     delete from processed_events
     where ctid = any(array(
         select ctid
         from processed_events
-        where processed_at < (select clock_timestamp() - $2 * interval '1 day')
+        where processed_at < (select clock_timestamp() - {days} * interval '1 day')
         order by processed_at
-        limit $1
+        limit {limit}
     ))
     returning consumer_name
 ),

@@ -1,7 +1,4 @@
 -- Deletes the items of expired rejudge batches.
---
--- $1: maximum number of rows
--- $2: retention in days
 
 delete from rejudge_items
 where ctid = any(array(
@@ -10,7 +7,7 @@ where ctid = any(array(
     where batch_id = any(array(
         select id
         from rejudge_batches
-        where finished_at < (select clock_timestamp() - $2 * interval '1 day')
+        where finished_at < (select clock_timestamp() - {days} * interval '1 day')
     ))
-    limit $1
+    limit {limit}
 ))

@@ -1,23 +1,21 @@
 -- Deletes outbox rows that came back from the archive and have expired again.
---
--- $1: maximum number of rows
--- $2: days to keep them
 
 with expired as (
     delete from restored_events
     where event_id = any(array(
         select r.event_id
         from restored_events r
-        where r.restored_at < (select clock_timestamp() - $2 * interval '1 day')
+        where r.restored_at < (select clock_timestamp() - {days} * interval '1 day')
             and not exists (select from event_replays where finished_at is null)
             and not exists (
                 select
                 from outbox_events o
                 where o.event_id = r.event_id
-                    and coalesce(o.published_at, o.superseded_at, 'infinity') > clock_timestamp() - $2 * interval '1 day'
+                    and coalesce(o.published_at, o.superseded_at, 'infinity')
+                        > clock_timestamp() - {days} * interval '1 day'
             )
         order by r.restored_at
-        limit $1
+        limit {limit}
     ))
     returning event_id
 ),

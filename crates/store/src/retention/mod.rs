@@ -8,13 +8,11 @@
 //! the whole submission. A cursor in `sweeps` cycles through the old submissions, so those that must stay do not block
 //! the others.
 
-use diesel::sql_types::{BigInt, Integer, Text};
 use diesel_async::RunQueryDsl;
 use judge_relay_base::kill_point::KillPoint;
 
-use super::sql::template;
-use super::statement::{command, statement};
 use super::{Pool, StoreResult, runs};
+use crate::sql::{Sql, sql, sql_file};
 
 /// Retention periods in days; 0 means forever.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,12 +36,12 @@ pub struct Swept {
     pub rows: usize,
 }
 
-/// A table whose rows expire independently. `sql` deletes up to `$1` rows that are older than `$2` days. It computes
+/// A table whose rows expire independently. `sql` deletes up to `limit` rows that are older than `days`. It computes
 /// the cutoff in a subquery, because an index can only be searched for a value that is evaluated once.
 struct Kind {
     table: &'static str,
     days: fn(&Keep) -> i32,
-    sql: &'static str,
+    sql: fn(days: i32, limit: i32) -> Sql<'static>,
 }
 
 const KINDS: &[Kind] = &[
@@ -51,72 +49,158 @@ const KINDS: &[Kind] = &[
     Kind {
         table: "instances",
         days: |_| 1,
-        sql: "delete from instances where ctid = any(array(
-                  select ctid from instances
-                  where heartbeat_at < (select clock_timestamp() - $2 * interval '1 day')
-                  limit $1))",
+        sql: |days, limit| {
+            sql!(
+                "delete from instances where ctid = any(array(
+                 select ctid from instances
+                 where heartbeat_at < (select clock_timestamp() - {days} * interval '1 day')
+                 limit {limit}))",
+                days,
+                limit
+            )
+        },
     },
-    Kind { table: "journey_statistics", days: |_| 1, sql: include_str!("expire_journey_statistics.sql") },
-    Kind { table: "processed_events", days: |keep| keep.history, sql: include_str!("expire_processed_events.sql") },
+    Kind {
+        table: "journey_statistics",
+        days: |_| 1,
+        sql: |days, limit| sql_file!("expire_journey_statistics.sql", days, limit),
+    },
+    Kind {
+        table: "processed_events",
+        days: |keep| keep.history,
+        sql: |days, limit| sql_file!("expire_processed_events.sql", days, limit),
+    },
     Kind {
         table: "stream_losses",
         days: |keep| keep.history,
-        sql: "delete from stream_losses where ctid = any(array(
-                  select ctid from stream_losses
-                  where recovered_at is not null and found_at < (select clock_timestamp() - $2 * interval '1 day')
-                  limit $1))",
+        sql: |days, limit| {
+            sql!(
+                "delete from stream_losses where ctid = any(array(
+                 select ctid from stream_losses
+                 where recovered_at is not null and found_at < (select clock_timestamp() - {days} * interval '1 day')
+                 limit {limit}))",
+                days,
+                limit
+            )
+        },
     },
     Kind {
         table: "dead_letters",
         days: |keep| keep.history,
-        sql: "delete from dead_letters where ctid = any(array(
-                  select ctid from dead_letters
-                  where resolved_at < (select clock_timestamp() - $2 * interval '1 day')
-                  order by resolved_at limit $1))",
+        sql: |days, limit| {
+            sql!(
+                "delete from dead_letters where ctid = any(array(
+                 select ctid from dead_letters
+                 where resolved_at < (select clock_timestamp() - {days} * interval '1 day')
+                 order by resolved_at limit {limit}))",
+                days,
+                limit
+            )
+        },
     },
-    Kind { table: "results", days: |keep| keep.history, sql: include_str!("expire_results.sql") },
-    Kind { table: "own_events", days: |keep| keep.history, sql: include_str!("expire_own_events.sql") },
-    Kind { table: "restored_events", days: |keep| keep.history, sql: include_str!("expire_restored_events.sql") },
+    Kind {
+        table: "results",
+        days: |keep| keep.history,
+        sql: |days, limit| sql_file!("expire_results.sql", days, limit),
+    },
+    Kind {
+        table: "own_events",
+        days: |keep| keep.history,
+        sql: |days, limit| sql_file!("expire_own_events.sql", days, limit),
+    },
+    Kind {
+        table: "restored_events",
+        days: |keep| keep.history,
+        sql: |days, limit| sql_file!("expire_restored_events.sql", days, limit),
+    },
     Kind {
         table: "operator_actions",
         days: |keep| keep.actions,
-        sql: "delete from operator_actions where ctid = any(array(
-                  select ctid from operator_actions
-                  where at < (select clock_timestamp() - $2 * interval '1 day')
-                  order by at limit $1))",
+        sql: |days, limit| {
+            sql!(
+                "delete from operator_actions where ctid = any(array(
+                 select ctid from operator_actions
+                 where at < (select clock_timestamp() - {days} * interval '1 day')
+                 order by at limit {limit}))",
+                days,
+                limit
+            )
+        },
     },
     Kind {
         table: "rejudge_keys",
         days: |keep| keep.actions,
-        sql: "delete from rejudge_keys where ctid = any(array(
-                  select ctid from rejudge_keys
-                  where created_at < (select clock_timestamp() - $2 * interval '1 day')
-                  order by created_at limit $1))",
+        sql: |days, limit| {
+            sql!(
+                "delete from rejudge_keys where ctid = any(array(
+                 select ctid from rejudge_keys
+                 where created_at < (select clock_timestamp() - {days} * interval '1 day')
+                 order by created_at limit {limit}))",
+                days,
+                limit
+            )
+        },
     },
     Kind {
         table: "outbox_repairs",
         days: |keep| keep.actions,
-        sql: "delete from outbox_repairs where ctid = any(array(
-                  select ctid from outbox_repairs
-                  where repaired_at < (select clock_timestamp() - $2 * interval '1 day')
-                  limit $1))",
+        sql: |days, limit| {
+            sql!(
+                "delete from outbox_repairs where ctid = any(array(
+                 select ctid from outbox_repairs
+                 where repaired_at < (select clock_timestamp() - {days} * interval '1 day')
+                 limit {limit}))",
+                days,
+                limit
+            )
+        },
     },
     Kind {
         table: "api_tokens",
         days: |keep| keep.actions,
-        sql: "delete from api_tokens where ctid = any(array(
-                  select ctid from api_tokens
-                  where revoked_at < (select clock_timestamp() - $2 * interval '1 day')
-                  limit $1))",
+        sql: |days, limit| {
+            sql!(
+                "delete from api_tokens where ctid = any(array(
+                 select ctid from api_tokens
+                 where revoked_at < (select clock_timestamp() - {days} * interval '1 day')
+                 limit {limit}))",
+                days,
+                limit
+            )
+        },
     },
     // Items are deleted before their batch or replay, because a cascade could hit a million rows.
-    Kind { table: "rejudge_items", days: |keep| keep.actions, sql: include_str!("expire_rejudge_items.sql") },
-    Kind { table: "rejudge_batches", days: |keep| keep.actions, sql: include_str!("expire_rejudge_batches.sql") },
-    Kind { table: "event_replay_items", days: |keep| keep.actions, sql: include_str!("expire_event_replay_items.sql") },
-    Kind { table: "event_replays", days: |keep| keep.actions, sql: include_str!("expire_event_replays.sql") },
-    Kind { table: "problem_versions", days: |_| 1, sql: include_str!("expire_problem_versions.sql") },
-    Kind { table: "problem_files", days: |_| 1, sql: include_str!("expire_problem_files.sql") },
-    Kind { table: "problem_file_chunks", days: |_| 1, sql: include_str!("expire_problem_file_chunks.sql") },
+    Kind {
+        table: "rejudge_items",
+        days: |keep| keep.actions,
+        sql: |days, limit| sql_file!("expire_rejudge_items.sql", days, limit),
+    },
+    Kind {
+        table: "rejudge_batches",
+        days: |keep| keep.actions,
+        sql: |days, limit| sql_file!("expire_rejudge_batches.sql", days, limit),
+    },
+    Kind {
+        table: "event_replay_items",
+        days: |keep| keep.actions,
+        sql: |days, limit| sql_file!("expire_event_replay_items.sql", days, limit),
+    },
+    Kind {
+        table: "event_replays",
+        days: |keep| keep.actions,
+        sql: |days, limit| sql_file!("expire_event_replays.sql", days, limit),
+    },
+    Kind {
+        table: "problem_versions",
+        days: |_| 1,
+        sql: |days, limit| sql_file!("expire_problem_versions.sql", days, limit),
+    },
+    Kind { table: "problem_files", days: |_| 1, sql: |days, limit| sql_file!("expire_problem_files.sql", days, limit) },
+    Kind {
+        table: "problem_file_chunks",
+        days: |_| 1,
+        sql: |days, limit| sql_file!("expire_problem_file_chunks.sql", days, limit),
+    },
 ];
 
 /// Deletes up to `limit` expired rows of each table, and the expired data of up to `limit` submissions. A table that
@@ -144,26 +228,26 @@ pub async fn sweep(pool: &Pool, keep: &Keep, limit: i32) -> (Vec<Swept>, StoreRe
 
 async fn delete_expired(pool: &Pool, kind: &Kind, days: i32, limit: i32) -> StoreResult<usize> {
     let mut connection = pool.get().await?;
-    Ok(command(kind.sql).bind::<Integer, _>(limit).bind::<Integer, _>(days).execute(&mut connection).await?)
+    Ok((kind.sql)(days, limit).execute(&mut connection).await?)
 }
 
 /// Deletes the expired data of up to `limit` runs, and of as many submissions.
 async fn sweep_submissions(pool: &Pool, keep: &Keep, limit: i32) -> StoreResult<Vec<Swept>> {
     let mut swept = runs::sweep(pool, limit).await?;
+    let deletable = || sql_file!("deletable.sql");
     let statements = [
-        (template!("delete_submissions.sql", deletable = include_str!("deletable.sql")), keep.submissions),
-        (template!("delete_histories.sql", deletable = include_str!("deletable.sql")), keep.history),
-        (include_str!("delete_reports.sql"), keep.reports),
+        (
+            sql_file!("delete_submissions.sql", days = keep.submissions, limit, deletable = deletable()),
+            keep.submissions,
+        ),
+        (sql_file!("delete_histories.sql", days = keep.history, limit, deletable = deletable()), keep.history),
+        (sql_file!("delete_reports.sql", days = keep.reports, limit), keep.reports),
     ];
-    for (sql, days) in statements {
+    for (statement, days) in statements {
         if days == 0 {
             continue;
         }
-        let rows: Vec<(String, i64)> = statement::<(Text, BigInt)>(sql)
-            .bind::<Integer, _>(days)
-            .bind::<Integer, _>(limit)
-            .load(&mut pool.get().await?)
-            .await?;
+        let rows: Vec<(String, i64)> = statement.load(&mut pool.get().await?).await?;
         swept.extend(rows);
     }
     Ok(swept.into_iter().map(|(table, rows)| Swept { table, rows: usize::try_from(rows).unwrap_or(0) }).collect())

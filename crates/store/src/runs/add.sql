@@ -1,30 +1,26 @@
 -- Adds a run and returns its id, unless the tenant or the user has too many unfinished ones. The runs without a user
 -- share one, so the lane's fair order lets their tenants take turns.
 --
--- $1: id for the run
--- $2: id for its intent
--- $3: tenant of the runs
--- $4: stored run
--- $5: number of cases
--- $6: time limit of a case in ms
--- $7: time limit of the compiler in ms
--- $8: maximum number of unfinished runs of a tenant
--- $9: user id, or null
--- $10: maximum number of unfinished runs of a user
--- $11: id of the problem's version, or null
+-- `tenant`: tenant of the runs
+-- `text`: stored run
+-- `case_time_ms`: time limit of a case in ms
+-- `compile_time_ms`: time limit of the compiler in ms
+-- `open_max`: maximum number of unfinished runs of a tenant
+-- `open_of_user_max`: maximum number of unfinished runs of a user
 
 select add_submissions(
-    cause => 'submit', ids => array[$1], event_ids => array[$2], tenants => array[$3],
-    keys => array[$1::text],
-    body_hashes => array[sha256(convert_to($4, 'UTF8'))],
+    cause => 'submit', ids => array[{run_id}], event_ids => array[{intent_id}], tenants => array[{tenant}],
+    keys => array[{run_id}::text],
+    body_hashes => array[sha256(convert_to({text}, 'UTF8'))],
     content_hashes => null, external_ids => null,
-    user_ids => array[coalesce($9, '(run)')],
-    problem_ids => array[coalesce($11::text, '(run)')],
-    contest_ids => null, course_ids => null, lanes => array['run'], requests => array[$4],
-    case_counts => array[$5], cpu_times_ms => array[$6], compile_times_ms => array[$7]
+    user_ids => array[coalesce({user_id}, '(run)')],
+    problem_ids => array[coalesce({problem_version}::text, '(run)')],
+    contest_ids => null, course_ids => null, lanes => array['run'], requests => array[{text}],
+    case_counts => array[{case_count}], cpu_times_ms => array[{case_time_ms}],
+    compile_times_ms => array[{compile_time_ms}]
 )
 where (
-    select count(*) < $8 and count(*) filter (where user_id = $9) < $10
+    select count(*) < {open_max} and count(*) filter (where user_id = {user_id}) < {open_of_user_max}
     from submissions
-    where tenant = $3 and state in ('pending', 'judging')
+    where tenant = {tenant} and state in ('pending', 'judging')
 )

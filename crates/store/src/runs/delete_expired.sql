@@ -1,9 +1,6 @@
 -- Deletes runs that ended some time ago. Attempts and requests follow by cascade.
 --
 -- Returns the name of each table and the number of rows deleted from it.
---
--- $1: lifetime in minutes
--- $2: maximum number of runs
 
 -- The row lock admits one replica, and comes first as in the deletion of submissions.
 with sweep as materialized (
@@ -16,8 +13,8 @@ expired as materialized (
     where exists (select from sweep)
         and tenant like '~shadow:~shadow:%'
         and state in ('judged', 'cancelled')
-        and updated_at < clock_timestamp() - $1 * interval '1 minute'
-    limit $2
+        and updated_at < clock_timestamp() - {lifetime_minutes} * interval '1 minute'
+    limit {limit}
     for update skip locked
 ),
 

@@ -1,8 +1,7 @@
 //! Runs. Each is a submission in a hidden tenant, so it is delivered as usual, but is in no list, counter or event.
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Integer, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
-use diesel::{OptionalExtension, Queryable};
+use diesel::OptionalExtension;
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::job::run::StoredRun;
 use judge_relay_protocol::submission::State;
@@ -10,7 +9,7 @@ use judge_relay_protocol::{Generation, SubmissionId, Verdict};
 use uuid::Uuid;
 
 use crate::hidden_tenant::HiddenTenant;
-use crate::statement::{command, statement};
+use crate::sql::{row, sql, sql_file};
 use crate::transitions::{self, Park};
 use crate::{OrUnknown, Pool, StoreError, StoreResult, cancel};
 
@@ -33,21 +32,21 @@ pub async fn add(
     connection
         .transaction(async |connection| {
             lock(connection, tenant).await?;
-            let added: Option<Uuid> = statement::<SqlUuid>(include_str!("add.sql"))
-                .bind::<SqlUuid, _>(SubmissionId::of_run(Uuid::now_v7()).0)
-                .bind::<SqlUuid, _>(Uuid::now_v7())
-                .bind::<Text, _>(HiddenTenant::Runs.of(tenant))
-                .bind::<Text, _>(&text)
-                .bind::<Integer, _>(i32::try_from(run.case_count()).unwrap_or(i32::MAX))
-                .bind::<Integer, _>(run.limits.time_ms.cast_signed())
-                .bind::<Integer, _>(StoredRun::COMPILE_MS.cast_signed())
-                .bind::<BigInt, _>(OPEN_MAX)
-                .bind::<Nullable<Text>, _>(user_id)
-                .bind::<BigInt, _>(OPEN_OF_USER_MAX)
-                .bind::<Nullable<SqlUuid>, _>(run.problem.as_ref().map(|problem| problem.version))
-                .get_result(connection)
-                .await
-                .optional()?;
+            let statement = sql_file!(
+                "add.sql",
+                run_id = SubmissionId::of_run(Uuid::now_v7()).0,
+                intent_id = Uuid::now_v7(),
+                tenant = HiddenTenant::Runs.of(tenant),
+                text = &text,
+                case_count = i32::try_from(run.case_count()).unwrap_or(i32::MAX),
+                case_time_ms = run.limits.time_ms.cast_signed(),
+                compile_time_ms = StoredRun::COMPILE_MS.cast_signed(),
+                open_max = OPEN_MAX,
+                user_id,
+                open_of_user_max = OPEN_OF_USER_MAX,
+                problem_version = run.problem.as_ref().map(|problem| problem.version)
+            );
+            let added: Option<Uuid> = statement.get_result(connection).await.optional()?;
             if run.problem.is_some() {
                 // The problem may have been deleted since it was read.
                 fail_for_deleted_problems(connection, tenant).await?;
@@ -59,8 +58,11 @@ pub async fn add(
 
 /// Keeps others from adding runs of the tenant until the transaction ends.
 async fn lock(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<()> {
-    let lock = command("select pg_advisory_xact_lock(hashtextextended('judge-relay runs ' || $1, 0))");
-    lock.bind::<Text, _>(HiddenTenant::Runs.of(tenant)).execute(connection).await?;
+    let lock = sql!(
+        "select pg_advisory_xact_lock(hashtextextended('judge-relay runs ' || {tenant}, 0))",
+        tenant = HiddenTenant::Runs.of(tenant)
+    );
+    lock.execute(connection).await?;
     Ok(())
 }
 
@@ -68,11 +70,12 @@ async fn lock(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<(
 pub(crate) async fn fail_for_deleted_problems(connection: &mut AsyncPgConnection, tenant: &str) -> StoreResult<()> {
     const REASON: &str = "its problem was deleted";
     lock(connection, tenant).await?;
-    let runs: Vec<(Uuid, i32)> = statement::<(SqlUuid, Integer)>(include_str!("of_deleted_problems.sql"))
-        .bind::<Text, _>(HiddenTenant::Runs.of(tenant))
-        .bind::<Text, _>(HiddenTenant::DeletedProblems.of(tenant))
-        .load(connection)
-        .await?;
+    let statement = sql_file!(
+        "of_deleted_problems.sql",
+        runs_tenant = HiddenTenant::Runs.of(tenant),
+        deleted_tenant = HiddenTenant::DeletedProblems.of(tenant)
+    );
+    let runs: Vec<(Uuid, i32)> = statement.load(connection).await?;
     let failure = |(id, generation)| Park {
         submission: SubmissionId(id),
         generation: Generation(generation),
@@ -94,42 +97,38 @@ pub async fn withdraw(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<()> {
     Ok(())
 }
 
-#[derive(Queryable)]
-pub struct RunRow {
-    pub state: OrUnknown<State>,
-    pub verdict: Option<OrUnknown<Verdict>>,
-    pub created_at: DateTime<Utc>,
-    pub updated_at: DateTime<Utc>,
-    pub report: Option<serde_json::Value>,
-    /// Why the service gave up, if it did.
-    pub failure: Option<FailureRow>,
+row! {
+    pub struct RunRow {
+        pub state: OrUnknown<State>,
+        pub verdict: Option<OrUnknown<Verdict>>,
+        pub created_at: DateTime<Utc>,
+        pub updated_at: DateTime<Utc>,
+        pub report: Option<serde_json::Value>,
+        /// Why the service gave up, if it did.
+        pub failure: Option<FailureRow>,
+    }
 }
 
-#[derive(Queryable)]
-pub struct FailureRow {
-    pub cause_class: String,
-    /// Without foreign text.
-    pub summary: String,
-    /// For operators.
-    pub message: String,
+row! {
+    pub struct FailureRow {
+        pub cause_class: String,
+        /// Without foreign text.
+        pub summary: String,
+        /// For operators.
+        pub message: String,
+    }
 }
 
 pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<RunRow>> {
-    type Types = (Text, Nullable<Text>, Timestamptz, Timestamptz, Nullable<Jsonb>, Nullable<(Text, Text, Text)>);
-    let found = statement::<Types>(include_str!("read.sql"))
-        .bind::<SqlUuid, _>(id)
-        .bind::<Text, _>(HiddenTenant::Runs.of(tenant));
+    let found = sql_file!("read.sql", id, tenant = HiddenTenant::Runs.of(tenant));
     Ok(found.get_result(&mut pool.get().await?).await.optional()?)
 }
 
 /// Cancels up to `limit` overdue runs and deletes as many expired ones. Returns the deleted rows by table.
 pub(crate) async fn sweep(pool: &Pool, limit: i32) -> StoreResult<Vec<(String, i64)>> {
     let mut connection = pool.get().await?;
-    let overdue: Vec<(String, Uuid)> = statement::<(Text, SqlUuid)>(include_str!("overdue.sql"))
-        .bind::<Integer, _>(LIFETIME_MINUTES)
-        .bind::<Integer, _>(limit)
-        .load(&mut connection)
-        .await?;
+    let statement = sql_file!("overdue.sql", lifetime_minutes = LIFETIME_MINUTES, limit);
+    let overdue: Vec<(String, Uuid)> = statement.load(&mut connection).await?;
     for (tenant, id) in overdue {
         let ids = [SubmissionId(id)];
         connection
@@ -140,10 +139,6 @@ pub(crate) async fn sweep(pool: &Pool, limit: i32) -> StoreResult<Vec<(String, i
 }
 
 async fn delete_expired(connection: &mut AsyncPgConnection, limit: i32) -> StoreResult<Vec<(String, i64)>> {
-    command("select set_config('judge_relay.skip_archive', 'on', true)").execute(connection).await?;
-    Ok(statement::<(Text, BigInt)>(include_str!("delete_expired.sql"))
-        .bind::<Integer, _>(LIFETIME_MINUTES)
-        .bind::<Integer, _>(limit)
-        .load(connection)
-        .await?)
+    sql!("select set_config('judge_relay.skip_archive', 'on', true)").execute(connection).await?;
+    Ok(sql_file!("delete_expired.sql", lifetime_minutes = LIFETIME_MINUTES, limit).load(connection).await?)
 }

@@ -1,7 +1,4 @@
 -- Finds the runs that have not ended in time, and those that an older replica has parked.
---
--- $1: lifetime in minutes
--- $2: maximum number of rows
 
 select tenant, id
 from (
@@ -11,5 +8,5 @@ from (
     offset 0
 ) run
 where state = 'parked'
-    or state in ('pending', 'judging') and created_at < clock_timestamp() - $1 * interval '1 minute'
-limit $2
+    or state in ('pending', 'judging') and created_at < clock_timestamp() - {lifetime_minutes} * interval '1 minute'
+limit {limit}

@@ -1,14 +1,14 @@
 -- Adds submissions to the index, and the ids that they use to the dictionary.
 --
--- $1: JSON array of rows of `submission_search`
--- $2: JSON array of rows of `names`
+-- `submissions`: JSON array of rows of `submission_search`
+-- `names`: JSON array of rows of `names`
 
 with indexed as (
     insert into submission_search
-    select * from json_populate_recordset(null::submission_search, $1::json)
+    select * from json_populate_recordset(null::submission_search, {submissions}::json)
     on conflict do nothing
 )
 
 insert into names (tenant, kind, id, version, search_text)
-select tenant, kind, id, 0, search_text from json_populate_recordset(null::names, $2::json)
+select tenant, kind, id, 0, search_text from json_populate_recordset(null::names, {names}::json)
 on conflict do nothing

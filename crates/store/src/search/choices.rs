@@ -1,32 +1,30 @@
 //! Values that forms offer: languages, and users, problems and contests with their names.
 
-use diesel::sql_types::{Array, BigInt, Nullable, Text};
-use diesel::{ExpressionMethods, QueryDsl, Queryable};
+use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
 
 use super::words::{named, words_for_list, words_of};
 use crate::names::NameKind;
 use crate::schema::names;
-use crate::sql::template;
-use crate::statement::statement;
+use crate::sql::{row, sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// Of each kind.
 const CLOSEST_MAX: i64 = 4;
 const LANGUAGES_MAX: i64 = 200;
 
-/// A value for an exact filter.
-#[derive(Clone, Debug, Queryable)]
-pub struct Choice {
-    /// `user`, `problem`, `contest` or `external`: the filter's name without `_id`.
-    pub kind: String,
-    /// The filter's value.
-    pub id: String,
-    /// The display name.
-    pub name: Option<String>,
+row! {
+    /// A value for an exact filter.
+    #[derive(Clone, Debug)]
+    pub struct Choice {
+        /// `user`, `problem`, `contest` or `external`: the filter's name without `_id`.
+        pub kind: String,
+        /// The filter's value.
+        pub id: String,
+        /// The display name.
+        pub name: Option<String>,
+    }
 }
-
-type Types = (Text, Text, Nullable<Text>);
 
 /// Up to `limit` users, problems or contests whose id or name has all words of a text. An equal id comes first, then the shortest.
 pub async fn matching(pool: &Pool, tenant: &str, kind: NameKind, text: &str, limit: i64) -> StoreResult<Vec<Choice>> {
@@ -42,19 +40,19 @@ async fn with_words(
     words: &[String],
     limit: i64,
 ) -> StoreResult<Vec<Choice>> {
-    let query = statement::<Types>(template!("choose.sql", named = named("$1", "$2", "$3")))
-        .bind::<Text, _>(tenant)
-        .bind::<Text, _>(kind.as_str())
-        .bind::<Array<Text>, _>(words)
-        .bind::<Text, _>(text)
-        .bind::<BigInt, _>(limit);
+    let kind = kind.as_str();
+    let query = sql_file!("choose.sql", tenant, kind, words, text, limit, named = named(tenant, kind, words));
     Ok(query.load(&mut pool.get().await?).await?)
 }
 
 /// The few values that are closest to a search text: the external id that equals it, and some of each kind.
 pub async fn closest(pool: &Pool, tenant: &str, text: &str) -> StoreResult<Vec<Choice>> {
-    let sql = "select 'external', external_id, null from submissions where tenant = $1 and external_id = $2 limit 1";
-    let equal = statement::<Types>(sql).bind::<Text, _>(tenant).bind::<Text, _>(text);
+    let equal = sql!(
+        "select 'external', external_id, null from submissions where tenant = {tenant} and external_id = {text}
+         limit 1",
+        tenant,
+        text
+    );
     let mut found: Vec<Choice> = equal.load(&mut pool.get().await?).await?;
     let words = words_of(Some(text));
     for kind in NameKind::ALL {
@@ -65,7 +63,7 @@ pub async fn closest(pool: &Pool, tenant: &str, text: &str) -> StoreResult<Vec<C
 
 /// The values of the latest submissions.
 pub async fn recent(pool: &Pool, tenant: &str) -> StoreResult<Vec<Choice>> {
-    Ok(statement::<Types>(include_str!("recent.sql")).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?)
+    Ok(sql_file!("recent.sql", tenant).load(&mut pool.get().await?).await?)
 }
 
 /// The languages that the tenant has used.

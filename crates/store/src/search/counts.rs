@@ -3,14 +3,13 @@
 use std::time::{Duration, Instant};
 
 use chrono::{DateTime, NaiveTime, TimeDelta, Utc};
-use diesel::sql_types::{BigInt, Nullable, Text, Timestamptz};
 use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
 use super::{MATCHES_MAX, Search};
 use crate::StoreResult;
 use crate::selection::{Count, Group, Selection, windows};
-use crate::statement::statement;
+use crate::sql::sql_file;
 
 /// Numbers of submissions by state and verdict.
 #[derive(Clone, Debug)]
@@ -70,11 +69,7 @@ impl Search<'_> {
         from: Option<DateTime<Utc>>,
         to: Option<DateTime<Utc>>,
     ) -> StoreResult<Vec<Group>> {
-        let totals = statement::<(Text, Nullable<Text>, BigInt)>(include_str!("totals.sql"))
-            .bind::<Text, _>(self.tenant)
-            .bind::<Nullable<Text>, _>(&selection.contest_id)
-            .bind::<Nullable<Timestamptz>, _>(from)
-            .bind::<Nullable<Timestamptz>, _>(to);
+        let totals = sql_file!("totals.sql", tenant = self.tenant, contest_id = &selection.contest_id, from, to);
         Ok(totals.load(&mut self.pool.get().await?).await?)
     }
 

@@ -4,14 +4,12 @@
 
 use std::collections::BTreeSet;
 
-use diesel::Queryable;
-use diesel::sql_types::{Array, BigInt, Bool, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::text::{fold, stored_tokens};
-use crate::statement::{command, statement};
+use crate::sql::{column, row, sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// Submissions, and names, in one step.
@@ -20,60 +18,57 @@ const STEP: i64 = 1_000;
 const BEGIN: &str = "set local synchronous_commit = off;
                      select pg_advisory_xact_lock(1936023922, 'submission_changes'::regclass::integer)";
 
-#[derive(Queryable)]
-struct Changed {
-    tenant: String,
-    id: Uuid,
-    exists: bool,
-    external_id: Option<String>,
-    user_id: Option<String>,
-    problem_id: Option<String>,
-    contest_id: Option<String>,
-    language: Option<String>,
+row! {
+    struct Changed {
+        tenant: String,
+        id: Uuid,
+        exists: bool,
+        external_id: Option<String>,
+        user_id: Option<String>,
+        problem_id: Option<String>,
+        contest_id: Option<String>,
+        language: Option<String>,
+    }
 }
 
 /// Takes one step, after waiting for a step of another connection. Returns whether a backlog remains.
 pub async fn step(pool: &Pool) -> StoreResult<bool> {
     let mut connection = pool.get().await?;
-    if !statement::<Bool>(include_str!("has_work.sql")).get_result::<bool>(&mut connection).await? {
+    if !sql_file!("has_work.sql").get_result::<bool>(&mut connection).await? {
         return Ok(false);
     }
     connection
         .transaction(async |connection| {
             connection.batch_execute(BEGIN).await?;
             // What arrives during the step is no backlog.
-            let newest: Option<i64> =
-                statement::<Nullable<BigInt>>("select max(id) from submission_changes").get_result(connection).await?;
+            let newest: Option<i64> = sql!("select max(id) from submission_changes").get_result(connection).await?;
             index_submissions(connection).await?;
             let has_more_names = index_names(connection).await?;
-            let has_more: bool = statement::<Bool>("select max(id) is not null from submission_changes where id <= $1")
-                .bind::<Nullable<BigInt>, _>(newest)
-                .get_result(connection)
-                .await?;
+            let statement = sql!("select max(id) is not null from submission_changes where id <= {newest}", newest);
+            let has_more: bool = statement.get_result(connection).await?;
             Ok(has_more || has_more_names)
         })
         .await
 }
 
 async fn index_submissions(connection: &mut AsyncPgConnection) -> StoreResult<()> {
-    type Maybe = Nullable<Text>;
-    type Types = (Text, SqlUuid, Bool, Maybe, Maybe, Maybe, Maybe, Maybe);
-    let changed: Vec<Changed> =
-        statement::<Types>(include_str!("take_changes.sql")).bind::<BigInt, _>(STEP).load(connection).await?;
+    let changed: Vec<Changed> = sql_file!("take_changes.sql", step = STEP).load(connection).await?;
     let (added, deleted): (Vec<_>, Vec<_>) = changed.into_iter().partition(|row| row.exists);
     if !deleted.is_empty() {
-        command(include_str!("remove_submissions.sql"))
-            .bind::<Array<Text>, _>(deleted.iter().map(|row| &*row.tenant).collect::<Vec<_>>())
-            .bind::<Array<SqlUuid>, _>(deleted.iter().map(|row| row.id).collect::<Vec<_>>())
-            .execute(connection)
-            .await?;
+        let statement = sql_file!(
+            "remove_submissions.sql",
+            tenants = column(&deleted, |row| &*row.tenant),
+            ids = column(&deleted, |row| row.id)
+        );
+        statement.execute(connection).await?;
     }
     if !added.is_empty() {
-        command(include_str!("add_submissions.sql"))
-            .bind::<Text, _>(added.iter().map(index_row).collect::<Value>().to_string())
-            .bind::<Text, _>(dictionary_rows(&added).to_string())
-            .execute(connection)
-            .await?;
+        let statement = sql_file!(
+            "add_submissions.sql",
+            submissions = added.iter().map(index_row).collect::<Value>().to_string(),
+            names = dictionary_rows(&added).to_string()
+        );
+        statement.execute(connection).await?;
     }
     Ok(())
 }
@@ -105,14 +100,18 @@ fn dictionary_rows(rows: &[Changed]) -> Value {
 
 /// Returns whether there may be more.
 async fn index_names(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
-    let sql = "select version, coalesce(name, id) from names where search_text is null order by version desc limit $1";
-    let new: Vec<(i64, String)> = statement::<(BigInt, Text)>(sql).bind::<BigInt, _>(STEP).load(connection).await?;
+    let statement = sql!(
+        "select version, coalesce(name, id) from names where search_text is null order by version desc limit {step}",
+        step = STEP
+    );
+    let new: Vec<(i64, String)> = statement.load(connection).await?;
     if !new.is_empty() {
-        command(include_str!("index_names.sql"))
-            .bind::<Array<BigInt>, _>(new.iter().map(|(version, _)| *version).collect::<Vec<_>>())
-            .bind::<Array<Text>, _>(new.iter().map(|(_, name)| fold(name)).collect::<Vec<_>>())
-            .execute(connection)
-            .await?;
+        let statement = sql_file!(
+            "index_names.sql",
+            versions = column(&new, |(version, _)| *version),
+            search_texts = column(&new, |(_, name)| fold(name))
+        );
+        statement.execute(connection).await?;
     }
     Ok(i64::try_from(new.len()) == Ok(STEP))
 }

@@ -1,11 +1,8 @@
 -- Stores the search texts of new names, and deletes the names that they replace.
---
--- $1: versions of the names
--- $2: their search texts
 
 with given as (
     select n.*, f.search_text
-    from unnest($1::bigint[], $2::text[]) as f (version, search_text)
+    from unnest({versions}::bigint[], {search_texts}::text[]) as f (version, search_text)
     cross join lateral (
         select ctid as place, tenant, kind, id from names where version = f.version and search_text is null offset 0
     ) n

@@ -4,6 +4,7 @@
 //! Both proceed in windows of bounded size, until the result is complete or the caller's time is up.
 
 pub mod choices;
+pub(crate) mod conditions;
 mod counts;
 pub mod index;
 mod text;
@@ -13,7 +14,6 @@ use std::cmp::Reverse;
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
 
-use diesel::sql_types::{Array, BigInt, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
@@ -22,9 +22,8 @@ pub use self::text::fold;
 pub(crate) use self::words::{submission_has_words, words_for_list};
 use super::selection::windows::{self, Range};
 use super::selection::{self, Found, Page, Selection};
-use super::sql::template;
-use super::statement::statement;
 use super::{Pool, StoreResult};
+use crate::sql::{sql, sql_file};
 
 /// A term with more matches is frequent. A count stops once it exceeds this.
 const MATCHES_MAX: u16 = 20_000;
@@ -82,28 +81,30 @@ impl<'a> Search<'a> {
         // A database that takes no writes can still be searched. SearchIndexer reports the error.
         let is_current = matches!(tokio::time::timeout(patience, index::step(pool)).await, Ok(Ok(false)));
         let mut connection = pool.get().await?;
-        let has_backlog = "select exists (select from submission_changes where tenant = $1 and submission_ids <> '{}')
-                               or exists (select from names where tenant = $1 and search_text is null)";
         search.is_indexing = !is_current
-            && statement::<Bool>(has_backlog).bind::<Text, _>(tenant).get_result::<bool>(&mut connection).await?;
-        let sql = template!(
-            "probe.sql",
-            name = words::in_ascii("search_text"),
-            word = words::in_ascii("$2::text"),
-            has_words = words::has_words("$1", "s.search_text", "$6"),
-        );
+            && sql!(
+                "select exists (select from submission_changes where tenant = {tenant} and submission_ids <> '{{}}')
+                 or exists (select from names where tenant = {tenant} and search_text is null)",
+                tenant
+            )
+            .get_result::<bool>(&mut connection)
+            .await?;
         for at in 0..search.words.len().clamp(1, PROBED_WORDS_MAX) {
             let word = search.words.get(at).map_or("", String::as_str);
-            let others: Vec<&str> = search.words.iter().map(String::as_str).filter(|other| *other != word).collect();
-            search.probed = statement::<Nullable<Array<SqlUuid>>>(sql)
-                .bind::<Text, _>(tenant)
-                .bind::<Text, _>(word)
-                .bind::<Nullable<Text>, _>(&terms.language)
-                .bind::<Array<Integer>, _>(text::required_tokens(tenant, word, terms.language.as_deref()))
-                .bind::<BigInt, _>(i64::from(MATCHES_MAX))
-                .bind::<Array<Text>, _>(others)
-                .get_result(&mut connection)
-                .await?;
+            let others: Vec<String> = search.words.iter().filter(|other| *other != word).cloned().collect();
+            let probe = sql_file!(
+                "probe.sql",
+                tenant,
+                word,
+                language = &terms.language,
+                tokens = text::required_tokens(tenant, word, terms.language.as_deref()),
+                candidates_max = i64::from(MATCHES_MAX),
+                other_words = &others,
+                ascii_name = words::in_ascii(sql!("search_text")),
+                ascii_word = words::in_ascii(sql!("{word}::text", word)),
+                has_words = words::has_words(tenant, sql!("s.search_text"), &others)
+            );
+            search.probed = probe.get_result(&mut connection).await?;
             if search.probed.is_some() {
                 break;
             }
@@ -164,25 +165,31 @@ impl<'a> Search<'a> {
     }
 
     async fn scan(&self, words: &[String], among: Option<&Found>, range: Range, size: u16) -> StoreResult<Found> {
-        const IN_RANGE: &str = "select * from submission_search
-                                where tenant = $1 and submission_id > $5 and submission_id < $6 order by submission_id desc";
-        const BY_ID: &str = "select s.* from unnest($4::uuid[]) as id,
-                             lateral (select * from submission_search where tenant = $1 and submission_id = id offset 0) s";
-        let sql = match among {
-            Some(_) => template!("scan.sql", rows = BY_ID, has_words = words::has_words("$1", "s.search_text", "$2")),
-            None => template!("scan.sql", rows = IN_RANGE, has_words = words::has_words("$1", "s.search_text", "$2")),
+        let rows = match among {
+            Some(found) => sql!(
+                "select s.* from unnest({ids}::uuid[]) as id,
+                        lateral (select * from submission_search where tenant = {tenant} and submission_id = id offset 0) s",
+                tenant = self.tenant,
+                ids = &found.ids
+            ),
+            None => sql!(
+                "select * from submission_search
+                 where tenant = {tenant} and submission_id > {after} and submission_id < {before}
+                 order by submission_id desc",
+                tenant = self.tenant,
+                after = range.0,
+                before = range.1
+            ),
         };
-        let rows: Vec<(Uuid, bool, bool)> = statement::<(SqlUuid, Bool, Bool)>(sql)
-            .bind::<Text, _>(self.tenant)
-            .bind::<Array<Text>, _>(words)
-            .bind::<Nullable<Text>, _>(&self.terms.language)
-            .bind::<Nullable<Array<SqlUuid>>, _>(among.map(|found| &*found.ids))
-            .bind::<SqlUuid, _>(range.0)
-            .bind::<SqlUuid, _>(range.1)
-            .bind::<BigInt, _>(SCANNED_MAX)
-            .bind::<BigInt, _>(i64::from(size))
-            .load(&mut self.pool.get().await?)
-            .await?;
+        let scan = sql_file!(
+            "scan.sql",
+            language = &self.terms.language,
+            scanned_max = SCANNED_MAX,
+            limit = i64::from(size),
+            rows,
+            has_words = words::has_words(self.tenant, sql!("s.search_text"), words)
+        );
+        let rows: Vec<(Uuid, bool, bool)> = scan.load(&mut self.pool.get().await?).await?;
         let end = rows.last().filter(|(_, _, is_at_limit)| *is_at_limit || rows.len() == usize::from(size));
         let next = end.map(|(id, ..)| *id).or(among.and_then(|found| found.next));
         Ok(Found { ids: rows.into_iter().filter_map(|(id, is_match, _)| is_match.then_some(id)).collect(), next })

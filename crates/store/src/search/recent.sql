@@ -1,14 +1,12 @@
 -- Returns the users, problems and contests of a tenant's latest submissions: kind, id and name.
---
--- $1: tenant
 
-select kind, id, (select name from display_names n where (n.tenant, n.kind, n.id) = ($1, used.kind, used.id))
+select kind, id, (select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, used.kind, used.id))
 from (
     select distinct kind, id
     from (
         select user_id, problem_id, contest_id
         from submissions
-        where tenant = any(array[$1])
+        where tenant = any(array[{tenant}])
         order by tenant, id desc
         limit 1000
     ) s

@@ -1,11 +1,8 @@
 -- Removes deleted submissions from the index, and the ids and names that no submission uses any more.
---
--- $1: tenants
--- $2: submission ids
 
 with removed as (
     delete from submission_search
-    where (tenant, submission_id) in (select * from unnest($1::text[], $2::uuid[]))
+    where (tenant, submission_id) in (select * from unnest({tenants}::text[], {ids}::uuid[]))
     returning *
 ),
 

@@ -1,16 +1,16 @@
 -- Deletes the newest queued changes and adds their deltas to the counts. Returns the submissions that they name: tenant,
 -- id, whether it still exists, external id, user, problem, contest and language.
 --
--- $1: approximate maximum number of submissions
+-- `step`: approximate maximum number of submissions
 
 with newest as (
     select id, sum(size) over (order by id desc) - size as preceding_size
-    from (select id, cardinality(submission_ids) as size from submission_changes order by id desc limit 5 * $1) c
+    from (select id, cardinality(submission_ids) as size from submission_changes order by id desc limit 5 * {step}) c
 ),
 
 taken as (
     delete from submission_changes
-    where id = any(array(select id from newest where preceding_size < $1))
+    where id = any(array(select id from newest where preceding_size < {step}))
     returning *
 ),
 

@@ -1,12 +1,8 @@
 -- Adds all matches as the first items of a new rejudge batch.
---
--- matching.sql describes $1 to $21.
---
--- $22: batch id
 
 with added as (
     insert into rejudge_items (batch_id, submission_id, verdict_before, score_before)
-    select $22, s.id, s.verdict, s.score
+    select {batch}, s.id, s.verdict, s.score
     from (
         {matching}
     ) s
@@ -15,4 +11,4 @@ with added as (
 
 update rejudge_batches
 set item_count = (select count(*) from added)
-where id = $22
+where id = {batch}

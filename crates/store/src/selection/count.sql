@@ -1,10 +1,6 @@
 -- Counts matching submissions by state and verdict, largest group first.
 --
--- matching.sql describes $1 to $21.
---
--- $22: maximum number of rows to scan
--- $23: whether to include cancelled submissions even if the state filter ($8) does not name them
--- $24: maximum number of matches to count
+-- `with_cancelled`: whether to include cancelled submissions even if the state filter does not name them
 
 select state, verdict, count(*)
 from (
@@ -12,8 +8,8 @@ from (
     from (
         {matching}
     ) s
-    where ($23 or s.state <> 'cancelled' or $8 = 'cancelled')
-    limit $24
+    where ({with_cancelled} or s.state <> 'cancelled' or {state} = 'cancelled')
+    limit {counted_max}
 ) counted
 group by 1, 2
 order by 3 desc, 1, 2

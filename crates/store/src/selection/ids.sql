@@ -1,8 +1,4 @@
 -- Returns the ids of matching submissions, newest first.
---
--- matching.sql describes $1 to $21.
---
--- $22: maximum number of rows to scan
 
 select array(
     select s.id

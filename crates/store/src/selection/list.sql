@@ -1,9 +1,4 @@
 -- Lists matching submissions as JSON for `SubmissionRow`, newest first.
---
--- matching.sql describes $1 to $21.
---
--- $22: maximum number of rows to scan
--- $23: page size
 
 select row_to_json(l)::text
 from (
@@ -12,12 +7,16 @@ from (
         s.verdict, s.verdict_generation, s.verdict_judge_id, s.time_max_ms, s.time_total_ms, s.memory_max_bytes,
         s.score, s.max_score, s.group_scores,
         s.attempts_used, s.created_at, s.updated_at, s.judged_at, s.excluded_at, s.exclusion_reason,
-        (select name from display_names n where (n.tenant, n.kind, n.id) = ($1, 'user', s.user_id)) as user_name,
-        (select name from display_names n where (n.tenant, n.kind, n.id) = ($1, 'problem', s.problem_id)) as problem_name,
-        (select name from display_names n where (n.tenant, n.kind, n.id) = ($1, 'contest', s.contest_id)) as contest_name
+        (select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'user', s.user_id)) as user_name,
+        (
+            select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'problem', s.problem_id)
+        ) as problem_name,
+        (
+            select name from display_names n where (n.tenant, n.kind, n.id) = ({tenant}, 'contest', s.contest_id)
+        ) as contest_name
     from (
         {matching}
     ) s
     -- The scan is newest first. Another `order by` would sort all its rows instead of stopping at a full page.
-    limit $23
+    limit {limit}
 ) l

@@ -3,6 +3,7 @@
 //! No request scans millions of rows. The state has no index, so open submissions are found through the tables that
 //! refer to them (`open_ids.sql`). Every other scan uses the most selective index and ends after [`SCANNED_MAX`] rows.
 
+mod matching;
 mod pages;
 mod preview;
 pub mod queued;
@@ -10,7 +11,6 @@ mod search;
 pub(super) mod windows;
 
 use chrono::{DateTime, TimeDelta, Utc};
-use diesel::sql_types::{Integer, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::submission::State;
 pub use pages::{Page, page};
@@ -19,10 +19,10 @@ pub use search::{Found, look_up, short_id, without_ellipsis};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use self::matching::Scan;
 use super::StoreResult;
-use super::statement::statement;
 use crate::OrUnknown;
-use crate::sql::template;
+use crate::sql::{sql, sql_file};
 
 /// The maximum number of rows that one request scans.
 pub const SCANNED_MAX: i64 = 50_000;
@@ -122,20 +122,6 @@ impl Selection {
         if self.has_lookups() { SCANNED_WITH_LOOKUPS_MAX } else { SCANNED_MAX }
     }
 
-    /// Picks the variant with the most selective index. A generic plan cannot know which parameters are null.
-    fn narrowest(&self, variants: [&'static str; 7]) -> &'static str {
-        let [ids, external_id, user, problem, contest, course, tenant] = variants;
-        match self {
-            Selection { ids: Some(_), .. } => ids,
-            Selection { external_id: Some(_), .. } => external_id,
-            Selection { user_id: Some(_), .. } => user,
-            Selection { problem_id: Some(_), .. } => problem,
-            Selection { contest_id: Some(_), .. } => contest,
-            Selection { course_id: Some(_), .. } => course,
-            _ => tenant,
-        }
-    }
-
     /// Whether it matches only unfinished submissions.
     fn is_open_only(&self) -> bool {
         self.stuck_seconds.is_some() || matches!(self.state.as_deref(), Some("pending" | "judging" | "parked" | OPEN))
@@ -154,80 +140,6 @@ impl Selection {
     }
 }
 
-/// The variants of a statement over `matching.sql`, one for each index, in the order that [`Selection::narrowest`] expects.
-macro_rules! for_each_index {
-    ($file:literal, $scan:expr) => {{
-        use $crate::selection::matching;
-        [
-            template!($file, matching = matching("tenant = $1 and id = any($2)", $scan)),
-            template!($file, matching = matching("tenant = $1 and external_id = $11", $scan)),
-            template!($file, matching = matching("user_id = $3", $scan)),
-            template!($file, matching = matching("problem_id = $4", $scan)),
-            template!($file, matching = matching("contest_id = $5", $scan)),
-            template!($file, matching = matching("course_id = $6", $scan)),
-            template!($file, matching = matching("true", $scan)),
-        ]
-    }};
-}
-use for_each_index;
-
-/// How `matching.sql` scans its index.
-struct Scan {
-    tenant_condition: &'static str,
-    limit: &'static str,
-}
-
-/// Ends after the newest `$22` rows.
-///
-/// With `tenant = $1`, the primary key has this order too. Where tenants or courses are few, the planner would follow
-/// it through all newer submissions of the others. The variants for ids add that equality, because they need no order.
-const SCAN_NEWEST: Scan =
-    Scan { tenant_condition: "tenant = any(array[$1])", limit: "order by tenant, id desc limit $22" };
-const SCAN_ALL: Scan = Scan { tenant_condition: "tenant = $1", limit: "" };
-
-fn matching(index_condition: &str, scan: Scan) -> String {
-    let external_id = "(select search_text from submission_search where tenant = $1 and submission_id = s.id)";
-    format!(
-        include_str!("matching.sql"),
-        index_condition = index_condition,
-        tenant_condition = scan.tenant_condition,
-        scan_limit = scan.limit,
-        has_words = crate::search::words::has_words("$1", external_id, "$19"),
-    )
-}
-
-/// Binds the parameters of `matching.sql`. It is a macro because each bind changes the statement's type.
-macro_rules! bind_selection {
-    ($statement:expr, $tenant:expr, $selection:expr, $range:expr) => {{
-        use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Timestamptz, Uuid as SqlUuid};
-        let text = $selection.search.as_deref().or($selection.q.as_deref());
-        let (first, last) = text.and_then($crate::selection::search::ids_beginning_with).unzip();
-        $statement
-            .bind::<Text, _>($tenant)
-            .bind::<Nullable<Array<SqlUuid>>, _>($selection.ids.as_deref())
-            .bind::<Nullable<Text>, _>($selection.user_id.as_deref())
-            .bind::<Nullable<Text>, _>($selection.problem_id.as_deref())
-            .bind::<Nullable<Text>, _>($selection.contest_id.as_deref())
-            .bind::<Nullable<Text>, _>($selection.course_id.as_deref())
-            .bind::<Nullable<Text>, _>($selection.verdict.as_deref())
-            .bind::<Nullable<Text>, _>($selection.state.as_deref())
-            .bind::<Nullable<Timestamptz>, _>($selection.from)
-            .bind::<Nullable<Timestamptz>, _>($selection.to)
-            .bind::<Nullable<Text>, _>($selection.external_id.as_deref())
-            .bind::<Nullable<Text>, _>($selection.lane.as_deref())
-            .bind::<Nullable<Integer>, _>($selection.stuck_seconds)
-            .bind::<SqlUuid, _>($range.0)
-            .bind::<SqlUuid, _>($range.1)
-            .bind::<Nullable<Text>, _>($selection.language.as_deref())
-            .bind::<Nullable<Bool>, _>($selection.outdated)
-            .bind::<Nullable<Text>, _>(text)
-            .bind::<Array<Text>, _>($crate::search::words::words_of($selection.search.as_deref()))
-            .bind::<Nullable<SqlUuid>, _>(first)
-            .bind::<Nullable<SqlUuid>, _>(last)
-    }};
-}
-use bind_selection;
-
 /// Adds up to `limit` matches after the batch's cursor as items. Returns their number and the next cursor, which is `None` once the
 /// selection is complete.
 pub(super) async fn add_batch_items(
@@ -239,21 +151,22 @@ pub(super) async fn add_batch_items(
     limit: i32,
 ) -> StoreResult<(usize, Option<Uuid>)> {
     // With lookups, a scan for a few matches among millions of rows would never end within the time limit of a statement.
-    const WINDOW_END: &str =
-        "select id from submissions where tenant = $1 and id > $2 and id < $3 order by id offset 10000 limit 1";
     let (after, before) = windows::range(selection, cursor, None);
     let mut window_end: Option<Uuid> = None;
     if selection.has_lookups() && selection.ids.is_none() {
-        let end = statement::<SqlUuid>(WINDOW_END).bind::<Text, _>(tenant);
-        window_end = end.bind::<SqlUuid, _>(after).bind::<SqlUuid, _>(before).load::<Uuid>(connection).await?.pop();
+        let end = sql!(
+            "select id from submissions where tenant = {tenant} and id > {after} and id < {before}
+             order by id offset 10000 limit 1",
+            tenant,
+            after,
+            before
+        );
+        window_end = end.load::<Uuid>(connection).await?.pop();
     }
     let range = (after, window_end.map_or(before, |end| Uuid::from_u128(end.as_u128() + 1)));
-    let sql = selection.narrowest(for_each_index!("add_batch_items.sql", SCAN_ALL));
-    let found: Vec<Uuid> = bind_selection!(statement::<SqlUuid>(sql), tenant, selection, range)
-        .bind::<SqlUuid, _>(batch)
-        .bind::<Integer, _>(limit)
-        .load(connection)
-        .await?;
+    let matching = selection.matching(tenant, range, Scan::All);
+    let statement = sql_file!("add_batch_items.sql", matching, state = &selection.state, batch, limit);
+    let found: Vec<Uuid> = statement.load(connection).await?;
     let is_full = i32::try_from(found.len()) == Ok(limit);
     Ok((found.len(), if is_full { found.into_iter().max() } else { window_end }))
 }

@@ -1,7 +1,5 @@
 -- Returns candidates for the unfinished submissions of all tenants. Each such submission has an intent that has not
 -- started an attempt, a live attempt, or a dead letter. These sets are small and indexed.
---
--- $1: maximum number of ids
 
 with lane as (
     select 'judge:' || name as destination, coalesce(m.settled_until, '-infinity') as settled_until
@@ -18,7 +16,7 @@ from (
         where o.published_at is null
             and o.superseded_at is null
             and o.quarantined_at is null
-        limit $1
+        limit {limit}
     )
     union
     (
@@ -32,19 +30,19 @@ from (
                 and o.published_at >= lane.settled_until
             -- The order keeps the planner on the index: it expects a third of all rows to lie after the mark.
             order by o.published_at desc
-            limit $1
+            limit {limit}
         ) sent
     )
     union
-    (select aggregate_id from outbox_events where quarantined_at is not null limit $1)
+    (select aggregate_id from outbox_events where quarantined_at is not null limit {limit})
     union
-    (select submission_id from judge_attempts where finished_at is null limit $1)
+    (select submission_id from judge_attempts where finished_at is null limit {limit})
     union
     (
         select submission_id
         from dead_letters
         where resolved_at is null and submission_id is not null
-        limit $1
+        limit {limit}
     )
 ) open
-limit $1
+limit {limit}

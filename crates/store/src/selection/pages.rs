@@ -1,13 +1,11 @@
 //! Lists the selected submissions, newest first, with keyset pagination by id.
 
-use diesel::sql_types::{BigInt, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use super::{SCAN_NEWEST, Selection, bind_selection, for_each_index};
+use super::{Scan, Selection};
 use crate::reports::{SubmissionRow, decoded};
-use crate::sql::template;
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult};
 
 /// The maximum number of open submissions that are looked up by id. If there are more, a plain scan finds them quickly.
@@ -35,12 +33,9 @@ pub async fn page(
     let selection = with_open_ids(&mut connection, selection).await?;
     let (first, last) = selection.id_range();
     let range = (first, before.map_or(last, |before| before.min(last)));
-    let sql = selection.narrowest(for_each_index!("list.sql", SCAN_NEWEST));
-    let texts: Vec<String> = bind_selection!(statement::<Text>(sql), tenant, selection, range)
-        .bind::<BigInt, _>(selection.scanned_max())
-        .bind::<BigInt, _>(limit.saturating_add(1))
-        .load(&mut connection)
-        .await?;
+    let matching = selection.matching(tenant, range, Scan::Newest);
+    let statement = sql_file!("list.sql", matching, tenant, limit = limit.saturating_add(1));
+    let texts: Vec<String> = statement.load(&mut connection).await?;
     let mut rows: Vec<SubmissionRow> = texts.iter().map(|text| decoded(text)).collect::<StoreResult<_>>()?;
     let length = usize::try_from(limit).unwrap_or(usize::MAX);
     let next = if rows.len() > length {
@@ -68,35 +63,24 @@ pub(super) async fn scan_end(
     selection: &Selection,
     range: (Uuid, Uuid),
 ) -> StoreResult<Option<Uuid>> {
-    let (sql, value) = match selection {
-        // These filters never match enough rows.
-        Selection { ids: Some(_), .. } | Selection { external_id: Some(_), .. } => return Ok(None),
-        Selection { user_id: Some(user), .. } => (template!("scan_end.sql", index_condition = "user_id = $2"), &**user),
-        Selection { problem_id: Some(problem), .. } => {
-            (template!("scan_end.sql", index_condition = "problem_id = $2"), &**problem)
-        }
-        Selection { contest_id: Some(contest), .. } => {
-            (template!("scan_end.sql", index_condition = "contest_id = $2"), &**contest)
-        }
-        Selection { course_id: Some(course), .. } => {
-            (template!("scan_end.sql", index_condition = "course_id = $2"), &**course)
-        }
-        _ => (template!("scan_end.sql", index_condition = "$2 = ''"), ""),
-    };
-    let found: Vec<Uuid> = statement::<SqlUuid>(sql)
-        .bind::<Text, _>(tenant)
-        .bind::<Text, _>(value)
-        .bind::<SqlUuid, _>(range.0)
-        .bind::<SqlUuid, _>(range.1)
-        .bind::<BigInt, _>(selection.scanned_max())
-        .load(connection)
-        .await?;
+    // These filters never match enough rows.
+    if selection.ids.is_some() || selection.external_id.is_some() {
+        return Ok(None);
+    }
+    let statement = sql_file!(
+        "scan_end.sql",
+        tenant,
+        index_condition = selection.index_condition(tenant),
+        after = range.0,
+        before = range.1,
+        scanned_max = selection.scanned_max()
+    );
+    let found: Vec<Uuid> = statement.load(connection).await?;
     Ok(found.into_iter().next())
 }
 
 /// The ids of the unfinished submissions of all tenants, or `None` if they reach `limit`.
 async fn open_ids(connection: &mut AsyncPgConnection, limit: i64) -> StoreResult<Option<Vec<Uuid>>> {
-    let ids: Vec<Uuid> =
-        statement::<SqlUuid>(include_str!("open_ids.sql")).bind::<BigInt, _>(limit).load(connection).await?;
+    let ids: Vec<Uuid> = sql_file!("open_ids.sql", limit).load(connection).await?;
     Ok((i64::try_from(ids.len()).unwrap_or(i64::MAX) < limit).then_some(ids))
 }

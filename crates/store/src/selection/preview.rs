@@ -1,6 +1,5 @@
 //! Counts the selected submissions: exactly while that is cheap, and otherwise as a flagged estimate.
 
-use diesel::sql_types::{BigInt, Bool, Nullable, Text};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
@@ -8,10 +7,9 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::pages::{page, scan_end, with_open_ids};
-use super::{SCAN_ALL, SCAN_NEWEST, Selection, bind_selection, for_each_index};
+use super::{Scan, Selection};
 use crate::reports::SubmissionRow;
-use crate::sql::template;
-use crate::statement::statement;
+use crate::sql::{row, sql_file};
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// No count is exact beyond this.
@@ -19,27 +17,31 @@ pub const COUNTED_MAX: i64 = 10_000;
 /// The number of examples in a preview.
 const EXAMPLES: i64 = 5;
 
-/// A number of submissions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema, diesel::Queryable)]
-pub struct Count {
-    /// How many submissions.
-    pub count: i64,
-    /// False if there are too many to count, so that `count` is an estimate or a lower bound.
-    pub is_exact: bool,
+row! {
+    /// A number of submissions.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+    pub struct Count {
+        /// How many submissions.
+        pub count: i64,
+        /// False if there are too many to count, so that `count` is an estimate or a lower bound.
+        pub is_exact: bool,
+    }
 }
 
-/// Submissions with the same state and current verdict.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema, diesel::Queryable)]
-#[schema(as = PreviewGroup)]
-pub struct Group {
-    /// The state.
-    #[schema(value_type = String)]
-    pub state: OrUnknown<State>,
-    /// The current verdict.
-    #[schema(value_type = Option<String>)]
-    pub verdict: Option<OrUnknown<Verdict>>,
-    /// How many submissions.
-    pub count: i64,
+row! {
+    /// Submissions with the same state and current verdict.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+    #[schema(as = PreviewGroup)]
+    pub struct Group {
+        /// The state.
+        #[schema(value_type = String)]
+        pub state: OrUnknown<State>,
+        /// The current verdict.
+        #[schema(value_type = Option<String>)]
+        pub verdict: Option<OrUnknown<Verdict>>,
+        /// How many submissions.
+        pub count: i64,
+    }
 }
 
 /// The submissions that a command would affect.
@@ -77,14 +79,10 @@ pub(super) async fn count_groups(
 ) -> StoreResult<(Count, Vec<Group>)> {
     let selection = with_open_ids(connection, selection).await?;
     let range = selection.id_range();
-    type Types = (Text, Nullable<Text>, BigInt);
-    let sql = selection.narrowest(for_each_index!("count.sql", SCAN_NEWEST));
-    let by: Vec<Group> = bind_selection!(statement::<Types>(sql), tenant, selection, range)
-        .bind::<BigInt, _>(selection.scanned_max())
-        .bind::<Bool, _>(with_cancelled)
-        .bind::<BigInt, _>(COUNTED_MAX + 1)
-        .load(connection)
-        .await?;
+    let matching = selection.matching(tenant, range, Scan::Newest);
+    let statement =
+        sql_file!("count.sql", matching, state = &selection.state, with_cancelled, counted_max = COUNTED_MAX + 1);
+    let by: Vec<Group> = statement.load(connection).await?;
     let count: i64 = by.iter().map(|group| group.count).sum();
     if count <= COUNTED_MAX && scan_end(connection, tenant, &selection, range).await?.is_none() {
         return Ok((Count { count, is_exact: true }, by));
@@ -92,11 +90,9 @@ pub(super) async fn count_groups(
     if selection.has_lookups() {
         return Ok((Count { count, is_exact: false }, by));
     }
-    let sql = selection.narrowest(for_each_index!("estimate.sql", SCAN_ALL));
-    let plan: Vec<String> = bind_selection!(statement::<Text>(sql), tenant, selection, range)
-        .bind::<Bool, _>(with_cancelled)
-        .load(connection)
-        .await?;
+    let matching = selection.matching(tenant, range, Scan::All);
+    let statement = sql_file!("estimate.sql", matching, state = &selection.state, with_cancelled);
+    let plan: Vec<String> = statement.load(connection).await?;
     let estimate = plan.as_slice().first().and_then(|line| rows_of(line)).unwrap_or(0);
     Ok((Count { count: estimate.max(count), is_exact: false }, by))
 }
@@ -104,12 +100,9 @@ pub(super) async fn count_groups(
 pub(super) async fn count_without_request(pool: &Pool, tenant: &str, selection: &Selection) -> StoreResult<i64> {
     let mut connection = pool.get().await?;
     let selection = with_open_ids(&mut connection, selection).await?;
-    let sql = selection.narrowest(for_each_index!("without_request.sql", SCAN_NEWEST));
-    Ok(bind_selection!(statement::<BigInt>(sql), tenant, selection, selection.id_range())
-        .bind::<BigInt, _>(selection.scanned_max())
-        .bind::<BigInt, _>(COUNTED_MAX)
-        .get_result(&mut connection)
-        .await?)
+    let matching = selection.matching(tenant, selection.id_range(), Scan::Newest);
+    let statement = sql_file!("without_request.sql", matching, state = &selection.state, counted_max = COUNTED_MAX);
+    Ok(statement.get_result(&mut connection).await?)
 }
 
 /// The number of rows that a line of a plan expects.

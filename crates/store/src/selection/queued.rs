@@ -1,16 +1,14 @@
 //! Queued submissions that the verdict filter of a rejudge batch misses: they match all other conditions, and will be judged with the
 //! request that they have now.
 
-use diesel::sql_types::Uuid as SqlUuid;
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
 use super::pages::{page, with_open_ids};
 use super::preview::{count_groups, count_without_request};
-use super::{Count, OPEN, Preview, SCAN_ALL, Selection, bind_selection, for_each_index};
+use super::{Count, OPEN, Preview, Scan, Selection};
 use crate::reports::SubmissionRow;
-use crate::sql::template;
-use crate::statement::command;
+use crate::sql::sql_file;
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The maximum number of examples in a preview.
@@ -82,10 +80,7 @@ pub(crate) async fn add_batch_items(
 ) -> StoreResult<()> {
     let Some(unfinished) = unfinished(selection) else { return Ok(()) };
     let unfinished = with_open_ids(connection, &unfinished).await?;
-    let sql = unfinished.narrowest(for_each_index!("add_queued_items.sql", SCAN_ALL));
-    bind_selection!(command(sql), tenant, unfinished, unfinished.id_range())
-        .bind::<SqlUuid, _>(batch)
-        .execute(connection)
-        .await?;
+    let matching = unfinished.matching(tenant, unfinished.id_range(), Scan::All);
+    sql_file!("add_queued_items.sql", matching, batch).execute(connection).await?;
     Ok(())
 }

@@ -1,16 +1,13 @@
 -- Returns the id at which a bounded index scan stopped, or no row if the scan reached the end.
 --
--- Placeholder `index_condition` repeats the filter whose index the plan should use. `SCAN_NEWEST` explains the array.
+-- Placeholder `index_condition` repeats the filter whose index the plan should use. `Scan::Newest` explains the array.
 --
--- $1: tenant
--- $2: value for `index_condition`
--- $3: lower bound of the ids (exclusive)
--- $4: upper bound of the ids (exclusive)
--- $5: maximum number of rows to scan
+-- `after`: lower bound of the ids (exclusive)
+-- `before`: upper bound of the ids (exclusive)
 
 select id
 from submissions
-where tenant = any(array[$1]) and {index_condition} and id > $3 and id < $4
+where tenant = any(array[{tenant}]) and {index_condition} and id > {after} and id < {before}
 order by tenant, id desc
-offset $5 - 1
+offset {scanned_max} - 1
 limit 1

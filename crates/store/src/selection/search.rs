@@ -3,11 +3,10 @@
 //! Attempts and events have no index by tenant. A text that matches few of them is resolved through their primary keys. Otherwise the
 //! search scans the tenant's own submissions, a bounded number at a time, so the size of other tenants never adds to its cost.
 
-use diesel::sql_types::{Array, BigInt, Bool, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult};
 
 /// Submissions that one call finds.
@@ -61,45 +60,26 @@ struct Search<'a> {
     before: Uuid,
 }
 
-/// Binds `$1` to `$3`.
-macro_rules! bind_search {
-    ($statement:expr, $search:expr) => {
-        $statement
-            .bind::<Text, _>($search.tenant)
-            .bind::<Nullable<SqlUuid>, _>($search.first)
-            .bind::<Nullable<SqlUuid>, _>($search.last)
-    };
-}
-
 impl Search<'_> {
     async fn probe(&self, connection: &mut AsyncPgConnection) -> StoreResult<[Vec<Uuid>; 3]> {
-        type Ids = Array<SqlUuid>;
-        let probed: (Vec<Uuid>, Vec<Uuid>, Vec<Uuid>) =
-            bind_search!(statement::<(Ids, Ids, Ids)>(include_str!("search_probe.sql")), self)
-                .bind::<Text, _>(self.text)
-                .bind::<BigInt, _>(i64::from(PROBED_MAX))
-                .get_result(connection)
-                .await?;
+        let Search { tenant, text, first, last, .. } = *self;
+        let probe = sql_file!("search_probe.sql", tenant, text, first, last, limit = i64::from(PROBED_MAX));
+        let probed: (Vec<Uuid>, Vec<Uuid>, Vec<Uuid>) = probe.get_result(connection).await?;
         Ok(probed.into())
     }
 
     async fn resolve(&self, connection: &mut AsyncPgConnection, probed: &[Uuid]) -> StoreResult<Found> {
-        let ids = bind_search!(statement::<SqlUuid>(include_str!("search_resolve.sql")), self)
-            .bind::<Array<SqlUuid>, _>(probed)
-            .bind::<SqlUuid, _>(self.before)
-            .bind::<BigInt, _>(i64::from(FOUND_MAX))
-            .load(connection)
-            .await?;
+        let Search { tenant, first, last, before, .. } = *self;
+        let limit = i64::from(FOUND_MAX);
+        let ids = sql_file!("search_resolve.sql", tenant, first, last, probed, before, limit).load(connection).await?;
         Ok(Found { ids, next: None })
     }
 
     async fn scan(&self, connection: &mut AsyncPgConnection) -> StoreResult<Found> {
-        let rows: Vec<(Uuid, bool)> = bind_search!(statement::<(SqlUuid, Bool)>(include_str!("search_scan.sql")), self)
-            .bind::<Text, _>(self.text)
-            .bind::<SqlUuid, _>(self.before)
-            .bind::<BigInt, _>(i64::from(SCANNED_MAX))
-            .load(connection)
-            .await?;
+        let Search { tenant, text, first, last, before } = *self;
+        let scanned_max = i64::from(SCANNED_MAX);
+        let scan = sql_file!("search_scan.sql", tenant, text, first, last, before, scanned_max);
+        let rows: Vec<(Uuid, bool)> = scan.load(connection).await?;
         let next = rows.get(usize::from(SCANNED_MAX) - 1).map(|(id, _)| *id);
         Ok(Found { ids: rows.into_iter().filter_map(|(id, matches)| matches.then_some(id)).collect(), next })
     }

@@ -1,30 +1,28 @@
 -- Returns three arrays of submission ids: the matches by external or short id, by attempt id and by event id. They can
 -- belong to any tenant.
 --
--- $1: tenant
--- $2: lowest id with the prefix, or null
--- $3: highest id with the prefix, or null
--- $4: search text
--- $5: maximum length of each array
+-- `first`: lowest id with the prefix, or null
+-- `last`: highest id with the prefix, or null
+-- `limit`: maximum length of each array
 
 select
     array(
-        select id from submissions where tenant = $1 and external_id = $4
+        select id from submissions where tenant = {tenant} and external_id = {text}
         union all
-        select id from submissions where right(id::text, 12) collate "C" = lower(btrim($4, '…. '))
-        limit $5
+        select id from submissions where right(id::text, 12) collate "C" = lower(btrim({text}, '…. '))
+        limit {limit}
     ),
     array(
         select submission_id
         from judge_attempts
-        where judge_id between $2 and $3
+        where judge_id between {first} and {last}
         order by judge_id
-        limit $5
+        limit {limit}
     ),
     array(
         select aggregate_id
         from outbox_events
-        where event_id between $2 and $3
+        where event_id between {first} and {last}
         order by event_id
-        limit $5
+        limit {limit}
     )

@@ -1,30 +1,27 @@
 -- Scans the tenant's newest submissions, and returns each id with whether it matches.
 --
--- $1: tenant
--- $2: lowest id with the prefix, or null
--- $3: highest id with the prefix, or null
--- $4: search text
--- $5: only submissions with a lower id
--- $6: number of submissions to scan
+-- `first`: lowest id with the prefix, or null
+-- `last`: highest id with the prefix, or null
+-- `before`: only submissions with a lower id
 
 select
     id,
     (
-        id between $2 and $3
-        or external_id = $4
-        or right(id::text, 12) = lower(btrim($4, '…. '))
+        id between {first} and {last}
+        or external_id = {text}
+        or right(id::text, 12) = lower(btrim({text}, '…. '))
         or (
-            select bool_or(judge_id between $2 and $3)
+            select bool_or(judge_id between {first} and {last})
             from judge_attempts
             where submission_id = s.id
         )
         or (
-            select bool_or(event_id between $2 and $3)
+            select bool_or(event_id between {first} and {last})
             from outbox_events
             where aggregate_id = s.id
         )
     ) is true
 from submissions s
-where tenant = any(array[$1]) and id < $5
+where tenant = any(array[{tenant}]) and id < {before}
 order by tenant, id desc
-limit $6
+limit {scanned_max}

@@ -1,13 +1,11 @@
 //! Reads the matches among the newest [`SCANNED_MAX`](super::SCANNED_MAX) rows of an id range, for callers that continue with the rest.
 
-use diesel::sql_types::{BigInt, Bool};
 use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
 use super::pages::{scan_end, with_open_ids};
-use super::{Found, Group, SCAN_NEWEST, Selection, bind_selection, for_each_index};
-use crate::sql::template;
-use crate::statement::statement;
+use super::{Found, Group, Scan, Selection};
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult};
 
 /// Exclusive bounds of submission ids.
@@ -31,11 +29,8 @@ pub fn has_index(selection: &Selection) -> bool {
 pub async fn ids(pool: &Pool, tenant: &str, selection: &Selection, range: Range) -> StoreResult<Found> {
     let mut connection = pool.get().await?;
     let selection = with_open_ids(&mut connection, selection).await?;
-    let sql = selection.narrowest(for_each_index!("ids.sql", SCAN_NEWEST));
-    let ids = bind_selection!(statement::<Array<SqlUuid>>(sql), tenant, selection, range)
-        .bind::<BigInt, _>(selection.scanned_max())
-        .get_result(&mut connection)
-        .await?;
+    let matching = selection.matching(tenant, range, Scan::Newest);
+    let ids = sql_file!("ids.sql", matching).get_result(&mut connection).await?;
     Ok(Found { ids, next: scan_end(&mut connection, tenant, &selection, range).await? })
 }
 
@@ -48,12 +43,14 @@ pub async fn groups(
 ) -> StoreResult<(Vec<Group>, Option<Uuid>)> {
     let mut connection = pool.get().await?;
     let selection = with_open_ids(&mut connection, selection).await?;
-    let sql = selection.narrowest(for_each_index!("count.sql", SCAN_NEWEST));
-    let groups = bind_selection!(statement::<(Text, Nullable<Text>, BigInt)>(sql), tenant, selection, range)
-        .bind::<BigInt, _>(selection.scanned_max())
-        .bind::<Bool, _>(true)
-        .bind::<BigInt, _>(selection.scanned_max())
-        .load(&mut connection)
-        .await?;
+    let matching = selection.matching(tenant, range, Scan::Newest);
+    let statement = sql_file!(
+        "count.sql",
+        matching,
+        state = &selection.state,
+        with_cancelled = true,
+        counted_max = selection.scanned_max()
+    );
+    let groups = statement.load(&mut connection).await?;
     Ok((groups, scan_end(&mut connection, tenant, &selection, range).await?))
 }

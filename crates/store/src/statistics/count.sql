@@ -1,13 +1,13 @@
 -- Counts what passed or failed each stage in a time range, and adds that to `journey_statistics`.
 --
--- $1: start of the range
--- $2: end of the range (exclusive)
--- $3: limits of the histogram bins in ms
--- $4: bucket widths in seconds, all whole minutes
+-- `since`: start of the range
+-- `until`: end of the range (exclusive)
+-- `limits`: limits of the histogram bins in ms
+-- `widths`: bucket widths in seconds, all whole minutes
 
 with noted as (
     delete from uncounted_submissions
-    where created_at < $2
+    where created_at < {until}
     returning lane, created_at
 ),
 
@@ -17,12 +17,12 @@ observation as (
         {is_copy} as is_rejudge
     from submissions s
     -- Imported submissions have no outbox row.
-    where created_at >= $1 and created_at < $2 and last_sequence > 0
+    where created_at >= {since} and created_at < {until} and last_sequence > 0
     union all
     -- Submissions from before the range whose transaction was still open when their range was counted.
     select 'submit', lane, created_at, null, true, false
     from noted
-    where created_at < least($1, (select noted_until from journey_statistics_mark))
+    where created_at < least({since}, (select noted_until from journey_statistics_mark))
     union all
     select
         -- From the intent to the attempt. An intended backoff is not a delay.
@@ -35,7 +35,7 @@ observation as (
     from judge_attempts a
     join submissions s on s.id = a.submission_id
     left join outbox_events o on o.event_id = a.event_id
-    where a.started_at >= $1 and a.started_at < $2
+    where a.started_at >= {since} and a.started_at < {until}
     union all
     select
         -- Failed attempts. `door` is the stored reason for an unavailable controller.
@@ -43,8 +43,8 @@ observation as (
         s.lane, a.finished_at, null, false, false
     from judge_attempts a
     join submissions s on s.id = a.submission_id
-    where a.finished_at >= $1
-        and a.finished_at < $2
+    where a.finished_at >= {since}
+        and a.finished_at < {until}
         and a.close_reason in ('door', 'refused', 'sender_died', 'system_error', 'deadline', 'probe')
     union all
     select
@@ -90,15 +90,15 @@ observation as (
             true
         where r.disposition = 'applied'
     ) counts
-    where r.applied_at >= $1
-        and r.applied_at < $2
+    where r.applied_at >= {since}
+        and r.applied_at < {until}
         and r.disposition in ('applied', 'system_error', 'conflicting', 'future')
         and r.via <> 'shadow'
     union all
     select 'verdict', s.lane, d.created_at, null, false, false
     from dead_letters d
     join submissions s on s.id = d.submission_id
-    where d.created_at >= $1 and d.created_at < $2
+    where d.created_at >= {since} and d.created_at < {until}
 ),
 
 -- Aggregate by minute first, and then by each bucket width.
@@ -107,7 +107,7 @@ minute as materialized (
         date_bin('1 minute', at, '2000-01-01 00:00:00+00') as from_at,
         lane, stage,
         case
-            when has_passed then width_bucket(date_part('epoch', coalesce(took, '0')) * 1000, $3::float8[])
+            when has_passed then width_bucket(date_part('epoch', coalesce(took, '0')) * 1000, {limits}::float8[])
         end as bin,
         count(*) filter (where has_passed) as passed,
         count(*) filter (where not has_passed) as failed,
@@ -125,7 +125,7 @@ counted as materialized (
         sum(failed)::bigint as failed,
         sum(rejudged)::bigint as rejudged
     from minute
-    cross join unnest($4::int[]) as span
+    cross join unnest({widths}::int[]) as span
     group by 1, 2, 3, 4, 5
 ),
 
@@ -133,7 +133,7 @@ counted as materialized (
 histograms as (
     select span, from_at, lane, stage, array_agg(coalesce(c.passed, 0) order by bin) as histogram
     from (select distinct span, from_at, lane, stage from counted) present
-    cross join generate_series(0, cardinality($3::float8[])) as bin (bin)
+    cross join generate_series(0, cardinality({limits}::float8[])) as bin (bin)
     left join counted c using (span, from_at, lane, stage, bin)
     group by 1, 2, 3, 4
 )

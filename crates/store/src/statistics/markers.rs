@@ -3,10 +3,9 @@
 use std::ops::Range;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{BigInt, Nullable, Text, Timestamptz};
 use diesel_async::RunQueryDsl;
 
-use crate::statement::statement;
+use crate::sql::sql_file;
 use crate::{Pool, StoreResult};
 
 /// Only the newest markers of a range are read.
@@ -48,15 +47,9 @@ pub async fn list(
     lane: Option<&str>,
 ) -> StoreResult<Vec<Marker>> {
     type Row = (DateTime<Utc>, String, String, Option<String>, Option<String>);
-    let rows: Vec<Row> =
-        statement::<(Timestamptz, Text, Text, Nullable<Text>, Nullable<Text>)>(include_str!("markers.sql"))
-            .bind::<Timestamptz, _>(range.start)
-            .bind::<Timestamptz, _>(range.end)
-            .bind::<Text, _>(tenant)
-            .bind::<Nullable<Text>, _>(lane)
-            .bind::<BigInt, _>(MARKERS_MAX)
-            .load(&mut pool.get().await?)
-            .await?;
+    let statement =
+        sql_file!("markers.sql", start = range.start, end = range.end, tenant, lane, markers_max = MARKERS_MAX);
+    let rows: Vec<Row> = statement.load(&mut pool.get().await?).await?;
     let marker = |(at, action, subject, actor, reason): Row| {
         let kind = match &*action {
             "version" => MarkerKind::Version,

@@ -1,23 +1,21 @@
 -- Lists what may explain a change in the statistics, newest first: pauses of lanes, rejudges and new versions.
 --
--- $1: start of the range
--- $2: end of the range (exclusive)
--- $3: the tenant whose rejudges are listed
--- $4: the lane whose pauses are listed, or null for all
--- $5: maximum number of rows
+-- `end`: end of the range (exclusive)
+-- `tenant`: the tenant whose rejudges are listed
+-- `lane`: the lane whose pauses are listed, or null for all
 
 select at, action, target, actor, details ->> 'reason'
 from operator_actions
-where at >= $1
-    and at < $2
+where at >= {start}
+    and at < {end}
     and outcome = 'done'
     and (
-        action in ('lane.pause', 'lane.resume') and ($4::text is null or target = $4)
-        or action = 'rejudge_batch.create' and tenant = $3
+        action in ('lane.pause', 'lane.resume') and ({lane}::text is null or target = {lane})
+        or action = 'rejudge_batch.create' and tenant = {tenant}
     )
 union all
 select at, 'version', version, null, null
 from version_changes
-where at >= $1 and at < $2
+where at >= {start} and at < {end}
 order by at desc
-limit $5
+limit {markers_max}

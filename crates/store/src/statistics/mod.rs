@@ -9,7 +9,6 @@ mod series;
 use std::ops::Range;
 
 use chrono::{DateTime, TimeDelta, Utc};
-use diesel::sql_types::{Array, Bool, Double, Integer, Timestamptz};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::{histogram, named_enum};
@@ -18,9 +17,8 @@ use self::series::Cell;
 pub use self::series::{Bin, Figures, LaneFigures, Point, Stage, StageStatistics, Statistics};
 use super::hidden::unless_hidden;
 use super::schema::{journey_statistics as cells, journey_statistics_mark as mark};
-use super::sql::template;
-use super::statement::{command, statement};
 use super::{Pool, StoreResult, clock};
+use crate::sql::{Sql, sql, sql_file};
 
 named_enum! {
     /// The period and resolution of a query.
@@ -67,35 +65,34 @@ const IS_COPY: &str = "(starts_with(s.tenant, '~shadow:') and exists (
 /// Counts the next time range, unless another replica is doing so. Returns whether a further range is ready.
 pub async fn count(pool: &Pool) -> StoreResult<bool> {
     let mut connection = pool.get().await?;
-    let next_range = template!("next_range.sql", open = OPEN_TRANSACTIONS);
-    let counted = connection.transaction(async |connection| count_in(connection, next_range).await).await;
+    let counted = connection.transaction(async |connection| count_in(connection, OPEN_TRANSACTIONS).await).await;
     if let Some(has_range) = unless_hidden(counted)? {
         return Ok(has_range);
     }
     // Without `pg_stat_activity`, any transaction may still be open.
-    let next_range = template!("next_range.sql", open = "select '-infinity'::timestamptz");
-    connection.transaction(async |connection| count_in(connection, next_range).await).await
+    let open = "select '-infinity'::timestamptz";
+    connection.transaction(async |connection| count_in(connection, open).await).await
 }
 
-async fn count_in(connection: &mut AsyncPgConnection, next_range: &'static str) -> StoreResult<bool> {
+/// `open` is the subquery for the start times of the open transactions.
+async fn count_in(connection: &mut AsyncPgConnection, open: &'static str) -> StoreResult<bool> {
     let locked: Vec<bool> = mark::table.select(mark::only_row).for_update().skip_locked().load(connection).await?;
     if locked.is_empty() {
         return Ok(false);
     }
     // A generic plan would expect the range to cover much of the tables, and would scan them fully.
-    command("set local plan_cache_mode = force_custom_plan").execute(connection).await?;
-    let (since, until, has_range): (DateTime<Utc>, DateTime<Utc>, bool) =
-        statement::<(Timestamptz, Timestamptz, Bool)>(next_range)
-            .bind::<Integer, _>(RANGE_MINUTES_MAX)
-            .get_result(connection)
-            .await?;
-    command(template!("count.sql", is_copy = IS_COPY))
-        .bind::<Timestamptz, _>(since)
-        .bind::<Timestamptz, _>(until)
-        .bind::<Array<Double>, _>(histogram::limits())
-        .bind::<Array<Integer>, _>(Span::ALL.map(|span| span.points().0).to_vec())
-        .execute(connection)
-        .await?;
+    sql!("set local plan_cache_mode = force_custom_plan").execute(connection).await?;
+    let next_range = sql_file!("next_range.sql", minutes_max = RANGE_MINUTES_MAX, open = Sql::fixed(open));
+    let (since, until, has_range): (DateTime<Utc>, DateTime<Utc>, bool) = next_range.get_result(connection).await?;
+    let statement = sql_file!(
+        "count.sql",
+        since,
+        until,
+        limits = histogram::limits(),
+        widths = Span::ALL.map(|span| span.points().0).to_vec(),
+        is_copy = Sql::fixed(IS_COPY)
+    );
+    statement.execute(connection).await?;
     diesel::update(mark::table)
         .set((mark::counted_until.eq(until), mark::noted_until.eq(until)))
         .execute(connection)

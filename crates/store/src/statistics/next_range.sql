@@ -1,6 +1,6 @@
 -- Returns the start and end of the next time range to count, and whether another range follows.
 --
--- $1: maximum length of the range in minutes
+-- `minutes_max`: maximum length of the range in minutes
 
 -- A row gets its time before its transaction commits, so the range ends where the oldest open transaction began. One
 -- that is older than 30 s, such as a backup or a forgotten session, is not waited for.
@@ -19,5 +19,7 @@ due as (
     cross join settled
 )
 
-select since, least(until, since + $1 * interval '1 minute'), until > since + $1 * interval '1 minute'
+select
+    since, least(until, since + {minutes_max} * interval '1 minute'),
+    until > since + {minutes_max} * interval '1 minute'
 from due

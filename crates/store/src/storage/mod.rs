@@ -1,24 +1,21 @@
 //! What fills PostgreSQL's disk: the replication slots of the whole server, and this service's tables.
 
-use diesel::sql_types::{Array, BigInt, Text};
 use diesel_async::RunQueryDsl;
 use serde::Deserialize;
 
 use super::hidden::unless_hidden;
 use super::reports::decoded;
-use super::sql::template;
-use super::statement::{command, statement};
 use super::{Pool, StoreResult};
+use crate::sql::{Sql, row, sql, sql_file};
 
-const SLOTS: &str = include_str!("slots.sql");
-/// Stands for [`SLOTS`] on a server that hides them.
+fn slots() -> Sql<'static> {
+    sql_file!("slots.sql")
+}
+
+/// Stands for [`slots`] on a server that hides them.
 const NO_SLOTS: &str = "select '' as name, 0::bigint as bytes where false";
 const DATABASE_BYTES: &str =
     "select sum(pg_database_size(oid)) from pg_database where has_database_privilege(oid, 'connect')";
-const TABLE_ROWS: &str = "
-    select name, pg_stat_get_live_tuples(id), pg_stat_get_dead_tuples(id)
-    from unnest($1::text[]) as name, to_regclass(name) as id
-    where id is not null";
 
 /// A replication slot.
 #[derive(Clone, Debug, Deserialize)]
@@ -52,14 +49,16 @@ impl Disk {
     }
 }
 
-/// One of this service's tables, by PostgreSQL's statistics.
-#[derive(Clone, Debug, diesel::Queryable)]
-pub struct Table {
-    pub name: String,
-    /// Live rows.
-    pub live_rows: i64,
-    /// Dead rows that vacuum has not removed.
-    pub dead_rows: i64,
+row! {
+    /// One of this service's tables, by PostgreSQL's statistics.
+    #[derive(Clone, Debug)]
+    pub struct Table {
+        pub name: String,
+        /// Live rows.
+        pub live_rows: i64,
+        /// Dead rows that vacuum has not removed.
+        pub dead_rows: i64,
+    }
 }
 
 /// The current state.
@@ -79,12 +78,12 @@ pub struct Storage {
 /// Updates the samples that are a minute old. `disk_bytes` is the size of the disk, or 0.
 pub async fn sample(pool: &Pool, disk_bytes: i64) -> StoreResult<()> {
     let mut connection = pool.get().await?;
-    for (sql, disk_bytes) in [
-        (template!("sample.sql", slots = SLOTS, databases = DATABASE_BYTES), disk_bytes),
-        (template!("sample.sql", slots = NO_SLOTS, databases = DATABASE_BYTES), disk_bytes),
-        (template!("sample.sql", slots = SLOTS, databases = "0"), 0),
+    for statement in [
+        sql_file!("sample.sql", slots = slots(), databases = Sql::fixed(DATABASE_BYTES), disk_bytes),
+        sql_file!("sample.sql", slots = Sql::fixed(NO_SLOTS), databases = Sql::fixed(DATABASE_BYTES), disk_bytes),
+        sql_file!("sample.sql", slots = slots(), databases = sql!("0"), disk_bytes = 0_i64),
     ] {
-        if unless_hidden(command(sql).bind::<BigInt, _>(disk_bytes).execute(&mut connection).await)?.is_some() {
+        if unless_hidden(statement.execute(&mut connection).await)?.is_some() {
             break;
         }
     }
@@ -94,11 +93,15 @@ pub async fn sample(pool: &Pool, disk_bytes: i64) -> StoreResult<()> {
 /// Records the disk as its file system reports it. It gets no growth, because one large file of another program would
 /// predict a full disk.
 pub async fn record_disk(pool: &Pool, used_bytes: i64, capacity: i64) -> StoreResult<()> {
-    let sql = "
-        insert into storage_samples (slot, bytes, capacity) values ('', $1, $2)
-        on conflict (slot) do update set bytes = $1, capacity = $2, growth = null, sampled_at = clock_timestamp()";
     let mut connection = pool.get().await?;
-    command(sql).bind::<BigInt, _>(used_bytes).bind::<BigInt, _>(capacity).execute(&mut connection).await?;
+    let statement = sql!(
+        "insert into storage_samples (slot, bytes, capacity) values ('', {used_bytes}, {capacity})
+         on conflict (slot) do update
+         set bytes = {used_bytes}, capacity = {capacity}, growth = null, sampled_at = clock_timestamp()",
+        used_bytes,
+        capacity
+    );
+    statement.execute(&mut connection).await?;
     Ok(())
 }
 
@@ -106,19 +109,26 @@ pub async fn record_disk(pool: &Pool, used_bytes: i64, capacity: i64) -> StoreRe
 pub async fn read(pool: &Pool) -> StoreResult<Storage> {
     let archive_oldest_seconds = super::archive::oldest_seconds(pool).await?;
     let mut connection = pool.get().await?;
-    let with_slots = statement::<Text>(template!("read.sql", slots = SLOTS));
+    let with_slots = sql_file!("read.sql", slots = slots());
     let text: String = match unless_hidden(with_slots.get_result(&mut connection).await)? {
         Some(text) => text,
-        None => statement::<Text>(template!("read.sql", slots = NO_SLOTS)).get_result(&mut connection).await?,
+        None => sql_file!("read.sql", slots = Sql::fixed(NO_SLOTS)).get_result(&mut connection).await?,
     };
-    let tables = statement::<(Text, BigInt, BigInt)>(TABLE_ROWS).bind::<Array<Text>, _>(crate::schema::TABLES);
+    let tables = sql!(
+        "select name, pg_stat_get_live_tuples(id), pg_stat_get_dead_tuples(id)
+         from unnest({tables}::text[]) as name, to_regclass(name) as id
+         where id is not null",
+        tables = crate::schema::TABLES
+    );
     let tables = unless_hidden(tables.load::<Table>(&mut connection).await)?.unwrap_or_default();
     Ok(Storage { tables, archive_oldest_seconds, ..decoded(&text)? })
 }
 
 /// The size of each table with its indexes. Not part of [`read`], because it waits for exclusive locks.
 pub async fn table_bytes(pool: &Pool) -> StoreResult<Vec<(String, i64)>> {
-    let sql = "select name, coalesce(pg_total_relation_size(to_regclass(name)), 0) from unnest($1::text[]) as name";
-    let sizes = statement::<(Text, BigInt)>(sql).bind::<Array<Text>, _>(crate::schema::TABLES);
+    let sizes = sql!(
+        "select name, coalesce(pg_total_relation_size(to_regclass(name)), 0) from unnest({tables}::text[]) as name",
+        tables = crate::schema::TABLES
+    );
     Ok(unless_hidden(sizes.load::<(String, i64)>(&mut pool.get().await?).await)?.unwrap_or_default())
 }

@@ -1,7 +1,7 @@
 -- Measures each slot and the disk at most once a minute, and updates the moving average of their growth. The average
 -- starts at zero, so that one busy minute raises no alert.
 --
--- $1: size of the disk in bytes, or 0
+-- `disk_bytes`: size of the disk in bytes, or 0
 
 with slots as (
     {slots}
@@ -23,8 +23,8 @@ union all
 select
     '',
     ({databases}) + greatest((select max(bytes) from slots), pg_size_bytes(current_setting('max_wal_size'))),
-    $1
-where $1 > 0 and '' not in (select slot from recent)
+    {disk_bytes}
+where {disk_bytes} > 0 and '' not in (select slot from recent)
 order by 1
 on conflict (slot) do update
 set

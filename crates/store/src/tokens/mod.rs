@@ -5,7 +5,6 @@
 use std::collections::HashMap;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, Binary, Bool, Nullable, Text, Timestamptz};
 use diesel::{ExpressionMethods, NullableExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::token::Role;
@@ -15,11 +14,10 @@ use utoipa::ToSchema;
 use super::operator::audit::{self, Action, DONE};
 use super::reports::decoded;
 use super::schema::api_tokens;
-use super::sql::{clock_timestamp, template};
-use super::statement::{command, statement};
 use super::{Pool, StoreError, StoreResult};
 use crate::OrUnknown;
 use crate::hidden_tenant::{HiddenTenant, SHADOWS_GET_NO_TOKENS};
+use crate::sql::{clock_timestamp, column, sql, sql_file};
 
 /// The identity of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,19 +55,20 @@ pub struct Token {
 
 /// The tokens with these hashes that are neither revoked nor expired.
 pub async fn find(pool: &Pool, hashes: &[[u8; 32]]) -> StoreResult<HashMap<Vec<u8>, Token>> {
-    let sql = template!("find.sql", token = include_str!("token.sql"));
-    let rows: Vec<(Vec<u8>, String)> = statement::<(Binary, Text)>(sql)
-        .bind::<Array<Binary>, _>(hashes.iter().map(|hash| &hash[..]).collect::<Vec<_>>())
-        .load(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!("find.sql", hashes = column(hashes, |hash| &hash[..]), token = sql_file!("token.sql"));
+    let rows: Vec<(Vec<u8>, String)> = statement.load(&mut pool.get().await?).await?;
     rows.into_iter().map(|(hash, text)| Ok((hash, decoded(&text)?))).collect()
 }
 
 /// Notes that a token was used, once a minute at most.
 pub async fn note_use(pool: &Pool, token_hash: &[u8; 32]) -> StoreResult<()> {
-    let sql = "update api_tokens set last_used_at = clock_timestamp()
-               where token_hash = $1 and (last_used_at is null or last_used_at < clock_timestamp() - interval '1 minute')";
-    command(sql).bind::<Binary, _>(&token_hash[..]).execute(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "update api_tokens set last_used_at = clock_timestamp()
+         where token_hash = {token_hash}
+             and (last_used_at is null or last_used_at < clock_timestamp() - interval '1 minute')",
+        token_hash = &token_hash[..]
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
@@ -97,30 +96,34 @@ pub struct TokenReport {
 
 /// The live tokens of a tenant by name, the older of two first.
 pub async fn list(pool: &Pool, tenant: &str) -> StoreResult<Vec<TokenReport>> {
-    let sql = "select row_to_json(t)::text from (
-                   select name, tenant, role, created_at, last_used_at, shared_controls, expires_at,
-                          lead(place) over (partition by name order by place) is not null as is_replaced
-                   from api_tokens where revoked_at is null and tenant = $1 order by name, place
-               ) t";
-    let rows: Vec<String> = statement::<Text>(sql).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "select row_to_json(t)::text from (
+             select name, tenant, role, created_at, last_used_at, shared_controls, expires_at,
+                    lead(place) over (partition by name order by place) is not null as is_replaced
+             from api_tokens where revoked_at is null and tenant = {tenant} order by name, place
+         ) t",
+        tenant
+    );
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
 
 /// Stores a new token and writes the audit log. Fails with `Refused` if the name is taken.
 pub async fn create(pool: &Pool, by: &str, row: &TokenRow, settings: Settings, hash: &[u8; 32]) -> StoreResult<Token> {
-    let sql = template!("create.sql", token = include_str!("token.sql"));
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let text: String = statement::<Text>(sql)
-                .bind::<Binary, _>(&hash[..])
-                .bind::<Text, _>(&row.name)
-                .bind::<Text, _>(&row.tenant)
-                .bind::<Text, _>(row.role.as_str())
-                .bind::<Nullable<Bool>, _>(settings.shared_controls)
-                .bind::<Nullable<Timestamptz>, _>(settings.expires_at.flatten())
-                .get_result(connection)
-                .await?;
+            let statement = sql_file!(
+                "create.sql",
+                hash = &hash[..],
+                name = &row.name,
+                tenant = &row.tenant,
+                role = row.role.as_str(),
+                shared_controls = settings.shared_controls,
+                expires_at = settings.expires_at.flatten(),
+                token = sql_file!("token.sql")
+            );
+            let text: String = statement.get_result(connection).await?;
             let token: Token = decoded(&text)?;
             record(connection, by, "token.create", &token.name, audit_details(&token)).await?;
             Ok::<_, StoreError>(token)
@@ -177,15 +180,11 @@ pub async fn change(
     if name.contains('\0') {
         return Ok(Err(TokenRefusal::Missing));
     }
-    let sql = template!("lock.sql", token = include_str!("token.sql"));
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            let live: Vec<String> = statement::<Text>(sql)
-                .bind::<Text, _>(name)
-                .bind::<Nullable<Text>, _>(by.tenant)
-                .load(connection)
-                .await?;
+            let statement = sql_file!("lock.sql", name, tenant = by.tenant, token = sql_file!("token.sql"));
+            let live: Vec<String> = statement.load(connection).await?;
             let Some(newest) = live.last() else { return Ok(Err(TokenRefusal::Missing)) };
             let mut token: Token = decoded(newest)?;
             if let Some(refusal) = refusal(by, &token, live.len() > 1, change) {

@@ -1,12 +1,11 @@
 //! Cancel: a submission is cancelled, or returns to its earlier verdict, and the consumers get an event.
 
-use diesel::sql_types::{Array, Integer, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
 use uuid::Uuid;
 
 use crate::cancel::Withdrawn;
-use crate::statement::command;
+use crate::sql::{column, sql_file};
 use crate::{StoreError, StoreResult};
 
 /// Cancels these generations and ends their open work.
@@ -20,14 +19,15 @@ pub async fn cancel(
     }
     let ids: Vec<Uuid> = done.iter().map(|one| one.0.0).collect();
     super::end_open_work(connection, &ids, "cancelled", by).await?;
-    let written = command(include_str!("cancel.sql"))
-        .bind::<Array<SqlUuid>, _>(&ids)
-        .bind::<Array<Text>, _>(done.iter().map(|one| one.1.left.state.as_str()).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(done.iter().map(|one| one.1.left.generation.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(done.iter().map(|one| one.1.generation.0).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(done.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
-        .execute(connection)
-        .await?;
+    let statement = sql_file!(
+        "cancel.sql",
+        ids = &ids,
+        new_states = column(done, |one| one.1.left.state.as_str()),
+        new_generations = column(done, |one| one.1.left.generation.0),
+        cancelled_generations = column(done, |one| one.1.generation.0),
+        event_ids = column(done, |_| Uuid::now_v7())
+    );
+    let written = statement.execute(connection).await?;
     // The caller decided under locks that it still holds, so a row that does not match is a bug.
     if written == done.len() {
         Ok(())

@@ -1,15 +1,11 @@
 -- Cancels open submissions and writes their events.
---
--- $1: submission ids
--- $2: their new states
--- $3: their new generations
--- $4: the cancelled generations
--- $5: ids for the events
 
 with asked as (
     select *
-    from unnest($1::uuid[], $2::text[], $3::int[], $4::int[], $5::uuid[])
-        as asked (id, state, generation, withdrawn, event_id)
+    from unnest(
+        {ids}::uuid[], {new_states}::text[], {new_generations}::int[], {cancelled_generations}::int[],
+        {event_ids}::uuid[]
+    ) as asked (id, state, generation, withdrawn, event_id)
 ),
 
 cancelled as (

@@ -1,10 +1,8 @@
--- Ends the unpublished intents, the live attempt and the open dead letters of the submissions $1. Rows are looked up
+-- Ends the unpublished intents, the live attempt and the open dead letters of the submissions `ids`. Rows are looked up
 -- per submission. The planner would otherwise scan a partial index of everything that is open.
 --
--- $1: submission ids
--- $2: close reason of the attempts
--- $3: operator or actor that resolves the dead letters
--- $4: their resolution
+-- `reason`: close reason of the attempts
+-- `by`: operator or actor that resolves the dead letters
 
 with superseded as (
     -- The higher fence keeps a publisher that still holds an intent from marking it.
@@ -15,18 +13,18 @@ with superseded as (
         claimed_by = null,
         claim_until = null,
         claim_fence = claim_fence + 1
-    where aggregate_id = any($1)
+    where aggregate_id = any({ids})
         and destination <> 'events'
         and coalesce(published_at, superseded_at) is null
 ),
 
 closed as (
     update judge_attempts
-    set state = 'closed', close_reason = $2, finished_at = clock_timestamp()
+    set state = 'closed', close_reason = {reason}, finished_at = clock_timestamp()
     where state in ('sending', 'accepted', 'ambiguous')
         and judge_id = any(array(
             select live.judge_id
-            from unnest($1) submission
+            from unnest({ids}) submission
             cross join lateral (
                 select judge_id
                 from judge_attempts
@@ -46,10 +44,10 @@ withdrawn as (
 )
 
 update dead_letters
-set resolved_at = clock_timestamp(), resolved_by = $3, resolution = $4
+set resolved_at = clock_timestamp(), resolved_by = {by}, resolution = {resolution}
 where resolved_by is null
     and id = any(array(
         select own.id
-        from unnest($1) submission
+        from unnest({ids}) submission
         cross join lateral (select id from dead_letters where submission_id = submission offset 0) own
     ))

@@ -1,13 +1,12 @@
 //! Judge: a submission gets its verdict, and the consumers get an event.
 
-use diesel::sql_types::{Array, BigInt, Integer, Jsonb, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
 use uuid::Uuid;
 
 use crate::StoreResult;
 use crate::results::{Incoming, SubmissionForVerdict};
-use crate::statement::command;
+use crate::sql::{column, sql_file};
 
 /// A finish that is its submission's verdict.
 pub struct Judge<'a> {
@@ -51,18 +50,19 @@ pub async fn judge(connection: &AsyncPgConnection, all: &[Judge<'_>]) -> StoreRe
         return Ok(());
     }
     let finishes = || all.iter().map(|one| one.finish);
-    command(include_str!("judge.sql"))
-        .bind::<Array<SqlUuid>, _>(finishes().map(|one| one.submission.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(finishes().map(|one| one.generation.0).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(all.iter().map(|one| one.verdict.as_str()).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(finishes().map(|one| one.judge_id.0).collect::<Vec<_>>())
-        .bind::<Array<Nullable<BigInt>>, _>(finishes().map(|one| one.report.time_max_ms).collect::<Vec<_>>())
-        .bind::<Array<Nullable<BigInt>>, _>(finishes().map(|one| one.report.time_total_ms).collect::<Vec<_>>())
-        .bind::<Array<Nullable<BigInt>>, _>(finishes().map(|one| one.report.memory_max_bytes).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(all.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
-        .bind::<Array<Jsonb>, _>(all.iter().map(Judge::payload).collect::<Vec<_>>())
-        .execute(&mut &*connection)
-        .await?;
+    let statement = sql_file!(
+        "judge.sql",
+        submissions = finishes().map(|one| one.submission.0).collect::<Vec<_>>(),
+        generations = finishes().map(|one| one.generation.0).collect::<Vec<_>>(),
+        verdicts = column(all, |one| one.verdict.as_str()),
+        judge_ids = finishes().map(|one| one.judge_id.0).collect::<Vec<_>>(),
+        time_max_ms = finishes().map(|one| one.report.time_max_ms).collect::<Vec<_>>(),
+        time_total_ms = finishes().map(|one| one.report.time_total_ms).collect::<Vec<_>>(),
+        memory_max_bytes = finishes().map(|one| one.report.memory_max_bytes).collect::<Vec<_>>(),
+        event_ids = column(all, |_| Uuid::now_v7()),
+        payloads = column(all, Judge::payload)
+    );
+    statement.execute(&mut &*connection).await?;
     Ok(())
 }
 

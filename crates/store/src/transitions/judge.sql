@@ -1,18 +1,15 @@
 -- Stores verdicts and writes their events. The events of hidden submissions, such as shadows, are superseded at once.
 --
--- $1: submission ids
--- $2: generations
--- $3: verdicts
--- $4: judge ids
--- $5: longest times of a case in ms
--- $6: total times in ms
--- $7: peak memory in bytes
--- $8: ids for the events
--- $9: payloads of the events, which also hold the scores
+-- `time_max_ms`: longest times of a case in ms
+-- `memory_max_bytes`: peak memory in bytes
+-- `payloads`: payloads of the events, which also hold the scores
 
 with verdict as (
     select *
-    from unnest($1, $2, $3, $4, $5, $6, $7, $8, $9) as verdict (
+    from unnest(
+        {submissions}, {generations}, {verdicts}, {judge_ids}, {time_max_ms}, {time_total_ms}, {memory_max_bytes},
+        {event_ids}, {payloads}
+    ) as verdict (
         id, generation, verdict, judge_id, time_max_ms, time_total_ms, memory_max_bytes, event_id, payload
     )
 ),
@@ -35,7 +32,7 @@ judged as (
         updated_at = clock_timestamp(),
         last_sequence = s.last_sequence + 1
     from verdict v
-    where s.id = any($1) and s.id = v.id
+    where s.id = any({submissions}) and s.id = v.id
 )
 
 insert into outbox_events (

@@ -14,7 +14,6 @@ mod rejudge;
 mod requeue;
 mod submit;
 
-use diesel::sql_types::{Array, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
@@ -23,11 +22,11 @@ pub(super) use self::exclude::set_excluded;
 pub(super) use self::judge::{Judge, end_overtaken_work, judge};
 pub(super) use self::park::park_with;
 pub use self::park::{Park, park};
-pub(super) use self::rejudge::{WITH_CURRENT_VERSION, rejudge};
+pub(super) use self::rejudge::{rejudge, with_current_version};
 pub(super) use self::requeue::{BudgetChange, Requeue, requeue};
 pub(super) use self::submit::submit;
 use super::StoreResult;
-use super::statement::command;
+use crate::sql::{sql, sql_file};
 
 /// Closes live attempts without a verdict. A verdict that arrives later still counts.
 pub(super) async fn close_attempts(
@@ -38,9 +37,13 @@ pub(super) async fn close_attempts(
     if judge_ids.is_empty() {
         return Ok(());
     }
-    let sql = "update judge_attempts set state = 'closed', close_reason = $2, finished_at = clock_timestamp()
-               where judge_id = any($1) and state in ('sending', 'accepted', 'ambiguous')";
-    command(sql).bind::<Array<SqlUuid>, _>(judge_ids).bind::<Text, _>(reason).execute(connection).await?;
+    let statement = sql!(
+        "update judge_attempts set state = 'closed', close_reason = {reason}, finished_at = clock_timestamp()
+         where judge_id = any({judge_ids}) and state in ('sending', 'accepted', 'ambiguous')",
+        judge_ids,
+        reason
+    );
+    statement.execute(connection).await?;
     Ok(())
 }
 
@@ -64,21 +67,12 @@ async fn end(
     if ids.is_empty() {
         return Ok(());
     }
-    command(include_str!("end_open_work.sql"))
-        .bind::<Array<SqlUuid>, _>(ids)
-        .bind::<Text, _>(reason)
-        .bind::<Text, _>(by)
-        .bind::<Text, _>(resolution)
-        .execute(connection)
-        .await?;
+    sql_file!("end_open_work.sql", ids, reason, by, resolution).execute(connection).await?;
     Ok(())
 }
 
 /// These jobs are not in flight any more, if they were withdrawn: they have finished, are lost, or were never created.
 pub(super) async fn forget_withdrawn(connection: &mut AsyncPgConnection, judge_ids: &[Uuid]) -> StoreResult<()> {
-    command("delete from withdrawn_jobs where judge_id = any($1)")
-        .bind::<Array<SqlUuid>, _>(judge_ids)
-        .execute(connection)
-        .await?;
+    sql!("delete from withdrawn_jobs where judge_id = any({judge_ids})", judge_ids).execute(connection).await?;
     Ok(())
 }

@@ -2,7 +2,6 @@
 //!
 //! A run is cancelled in the same transaction. Its resolved dead letter keeps the reason.
 
-use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::submission::operator::Cancelled;
@@ -11,7 +10,7 @@ use uuid::Uuid;
 
 use crate::StoreResult;
 use crate::cancel::Withdrawn;
-use crate::statement::statement;
+use crate::sql::{column, sql_file};
 
 /// A submission to park.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,19 +41,20 @@ pub async fn park_with(connection: &mut AsyncPgConnection, parks: &[Park], with_
         return Ok(());
     }
     let fresh = || parks.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>();
-    let parked: Vec<(Uuid, String)> = statement::<(SqlUuid, Text)>(include_str!("park.sql"))
-        .bind::<Array<SqlUuid>, _>(parks.iter().map(|park| park.submission.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(parks.iter().map(|park| park.generation.0).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(parks.iter().map(|park| park.boundary).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(parks.iter().map(|park| &*park.cause_class).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(parks.iter().map(|park| &*park.message).collect::<Vec<_>>())
-        .bind::<Array<Nullable<SqlUuid>>, _>(parks.iter().map(|park| park.event_id).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(fresh())
-        .bind::<Array<SqlUuid>, _>(fresh())
-        .bind::<Bool, _>(with_dead_letters)
-        .bind::<Array<Text>, _>(parks.iter().map(|park| park.summary).collect::<Vec<_>>())
-        .load(connection)
-        .await?;
+    let statement = sql_file!(
+        "park.sql",
+        submissions = column(parks, |park| park.submission.0),
+        generations = column(parks, |park| park.generation.0),
+        boundaries = column(parks, |park| park.boundary),
+        cause_classes = column(parks, |park| &*park.cause_class),
+        messages = column(parks, |park| &*park.message),
+        intent_ids = column(parks, |park| park.event_id),
+        dead_letter_ids = fresh(),
+        event_ids = fresh(),
+        with_dead_letters,
+        summaries = column(parks, |park| park.summary)
+    );
+    let parked: Vec<(Uuid, String)> = statement.load(connection).await?;
     for (id, problem) in parked {
         let Some(park) = parks.iter().find(|park| park.submission.0 == id) else { continue };
         let Park { submission, generation, boundary, cause_class, summary, .. } = park;

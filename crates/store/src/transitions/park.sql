@@ -2,21 +2,13 @@
 -- is in another generation by now is left alone. An earlier verdict stays readable and counted. Returns the id
 -- and the problem of each parked submission.
 --
--- $1: submission ids
--- $2: generations
--- $3: the actors that gave up
--- $4: cause classes
--- $5: messages
--- $6: event ids of the intents, if known
--- $7: ids for the dead letters
--- $8: ids for the events
--- $9: whether to write the dead letters
--- $10: summaries
+-- `boundaries`: the actors that gave up
 
 with park as (
     select *
     from unnest(
-        $1::uuid[], $2::int[], $3::text[], $4::text[], $5::text[], $6::uuid[], $7::uuid[], $8::uuid[], $10::text[]
+        {submissions}::uuid[], {generations}::int[], {boundaries}::text[], {cause_classes}::text[], {messages}::text[],
+        {intent_ids}::uuid[], {dead_letter_ids}::uuid[], {event_ids}::uuid[], {summaries}::text[]
     ) as park (id, generation, boundary, cause_class, message, intent_id, letter_id, event_id, summary)
 ),
 
@@ -50,7 +42,7 @@ letters as (
     insert into dead_letters (id, boundary, cause_class, summary, message, submission_id, generation, event_id)
     select letter_id, boundary, cause_class, summary, message, id, generation, intent_id
     from parked
-    where $9
+    where {with_dead_letters}
 )
 
 insert into outbox_events (

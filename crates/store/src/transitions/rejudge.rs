@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 
-use diesel::sql_types::{Array, Bool, Integer, Nullable, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::{Patch, RequestFacts};
 use judge_relay_protocol::retry::RetryPlace;
@@ -12,11 +11,12 @@ use uuid::Uuid;
 use super::{BudgetChange, Requeue};
 use crate::StoreResult;
 use crate::rejudge::{RejudgeItem, RejudgeOrder};
-use crate::sql::template;
-use crate::statement::statement;
+use crate::sql::{Sql, column, sql_file};
 
 /// The subquery that moves a request to the current version of its problem.
-pub const WITH_CURRENT_VERSION: &str = include_str!("with_current_version.sql");
+pub fn with_current_version() -> Sql<'static> {
+    sql_file!("with_current_version.sql")
+}
 
 /// Starts the planned generations, ends the open work of the previous ones and requeues. Returns the generations that were started.
 pub async fn rejudge(
@@ -30,20 +30,21 @@ pub async fn rejudge(
     }
     let fact = |pick: fn(RequestFacts) -> u32| planned.iter().map(|item| item.0.fact(pick)).collect::<Vec<_>>();
     let text = |item: &(&RejudgeItem, Generation)| item.0.request.as_ref().map(|request| request.text.clone());
-    let sql = template!("rejudge.sql", with_current_version = WITH_CURRENT_VERSION);
-    let mut started: Vec<(Uuid, i32, bool)> = statement::<(SqlUuid, Integer, Bool)>(sql)
-        .bind::<Array<SqlUuid>, _>(planned.iter().map(|item| item.0.submission.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(planned.iter().map(|item| item.0.from.0).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(planned.iter().map(|item| item.1.0).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Text>>, _>(planned.iter().map(text).collect::<Vec<_>>())
-        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.cases))
-        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.cpu_time_ms))
-        .bind::<Array<Nullable<Integer>>, _>(fact(|facts| facts.compile_time_ms))
-        .bind::<Text, _>(command.lane)
-        .bind::<Nullable<SqlUuid>, _>(batch)
-        .bind::<Array<Text>, _>(command.patch.map(Patch::parts).unwrap_or_default())
-        .load(connection)
-        .await?;
+    let statement = sql_file!(
+        "rejudge.sql",
+        submissions = column(planned, |item| item.0.submission.0),
+        previous_generations = column(planned, |item| item.0.from.0),
+        new_generations = column(planned, |item| item.1.0),
+        requests = column(planned, text),
+        case_counts = fact(|facts| facts.cases),
+        cpu_time_ms = fact(|facts| facts.cpu_time_ms),
+        compile_time_ms = fact(|facts| facts.compile_time_ms),
+        lane = command.lane,
+        batch,
+        patch_parts = command.patch.map(Patch::parts).unwrap_or_default(),
+        with_current_version = with_current_version()
+    );
+    let mut started: Vec<(Uuid, i32, bool)> = statement.load(connection).await?;
     // Each user's oldest submission is judged first.
     started.sort_unstable();
     let ids: Vec<Uuid> = started.iter().map(|(id, ..)| *id).collect();

@@ -4,39 +4,36 @@
 -- waited when the batch was created. A batch also leaves the place that a newer rejudge has given. It does move
 -- cancelled submissions: nobody waits for them, and many at once would delay those who do.
 --
--- $1: submission ids
--- $2: previous generations
--- $3: new generations
--- $4: new requests; null keeps the previous one, with the current version of an uploaded problem
--- $5: their numbers of cases; null: `judge_requests_linked` takes the three figures from the version
--- $6: their CPU limits in ms
--- $7: their compile limits in ms
--- $8: lane
--- $9: batch id, or null
--- $10: without a batch, the parts that the patch replaces
+-- `requests`: new requests; null keeps the previous one, with the current version of an uploaded problem
+-- `case_counts`: their numbers of cases; null: `judge_requests_linked` takes the three figures from the version
+-- `cpu_time_ms`: their CPU limits in ms
+-- `compile_time_ms`: their compile limits in ms
+-- `patch_parts`: without a batch, the parts that the patch replaces
 
 with decision as materialized (
     select
-        coalesce((select created_at from rejudge_batches where id = $9), clock_timestamp()) as at,
-        coalesce((select patch_parts from rejudge_batches where id = $9), $10) as parts
+        coalesce((select created_at from rejudge_batches where id = {batch}), clock_timestamp()) as at,
+        coalesce((select patch_parts from rejudge_batches where id = {batch}), {patch_parts}) as parts
 ),
 
 item as (
     select
         item.*,
         (
-            s.verdict is null and (s.state <> 'cancelled' or $9 is null)
+            s.verdict is null and (s.state <> 'cancelled' or {batch} is null)
             or s.verdict_generation = 1 and s.judged_at > (select at from decision)
             or s.state in ('pending', 'judging') and (
                 select (decided_at ->> 'rejudge')::timestamptz from judge_requests where submission_id = s.id and generation = s.generation
             ) > (select at from decision)
         )
-            and (select position from lanes where name = s.lane) <= (select position from lanes where name = $8)
+            and (select position from lanes where name = s.lane) <= (select position from lanes where name = {lane})
             as keeps_place
-    from unnest($1, $2, $3, $4, $5, $6, $7)
-        as item (id, from_generation, generation, body, case_count, cpu_time_ms, compile_time_ms)
+    from unnest(
+        {submissions}, {previous_generations}, {new_generations}, {requests}, {case_counts}, {cpu_time_ms},
+        {compile_time_ms}
+    ) as item (id, from_generation, generation, body, case_count, cpu_time_ms, compile_time_ms)
     join submissions s on s.id = item.id and s.generation = item.from_generation
-    where exists (select from lanes where name = $8)
+    where exists (select from lanes where name = {lane})
 ),
 
 request as (
@@ -67,7 +64,7 @@ set
     state = 'pending',
     generation = t.generation,
     last_generation = t.generation,
-    lane = case when t.keeps_place then s.lane else $8 end
+    lane = case when t.keeps_place then s.lane else {lane} end
 from item t
 join request r on r.submission_id = t.id
 where s.id = t.id and s.generation = t.from_generation

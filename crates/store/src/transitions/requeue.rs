@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use diesel::sql_types::{Array, BigInt, Integer, Text, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::fair_order::FairTag;
 use judge_relay_protocol::retry::{Retry, RetryPlace};
@@ -11,7 +10,7 @@ use uuid::Uuid;
 
 use crate::StoreResult;
 use crate::outbox::milliseconds;
-use crate::statement::command;
+use crate::sql::{column, sql_file};
 
 named_enum! {
     /// What a requeue does to the budgets. An attempt is counted when it begins.
@@ -61,14 +60,15 @@ pub async fn requeue(connection: &mut AsyncPgConnection, all: &[Requeue]) -> Sto
         return Ok(0);
     }
     let behind = |one: &Requeue| if one.retry.place == RetryPlace::Behind { FairTag::BEHIND } else { 0 };
-    let requeued = command(include_str!("requeue.sql"))
-        .bind::<Array<SqlUuid>, _>(all.iter().map(|one| one.submission).collect::<Vec<_>>())
-        .bind::<Array<SqlUuid>, _>(all.iter().map(Requeue::event_id).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(all.iter().map(|one| one.cause.as_str()).collect::<Vec<_>>())
-        .bind::<Array<Text>, _>(all.iter().map(|one| one.budget.as_str()).collect::<Vec<_>>())
-        .bind::<Array<Integer>, _>(all.iter().map(|one| milliseconds(one.retry.delay)).collect::<Vec<_>>())
-        .bind::<Array<BigInt>, _>(all.iter().map(behind).collect::<Vec<_>>())
-        .execute(connection)
-        .await?;
+    let statement = sql_file!(
+        "requeue.sql",
+        submissions = column(all, |one| one.submission),
+        intent_ids = column(all, Requeue::event_id),
+        causes = column(all, |one| one.cause.as_str()),
+        budget_changes = column(all, |one| one.budget.as_str()),
+        delay_ms = column(all, |one| milliseconds(one.retry.delay)),
+        tag_offsets = column(all, behind)
+    );
+    let requeued = statement.execute(connection).await?;
     Ok(requeued)
 }

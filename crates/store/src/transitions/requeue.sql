@@ -1,11 +1,6 @@
 -- Makes open submissions pending and writes the next intent of each.
 --
--- $1: submission ids
--- $2: ids for the intents
--- $3: causes
--- $4: budget changes
--- $5: delays in ms
--- $6: what to add to each user's tag: 0, or `FairTag::BEHIND`
+-- `tag_offsets`: what to add to each user's tag: 0, or `FairTag::BEHIND`
 
 with pending as (
     update submissions s
@@ -23,9 +18,11 @@ with pending as (
             when 'reset' then 0
             else s.rescues_used
         end
-    from unnest($1::uuid[], $2::uuid[], $3::text[], $4::text[], $5::int[], $6::bigint[])
-        as r (id, event_id, cause, budget, delay_ms, behind)
-    where s.id = any($1)
+    from unnest(
+        {submissions}::uuid[], {intent_ids}::uuid[], {causes}::text[], {budget_changes}::text[], {delay_ms}::int[],
+        {tag_offsets}::bigint[]
+    ) as r (id, event_id, cause, budget, delay_ms, behind)
+    where s.id = any({submissions})
         and s.id = r.id
         and s.state in ('pending', 'judging', 'parked')
     returning

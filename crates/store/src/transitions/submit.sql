@@ -1,13 +1,15 @@
 -- Submits a batch, and returns a row for each item, in order. The function writes each submission, its request
 -- and its outbox row; docs/schema/functions.sql has its text.
 --
--- $1 to $21: arrays with one element for each submission
+-- Each parameter is an array with one element for each submission.
 
 select mode, is_new from accept_submissions(
-    ids => $1, event_ids => $2, tenants => $3, keys => $4, body_hashes => $5, content_hashes => $6,
-    external_ids => $7, user_ids => $8, problem_ids => $9, contest_ids => $10, course_ids => $11, lanes => $12,
-    requests => $13, case_counts => $14, cpu_times_ms => $15, compile_times_ms => $16,
-    submitted_ats => $17, asked_modes => $18, user_names => $19, problem_names => $20, contest_names => $21
+    ids => {ids}, event_ids => {intent_ids}, tenants => {tenants}, keys => {idempotency_keys},
+    body_hashes => {body_hashes}, content_hashes => {content_hashes}, external_ids => {external_ids},
+    user_ids => {user_ids}, problem_ids => {problem_ids}, contest_ids => {contest_ids}, course_ids => {course_ids},
+    lanes => {lanes}, requests => {requests}, case_counts => {case_counts}, cpu_times_ms => {cpu_time_ms},
+    compile_times_ms => {compile_time_ms}, submitted_ats => {submitted_at}, asked_modes => {modes},
+    user_names => {user_names}, problem_names => {problem_names}, contest_names => {contest_names}
 )
 -- An open transaction may hold one of the keys through enqueue(). The other submissions must not wait long for it.
 where (select set_config('lock_timeout', '300ms', true)) is not null

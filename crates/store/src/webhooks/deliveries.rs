@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use chrono::{DateTime, Utc};
 use diesel::dsl::{exists, not, sql};
 use diesel::pg::Pg;
-use diesel::sql_types::{Array, BigInt, Bool, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
+use diesel::sql_types::{Array, BigInt, Bool, Text};
 use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::DeliveryState;
@@ -18,9 +18,8 @@ use super::endpoints::{Target, lock, record_action};
 use super::{WebhookAttempt, decode, set_heads_due};
 use crate::event_log::Payload;
 use crate::schema::{webhook_deliveries as deliveries, webhook_endpoints as endpoints};
-use crate::search::{submission_has_words, words_for_list};
-use crate::sql::clock_timestamp;
-use crate::statement::{command, statement};
+use crate::search::{conditions, words_for_list};
+use crate::sql::{clock_timestamp, sql, sql_file};
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The states of a delivery.
@@ -34,7 +33,7 @@ const COUNT_MAX: i64 = 100_000;
 static HAS_WORDS: LazyLock<String> = LazyLock::new(|| {
     let id =
         "(case webhook_deliveries.aggregate_type when 'submission' then webhook_deliveries.aggregate_id::uuid end)";
-    submission_has_words("asked.tenant", id, "asked.words")
+    conditions::submission_has_words("asked.tenant", id, "asked.words")
 });
 
 /// One event for one endpoint.
@@ -121,13 +120,13 @@ impl DeliveryFilter {
         words: Vec<String>,
     ) -> StoreResult<deliveries::BoxedQuery<'_, Pg, BigInt>> {
         let storable = |at: DateTime<Utc>| at.max(DateTime::UNIX_EPOCH);
-        let bounds = "select greatest(position, case when $1 is not null then event_log_position_before($1) end),
-                             case when $2 is not null then event_log_position_before($2) end from event_log_start";
-        let (after, through): (i64, Option<i64>) = statement::<(BigInt, Nullable<BigInt>)>(bounds)
-            .bind::<Nullable<Timestamptz>, _>(self.from.map(storable))
-            .bind::<Nullable<Timestamptz>, _>(self.to.map(storable))
-            .get_result(connection)
-            .await?;
+        let bounds = sql!(
+            "select greatest(position, case when {from} is not null then event_log_position_before({from}) end),
+                    case when {to} is not null then event_log_position_before({to}) end from event_log_start",
+            from = self.from.map(storable),
+            to = self.to.map(storable)
+        );
+        let (after, through): (i64, Option<i64>) = bounds.get_result(connection).await?;
         let mut query = deliveries::table
             .select(deliveries::position)
             .filter(deliveries::endpoint_id.eq(endpoint))
@@ -151,7 +150,7 @@ impl DeliveryFilter {
             query = query.filter(deliveries::state.eq(state));
         }
         // The best index depends on the values.
-        command("set local plan_cache_mode = force_custom_plan").execute(connection).await?;
+        sql!("set local plan_cache_mode = force_custom_plan").execute(connection).await?;
         Ok(query)
     }
 }
@@ -174,8 +173,8 @@ pub async fn list(
         let page = filter.query(connection, (target.tenant, id), words).await?;
         let page = page.filter(deliveries::position.lt(before.unwrap_or(i64::MAX)));
         let positions: Vec<i64> = page.order(deliveries::position.desc()).limit(limit).load(connection).await?;
-        let rows = statement::<Jsonb>(include_str!("deliveries.sql")).bind::<SqlUuid, _>(id);
-        let rows: Vec<Value> = rows.bind::<Array<BigInt>, _>(positions).load(connection).await?;
+        let rows = sql_file!("deliveries.sql", endpoint = id, positions);
+        let rows: Vec<Value> = rows.load(connection).await?;
         rows.into_iter().map(decode).collect::<StoreResult<_>>().map(Some)
     });
     list.await

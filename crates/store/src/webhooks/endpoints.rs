@@ -2,7 +2,7 @@
 
 use chrono::{DateTime, TimeDelta, Utc};
 use diesel::dsl::sql;
-use diesel::sql_types::{BigInt, Jsonb, Nullable, Text};
+use diesel::sql_types::BigInt;
 use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::EndpointState;
@@ -21,8 +21,7 @@ use crate::operator::audit::{self, Action, DONE};
 use crate::schema::{
     judging_event_subscriptions as subscriptions, webhook_deliveries as deliveries, webhook_endpoints as endpoints,
 };
-use crate::sql::clock_timestamp;
-use crate::statement::{command, statement};
+use crate::sql::{clock_timestamp, sql, sql_file};
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// Each endpoint costs a row per event, and connections.
@@ -143,8 +142,8 @@ async fn load(
     tenant: Option<&str>,
     name: Option<&str>,
 ) -> StoreResult<Vec<WebhookEndpoint>> {
-    let query = statement::<Jsonb>(include_str!("endpoints.sql")).bind::<Nullable<Text>, _>(tenant);
-    query.bind::<Nullable<Text>, _>(name).load::<Value>(connection).await?.into_iter().map(decode).collect()
+    let query = sql_file!("endpoints.sql", tenant, name);
+    query.load::<Value>(connection).await?.into_iter().map(decode).collect()
 }
 
 /// Makes a change, and returns the endpoint.
@@ -239,8 +238,11 @@ pub(super) async fn record_action(
 
 /// Inserts a row with the default settings, and no URL or secret yet.
 async fn insert(connection: &mut AsyncPgConnection, target: Target<'_>) -> StoreResult<Result<(), String>> {
-    let one_at_a_time = "select pg_advisory_xact_lock(hashtextextended('judge-relay webhooks ' || $1, 0))";
-    command(one_at_a_time).bind::<Text, _>(target.tenant).execute(connection).await?;
+    let one_at_a_time = sql!(
+        "select pg_advisory_xact_lock(hashtextextended('judge-relay webhooks ' || {tenant}, 0))",
+        tenant = target.tenant
+    );
+    one_at_a_time.execute(connection).await?;
     let existing = endpoints::table.filter(endpoints::tenant.eq(target.tenant)).filter(endpoints::deleted_at.is_null());
     let names: Vec<String> = existing.select(endpoints::name).load(connection).await?;
     if names.iter().any(|name| name == target.name) {

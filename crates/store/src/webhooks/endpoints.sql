@@ -1,4 +1,4 @@
--- The endpoints of tenant $1 with the name $2; null means any. No secret leaves the database here.
+-- The endpoints of a tenant with this name; null means any. No secret leaves the database here.
 select jsonb_build_object(
     'tenant', tenant, 'name', name, 'url', url, 'event_types', event_types, 'details', details, 'created_at', created_at,
     'state', case when disabled_reason is not null then 'disabled'
@@ -17,5 +17,5 @@ select jsonb_build_object(
 from webhook_endpoints e, webhook_lag(e) lag,
      lateral (select case when (health ->> 'paused_until')::timestamptz > clock_timestamp() then health -> 'paused_until' end
               offset 0) pause (paused_until)
-where deleted_at is null and ($1 is null or tenant = $1) and ($2 is null or name = $2)
+where deleted_at is null and ({tenant} is null or tenant = {tenant}) and ({name} is null or name = {name})
 order by tenant, name

@@ -1,7 +1,9 @@
--- Up to $2 heads of endpoint $1, the oldest of each priority first. $3: also those that are not due yet.
--- An aggregate with one of the leases $4 is left out, and so is an event that retention has deleted.
+-- Up to `limit` heads of an endpoint, the oldest of each priority first. `is_probe`: also those that are not due yet.
+-- An aggregate with one of the `leases` is left out, and so is an event that retention has deleted.
 select to_jsonb(d) - 'history' from webhook_deliveries d
-where endpoint_id = $1 and due_at is not null and ($3 or due_at <= clock_timestamp())
+where endpoint_id = {endpoint} and due_at is not null and ({is_probe} or due_at <= clock_timestamp())
   and position > (select position from event_log_start)
-  and not $4 @> jsonb_build_array(jsonb_build_object('head', jsonb_build_object('aggregate_type', aggregate_type, 'aggregate_id', aggregate_id)))
-order by is_low_priority, position limit $2
+  and not {leases} @> jsonb_build_array(
+      jsonb_build_object('head', jsonb_build_object('aggregate_type', aggregate_type, 'aggregate_id', aggregate_id))
+  )
+order by is_low_priority, position limit {limit}

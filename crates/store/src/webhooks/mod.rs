@@ -5,15 +5,14 @@ pub mod endpoints;
 pub mod sending;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Bool, Uuid as SqlUuid};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::statement::command;
 use super::{StoreError, StoreResult};
+use crate::sql::sql_file;
 
 /// One request to an endpoint.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
@@ -54,8 +53,8 @@ async fn set_heads_due(
     is_due: bool,
 ) -> StoreResult<()> {
     if !positions.is_empty() {
-        let update = command(include_str!("set_heads.sql")).bind::<SqlUuid, _>(endpoint);
-        update.bind::<Array<BigInt>, _>(positions).bind::<Bool, _>(is_due).execute(connection).await?;
+        let update = sql_file!("set_heads.sql", endpoint, positions, is_due);
+        update.execute(connection).await?;
     }
     Ok(())
 }

@@ -1,10 +1,11 @@
--- Writes the results $2 of requests to endpoint $1, and keeps the last ten of each delivery.
+-- Writes the results `rows` of requests to an endpoint, and keeps the last ten of each delivery.
 update webhook_deliveries d
 set state = r.state, requests = r.requests, attempts_used = r.attempts_used, successes_seen = r.successes_seen,
     -- A repeated earlier event may have become the head in the meantime.
     due_at = case when d.due_at is not null then r.due_at end,
     history = (jsonb_build_array(r.attempt) || d.history) - 10
-from jsonb_to_recordset($2) as r (position bigint, state text, due_at timestamptz, requests integer, attempts_used integer,
+from jsonb_to_recordset({rows})
+    as r (position bigint, state text, due_at timestamptz, requests integer, attempts_used integer,
                                   successes_seen bigint, attempt jsonb)
-where d.endpoint_id = $1 and d.position = r.position
-  and d.position = any(array(select (item ->> 'position')::bigint from jsonb_array_elements($2) item))
+where d.endpoint_id = {endpoint} and d.position = r.position
+  and d.position = any(array(select (item ->> 'position')::bigint from jsonb_array_elements({rows}) item))

@@ -5,7 +5,6 @@
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use diesel::sql_types::{Array, BigInt, Bool, Double, Integer, Jsonb, Nullable, Text, Timestamptz, Uuid as SqlUuid};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::DeliveryState;
 use judge_relay_protocol::webhook::delivery::{
@@ -19,7 +18,7 @@ use uuid::Uuid;
 
 use super::{WebhookAttempt, decode, set_heads_due};
 use crate::instances::DEAD_AFTER_SECONDS;
-use crate::statement::{command, statement};
+use crate::sql::{sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// While requests are in flight, their leases are checked this often.
@@ -115,7 +114,7 @@ pub struct DeliveryHead {
 
 /// Every endpoint with the seconds until its next step; none if it waits for an event.
 pub async fn schedule(pool: &Pool) -> StoreResult<Vec<(Uuid, Option<f64>)>> {
-    Ok(statement::<(SqlUuid, Nullable<Double>)>(include_str!("schedule.sql")).load(&mut pool.get().await?).await?)
+    Ok(sql_file!("schedule.sql").load(&mut pool.get().await?).await?)
 }
 
 /// Takes one step. `None`: the endpoint is locked or deleted, and nothing was recorded.
@@ -129,8 +128,7 @@ async fn step_in(
     sender: &Sender<'_>,
     finished: &[Finished],
 ) -> StoreResult<Option<Step>> {
-    let lock =
-        statement::<Jsonb>(include_str!("lock.sql")).bind::<SqlUuid, _>(id).bind::<Integer, _>(DEAD_AFTER_SECONDS);
+    let lock = sql_file!("lock.sql", id, dead_after_seconds = DEAD_AFTER_SECONDS);
     let Some(row) = lock.load::<Value>(connection).await?.pop() else { return Ok(None) };
     let mut step = Step { endpoint: decode(row)?, decisions: Vec::new(), leased: Vec::new() };
     let mut changed = step.record(connection, sender, finished).await?;
@@ -192,8 +190,8 @@ impl Step {
             self.decisions.push((lease.event_id, decision));
         }
         if !rows.is_empty() {
-            let record = command(include_str!("record.sql")).bind::<SqlUuid, _>(endpoint.id);
-            record.bind::<Jsonb, _>(Value::Array(rows)).execute(connection).await?;
+            let record = sql_file!("record.sql", endpoint = endpoint.id, rows = Value::Array(rows));
+            record.execute(connection).await?;
         }
         Ok(positions)
     }
@@ -211,8 +209,8 @@ impl Step {
             HeadSelection::Due(limit) => (limit, endpoint.heads(connection, limit, false).await?),
             HeadSelection::Oldest => (1, endpoint.heads(connection, 1, true).await?),
             HeadSelection::LeastTried { untried_only } => {
-                let query = statement::<Jsonb>(include_str!("least_tried.sql")).bind::<SqlUuid, _>(endpoint.id);
-                let found: Vec<Value> = query.bind::<Bool, _>(untried_only).load(connection).await?;
+                let query = sql_file!("least_tried.sql", endpoint = endpoint.id, untried_only);
+                let found: Vec<Value> = query.load(connection).await?;
                 (1, if found.is_empty() { endpoint.heads(connection, 1, true).await? } else { found })
             }
         };
@@ -223,16 +221,17 @@ impl Step {
         if self.leased.len() == wanted {
             return Ok(None);
         }
-        let sql = "select min(due_at) filter (where due_at > $2), count(*) from webhook_deliveries
-                   where endpoint_id = $1 and due_at is not null and position > (select position from event_log_start)
-                     and position <> all($3)";
         let in_flight = self.endpoint.leases.iter().filter_map(|lease| Some(lease.head.as_ref()?.position));
-        let (next_due, waiting): (Option<DateTime<Utc>>, i64) = statement::<(Nullable<Timestamptz>, BigInt)>(sql)
-            .bind::<SqlUuid, _>(self.endpoint.id)
-            .bind::<Timestamptz, _>(self.endpoint.now)
-            .bind::<Array<BigInt>, _>(in_flight.collect::<Vec<_>>())
-            .get_result(connection)
-            .await?;
+        let statement = sql!(
+            "select min(due_at) filter (where due_at > {now}), count(*) from webhook_deliveries
+             where endpoint_id = {endpoint} and due_at is not null
+                 and position > (select position from event_log_start)
+               and position <> all({in_flight})",
+            endpoint = self.endpoint.id,
+            now = self.endpoint.now,
+            in_flight = in_flight.collect::<Vec<_>>()
+        );
+        let (next_due, waiting): (Option<DateTime<Utc>>, i64) = statement.get_result(connection).await?;
         if waiting == 0 && self.endpoint.leases.is_empty() {
             // Days without events must not count as days of failure.
             self.endpoint.health.reset();
@@ -253,13 +252,14 @@ impl Step {
 impl SendingEndpoint {
     /// A disabled endpoint gets deliveries too, so that its backlog and its losses can be seen.
     async fn copy_events(&mut self, connection: &mut AsyncPgConnection) -> StoreResult<Vec<i64>> {
-        let (position, copied) = statement::<(BigInt, Array<BigInt>)>(include_str!("copy.sql"))
-            .bind::<SqlUuid, _>(self.id)
-            .bind::<Text, _>(&self.tenant)
-            .bind::<BigInt, _>(self.position)
-            .bind::<Array<Text>, _>(&self.event_types)
-            .get_result::<(i64, Vec<i64>)>(connection)
-            .await?;
+        let statement = sql_file!(
+            "copy.sql",
+            endpoint = self.id,
+            tenant = &self.tenant,
+            position = self.position,
+            event_types = &self.event_types
+        );
+        let (position, copied) = statement.get_result::<(i64, Vec<i64>)>(connection).await?;
         self.position = position;
         Ok(copied)
     }
@@ -275,33 +275,30 @@ impl SendingEndpoint {
     }
 
     async fn heads(&self, connection: &mut AsyncPgConnection, limit: usize, is_probe: bool) -> StoreResult<Vec<Value>> {
-        Ok(statement::<Jsonb>(include_str!("heads.sql"))
-            .bind::<SqlUuid, _>(self.id)
-            .bind::<BigInt, _>(limit as i64)
-            .bind::<Bool, _>(is_probe)
-            .bind::<Jsonb, _>(json!(self.leases))
-            .load(connection)
-            .await?)
+        let statement =
+            sql_file!("heads.sql", endpoint = self.id, limit = limit as i64, is_probe, leases = json!(self.leases));
+        Ok(statement.load(connection).await?)
     }
 
     async fn save(&self, connection: &mut AsyncPgConnection, next_due: Option<DateTime<Utc>>) -> StoreResult<()> {
         let lease_check = (!self.leases.is_empty()).then(|| self.now + LEASE_CHECK);
-        let sql = "update webhook_endpoints
-                   set position = $2, health = $3, leases = $4, next_step_at = $5, disabled_reason = $6, last_attempt = $7, test_result = $8,
-                       pace = $9
-                   where id = $1";
-        command(sql)
-            .bind::<SqlUuid, _>(self.id)
-            .bind::<BigInt, _>(self.position)
-            .bind::<Jsonb, _>(json!(self.health))
-            .bind::<Jsonb, _>(json!(self.leases))
-            .bind::<Nullable<Timestamptz>, _>(next_due.into_iter().chain(lease_check).min())
-            .bind::<Nullable<Text>, _>(&self.disabled_reason)
-            .bind::<Nullable<Jsonb>, _>(&self.last_attempt)
-            .bind::<Nullable<Jsonb>, _>(&self.test_result)
-            .bind::<Jsonb, _>(json!(self.pace))
-            .execute(connection)
-            .await?;
+        let statement = sql!(
+            "update webhook_endpoints
+             set position = {position}, health = {health}, leases = {leases}, next_step_at = {next_step_at},
+                 disabled_reason = {disabled_reason}, last_attempt = {last_attempt}, test_result = {test_result},
+                 pace = {pace}
+             where id = {id}",
+            id = self.id,
+            position = self.position,
+            health = json!(self.health),
+            leases = json!(self.leases),
+            next_step_at = next_due.into_iter().chain(lease_check).min(),
+            disabled_reason = &self.disabled_reason,
+            last_attempt = &self.last_attempt,
+            test_result = &self.test_result,
+            pace = json!(self.pace)
+        );
+        statement.execute(connection).await?;
         Ok(())
     }
 }

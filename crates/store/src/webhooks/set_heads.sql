@@ -1,15 +1,18 @@
--- Makes the first pending delivery due ($3) or not due, in the aggregates of the deliveries $2 of endpoint $1.
-update webhook_deliveries set due_at = case when $3 then clock_timestamp() end
+-- Makes the first pending delivery due or not due, in the aggregates of the deliveries at `positions` of an endpoint.
+update webhook_deliveries set due_at = case when {is_due} then clock_timestamp() end
 where ctid = any(array(
     select head.ctid
-    from unnest($2) as item (position),
-    lateral (select * from webhook_deliveries where endpoint_id = $1 and position = item.position offset 0) changed,
+    from unnest({positions}) as item (position),
+    lateral (
+        select * from webhook_deliveries where endpoint_id = {endpoint} and position = item.position offset 0
+    ) changed,
     lateral (
         -- 'pending' sorts last. Written like this, only the index by aggregate fits, so no plan walks through the whole backlog.
         select ctid, due_at from webhook_deliveries
-        where aggregate_id = changed.aggregate_id and endpoint_id = $1 and aggregate_type = changed.aggregate_type
+        where aggregate_id = changed.aggregate_id and endpoint_id = {endpoint}
+            and aggregate_type = changed.aggregate_type
           and state >= (select 'pending')
         order by state, position limit 1
     ) head
-    where (head.due_at is null) = $3
+    where (head.due_at is null) = {is_due}
 ))

@@ -1,17 +1,10 @@
 -- Applies the verdict `accepted` to each submission: inbox, attempt, result, submission, event and counters.
 --
--- $1: tenant
--- $2: submission ids
--- $3: judge ids
--- $4: ids for the events
--- $5: user ids
--- $6: problem ids
--- $7: body of the finish
--- $8: destination
+-- `finish`: body of the finish
 
 with item as (
     select *
-    from unnest($2::uuid[], $3::uuid[], $4::uuid[], $5::text[], $6::text[])
+    from unnest({submissions}::uuid[], {judge_ids}::uuid[], {events}::uuid[], {users}::text[], {problems}::text[])
         as item (id, judge_id, event_id, user_id, problem_id)
 ),
 
@@ -26,8 +19,8 @@ ended as (
     set
         state = 'finished',
         finished_at = clock_timestamp(),
-        finish_hash = sha256($7)
-    where judge_id = any($3)
+        finish_hash = sha256({finish})
+    where judge_id = any({judge_ids})
 ),
 
 kept as (
@@ -35,8 +28,8 @@ kept as (
         id, judge_id, submission_id, generation, disposition, body, body_hash, report, via, received_at
     )
     select
-        gen_random_uuid(), judge_id, id, 1, 'applied', $7, sha256($7),
-        convert_from($7, 'UTF8')::jsonb,
+        gen_random_uuid(), judge_id, id, 1, 'applied', {finish}, sha256({finish}),
+        convert_from({finish}, 'UTF8')::jsonb,
         'callback', clock_timestamp()
     from item
 ),
@@ -64,9 +57,9 @@ events as (
         event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, payload
     )
     select
-        event_id, id, 2, 1, $8, 'SubmissionJudged', 'verdict',
+        event_id, id, 2, 1, {destination}, 'SubmissionJudged', 'verdict',
         jsonb_build_object(
-            'tenant', $1,
+            'tenant', {tenant},
             'submission_id', id,
             'user_id', user_id,
             'problem_id', problem_id,
@@ -80,7 +73,7 @@ events as (
 
 firsts as (
     insert into first_accepts as f (tenant, scope_kind, scope_id, user_id, problem_id, accepted_count)
-    select $1, 'all', '', user_id, problem_id, count(*)
+    select {tenant}, 'all', '', user_id, problem_id, count(*)
     from item
     group by 4, 5
     order by 4, 5
@@ -97,7 +90,7 @@ solved as (
 
 users as (
     insert into user_stats as u (tenant, user_id, submits, accepts)
-    select $1, item.user_id, count(*), max(solved.accepts)
+    select {tenant}, item.user_id, count(*), max(solved.accepts)
     from item
     join solved using (user_id)
     group by 2
@@ -109,7 +102,7 @@ users as (
 )
 
 insert into problem_stats as p (tenant, problem_id, submits, accepts)
-select $1, problem_id, count(*), count(*)
+select {tenant}, problem_id, count(*), count(*)
 from item
 group by 2
 order by 2

@@ -1,12 +1,10 @@
 -- Leases outbox rows, ignoring due times and the order of events within a submission.
 --
--- $1: lease owner
--- $2: destination
--- $3: maximum number of rows
+-- `owner`: lease owner
 
 update outbox_events o
 set
-    claimed_by = $1,
+    claimed_by = {owner},
     claimed_at = clock_timestamp(),
     claim_until = clock_timestamp() + interval '10 seconds',
     claim_fence = claim_fence + 1,
@@ -14,13 +12,13 @@ set
 where o.event_id = any(array(
     select e.event_id
     from outbox_events e
-    where e.destination = $2
+    where e.destination = {destination}
         and e.published_at is null
         and e.superseded_at is null
         and e.quarantined_at is null
         and (e.claim_until is null or e.claim_until <= clock_timestamp())
     order by e.fair_tag, e.event_id
-    limit $3
+    limit {limit}
     for update skip locked
 ))
 returning

@@ -1,11 +1,9 @@
 -- Checks the stage `Judged`. Each row has a label, the number found, and the number expected per submission.
---
--- $1: tenant
 
 with s as (
     select id, state
     from submissions
-    where tenant = $1
+    where tenant = {tenant}
 ),
 
 a as (
@@ -60,8 +58,8 @@ where cause = 'verdict'
 union all
 select 'submissions counted for users', coalesce(sum(submits), 0)::bigint, 1
 from user_stats_now
-where tenant = $1
+where tenant = {tenant}
 union all
 select 'submissions counted for problems', coalesce(sum(submits), 0)::bigint, 1
 from problem_stats_now
-where tenant = $1
+where tenant = {tenant}

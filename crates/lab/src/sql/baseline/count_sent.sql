@@ -1,11 +1,9 @@
 -- Checks the stage `Sent`. Each row has a label, the number found, and the number expected per submission.
---
--- $1: tenant
 
 with s as (
     select id, state
     from submissions
-    where tenant = $1
+    where tenant = {tenant}
 ),
 
 a as (

@@ -1,12 +1,11 @@
 //! A submission's lifecycle as plain set-based statements. They are the baseline for the service's statements, and
 //! prepare work for it.
 
-use diesel::sql_types::{Array, BigInt, Binary, Double, Text, Uuid as SqlUuid};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::{JudgeId, SubmissionId};
 use judge_relay_store::schema::results;
-use judge_relay_store::statement::{command, statement};
+use judge_relay_store::sql::{sql, sql_file};
 use judge_relay_store::{Pool, StoreResult};
 use uuid::Uuid;
 
@@ -65,58 +64,63 @@ impl SubmissionSet {
 
 /// Commits the submissions, each with its request's text and its intent.
 pub async fn submitted(connection: &mut AsyncPgConnection, set: &SubmissionSet, request: &str) -> StoreResult<()> {
-    command(include_str!("submit.sql"))
-        .bind::<Text, _>(&set.tenant)
-        .bind::<Array<SqlUuid>, _>(&set.submissions)
-        .bind::<Array<SqlUuid>, _>(&set.intents)
-        .bind::<Array<Text>, _>(&set.users)
-        .bind::<Array<Text>, _>(&set.problems)
-        .bind::<Text, _>(request)
-        .bind::<Text, _>(DESTINATION)
-        .execute(connection)
-        .await?;
+    let statement = sql_file!(
+        "submit.sql",
+        tenant = &set.tenant,
+        submissions = &set.submissions,
+        intents = &set.intents,
+        users = &set.users,
+        problems = &set.problems,
+        request,
+        destination = DESTINATION
+    );
+    statement.execute(connection).await?;
     Ok(())
 }
 
 /// Marks the intents as published and inserts an attempt for each.
 pub async fn sent(connection: &mut AsyncPgConnection, set: &SubmissionSet) -> StoreResult<()> {
-    command(include_str!("send.sql"))
-        .bind::<Array<SqlUuid>, _>(&set.submissions)
-        .bind::<Array<SqlUuid>, _>(&set.intents)
-        .bind::<Array<SqlUuid>, _>(&set.attempts)
-        .execute(connection)
-        .await?;
+    let statement =
+        sql_file!("send.sql", submissions = &set.submissions, intents = &set.intents, judge_ids = &set.attempts);
+    statement.execute(connection).await?;
     Ok(())
 }
 
 /// Commits a verdict for each: inbox, attempt, result, submission, event, counters.
 pub async fn applied(connection: &mut AsyncPgConnection, set: &SubmissionSet, finish: &[u8]) -> StoreResult<()> {
-    command(include_str!("apply.sql"))
-        .bind::<Text, _>(&set.tenant)
-        .bind::<Array<SqlUuid>, _>(&set.submissions)
-        .bind::<Array<SqlUuid>, _>(&set.attempts)
-        .bind::<Array<SqlUuid>, _>(&set.events)
-        .bind::<Array<Text>, _>(&set.users)
-        .bind::<Array<Text>, _>(&set.problems)
-        .bind::<Binary, _>(finish)
-        .bind::<Text, _>(DESTINATION)
-        .execute(connection)
-        .await?;
+    let statement = sql_file!(
+        "apply.sql",
+        tenant = &set.tenant,
+        submissions = &set.submissions,
+        judge_ids = &set.attempts,
+        events = &set.events,
+        users = &set.users,
+        problems = &set.problems,
+        finish,
+        destination = DESTINATION
+    );
+    statement.execute(connection).await?;
     Ok(())
 }
 
 /// Marks the events as published.
 pub async fn publish_events(connection: &mut AsyncPgConnection, set: &SubmissionSet) -> StoreResult<()> {
-    let sql = "update outbox_events set published_at = clock_timestamp(), stream_id = event_id::text where event_id = any($1)";
-    command(sql).bind::<Array<SqlUuid>, _>(&set.events).execute(connection).await?;
+    let statement = sql!(
+        "update outbox_events set published_at = clock_timestamp(), stream_id = event_id::text
+         where event_id = any({events})",
+        events = &set.events
+    );
+    statement.execute(connection).await?;
     Ok(())
 }
 
 /// Marks all verdict events as published, for benchmarks that run no publisher.
 pub async fn publish_all_events(pool: &Pool) -> StoreResult<()> {
-    let sql = "update outbox_events set published_at = clock_timestamp(), stream_id = event_id::text
-               where published_at is null and event_type = 'SubmissionJudged'";
-    command(sql).execute(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "update outbox_events set published_at = clock_timestamp(), stream_id = event_id::text
+         where published_at is null and event_type = 'SubmissionJudged'"
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
@@ -127,10 +131,12 @@ pub async fn buffered_results(pool: &Pool) -> StoreResult<i64> {
 
 /// How many attempts of a tenant were answered, and the seconds from the beginning of the first to the answer of the last.
 pub async fn dispatched(pool: &Pool, tenant: &str) -> StoreResult<(i64, f64)> {
-    let sql =
+    let statement = sql!(
         "select count(a.answered_at), coalesce(extract(epoch from max(a.answered_at) - min(a.started_at))::float8, 0)
-               from judge_attempts a join submissions s on s.id = a.submission_id where s.tenant = $1";
-    Ok(statement::<(BigInt, Double)>(sql).bind::<Text, _>(tenant).get_result(&mut pool.get().await?).await?)
+         from judge_attempts a join submissions s on s.id = a.submission_id where s.tenant = {tenant}",
+        tenant
+    );
+    Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
 /// When the submissions of a tenant were made and judged.
@@ -150,11 +156,7 @@ pub struct Judged {
 
 /// The submissions of a tenant from the id `first` on, by PostgreSQL's clock.
 pub async fn judged(pool: &Pool, tenant: &str, first: Uuid) -> StoreResult<Judged> {
-    let sql = include_str!("timings.sql");
-    let (judged, seconds, intake_seconds, p50_ms, p99_ms) = statement::<(BigInt, Double, Double, Double, Double)>(sql)
-        .bind::<Text, _>(tenant)
-        .bind::<SqlUuid, _>(first)
-        .get_result(&mut pool.get().await?)
-        .await?;
+    let statement = sql_file!("timings.sql", tenant, first);
+    let (judged, seconds, intake_seconds, p50_ms, p99_ms) = statement.get_result(&mut pool.get().await?).await?;
     Ok(Judged { judged, seconds, intake_seconds, p50_ms, p99_ms })
 }

@@ -7,9 +7,8 @@ mod lifecycle;
 mod relay;
 mod seeds;
 
-use diesel::sql_types::{BigInt, Text};
 use diesel_async::{RunQueryDsl, SimpleAsyncConnection};
-use judge_relay_store::statement::{command, statement};
+use judge_relay_store::sql::{sql, sql_file};
 use judge_relay_store::{Pool, StoreResult};
 pub use lifecycle::{
     Judged, SubmissionSet, applied, buffered_results, dispatched, judged, publish_all_events, publish_events, sent,
@@ -52,9 +51,13 @@ pub async fn grow_log(pool: &Pool) -> StoreResult<()> {
 
 /// Counts a destination's unpublished rows. It is cheap enough to call during a measurement.
 pub async fn waiting(pool: &Pool, destination: &str) -> StoreResult<i64> {
-    let sql = "select count(*) from outbox_events
-               where destination = $1 and published_at is null and superseded_at is null and quarantined_at is null";
-    Ok(statement::<BigInt>(sql).bind::<Text, _>(destination).get_result(&mut pool.get().await?).await?)
+    let statement = sql!(
+        "select count(*) from outbox_events
+         where destination = {destination} and published_at is null and superseded_at is null
+             and quarantined_at is null",
+        destination
+    );
+    Ok(statement.get_result(&mut pool.get().await?).await?)
 }
 
 /// What PostgreSQL has written since it was made.
@@ -68,9 +71,11 @@ pub struct Written {
 
 /// Reads what was written up to now.
 pub async fn written(pool: &Pool) -> StoreResult<Written> {
-    let sql = "select pg_wal_lsn_diff(pg_current_wal_insert_lsn(), '0/0')::bigint,
-                      pg_snapshot_xmax(pg_current_snapshot())::text::bigint";
-    let (wal_bytes, transactions) = statement::<(BigInt, BigInt)>(sql).get_result(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "select pg_wal_lsn_diff(pg_current_wal_insert_lsn(), '0/0')::bigint,
+                pg_snapshot_xmax(pg_current_snapshot())::text::bigint"
+    );
+    let (wal_bytes, transactions) = statement.get_result(&mut pool.get().await?).await?;
     Ok(Written { wal_bytes, transactions })
 }
 
@@ -98,13 +103,12 @@ pub enum SeedStage {
 
 /// Counts the rows of which each submission in this stage must have an exact number.
 pub async fn counts(pool: &Pool, tenant: &str, stage: SeedStage) -> StoreResult<Vec<Count>> {
-    let sql = match stage {
-        SeedStage::Submitted => include_str!("count_submitted.sql"),
-        SeedStage::Sent => include_str!("count_sent.sql"),
-        SeedStage::Judged => include_str!("count_judged.sql"),
+    let statement = match stage {
+        SeedStage::Submitted => sql_file!("count_submitted.sql", tenant),
+        SeedStage::Sent => sql_file!("count_sent.sql", tenant),
+        SeedStage::Judged => sql_file!("count_judged.sql", tenant),
     };
-    let rows: Vec<(String, i64, i64)> =
-        statement::<(Text, BigInt, BigInt)>(sql).bind::<Text, _>(tenant).load(&mut pool.get().await?).await?;
+    let rows: Vec<(String, i64, i64)> = statement.load(&mut pool.get().await?).await?;
     Ok(rows.into_iter().map(|(what, found, each)| Count { what, found, each }).collect())
 }
 
@@ -126,7 +130,7 @@ impl HeldOpen {
 
     /// Commits it. Fails if it ended earlier, in which case it did not hold its snapshot.
     pub async fn end(mut self) -> StoreResult<()> {
-        command("select count(*) from lanes").execute(&mut self.0).await?;
+        sql!("select count(*) from lanes").execute(&mut self.0).await?;
         Ok(self.0.batch_execute("commit").await?)
     }
 }

@@ -1,13 +1,8 @@
 -- Inserts judged submissions, each with an unpublished event.
---
--- $1: tenant
--- $2: destination
--- $3: submission ids
--- $4: event ids
 
 with item as (
-    select *, $1 || '-user-' || n % 500 as user_id, 'problem-' || n % 100 as problem_id
-    from unnest($3::uuid[], $4::uuid[]) with ordinality as item (id, event_id, n)
+    select *, {tenant} || '-user-' || n % 500 as user_id, 'problem-' || n % 100 as problem_id
+    from unnest({submissions}::uuid[], {event_ids}::uuid[]) with ordinality as item (id, event_id, n)
 ),
 
 added as (
@@ -16,7 +11,7 @@ added as (
         counted_verdict, judged_at, last_sequence
     )
     select
-        id, $1, id::text,
+        id, {tenant}, id::text,
         sha256(convert_to(id::text, 'UTF8')),
         user_id, problem_id, 'default', 'judged', 1, 'accepted', 'accepted', clock_timestamp(), 2
     from item
@@ -26,9 +21,9 @@ insert into outbox_events (
     event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, payload
 )
 select
-    event_id, id, 2, 1, $2, 'SubmissionJudged', 'verdict',
+    event_id, id, 2, 1, {destination}, 'SubmissionJudged', 'verdict',
     jsonb_build_object(
-        'tenant', $1,
+        'tenant', {tenant},
         'submission_id', id,
         'external_id', null,
         'user_id', user_id,

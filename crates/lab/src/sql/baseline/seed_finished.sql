@@ -1,8 +1,4 @@
 -- Inserts judged submissions with their whole history.
---
--- $1: tenant
--- $2: first number
--- $3: number of submissions
 
 with item as (
     select
@@ -11,7 +7,7 @@ with item as (
         ('01800000-0000-7001-8000-' || lpad(to_hex(n), 12, '0'))::uuid as intent_id,
         ('01800000-0000-7002-8000-' || lpad(to_hex(n), 12, '0'))::uuid as event_id,
         ('01800000-0000-7003-8000-' || lpad(to_hex(n), 12, '0'))::uuid as judge_id
-    from generate_series($2::bigint, $2 + $3 - 1) as n
+    from generate_series({first_number}::bigint, {first_number} + {count} - 1) as n
 ),
 
 added as (
@@ -20,14 +16,15 @@ added as (
         verdict_judge_id, verdict, counted_verdict, judged_at, last_sequence
     )
     select
-        id, $1, 'over-' || n, sha256(''), 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default', 0, 'judged', 1,
+        id, {tenant}, 'over-' || n, sha256(''), 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default', 0, 'judged',
+        1,
         judge_id, 'accepted', 'accepted', clock_timestamp(), 2
     from item
 ),
 
 requests as (
     insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
-    select id, 1, '{}', 2, 1000, 10000
+    select id, 1, '{{}}', 2, 1000, 10000
     from item
 ),
 
@@ -45,7 +42,7 @@ inbox as (
 
 kept as (
     insert into results (id, judge_id, submission_id, generation, disposition, body, body_hash, via, received_at)
-    select event_id, judge_id, id, 1, 'applied', '{}', sha256('{}'), 'callback', clock_timestamp()
+    select event_id, judge_id, id, 1, 'applied', '{{}}', sha256('{{}}'), 'callback', clock_timestamp()
     from item
 )
 

@@ -1,29 +1,25 @@
 -- Inserts pending submissions with their requests and intents.
 --
--- $1: tenant
--- $2: first number
--- $3: number of submissions
--- $4: request text
--- $5: ms until the intents are due
+-- `due_in_ms`: ms until the intents are due
 
 with item as (
     select
         n,
-        user_tag($1, 'user-' || n % 500) as fair_tag,
+        user_tag({tenant}, 'user-' || n % 500) as fair_tag,
         ('01900000-0000-7000-8000-' || lpad(to_hex(n), 12, '0'))::uuid as id,
         ('01900000-0000-7001-8000-' || lpad(to_hex(n), 12, '0'))::uuid as event_id
-    from generate_series($2::bigint, $2 + $3 - 1) as n
+    from generate_series({first_number}::bigint, {first_number} + {count} - 1) as n
 ),
 
 added as (
     insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, fair_tag)
-    select id, $1, 'made-' || n, sha256(''), 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default', fair_tag
+    select id, {tenant}, 'made-' || n, sha256(''), 'user-' || n % 500, 'problem-' || n / 7 % 100, 'default', fair_tag
     from item
 ),
 
 requests as (
     insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
-    select id, 1, $4, 2, 1000, 10000
+    select id, 1, {request}, 2, 1000, 10000
     from item
 )
 
@@ -32,5 +28,5 @@ insert into outbox_events (
 )
 select
     event_id, id, 1, 1, 'judge:default', 'JudgeRequested', 'submit', fair_tag,
-    clock_timestamp() + $5 * interval '1 ms'
+    clock_timestamp() + {due_in_ms} * interval '1 ms'
 from item

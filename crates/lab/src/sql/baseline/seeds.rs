@@ -3,12 +3,11 @@
 
 use std::time::Duration;
 
-use diesel::sql_types::{BigInt, Integer, Text};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_store::outbox::milliseconds;
 use judge_relay_store::schema::submissions;
-use judge_relay_store::statement::command;
+use judge_relay_store::sql::{sql, sql_file};
 use judge_relay_store::{Pool, StoreResult};
 
 /// Commits submissions with the numbers `from` on, whose intents are due after `due_in`.
@@ -21,14 +20,15 @@ pub async fn pending(
     due_in: Duration,
 ) -> StoreResult<()> {
     without_triggers(pool, async |connection| {
-        command(include_str!("seed_pending.sql"))
-            .bind::<Text, _>(tenant)
-            .bind::<BigInt, _>(number(from))
-            .bind::<BigInt, _>(number(count))
-            .bind::<Text, _>(request)
-            .bind::<Integer, _>(milliseconds(due_in))
-            .execute(connection)
-            .await?;
+        let statement = sql_file!(
+            "seed_pending.sql",
+            tenant,
+            first_number = number(from),
+            count = number(count),
+            request,
+            due_in_ms = milliseconds(due_in)
+        );
+        statement.execute(connection).await?;
         Ok(())
     })
     .await
@@ -40,12 +40,8 @@ pub const ROWS_OF_FINISHED: usize = 7;
 /// Inserts finished submissions, numbered from `from`, with their history and placeholder texts.
 pub async fn finished(pool: &Pool, tenant: &str, from: usize, count: usize) -> StoreResult<()> {
     without_triggers(pool, async |connection| {
-        command(include_str!("seed_finished.sql"))
-            .bind::<Text, _>(tenant)
-            .bind::<BigInt, _>(number(from))
-            .bind::<BigInt, _>(number(count))
-            .execute(connection)
-            .await?;
+        let statement = sql_file!("seed_finished.sql", tenant, first_number = number(from), count = number(count));
+        statement.execute(connection).await?;
         Ok(())
     })
     .await
@@ -53,14 +49,15 @@ pub async fn finished(pool: &Pool, tenant: &str, from: usize, count: usize) -> S
 
 /// Moves the marks past the seeded rows, so that recovery and statistics ignore them.
 pub async fn settle(pool: &Pool) -> StoreResult<()> {
-    let sql = "
-        with marks as (
-            insert into stream_marks (destination, settled_until)
-            select destination, clock_timestamp() from (select distinct destination from outbox_events) o
-            on conflict (destination) do update set settled_until = excluded.settled_until
-        )
-        update journey_statistics_mark set counted_until = clock_timestamp()";
-    command(sql).execute(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "with marks as (
+             insert into stream_marks (destination, settled_until)
+             select destination, clock_timestamp() from (select distinct destination from outbox_events) o
+             on conflict (destination) do update set settled_until = excluded.settled_until
+         )
+         update journey_statistics_mark set counted_until = clock_timestamp()"
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 
@@ -70,26 +67,32 @@ async fn without_triggers(
     fill: impl AsyncFnOnce(&mut AsyncPgConnection) -> StoreResult<()>,
 ) -> StoreResult<()> {
     let mut connection = pool.get().await?;
-    command("set session_replication_role = replica").execute(&mut connection).await?;
+    sql!("set session_replication_role = replica").execute(&mut connection).await?;
     let filled = fill(&mut connection).await;
-    command("reset session_replication_role").execute(&mut connection).await?;
+    sql!("reset session_replication_role").execute(&mut connection).await?;
     filled
 }
 
 /// Removes the submissions of a tenant and their outbox rows: the next round begins with none at the controller.
 pub async fn delete_submissions(pool: &Pool, tenant: &str) -> StoreResult<()> {
     let mut connection = pool.get().await?;
-    let events = "delete from outbox_events o using submissions s where s.id = o.aggregate_id and s.tenant = $1";
-    command(events).bind::<Text, _>(tenant).execute(&mut connection).await?;
+    let events = sql!(
+        "delete from outbox_events o using submissions s where s.id = o.aggregate_id and s.tenant = {tenant}",
+        tenant
+    );
+    events.execute(&mut connection).await?;
     diesel::delete(submissions::table.filter(submissions::tenant.eq(tenant))).execute(&mut connection).await?;
     Ok(())
 }
 
 /// Makes lanes of equal weight, `bench-1` and so on.
 pub async fn add_lanes(pool: &Pool, count: i32) -> StoreResult<()> {
-    let sql =
-        "insert into lanes (name, weight, position) select 'bench-' || n, 4, 1000 + n from generate_series(1, $1) as n";
-    command(sql).bind::<Integer, _>(count).execute(&mut pool.get().await?).await?;
+    let statement = sql!(
+        "insert into lanes (name, weight, position) select 'bench-' || n, 4, 1000 + n
+         from generate_series(1, {count}) as n",
+        count
+    );
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
 }
 

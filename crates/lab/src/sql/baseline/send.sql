@@ -1,18 +1,14 @@
 -- Marks intents as published, and inserts an accepted attempt for each submission.
---
--- $1: submission ids
--- $2: event ids of the intents
--- $3: judge ids
 
 with item as (
     select *
-    from unnest($1::uuid[], $2::uuid[], $3::uuid[]) as item (id, event_id, judge_id)
+    from unnest({submissions}::uuid[], {intents}::uuid[], {judge_ids}::uuid[]) as item (id, event_id, judge_id)
 ),
 
 published as (
     update outbox_events
     set published_at = clock_timestamp(), stream_id = event_id::text
-    where event_id = any($2)
+    where event_id = any({intents})
 ),
 
 attempts as (
@@ -25,4 +21,4 @@ attempts as (
 
 update submissions
 set state = 'judging', attempts_used = 1, updated_at = clock_timestamp()
-where id = any($1)
+where id = any({submissions})

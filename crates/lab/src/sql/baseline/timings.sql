@@ -1,7 +1,6 @@
 -- Returns the number of verdicts and their timings, in the field order of `Judged`.
 --
--- $1: tenant
--- $2: lowest submission id
+-- `first`: lowest submission id
 
 select
     count(judged_at),
@@ -12,5 +11,5 @@ select
 from (
     select created_at, judged_at, extract(epoch from judged_at - created_at)::float8 * 1000 as ms
     from submissions
-    where tenant = $1 and id >= $2
+    where tenant = {tenant} and id >= {first}
 ) s
