@@ -38,6 +38,9 @@ fn every_schema_has_a_name_of_its_own() {
         let mut is_schema = false;
         for (_, line) in code(&text) {
             is_schema |= line.contains("ToSchema") && !line.starts_with("use ");
+            // A macro's schema gets its name where the macro is used.
+            is_schema |= line.starts_with("page! {");
+            is_schema &= !line.contains("struct $name");
             let named = ["(as = ", "struct ", "enum "].iter().find_map(|before| line.split_once(before));
             if let Some((_, rest)) = named.filter(|_| is_schema) {
                 is_schema = false;

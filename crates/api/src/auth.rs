@@ -117,7 +117,7 @@ pub struct Tenant(pub(super) String);
 /// `?tenant=`, which every authenticated route accepts.
 pub(super) fn tenant_asked_for(request: &HttpRequest) -> Result<Option<String>, ApiError> {
     let query = super::query::Query::parse(request.query_string());
-    super::query::single_id(&query, "tenant").map_err(|problem| ApiError::Invalid(vec![problem]))
+    super::query::single_id(&query, "tenant")
 }
 
 async fn authenticate(api: &Api, request: &HttpRequest) -> Result<Caller, ApiError> {

@@ -7,8 +7,9 @@ use futures_util::StreamExt;
 use judge_relay_operations::command::{Command, Input};
 use serde_json::value::RawValue;
 
+use super::ApiError;
+use super::call::{Call, Right};
 use super::limits::bodies::within_budget;
-use super::{Api, ApiError};
 
 /// The most memory that is preallocated on the basis of `Content-Length`.
 const ROOM_MAX: usize = 1 << 20;
@@ -19,23 +20,17 @@ pub(super) async fn read_json(request: &HttpRequest, body: Payload, limit: usize
     parse(&read(request, body, limit).await?)
 }
 
-/// The body as a command.
-pub(super) async fn read_command<C: Command>(
-    api: &Api,
-    request: &HttpRequest,
-    body: Payload,
-) -> Result<Input<C>, ApiError> {
-    Ok(C::read(&read_json(request, body, api.body_limits.single).await?))
-}
+impl<R: Right> Call<R> {
+    /// The body as a command.
+    pub async fn command<C: Command>(&self, body: Payload) -> Result<Input<C>, ApiError> {
+        Ok(C::read(&read_json(&self.request, body, self.api.body_limits.single).await?))
+    }
 
-/// The body as a command, whose fields all have their defaults if there is none.
-pub(super) async fn optional_command<C: Command>(
-    api: &Api,
-    request: &HttpRequest,
-    body: Payload,
-) -> Result<Input<C>, ApiError> {
-    let body = optional_json(request, body, api.body_limits.single).await?;
-    Ok(body.map_or_else(|| C::default().into(), |body| C::read(&body)))
+    /// The body as a command, whose fields all have their defaults if there is none.
+    pub async fn optional_command<C: Command>(&self, body: Payload) -> Result<Input<C>, ApiError> {
+        let body = optional_json(&self.request, body, self.api.body_limits.single).await?;
+        Ok(body.map_or_else(|| C::default().into(), |body| C::read(&body)))
+    }
 }
 
 /// A JSON body that may be left out. Many clients declare an empty body as JSON, or as a form.

@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use actix_web::{HttpRequest, HttpResponse, web};
-use judge_relay_operations::InvalidField;
+use actix_web::{HttpResponse, web};
 use judge_relay_operations::events::{self, Details, Event};
 use judge_relay_operations::readers::is_reader_name;
 use judge_relay_protocol::cursor::Cursor;
@@ -15,15 +14,16 @@ use tokio::time::Instant;
 use utoipa::ToSchema;
 
 use super::Api;
-use super::auth::{Caller, Permission, caller};
-use super::error::{ApiError, ProblemDetails};
-use super::error_responses::{WithToken, WithWait};
-use super::paging::Parameters;
-use super::query::{Query, problem};
+use super::auth::{Caller, Permission};
+use super::call::{Call, Read, Reply};
+use super::error::ApiError;
+use super::openapi_routes::WAIT_REFUSED;
+use super::query::{QueryString, problem, query};
 use super::waits::{Outcome, SECONDS_MAX, Seen, WaitPermit};
 
 /// A page is shortened so that its details cannot exceed this.
 const PAGE_DETAILS_BYTES: usize = 2_000_000;
+const PAGE_DEFAULT: u16 = 100;
 
 /// A page of the feed.
 #[derive(Debug, Serialize, ToSchema)]
@@ -36,93 +36,85 @@ pub struct EventPage {
     pub has_more: bool,
 }
 
-struct FeedRequest {
-    after: After,
-    wait: u16,
-    limit: u16,
-    reader: Option<String>,
-    details: bool,
-    judging: bool,
+const AFTER_RULE: &str =
+    "must be the value of `next` of an earlier page, or now; leave it out to begin at the oldest event";
+const READER_RULE: &str =
+    "must be 1 to 64 ASCII letters, digits, dots, hyphens or underscores, beginning with a letter or digit";
+
+query! {
+    /// Which events, and how long to wait for one.
+    pub struct FeedQuery {
+        /// `next` of the previous page. Without it the feed begins at the oldest event; with `now`, after the newest
+        #[param(value_type = Option<String>)]
+        after: Option<After> = parsed(AFTER_RULE, parse_after),
+        /// Seconds to wait if there is no event; 0 by default
+        #[param(maximum = 60)]
+        wait: Option<u16> = number(0, SECONDS_MAX),
+        /// Most events of the page; 100 by default
+        #[param(minimum = 1, maximum = 500)]
+        limit: Option<u16> = number(1, 500),
+        /// A name under which `after` is stored, so that operators see this reader's lag
+        reader: Option<String> = parsed(READER_RULE, |name| is_reader_name(name).then(|| name.to_owned())),
+        /// Add cases and compiler message to verdicts
+        #[param(value_type = Option<bool>)]
+        details: bool = flag(),
+        /// Include SubmissionJudging events. They are recorded from the first such request on
+        #[param(value_type = Option<bool>)]
+        judging: bool = flag(),
+    }
 }
 
-impl FeedRequest {
-    fn parse(query: &Query) -> Result<FeedRequest, Vec<InvalidField>> {
-        let mut parameters =
-            Parameters::of(query, &["after", "wait", "limit", "reader", "details", "judging", "tenant"]);
-        let after = |text: &str| match text {
-            "" => Some(After::Start),
-            "now" => Some(After::Head),
-            cursor => Cursor::parse(cursor).map(After::Cursor),
-        };
-        let after_rule =
-            "must be the value of `next` of an earlier page, or now; leave it out to begin at the oldest event";
-        let reader_rule =
-            "must be 1 to 64 ASCII letters, digits, dots, hyphens or underscores, beginning with a letter or digit";
-        let request = FeedRequest {
-            after: parameters.parsed("after", after_rule, after).unwrap_or(After::Start),
-            wait: parameters.number("wait", 0, SECONDS_MAX).unwrap_or(0),
-            limit: parameters.number("limit", 1, 500).unwrap_or(100),
-            reader: parameters.parsed("reader", reader_rule, |name| is_reader_name(name).then(|| name.to_owned())),
-            details: parameters.flag("details"),
-            judging: parameters.flag("judging"),
-        };
-        parameters.checked(request)
+fn parse_after(text: &str) -> Option<After> {
+    match text {
+        "" => Some(After::Start),
+        "now" => Some(After::Head),
+        cursor => Cursor::parse(cursor).map(After::Cursor),
     }
 }
 
 /// Returns the tenant's next events, or waits for one. Delivery is at least once, and in order per submission.
 #[utoipa::path(
-    get, path = "/v1/events", tag = "events", security(("bearer" = [])),
-    params(
-        ("after" = Option<String>, Query, description = "`next` of the previous page. Without it the feed begins at the oldest event; with `now`, after the newest"),
-        ("wait" = Option<u16>, Query, maximum = 60, description = "Seconds to wait if there is no event; 0 by default"),
-        ("limit" = Option<u16>, Query, minimum = 1, maximum = 500, description = "Most events of the page; 100 by default"),
-        ("reader" = Option<String>, Query, description = "A name under which `after` is stored, so that operators see this reader's lag"),
-        ("details" = Option<bool>, Query, description = "Add cases and compiler message to verdicts"),
-        ("judging" = Option<bool>, Query, description = "Include SubmissionJudging events. They are recorded from the first such request on"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
+    get, path = "/v1/events", tag = "events",
     responses(
         (status = 200, description = "A page, which may be empty", body = EventPage),
-        (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 410, description = "Retention has deleted events after the cursor; `oldest_cursor` is the oldest valid one", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        WithWait,
-    )
+        (status = 410,
+            description = "Retention has deleted events after the cursor; `oldest_cursor` is the oldest valid one"),
+        (status = 503, description = WAIT_REFUSED),
+    ),
 )]
-pub async fn list_events(api: web::Data<Api>, http: HttpRequest) -> Result<HttpResponse, ApiError> {
-    let mut reader = caller(&api, &http, Permission::Read).await?;
-    let mut request = FeedRequest::parse(&Query::parse(http.query_string())).map_err(ApiError::Invalid)?;
-    let deadline = Instant::now() + Duration::from_secs(request.wait.into());
-    if request.judging {
-        api.store(feed::subscribe_to_judging(&api.verdict_pool, &reader.tenant)).await?;
+pub async fn list_events(mut call: Call<Read>, query: QueryString<FeedQuery>) -> Reply {
+    let mut query = query.read()?;
+    let deadline = Instant::now() + Duration::from_secs(query.wait.unwrap_or(0).into());
+    if query.judging {
+        call.store(feed::subscribe_to_judging(&call.api.verdict_pool, call.tenant())).await?;
     }
     loop {
-        let (page, cursor) = api.waits.feed_reads.run(&api, read_page(&api, &reader, &request)).await?;
-        if !page.items.is_empty() || Instant::now() >= deadline || api.registry.draining() {
+        let (page, cursor) =
+            call.api.waits.feed_reads.run(&call.api, read_page(&call.api, &call.caller, &query)).await?;
+        if !page.items.is_empty() || Instant::now() >= deadline || call.api.registry.draining() {
             return Ok(HttpResponse::Ok().json(page));
         }
-        request.after = After::Cursor(cursor);
+        query.after = Some(After::Cursor(cursor));
         if !page.has_more {
-            let permit = WaitPermit::take(&api, &http, &reader.tenant, None)?;
-            let outcome = permit.wait(Seen::Log { tenant: reader.tenant, cursor }, deadline).await;
+            let permit = WaitPermit::take(&call.api, &call.request, call.tenant(), None)?;
+            let outcome = permit.wait(Seen::Log { tenant: call.tenant().to_owned(), cursor }, deadline).await;
             if matches!(outcome, Outcome::ClientLeft | Outcome::Shutdown) {
                 return Ok(HttpResponse::Ok().json(page));
             }
-            // The token may have been revoked meanwhile.
-            reader = caller(&api, &http, Permission::Read).await?;
+            call.recheck().await?;
         }
     }
 }
 
-async fn read_page(api: &Api, caller: &Caller, request: &FeedRequest) -> Result<(EventPage, Cursor), ApiError> {
-    let details_bytes = request.details.then_some(api.events.config.details_bytes);
+async fn read_page(api: &Api, caller: &Caller, query: &FeedQuery) -> Result<(EventPage, Cursor), ApiError> {
+    let details_bytes = query.details.then_some(api.events.config.details_bytes);
     let room = details_bytes.and_then(|bytes| u16::try_from(PAGE_DETAILS_BYTES.checked_div(bytes)?).ok());
-    let limit = request.limit.min(room.unwrap_or(u16::MAX));
-    let page = api.store(feed::page(&api.verdict_pool, &caller.tenant, request.after, limit)).await?;
+    let limit = query.limit.unwrap_or(PAGE_DEFAULT).min(room.unwrap_or(u16::MAX));
+    let after = query.after.unwrap_or(After::Start);
+    let page = api.store(feed::page(&api.verdict_pool, &caller.tenant, after, limit)).await?;
     let mut page = page.map_err(|expired| ApiError::CursorExpired(expired.oldest))?;
-    page.events.retain(|event| request.judging || event.event_type != JUDGING);
-    if let Some(name) = &request.reader {
+    page.events.retain(|event| query.judging || event.event_type != JUDGING);
+    if let Some(name) = &query.reader {
         // Only the next request shows that the reader has processed this page.
         let processed = if page.events.is_empty() { page.next.position } else { page.after };
         if !api.store(feed::note_reader(&api.verdict_pool, &caller.tenant, name, processed)).await? {
@@ -142,32 +134,24 @@ async fn read_page(api: &Api, caller: &Caller, request: &FeedRequest) -> Result<
 
 /// Returns all cases and the compiler message of one generation's verdict. This is the `details_url` of an event.
 #[utoipa::path(
-    get, path = "/v1/submissions/{id}/results/{generation}", tag = "submissions", security(("bearer" = [])),
+    get, path = "/v1/submissions/{id}/results/{generation}", tag = "submissions",
     params(
         ("id" = uuid::Uuid, Path, description = "The submission's id"),
         ("generation" = i32, Path, description = "The generation of the verdict"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
     ),
     responses(
         (status = 200, description = "The details", body = Details),
-        (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 404, description = "The tenant has no such verdict, or its report has expired", body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken,
-    )
+        (status = 404, description = "The tenant has no such verdict, or its report has expired"),
+    ),
 )]
-pub async fn read_result(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    path: web::Path<(String, String)>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Read).await?;
+pub async fn read_result(call: Call<Read>, path: web::Path<(String, String)>) -> Reply {
     let missing = || ApiError::NotFound("result");
     let (id, generation) = path.into_inner();
     let (submission, generation) = id.parse().ok().zip(generation.parse().ok()).ok_or_else(missing)?;
-    let verdict = VerdictKey { tenant: &caller.tenant, submission, generation };
-    let report = api.store(reports::of(&api.verdict_pool, &[verdict], usize::MAX)).await?.pop().flatten();
+    let verdict = VerdictKey { tenant: call.tenant(), submission, generation };
+    let report = call.store(reports::of(&call.api.verdict_pool, &[verdict], usize::MAX)).await?.pop().flatten();
     let mut details = Details::of(&report.ok_or_else(missing)?);
-    if !caller.may(Permission::Submit) {
+    if !call.caller.may(Permission::Submit) {
         details.remove_messages();
     }
     Ok(HttpResponse::Ok().json(details))

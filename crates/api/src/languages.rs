@@ -1,22 +1,15 @@
 //! `GET /v1/languages`.
 
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::HttpResponse;
 use judge_relay_operations::languages::{self, LanguageList};
 
-use crate::Api;
-use crate::auth::{Permission, caller};
-use crate::error::ApiError;
-use crate::error_responses::WithToken;
+use crate::call::{Call, Read, Reply};
 
 /// Lists the languages that work now, with their versions.
 #[utoipa::path(
-    get, path = "/v1/languages", tag = "submissions", security(("bearer" = [])),
-    responses(
-        (status = 200, description = "The languages", body = LanguageList),
-        WithToken,
-    )
+    get, path = "/v1/languages", tag = "submissions",
+    responses((status = 200, description = "The languages", body = LanguageList)),
 )]
-pub async fn list_languages(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    caller(&api, &request, Permission::Read).await?;
-    Ok(HttpResponse::Ok().json(api.store(languages::list(&api.pool)).await?))
+pub async fn list_languages(call: Call<Read>) -> Reply {
+    Ok(HttpResponse::Ok().json(call.store(languages::list(call.pool())).await?))
 }

@@ -1,14 +1,14 @@
 //! The HTTP API under `/v1`, health checks and metrics.
 //!
-//! The callback endpoint is mounted separately. Handlers authorise, parse, call an operation or read the store, and
-//! respond.
+//! The callback endpoint is mounted separately. A handler's arguments declare its right (`call`) and its query
+//! (`query`). It calls an operation or reads the store, and responds. `admin/replays.rs` is a small example.
 
 pub mod admin;
 pub mod auth;
 mod body;
+mod call;
 mod cutover;
 pub mod error;
-mod error_responses;
 mod feed;
 mod idempotency;
 mod in_flight;
@@ -21,6 +21,7 @@ mod monitoring;
 mod openapi;
 mod openapi_clients;
 mod openapi_events;
+mod openapi_routes;
 mod own_events;
 pub mod paging;
 mod problem_files;
@@ -33,6 +34,7 @@ pub mod report;
 pub mod results;
 pub mod routes;
 mod runs;
+mod signature;
 mod spooled_body;
 mod submissions;
 mod tokens;
@@ -203,11 +205,6 @@ impl Api {
     /// For the operations of this caller.
     pub fn session<'a>(&'a self, caller: &'a Caller) -> Session<'a> {
         Session { pool: &self.pool, tenant: &caller.tenant, by: &caller.name, store_limit: self.store_limit }
-    }
-
-    /// The same with the connections for verdicts.
-    fn verdict_session<'a>(&'a self, caller: &'a Caller) -> Session<'a> {
-        Session { pool: &self.verdict_pool, ..self.session(caller) }
     }
 
     /// Runs a store call with the timeout.

@@ -2,46 +2,25 @@
 
 use std::time::Duration;
 
-use actix_web::{HttpRequest, HttpResponse, web};
-use judge_relay_operations::InvalidField;
+use actix_web::{HttpRequest, HttpResponse};
+use chrono::{DateTime, Utc};
 use judge_relay_operations::submissions::SubmissionSummary;
 use judge_relay_protocol::Verdict;
 use judge_relay_store::live_status;
 use judge_relay_store::search::{Search, Terms};
 use judge_relay_store::selection::{self, Count, Selection};
 use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
+use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::Api;
-use super::auth::{Permission, caller};
-use super::error::{ApiError, ProblemDetails};
-use super::error_responses::WithToken;
-use super::paging::{Paged, Parameters};
-use super::query::{Query, problem};
+use super::call::{Call, Read, Reply};
+use super::error::ApiError;
+use super::openapi_routes::REPORT_REFUSED;
+use super::paging::Paged;
+use super::query::{Parameters, Query, QueryString, problem, query};
 
 const EXTERNAL_IDS_MAX: usize = 100;
-
-const PARAMETERS: &[&str] = &[
-    "user_id",
-    "problem_id",
-    "contest_id",
-    "course_id",
-    "external_id",
-    "lane",
-    "state",
-    "verdict",
-    "from",
-    "to",
-    "stuck_seconds",
-    "q",
-    "search",
-    "language",
-    "outdated",
-    "limit",
-    "after",
-    "tenant",
-];
 
 /// A page of submissions.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -60,59 +39,52 @@ pub struct SubmissionList {
     pub indexing: bool,
 }
 
-/// Which submissions.
-// Used only for the OpenAPI document.
-#[derive(Debug, IntoParams)]
-#[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "used only for the OpenAPI document")]
-struct Conditions {
-    /// Of this user.
-    user_id: Option<String>,
-    /// For this problem.
-    problem_id: Option<String>,
-    /// In this contest.
-    contest_id: Option<String>,
-    /// In this course.
-    course_id: Option<String>,
-    /// With this id of the site's own. Repeat the parameter, up to 100 times, to match any of several.
-    #[param(schema_with = external_ids_schema)]
-    external_id: Option<String>,
-    /// In this lane.
-    lane: Option<String>,
-    /// pending, judging, judged, parked or cancelled; open: one of pending, judging, parked; excluded: left out of the counters.
-    state: Option<String>,
-    /// With this current verdict.
-    verdict: Option<String>,
-    /// Submitted at this time or later: 2030-01-31T12:00:00Z.
-    from: Option<String>,
-    /// Submitted before this time.
-    to: Option<String>,
-    /// Pending or judging, and unchanged for longer than this many seconds.
-    stuck_seconds: Option<i32>,
-    /// A complete external id, the last 12 digits of a submission's id, or the first six or more digits of a
-    /// submission, attempt or event id.
-    q: Option<String>,
-    /// The same, or words that are each part of the external id or of the id or name of the user, problem or contest. Order, case and
-    /// accents are ignored; double quotes keep words together.
-    search: Option<String>,
-    /// With this `environment.language` of the submitted program.
-    language: Option<String>,
-    /// True: judged or queued with an older version of an uploaded problem. False: with its current version.
-    outdated: Option<bool>,
-    /// Another tenant; only for the environment's administrator token.
-    tenant: Option<String>,
-}
-
-/// The paging parameters.
-// Used only for the OpenAPI document.
-#[derive(Debug, IntoParams)]
-#[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "used only for the OpenAPI document")]
-struct PagingParameters {
-    /// Page size, 1 to 200; default 50.
-    limit: Option<i64>,
-    /// `next` of the previous page.
-    after: Option<String>,
+query! {
+    /// Which submissions.
+    pub struct SubmissionsQuery {
+        /// Of this user.
+        user_id: Option<String> = id(),
+        /// For this problem.
+        problem_id: Option<String> = id(),
+        /// In this contest.
+        contest_id: Option<String> = id(),
+        /// In this course.
+        course_id: Option<String> = id(),
+        /// With this id of the site's own. Repeat the parameter, up to 100 times, to match any of several.
+        #[param(schema_with = external_ids_schema)]
+        external_id: Option<String> = id(),
+        /// In this lane.
+        lane: Option<String> = lane(),
+        /// pending, judging, judged, parked or cancelled; open: one of pending, judging, parked; excluded: left out of
+        /// the counters.
+        state: Option<String> = word(&selection::states()),
+        /// With this current verdict.
+        verdict: Option<String> = word(&Verdict::ALL.map(Verdict::as_str)),
+        /// Submitted at this time or later: 2030-01-31T12:00:00Z.
+        #[param(value_type = Option<String>)]
+        from: Option<DateTime<Utc>> = time(),
+        /// Submitted before this time.
+        #[param(value_type = Option<String>)]
+        to: Option<DateTime<Utc>> = time(),
+        /// Pending or judging, and unchanged for longer than this many seconds.
+        stuck_seconds: Option<i32> = seconds(),
+        /// True: judged or queued with an older version of an uploaded problem. False: with its current version.
+        outdated: Option<bool> = boolean(),
+        /// A complete external id, the last 12 digits of a submission's id, or the first six or more digits of a
+        /// submission, attempt or event id.
+        q: Option<String> = text(),
+        /// `next` of the previous page.
+        #[param(value_type = Option<String>)]
+        after: Option<Uuid> = cursor(),
+        /// Page size, 1 to 200; default 50.
+        #[param(value_type = Option<i64>)]
+        limit: i64 = page_size(),
+        /// The same, or words that are each part of the external id or of the id or name of the user, problem or
+        /// contest. Order, case and accents are ignored; double quotes keep words together.
+        search: Option<String> = text(),
+        /// With this `environment.language` of the submitted program.
+        language: Option<String> = id(),
+    }
 }
 
 /// The validated request.
@@ -130,19 +102,16 @@ pub struct Asked {
 
 /// Lists submissions of the tenant, newest first. All given conditions must match.
 #[utoipa::path(
-    get, path = "/v1/submissions", tag = "submissions", security(("bearer" = [])),
-    params(Conditions, PagingParameters),
+    get, path = "/v1/submissions", tag = "submissions",
     responses(
         (status = 200, description = "A page", body = SubmissionList),
-        (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken,
-    )
+        (status = 503, description = REPORT_REFUSED),
+    ),
 )]
-pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Read).await?;
-    let page = Box::pin(read_page(&api, &caller.tenant, &request));
-    if is_search(&Query::parse(request.query_string())) { api.searches.run(&api, page).await } else { page.await }
+pub async fn list(call: Call<Read>, query: QueryString<SubmissionsQuery>) -> Reply {
+    let takes_turns = is_search(&query.raw);
+    let page = Box::pin(read_page(&call.api, call.tenant(), &call.request, query));
+    if takes_turns { call.api.searches.run(&call.api, page).await } else { page.await }
 }
 
 /// Whether a list of submissions searches for a text, and so must wait for its turn.
@@ -150,8 +119,8 @@ pub fn is_search(query: &Query) -> bool {
     ["q", "search"].iter().any(|name| matches!(query.single(name), Ok(Some(_))))
 }
 
-async fn read_page(api: &Api, tenant: &str, request: &HttpRequest) -> Result<HttpResponse, ApiError> {
-    let asked = with_external_ids(api, tenant, request).await?;
+async fn read_page(api: &Api, tenant: &str, request: &HttpRequest, query: QueryString<SubmissionsQuery>) -> Reply {
+    let asked = with_external_ids(api, tenant, query).await?;
     let search = api.store(Search::start(&api.pool, tenant, &asked.terms, patience(api))).await?;
     let patience = if asked.terms.is_empty() { Duration::ZERO } else { patience(api) };
     let found = search.page(&asked.selection, asked.before, asked.limit, patience);
@@ -168,23 +137,21 @@ async fn read_page(api: &Api, tenant: &str, request: &HttpRequest) -> Result<Htt
 }
 
 /// Counts the submissions that match. Counts above 10,000 are estimates and are marked as such.
+///
+/// It takes the same parameters as the list, but `limit` does not change the count.
 #[utoipa::path(
-    get, path = "/v1/submissions:count", tag = "submissions", security(("bearer" = [])),
-    params(Conditions),
+    get, path = "/v1/submissions:count", tag = "submissions",
     responses(
         (status = 200, description = "How many", body = Count),
-        (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken,
-    )
+        (status = 503, description = REPORT_REFUSED),
+    ),
 )]
-pub async fn count(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Read).await?;
-    api.searches.run(&api, Box::pin(read_count(&api, &caller.tenant, &request))).await
+pub async fn count(call: Call<Read>, query: QueryString<SubmissionsQuery>) -> Reply {
+    call.api.searches.run(&call.api, Box::pin(read_count(&call.api, call.tenant(), query))).await
 }
 
-async fn read_count(api: &Api, tenant: &str, request: &HttpRequest) -> Result<HttpResponse, ApiError> {
-    let asked = with_external_ids(api, tenant, request).await?;
+async fn read_count(api: &Api, tenant: &str, query: QueryString<SubmissionsQuery>) -> Reply {
+    let asked = with_external_ids(api, tenant, query).await?;
     let mut count = if asked.terms.is_empty() {
         api.store(selection::count(&api.pool, tenant, &asked.selection)).await?
     } else {
@@ -203,7 +170,7 @@ pub fn patience(api: &Api) -> Duration {
 /// Parses the conditions and resolves the search text to submissions.
 async fn asked(api: &Api, tenant: &str, query: &Query) -> Result<Asked, ApiError> {
     let lanes = api.lane_names().await?;
-    let mut asked = Asked::of(query, &lanes).map_err(ApiError::Invalid)?;
+    let mut asked = Asked::of(query, &lanes)?;
     if let Some(text) = &asked.text {
         let found = api.store(selection::look_up(&api.pool, tenant, text, asked.before)).await?;
         (asked.selection.ids, asked.search_next) = (Some(found.ids), found.next);
@@ -212,8 +179,8 @@ async fn asked(api: &Api, tenant: &str, query: &Query) -> Result<Asked, ApiError
 }
 
 /// The same, and `external_id` may be repeated. Not for the dashboard, whose bulk actions can pass on only one.
-async fn with_external_ids(api: &Api, tenant: &str, request: &HttpRequest) -> Result<Asked, ApiError> {
-    let mut query = Query::parse(request.query_string());
+async fn with_external_ids(api: &Api, tenant: &str, query: QueryString<SubmissionsQuery>) -> Result<Asked, ApiError> {
+    let mut query = query.raw;
     let external_ids = query.take_repeated("external_id");
     let invalid = |rule: String| ApiError::Invalid(vec![problem("external_id", rule)]);
     if external_ids.len() > EXTERNAL_IDS_MAX {
@@ -238,27 +205,26 @@ fn external_ids_schema() -> utoipa::openapi::Array {
 }
 
 impl Asked {
-    pub fn of(query: &Query, lanes: &[String]) -> Result<Asked, Vec<InvalidField>> {
-        let mut parameters = Parameters::of(query, PARAMETERS);
+    pub fn of(query: &Query, lanes: &[String]) -> Result<Asked, ApiError> {
+        let query: SubmissionsQuery = Parameters::of(query).with_lanes(lanes).read()?;
         let selection = Selection {
-            user_id: parameters.id("user_id"),
-            problem_id: parameters.id("problem_id"),
-            contest_id: parameters.id("contest_id"),
-            course_id: parameters.id("course_id"),
-            external_id: parameters.id("external_id"),
-            lane: parameters.word("lane", &lanes.iter().map(String::as_str).collect::<Vec<_>>()),
-            state: parameters.word("state", &selection::states()),
-            verdict: parameters.word("verdict", &Verdict::ALL.map(Verdict::as_str)),
-            from: parameters.time("from"),
-            to: parameters.time("to"),
-            stuck_seconds: parameters.seconds("stuck_seconds"),
-            outdated: parameters.parsed("outdated", "must be true or false", |text| text.parse().ok()),
+            user_id: query.user_id,
+            problem_id: query.problem_id,
+            contest_id: query.contest_id,
+            course_id: query.course_id,
+            external_id: query.external_id,
+            lane: query.lane,
+            state: query.state,
+            verdict: query.verdict,
+            from: query.from,
+            to: query.to,
+            stuck_seconds: query.stuck_seconds,
+            outdated: query.outdated,
             // Lists find the language and the texts faster through the search index.
             ..Selection::default()
         };
-        let (text, before, limit) = (parameters.text("q"), parameters.after(), parameters.limit());
-        let terms = Terms { text: parameters.text("search"), language: parameters.id("language") };
-        parameters.checked(Asked { selection, terms, text, before, limit, search_next: None })
+        let terms = Terms { text: query.search, language: query.language };
+        Ok(Asked { selection, terms, text: query.q, before: query.after, limit: query.limit, search_next: None })
     }
 }
 
@@ -267,8 +233,7 @@ mod tests {
     use super::*;
 
     fn named(query: &str) -> Vec<String> {
-        let problems = Asked::of(&Query::parse(query), &["default".to_owned()]).expect_err("refused");
-        problems.into_iter().map(|problem| problem.path).collect()
+        crate::query::invalid_paths(Asked::of(&Query::parse(query), &["default".to_owned()]))
     }
 
     #[test]

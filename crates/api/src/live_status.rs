@@ -19,11 +19,11 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::Api;
-use super::auth::{Caller, Permission, caller};
-use super::error::{ApiError, ProblemDetails};
-use super::error_responses::WithToken;
+use super::auth::Caller;
+use super::call::{Call, Public, Read, Reply};
+use super::error::ApiError;
 use super::limits::connections;
-use super::query::Query;
+use super::query::{QueryString, query};
 use super::waits::{Outcome, Seen, WaitPermit};
 
 /// How long a signed URL is valid, by the database's clock.
@@ -66,47 +66,48 @@ pub struct LiveUrl {
 
 /// Signs a URL with which a browser can follow this submission's status for ten minutes, without a token.
 #[utoipa::path(
-    get, path = "/v1/submissions/{id}/live-url", tag = "submissions", security(("bearer" = [])),
-    params(
-        ("id" = Uuid, Path, description = "The submission's id"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
+    get, path = "/v1/submissions/{id}/live-url", tag = "submissions",
+    params(("id" = Uuid, Path, description = "The submission's id")),
     responses(
         (status = 200, description = "The URL", body = LiveUrl),
-        (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken,
-    )
+        (status = 404, description = "The tenant has no such submission"),
+    ),
 )]
-pub async fn sign_url(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    id: web::Path<String>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Read).await?;
-    let id = SubmissionId(own_status(&api, &caller, &id).await?.id);
-    let expires_at = api.store(clock::now(&api.verdict_pool)).await?.trunc_subsecs(0) + URL_LIFETIME;
-    let url = format!("/v1/submissions/{id}/live?ticket={}", api.events.keys.ticket(id, expires_at.timestamp()));
+pub async fn sign_url(call: Call<Read>, id: web::Path<String>) -> Reply {
+    let id = SubmissionId(own_status(&call.api, &call.caller, &id).await?.id);
+    let expires_at = call.store(clock::now(&call.api.verdict_pool)).await?.trunc_subsecs(0) + URL_LIFETIME;
+    let url = format!("/v1/submissions/{id}/live?ticket={}", call.api.events.keys.ticket(id, expires_at.timestamp()));
     Ok(HttpResponse::Ok().json(LiveUrl { url, expires_at }))
+}
+
+query! {
+    /// The query of a signed URL.
+    pub struct LiveQuery {
+        /// The signature, from GET /v1/submissions/{id}/live-url
+        #[param(value_type = String)]
+        ticket: Option<String> = verbatim(),
+    }
 }
 
 /// Streams the submission's status as server-sent events, until it is judged or cancelled or the URL expires. Any origin may call it.
 #[utoipa::path(
     get, path = "/v1/submissions/{id}/live", tag = "submissions",
-    params(
-        ("id" = Uuid, Path, description = "The submission's id"),
-        ("ticket" = String, Query, description = "The signature, from GET /v1/submissions/{id}/live-url"),
-    ),
+    params(("id" = Uuid, Path, description = "The submission's id")),
     responses(
-        (status = 200, description = "Messages whose data is JSON with id, state, generation, verdict, excluded, any score and max_score and, while a long job runs, progress", body = String, content_type = "text/event-stream"),
+        (status = 200,
+            description = "Messages whose data is JSON with id, state, generation, verdict, excluded, any score and \
+                max_score and, while a long job runs, progress",
+            body = String, content_type = "text/event-stream"),
         (status = 204, description = "Last-Event-ID names the final status; the browser stops reconnecting"),
-        (status = 404, description = "The ticket is missing or wrong, or the submission was deleted", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 410, description = "The URL has expired", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 503, description = "PostgreSQL does not answer, or too many waits are open", body = ProblemDetails, content_type = "application/problem+json"),
-    )
+        (status = 404, description = "The ticket is missing or wrong, or the submission was deleted"),
+        (status = 410, description = "The URL has expired"),
+        (status = 503, description = "PostgreSQL does not answer, or too many waits are open"),
+    ),
 )]
-pub async fn follow(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> HttpResponse {
-    let mut response = open_stream(&api, &request, &id).await.unwrap_or_else(|error| error.error_response());
+pub async fn follow(call: Public, id: web::Path<String>, query: QueryString<LiveQuery>) -> HttpResponse {
+    let ticket = query.read_lenient().ok().and_then(|query| query.ticket).unwrap_or_default();
+    let mut response =
+        open_stream(&call.api, &call.request, &id, &ticket).await.unwrap_or_else(|error| error.error_response());
     response.headers_mut().insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
     response
 }
@@ -115,9 +116,9 @@ pub async fn follow(api: web::Data<Api>, request: HttpRequest, id: web::Path<Str
 #[utoipa::path(
     options, path = "/v1/submissions/{id}/live", tag = "submissions",
     params(("id" = Uuid, Path, description = "The submission's id")),
-    responses((status = 204, description = "Any origin may send GET"))
+    responses((status = 204, description = "Any origin may send GET")),
 )]
-pub async fn preflight() -> HttpResponse {
+pub async fn preflight(_: Public) -> HttpResponse {
     HttpResponse::NoContent()
         .insert_header((ACCESS_CONTROL_ALLOW_ORIGIN, "*"))
         .insert_header((ACCESS_CONTROL_ALLOW_METHODS, "GET"))
@@ -125,10 +126,8 @@ pub async fn preflight() -> HttpResponse {
         .finish()
 }
 
-async fn open_stream(api: &web::Data<Api>, request: &HttpRequest, id: &str) -> Result<HttpResponse, ApiError> {
+async fn open_stream(api: &web::Data<Api>, request: &HttpRequest, id: &str, ticket: &str) -> Reply {
     let id: Uuid = id.parse().map_err(|_| ApiError::UrlInvalid)?;
-    let query = Query::parse(request.query_string());
-    let ticket = query.single("ticket").ok().flatten().unwrap_or_default();
     let expires = api.events.keys.verify_ticket(SubmissionId(id), ticket).ok_or(ApiError::UrlInvalid)?;
     let read = async { Ok((clock::now(&api.verdict_pool).await?, live_status::read(&api.verdict_pool, id).await?)) };
     let (now, found) = api.waits.status_reads.run(api, api.store(read)).await?;

@@ -2,8 +2,8 @@
 //!
 //! Probes and metrics are read from memory, so that an outage of a store never makes them wait; the status says what it could not read.
 
+use actix_web::HttpResponse;
 use actix_web::http::header::ContentType;
-use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_operations::redaction::Clearance;
 use judge_relay_operations::self_test::{self, Arrival};
 use judge_relay_operations::status::{Facts, Problem, StoreFacts, oldest_seconds};
@@ -17,8 +17,8 @@ use utoipa::ToSchema;
 
 use super::Api;
 use super::admin::dead_letter_reads::whose;
-use super::auth::{Caller, Permission, caller};
-use super::error::{ApiError, ProblemDetails};
+use super::auth::Caller;
+use super::call::{Call, Public, ReadStatus, Reply};
 
 /// The format of Prometheus's text.
 const METRICS_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
@@ -85,20 +85,26 @@ pub struct Status {
 }
 
 /// Liveness: always 200 while the process runs, whatever the state of its dependencies.
-#[utoipa::path(get, path = "/healthz", tag = "operation", responses((status = 200, description = "Alive", body = Health)))]
-pub async fn healthz() -> HttpResponse {
+#[utoipa::path(
+    get, path = "/healthz", tag = "operation",
+    responses((status = 200, description = "Alive", body = Health)),
+)]
+pub async fn healthz(_: Public) -> HttpResponse {
     HttpResponse::Ok().json(Health { status: "alive" })
 }
 
 /// Should this process be given work? Not before it has reached a writable, migrated database; later outages of stores do not count.
 #[utoipa::path(
     get, path = "/readyz", tag = "operation",
-    responses((status = 200, description = "Ready", body = Readiness), (status = 503, description = "Not ready, and why", body = Readiness))
+    responses(
+        (status = 200, description = "Ready", body = Readiness),
+        (status = 503, description = "Not ready, and why", body = Readiness),
+    ),
 )]
-pub async fn readyz(api: web::Data<Api>) -> HttpResponse {
-    let reasons = api.registry.ready().err().unwrap_or_default();
+pub async fn readyz(call: Public) -> HttpResponse {
+    let reasons = call.api.registry.ready().err().unwrap_or_default();
     let readiness =
-        Readiness { ready: reasons.is_empty(), reasons, actors: Clearance::Nothing.view(api.registry.snapshot()) };
+        Readiness { ready: reasons.is_empty(), reasons, actors: Clearance::Nothing.view(call.api.registry.snapshot()) };
     let mut response = if readiness.ready { HttpResponse::Ok() } else { HttpResponse::ServiceUnavailable() };
     response.json(readiness)
 }
@@ -106,45 +112,42 @@ pub async fn readyz(api: web::Data<Api>) -> HttpResponse {
 /// The metrics in Prometheus's text format.
 #[utoipa::path(
     get, path = "/metrics", tag = "operation",
-    responses((status = 200, description = "Metrics", body = String, content_type = "text/plain"))
+    responses((status = 200, description = "Metrics", body = String, content_type = "text/plain")),
 )]
-pub async fn metrics(api: web::Data<Api>) -> HttpResponse {
-    HttpResponse::Ok().content_type(METRICS_TYPE).body((api.metrics)())
+pub async fn metrics(call: Public) -> HttpResponse {
+    HttpResponse::Ok().content_type(METRICS_TYPE).body((call.api.metrics)())
 }
 
 /// Actors and lanes.
 #[utoipa::path(
-    get, path = "/v1/status", tag = "operation", security(("bearer" = [])),
+    get, path = "/v1/status", tag = "operation",
     responses(
         (status = 200, description = "The status, also while PostgreSQL is down", body = Status),
-        (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 403, description = "The role may not see it", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 503, description = "The token cannot be checked because PostgreSQL does not answer", body = ProblemDetails, content_type = "application/problem+json"),
-    )
+        (status = 503, description = "The token cannot be checked because PostgreSQL does not answer"),
+    ),
 )]
-pub async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ReadStatus).await?;
-    let lanes = api.within_limit(lane_statuses(&api.pool)).await;
+pub async fn status(call: Call<ReadStatus>) -> Reply {
+    let lanes = call.api.within_limit(lane_statuses(call.pool())).await;
     if let Err(cause) = &lanes {
         log::warn!("the status is shown without its lanes: {cause}");
     }
-    let controller = if lanes.is_ok() { api.within_limit(controller::read(&api.pool)).await.ok() } else { None };
+    let controller = if lanes.is_ok() { call.api.within_limit(controller::read(call.pool())).await.ok() } else { None };
     // Read separately: this is the slowest part under a large backlog, and the rest is useful without it.
-    let facts = Facts::read(&api.pool, whose(&caller), oldest_seconds());
-    let facts = if controller.is_some() { api.within_limit(facts).await.ok() } else { None };
-    let problems = problems(&api, &caller, caller.view(facts), lanes.as_ref().err()).await;
-    let reasons = api.registry.ready().err().unwrap_or_default();
+    let facts = Facts::read(call.pool(), whose(&call.caller), oldest_seconds());
+    let facts = if controller.is_some() { call.api.within_limit(facts).await.ok() } else { None };
+    let problems = problems(&call.api, &call.caller, call.caller.view(facts), lanes.as_ref().err()).await;
+    let reasons = call.api.registry.ready().err().unwrap_or_default();
     Ok(HttpResponse::Ok().json(Status {
         version: env!("CARGO_PKG_VERSION"),
         ready: reasons.is_empty(),
         reasons,
-        draining: api.registry.draining(),
+        draining: call.api.registry.draining(),
         store_answers: lanes.is_ok(),
         problems,
         lanes: lanes.ok(),
-        controller: caller.view(controller),
-        callbacks: caller.view(self_test::found()),
-        actors: caller.view(api.registry.snapshot()),
+        controller: call.caller.view(controller),
+        callbacks: call.caller.view(self_test::found()),
+        actors: call.caller.view(call.api.registry.snapshot()),
     }))
 }
 
@@ -182,8 +185,11 @@ async fn lane_statuses(pool: &Pool) -> StoreResult<Vec<LaneStatus>> {
 /// Returns this OpenAPI document.
 #[utoipa::path(
     get, path = "/openapi.json", tag = "operation",
-    responses((status = 200, description = "The OpenAPI document of this service", body = Object, content_type = "application/json"))
+    responses(
+        (status = 200, description = "The OpenAPI document of this service", body = Object,
+            content_type = "application/json"),
+    ),
 )]
-pub async fn openapi_json() -> HttpResponse {
+pub async fn openapi_json(_: Public) -> HttpResponse {
     HttpResponse::Ok().insert_header(ContentType::json()).json(super::document())
 }

@@ -18,6 +18,7 @@ pub const CALLBACK_PATHS: [&str; 3] = [
 /// The document.
 pub fn document() -> serde_json::Value {
     let mut document = serde_json::json!(Document::openapi().merge_from(Documented::openapi()));
+    super::openapi_routes::add_to(&mut document);
     super::openapi_events::add_to(&mut document);
     super::openapi_clients::completed(document)
 }

@@ -1,13 +1,27 @@
-//! What client generators need of the OpenAPI document beyond the annotations. It applies to every route, so a new one needs nothing.
+//! What client generators need of the OpenAPI document beyond the annotations. A new route needs nothing here.
 
 use judge_relay_protocol::heng::request;
 use serde_json::{Value, json};
+
+/// Generated Java clients pass parameters by position. These operations were published with their last parameters in
+/// another order than the one in which they are read.
+const LAST_PARAMETERS: [(&str, &[&str]); 5] = [
+    ("list_submissions", &["q", "search", "language", "outdated", "tenant", "limit", "after"]),
+    ("count_submissions", &["q", "search", "language", "outdated", "tenant", "limit", "after"]),
+    ("list_results", &["tenant", "limit", "after"]),
+    ("admin_list_problems", &["limit", "after", "tenant"]),
+    (
+        "admin_list_webhook_deliveries",
+        &["tenant", "state", "position", "event_id", "search", "aggregate_id", "from", "to", "limit", "after"],
+    ),
+];
 
 /// Adds operation ids and the schemas of a judge request, and rewrites what generators misread.
 pub(super) fn completed(mut document: Value) -> Value {
     for (path, item) in fields(&mut document["paths"]) {
         for (method, operation) in fields(item) {
             operation["operationId"] = operation_id(method, path).into();
+            keep_published_order(operation);
             // An optional parameter or body is left out, never sent as null.
             let parameters = operation.get_mut("parameters").and_then(Value::as_array_mut).into_iter().flatten();
             parameters.for_each(|parameter| remove_null(&mut parameter["schema"]));
@@ -22,6 +36,14 @@ pub(super) fn completed(mut document: Value) -> Value {
     complete_short_form(&mut document["components"]["schemas"]);
     open_free_form_objects(&mut document);
     document
+}
+
+fn keep_published_order(operation: &mut Value) {
+    if let Some((_, last)) = LAST_PARAMETERS.iter().find(|(id, _)| operation["operationId"] == *id)
+        && let Some(parameters) = operation["parameters"].as_array_mut()
+    {
+        parameters.sort_by_key(|parameter| last.iter().position(|name| parameter["name"] == *name));
+    }
 }
 
 /// Copies the fields that both forms of a submission have. A shared base would change the classes that generators make of the long form.

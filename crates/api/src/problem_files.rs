@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use actix_web::body::SizedStream;
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use futures_util::{StreamExt, stream};
 use judge_relay_protocol::problem::FileHash;
 use judge_relay_store::StoreResult;
@@ -13,13 +13,23 @@ use judge_relay_store::problems::files::{self, StoredFile};
 use uuid::Uuid;
 
 use super::Api;
-use super::error::{ApiError, ProblemDetails};
+use super::call::{Public, Reply};
+use super::error::ApiError;
 use super::limits::connections::authenticated;
-use super::query::Query;
+use super::query::{QueryString, query};
 
 /// A download that breaks off starts again from its first byte, so a chunk gets several tries.
 const CHUNK_TRIES: u32 = 5;
 const CHUNK_PAUSE: Duration = Duration::from_millis(500);
+
+query! {
+    /// The query of a signed URL.
+    pub struct FileQuery {
+        /// The expiry and the signature of the URL
+        #[param(value_type = String)]
+        ticket: Option<String> = verbatim(),
+    }
+}
 
 /// The test data of a problem's version, or the source of its checker or interactor. The URL is in the request that the judge gets.
 #[utoipa::path(
@@ -27,28 +37,28 @@ const CHUNK_PAUSE: Duration = Duration::from_millis(500);
     params(
         ("version" = Uuid, Path, description = "The id of the problem's version"),
         ("sha256" = String, Path, description = "The file's hash, in hex"),
-        ("ticket" = String, Query, description = "The expiry and the signature of the URL"),
     ),
     responses(
         (status = 200, description = "The file", content_type = "application/octet-stream"),
-        (status = 404, description = "The ticket is wrong, or the version was deleted", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 410, description = "The URL has expired", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 503, description = "PostgreSQL does not answer", body = ProblemDetails, content_type = "application/problem+json"),
-    )
+        (status = 404, description = "The ticket is wrong, or the version was deleted"),
+        (status = 410, description = "The URL has expired"),
+        (status = 503, description = "PostgreSQL does not answer"),
+    ),
 )]
 pub async fn download_problem_file(
-    api: web::Data<Api>,
-    request: HttpRequest,
+    call: Public,
     path: web::Path<(String, String)>,
-) -> Result<HttpResponse, ApiError> {
-    let (version, hash, expires) = signed_file(&api, &request, &path).ok_or(ApiError::UrlInvalid)?;
+    query: QueryString<FileQuery>,
+) -> Reply {
+    let (version, hash, expires) = signed_file(&call.api, &path, &query).ok_or(ApiError::UrlInvalid)?;
     if judge_relay_base::clock::now().timestamp() >= expires {
         return Err(ApiError::UrlExpired);
     }
-    authenticated(&request);
-    let file = api.store(downloads::find(&api.verdict_pool, version, hash)).await?.ok_or(ApiError::UrlInvalid)?;
+    authenticated(&call.request);
+    let file =
+        call.api.store(downloads::find(&call.api.verdict_pool, version, hash)).await?.ok_or(ApiError::UrlInvalid)?;
     let chunks = stream::iter(0..file.chunks()).then(move |number| {
-        let api = api.clone();
+        let api = call.api.clone();
         async move {
             let read = chunk(&api, &file, number).await;
             read.inspect_err(|error| log::warn!("a download from problem version {version} breaks off: {error}"))
@@ -58,9 +68,15 @@ pub async fn download_problem_file(
     Ok(HttpResponse::Ok().content_type("application/octet-stream").body(body))
 }
 
-fn signed_file(api: &Api, request: &HttpRequest, (version, hash): &(String, String)) -> Option<(Uuid, FileHash, i64)> {
-    let (version, hash, query) = (version.parse().ok()?, hash.parse().ok()?, Query::parse(request.query_string()));
-    let expires = api.events.keys.verify_file_ticket(version, hash, query.single("ticket").ok()??)?;
+fn signed_file(
+    api: &Api,
+    (version, hash): &(String, String),
+    query: &QueryString<FileQuery>,
+) -> Option<(Uuid, FileHash, i64)> {
+    let version = version.parse().ok()?;
+    let hash = hash.parse().ok()?;
+    let ticket = query.read_lenient().ok()?.ticket?;
+    let expires = api.events.keys.verify_file_ticket(version, hash, &ticket)?;
     Some((version, hash, expires))
 }
 

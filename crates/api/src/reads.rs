@@ -2,7 +2,7 @@
 //!
 //! Sources and request texts are never part of these answers; operators read them at `admin::submission_texts`.
 
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::submissions::SubmissionSummary;
 use judge_relay_operations::submissions::current_status::{CurrentStatus, current_status, live_attempt};
@@ -18,12 +18,12 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::Api;
-use super::auth::{Caller, Permission, caller};
-use super::error::{ApiError, ProblemDetails};
-use super::error_responses::WithWait;
+use super::auth::Caller;
+use super::call::{Call, Read, Reply};
+use super::error::ApiError;
 use super::live_status::wait_for_change;
-use super::paging::Parameters;
-use super::query::Query;
+use super::openapi_routes::WAIT_REFUSED;
+use super::query::{QueryString, query};
 use super::report::{self, Excerpt, ReportedCase};
 use super::waits::SECONDS_MAX;
 
@@ -121,40 +121,40 @@ impl SubmissionAnswer {
     }
 }
 
-/// Reads a submission with its verdict, current status, next step and history.
-#[utoipa::path(
-    get, path = "/v1/submissions/{id}", tag = "submissions", security(("bearer" = [])),
-    params(
-        ("id" = Uuid, Path, description = "The submission's id"),
-        ("report" = Option<String>, Query, description = "`full`: do not truncate the cases and messages of a large report"),
-        ("wait" = Option<u16>, Query, maximum = 60, description = "Seconds to wait for the next change. Without `version`, a judged or cancelled submission is returned at once"),
-        ("version" = Option<String>, Query, description = "`version` of the previous answer: wait only while the submission still has it"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
-    responses(
-        (status = 200, description = "The submission", body = SubmissionAnswer),
-        (status = 403, description = "Another tenant was named", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "A bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
-        WithWait,
-    )
-)]
-pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
-    let reader = caller(&api, &request, Permission::Read).await?;
-    let query = Query::parse(request.query_string());
-    let mut parameters = Parameters::lenient(&query);
-    let is_full =
-        parameters.parsed("report", "must be full, or be left out", |text| (text == "full").then_some(())).is_some();
-    let (wait, version) = (parameters.number("wait", 0, SECONDS_MAX), parameters.text("version"));
-    parameters.checked(()).map_err(ApiError::Invalid)?;
-    let Some(seconds @ 1..) = wait else { return respond(&api, &reader, &id, is_full).await };
-    wait_for_change(&api, &request, &reader, &id, version.as_deref(), seconds).await?;
-    // The token may have been revoked meanwhile.
-    let reader = caller(&api, &request, Permission::Read).await?;
-    api.waits.status_reads.run(&api, Box::pin(respond(&api, &reader, &id, is_full))).await
+query! {
+    /// How much to read, and when.
+    pub struct ReadQuery {
+        /// `full`: do not truncate the cases and messages of a large report
+        #[param(value_type = Option<String>)]
+        report: Option<()> = parsed("must be full, or be left out", |text| (text == "full").then_some(())),
+        /// Seconds to wait for the next change. Without `version`, a judged or cancelled submission is returned at once
+        #[param(maximum = 60)]
+        wait: Option<u16> = number(0, SECONDS_MAX),
+        /// `version` of the previous answer: wait only while the submission still has it
+        version: Option<String> = text(),
+    }
 }
 
-async fn respond(api: &Api, caller: &Caller, id: &str, is_full: bool) -> Result<HttpResponse, ApiError> {
+/// Reads a submission with its verdict, current status, next step and history.
+#[utoipa::path(
+    get, path = "/v1/submissions/{id}", tag = "submissions",
+    params(("id" = Uuid, Path, description = "The submission's id")),
+    responses(
+        (status = 200, description = "The submission", body = SubmissionAnswer),
+        (status = 404, description = "The tenant has no such submission"),
+        (status = 503, description = WAIT_REFUSED),
+    ),
+)]
+pub async fn read(mut call: Call<Read>, id: web::Path<String>, query: QueryString<ReadQuery>) -> Reply {
+    let ReadQuery { report, wait, version } = query.read_lenient()?;
+    let is_full = report.is_some();
+    let Some(seconds @ 1..) = wait else { return respond(&call.api, &call.caller, &id, is_full).await };
+    wait_for_change(&call.api, &call.request, &call.caller, &id, version.as_deref(), seconds).await?;
+    call.recheck().await?;
+    call.api.waits.status_reads.run(&call.api, Box::pin(respond(&call.api, &call.caller, &id, is_full))).await
+}
+
+async fn respond(api: &Api, caller: &Caller, id: &str, is_full: bool) -> Reply {
     let journey = journey(api, caller, id).await?;
     let report = if is_full { report::whole(api, &journey).await? } else { report::bounded(api, &journey).await? };
     Ok(HttpResponse::Ok().json(SubmissionAnswer::of(caller, &journey, report)))

@@ -1,90 +1,93 @@
 //! `GET /v1/results` and `GET /v1/results.csv`: the table of users by problems.
 
 use actix_web::http::header::ContentDisposition;
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
+use chrono::{DateTime, Utc};
 use judge_relay_operations::results::{self, PAGE_MAX, ResultFilter, ResultTable};
 use judge_relay_operations::spreadsheet::Dialect;
-use utoipa::IntoParams;
 
 use crate::Api;
-use crate::auth::{Caller, Permission, caller};
-use crate::error::{ApiError, ProblemDetails};
-use crate::error_responses::WithToken;
-use crate::paging::Parameters;
-use crate::query::Query;
+use crate::auth::Caller;
+use crate::call::{Call, Read, Reply};
+use crate::error::ApiError;
+use crate::openapi_routes::REPORT_REFUSED;
+use crate::query::{QueryString, query};
 
-/// The parameters that say which submissions count.
-pub const FILTERS: &[&str] = &["contest_id", "course_id", "problem_id", "user_id", "to", "trust_submitted_at"];
 const PAGE_DEFAULT: u16 = 100;
 
-#[derive(Debug, IntoParams)]
-#[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "used only for the OpenAPI document")]
-struct Filters {
-    /// Count only submissions in this contest.
-    contest_id: Option<String>,
-    /// Count only submissions in this course. Not together with `contest_id`.
-    course_id: Option<String>,
-    /// Only this problem.
-    problem_id: Option<String>,
-    /// Only this user.
-    user_id: Option<String>,
-    /// The deadline: count only what arrived before this time, such as 2030-01-31T12:00:00Z.
-    to: Option<String>,
-    /// Also count what arrived after `to`, if its request had a `submitted_at` before it.
-    trust_submitted_at: Option<bool>,
-    /// Another tenant; only for the environment's administrator token.
-    tenant: Option<String>,
+query! {
+    /// Which submissions count.
+    pub struct ResultsQuery {
+        /// Count only submissions in this contest.
+        contest_id: Option<String> = id(),
+        /// Count only submissions in this course. Not together with `contest_id`.
+        course_id: Option<String> = id(),
+        /// Only this problem.
+        problem_id: Option<String> = id(),
+        /// Only this user.
+        user_id: Option<String> = id(),
+        /// The deadline: count only what arrived before this time, such as 2030-01-31T12:00:00Z.
+        #[param(value_type = Option<String>)]
+        to: Option<DateTime<Utc>> = time(),
+        /// Also count what arrived after `to`, if its request had a `submitted_at` before it.
+        #[param(value_type = Option<bool>)]
+        trust_submitted_at: bool = flag(),
+    }
+}
+
+impl ResultsQuery {
+    fn filter(self) -> ResultFilter {
+        let ResultsQuery { contest_id, course_id, problem_id, user_id, to, trust_submitted_at } = self;
+        ResultFilter { contest_id, course_id, problem_id, user_id, to, trust_submitted_at }
+    }
+}
+
+query! {
+    /// Which page of the users.
+    pub struct UserPaging {
+        /// `next` of the previous page
+        after: Option<String> = id(),
+        /// Users per page; default 100
+        #[param(minimum = 1, maximum = 1000)]
+        limit: Option<u16> = number(1, PAGE_MAX),
+    }
 }
 
 /// Reads each user's best result in each problem, with totals.
 #[utoipa::path(
-    get, path = "/v1/results", tag = "submissions", security(("bearer" = [])),
-    params(
-        Filters,
-        ("limit" = Option<u16>, Query, minimum = 1, maximum = 1000, description = "Users per page; default 100"),
-        ("after" = Option<String>, Query, description = "`next` of the previous page"),
-    ),
+    get, path = "/v1/results", tag = "submissions",
     responses(
         (status = 200, description = "A page", body = ResultTable),
-        (status = 403, description = "Another tenant was named",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "A parameter is invalid",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken,
-    )
+        (status = 503, description = REPORT_REFUSED),
+    ),
 )]
-pub async fn list_results(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Read).await?;
-    Ok(HttpResponse::Ok().json(page(&api, &caller, &Query::parse(request.query_string())).await?))
+pub async fn list_results(call: Call<Read>, query: QueryString<(ResultsQuery, UserPaging)>) -> Reply {
+    Ok(HttpResponse::Ok().json(page(&call.api, &call.caller, query.read()?).await?))
+}
+
+query! {
+    /// How the file is written.
+    pub struct CsvQuery {
+        /// Write semicolons between cells, and 3,5 for 3.5
+        #[param(value_type = Option<bool>)]
+        decimal_comma: bool = flag(),
+    }
 }
 
 /// Downloads all pages of the results as a file for spreadsheets.
 #[utoipa::path(
-    get, path = "/v1/results.csv", tag = "submissions", security(("bearer" = [])),
-    params(
-        Filters,
-        ("decimal_comma" = Option<bool>, Query, description = "Write semicolons between cells, and 3,5 for 3.5"),
-    ),
+    get, path = "/v1/results.csv", tag = "submissions",
     responses(
         (status = 200, description = "The file", body = String, content_type = "text/csv"),
-        (status = 403, description = "Another tenant was named",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "The table has more than a million cells",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "A parameter is invalid",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken,
-    )
+        (status = 409, description = "The table has more than a million cells"),
+        (status = 503, description = REPORT_REFUSED),
+    ),
 )]
-pub async fn download_results(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Read).await?;
-    let query = Query::parse(request.query_string());
-    let mut parameters = Parameters::of(&query, &[FILTERS, &["decimal_comma", "tenant"]].concat());
-    let dialect = Dialect::new(parameters.flag("decimal_comma"));
-    let filter = filter_of(&mut parameters);
-    parameters.checked(()).map_err(ApiError::Invalid)?;
-    let table = results::join_pages(|after| page_in_turn(&api, &caller, &filter, after, PAGE_MAX)).await?;
+pub async fn download_results(call: Call<Read>, query: QueryString<(ResultsQuery, CsvQuery)>) -> Reply {
+    let (conditions, CsvQuery { decimal_comma }) = query.read()?;
+    let filter = conditions.filter();
+    let dialect = Dialect::new(decimal_comma);
+    let table = results::join_pages(|after| page_in_turn(&call.api, &call.caller, &filter, after, PAGE_MAX)).await?;
     // A large table would hold up the other requests of this thread.
     let text = web::block(move || table.to_csv(dialect)).await.map_err(|_| ApiError::Internal)?;
     let disposition = ContentDisposition::attachment("results.csv");
@@ -92,12 +95,14 @@ pub async fn download_results(api: web::Data<Api>, request: HttpRequest) -> Resu
 }
 
 /// The page that a query names.
-pub async fn page(api: &Api, caller: &Caller, query: &Query) -> Result<ResultTable, ApiError> {
-    let mut parameters = Parameters::of(query, &[FILTERS, &["limit", "after", "tenant"]].concat());
-    let filter = filter_of(&mut parameters);
-    let after = parameters.id("after").unwrap_or_default();
-    let limit = parameters.number("limit", 1, PAGE_MAX).unwrap_or(PAGE_DEFAULT);
-    parameters.checked(()).map_err(ApiError::Invalid)?;
+pub async fn page(
+    api: &Api,
+    caller: &Caller,
+    (conditions, paging): (ResultsQuery, UserPaging),
+) -> Result<ResultTable, ApiError> {
+    let filter = conditions.filter();
+    let after = paging.after.unwrap_or_default();
+    let limit = paging.limit.unwrap_or(PAGE_DEFAULT);
     page_in_turn(api, caller, &filter, after, limit).await
 }
 
@@ -111,15 +116,4 @@ async fn page_in_turn(
 ) -> Result<ResultTable, ApiError> {
     let read = Box::pin(async { Ok(results::page(api.session(caller), filter, &after, limit).await?) });
     if filter.user_id.is_some() { read.await } else { api.result_tables.run(api, read).await }
-}
-
-fn filter_of(parameters: &mut Parameters<'_>) -> ResultFilter {
-    ResultFilter {
-        contest_id: parameters.id("contest_id"),
-        course_id: parameters.id("course_id"),
-        problem_id: parameters.id("problem_id"),
-        user_id: parameters.id("user_id"),
-        to: parameters.time("to"),
-        trust_submitted_at: parameters.flag("trust_submitted_at"),
-    }
 }

@@ -1,5 +1,5 @@
 //! The list of handlers, which gives both the router and the OpenAPI document. Method and path are in each handler's
-//! `#[utoipa::path]`.
+//! `#[utoipa::path]`; the right and the query are in its arguments.
 //!
 //! The callback endpoint is mounted separately.
 
@@ -12,6 +12,7 @@ use actix_web::{HttpRequest, HttpResponse, ResponseError, Route, web};
 use utoipa::openapi::HttpMethod;
 
 use super::error::ApiError;
+use super::signature::Signature;
 use super::{
     Api, admin, cutover, feed, languages, listing, live_status, monitoring, own_events, problem_files, problems, reads,
     results, runs, submissions, tokens,
@@ -22,9 +23,11 @@ macro_rules! routes {
     ($($($module:ident)::+ => $handler:ident,)+) => {
         /// All routes. GET routes also answer HEAD.
         pub fn endpoints() -> Vec<Endpoint> {
-            pastey::paste! {
-                vec![$(Endpoint::of::<$($module::)+[<__path_ $handler>]>(|route| route.to($($module::)+$handler))),+]
-            }
+            vec![$({
+                use $($module::)+$handler;
+                type Annotation = pastey::paste!($($module::)+[<__path_ $handler>]);
+                Endpoint::of::<Annotation>(|route| route.to($handler), || Signature::of($handler))
+            }),+]
         }
 
         /// The routes as a part of the OpenAPI document.
@@ -153,11 +156,12 @@ pub struct Endpoint {
     /// With parameters in braces.
     pub path: String,
     mount: fn(Route) -> Route,
+    pub(super) signature: fn() -> Signature,
 }
 
 impl Endpoint {
     /// `P` is the type that `#[utoipa::path]` generates for the handler.
-    fn of<P: utoipa::Path>(mount: fn(Route) -> Route) -> Endpoint {
+    fn of<P: utoipa::Path>(mount: fn(Route) -> Route, signature: fn() -> Signature) -> Endpoint {
         let method = match P::methods().first() {
             Some(HttpMethod::Post) => Method::POST,
             Some(HttpMethod::Put) => Method::PUT,
@@ -166,7 +170,7 @@ impl Endpoint {
             Some(HttpMethod::Options) => Method::OPTIONS,
             _ => Method::GET,
         };
-        Endpoint { method, path: P::path(), mount }
+        Endpoint { method, path: P::path(), mount, signature }
     }
 }
 

@@ -3,51 +3,51 @@
 use std::time::Duration;
 
 use actix_web::http::header::LOCATION;
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use judge_relay_operations::runs::{self, Run, RunState, StartRun};
 use judge_relay_store::live_status;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::Api;
-use super::auth::{Caller, Permission, caller};
-use super::body::read_command;
-use super::error::{ApiError, ProblemDetails};
-use super::error_responses::{ForRuns, WithBody, WithWait};
-use super::paging::Parameters;
-use super::query::Query;
+use super::call::{Call, Reply, Submit};
+use super::error::ApiError;
+use super::openapi_routes::WAIT_REFUSED;
+use super::query::{QueryString, query};
 use super::waits::{Outcome, SECONDS_MAX, Seen, WaitPermit};
+
+query! {
+    /// How long to wait for a run.
+    pub struct WaitQuery {
+        /// Seconds to wait for its end
+        #[param(maximum = 60)]
+        wait: Option<u16> = number(0, SECONDS_MAX),
+    }
+}
 
 /// Runs a program on your own inputs or on a problem's samples. A run counts nowhere and has no events.
 #[utoipa::path(
-    post, path = "/v1/runs", tag = "submissions", security(("bearer" = [])),
-    params(
-        ("wait" = Option<u16>, Query, maximum = 60, description = "Seconds to wait for its end"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
+    post, path = "/v1/runs", tag = "submissions",
     request_body(content = StartRun),
     responses(
         (status = 200, description = "It has finished or failed", body = Run),
         (status = 202, description = "It has not ended yet", body = Run, headers(
             ("Location" = String, description = "The URL of the run"),
         )),
-        ForRuns, WithBody, WithWait,
-    )
+        (status = 409, description = "The judge or a replica does not support runs"),
+        (status = 422, description = "The request is invalid; all problems are listed"),
+        (status = 429, description = "The tenant or the user has too many unfinished runs; repeat after Retry-After"),
+        (status = 503, description = WAIT_REFUSED),
+    ),
 )]
-pub async fn start_run(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    body: web::Payload,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Submit).await?;
-    let input = read_command(&api, &request, body).await?;
+pub async fn start_run(call: Call<Submit>, query: QueryString<WaitQuery>, body: web::Payload) -> Reply {
+    let input = call.command(body).await?;
     // A refused wait must not leave a run behind.
-    let wait = Wait::requested(&api, &request, &caller)?;
-    let id = runs::start(api.verdict_session(&caller), input, &*api.language_names().await?).await?;
-    (api.wake)();
+    let wait = Wait::requested(&call, query.read()?)?;
+    let id = runs::start(call.verdict_session(), input, &*call.api.language_names().await?).await?;
+    (call.api.wake)();
     let run = match wait {
-        Some(wait) => wait.until_end(&api, &request, id).await?,
-        None => caller.view(runs::read(api.verdict_session(&caller), id).await?),
+        Some(wait) => wait.until_end(call, id).await?,
+        None => call.caller.view(runs::read(call.verdict_session(), id).await?),
     };
     let mut response = if run.state.is_final() { HttpResponse::Ok() } else { HttpResponse::Accepted() };
     Ok(response.insert_header((LOCATION, format!("/v1/runs/{id}"))).json(run))
@@ -55,64 +55,36 @@ pub async fn start_run(
 
 /// Reads a run, until ten minutes after its end.
 #[utoipa::path(
-    get, path = "/v1/runs/{id}", tag = "submissions", security(("bearer" = [])),
-    params(
-        ("id" = Uuid, Path, description = "The run's id"),
-        ("wait" = Option<u16>, Query, maximum = 60, description = "Seconds to wait for its end"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
+    get, path = "/v1/runs/{id}", tag = "submissions",
+    params(("id" = Uuid, Path, description = "The run's id")),
     responses(
         (status = 200, description = "The run", body = Run),
-        (status = 403, description = "The role may not submit",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 404, description = "The tenant has no such run, or it has expired",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "A bad parameter",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        WithWait,
-    )
+        (status = 404, description = "The tenant has no such run, or it has expired"),
+        (status = 503, description = WAIT_REFUSED),
+    ),
 )]
-pub async fn read_run(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    id: web::Path<String>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Submit).await?;
-    let wait = Wait::requested(&api, &request, &caller)?;
+pub async fn read_run(call: Call<Submit>, id: web::Path<String>, query: QueryString<WaitQuery>) -> Reply {
+    let wait = Wait::requested(&call, query.read()?)?;
     let id = id.parse().map_err(|_| ApiError::NotFound("run"))?;
-    let run = caller.view(runs::read(api.verdict_session(&caller), id).await?);
+    let run = call.caller.view(runs::read(call.verdict_session(), id).await?);
     Ok(HttpResponse::Ok().json(match wait {
-        Some(wait) if !run.state.is_final() => wait.until_end(&api, &request, id).await?,
+        Some(wait) if !run.state.is_final() => wait.until_end(call, id).await?,
         _ => run,
     }))
 }
 
 /// Stops a run, which then has failed with the cause `cancelled`. A run that has ended stays as it is.
 #[utoipa::path(
-    post, path = "/v1/runs/{id}:cancel", tag = "submissions", security(("bearer" = [])),
-    params(
-        ("id" = Uuid, Path, description = "The run's id"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
+    post, path = "/v1/runs/{id}:cancel", tag = "submissions",
+    params(("id" = Uuid, Path, description = "The run's id")),
     responses(
         (status = 200, description = "The run, which has ended", body = Run),
-        (status = 401, description = "No valid token", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 403, description = "The role may not submit",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 404, description = "The tenant has no such run, or it has expired",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 503, description = "PostgreSQL does not answer",
-            body = ProblemDetails, content_type = "application/problem+json"),
-    )
+        (status = 404, description = "The tenant has no such run, or it has expired"),
+    ),
 )]
-pub async fn cancel_run(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    id: web::Path<String>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Submit).await?;
+pub async fn cancel_run(call: Call<Submit>, id: web::Path<String>) -> Reply {
     let id = id.parse().map_err(|_| ApiError::NotFound("run"))?;
-    Ok(HttpResponse::Ok().json(caller.view(runs::cancel(api.verdict_session(&caller), id).await?)))
+    Ok(HttpResponse::Ok().json(call.caller.view(runs::cancel(call.verdict_session(), id).await?)))
 }
 
 struct Wait {
@@ -121,25 +93,21 @@ struct Wait {
 }
 
 impl Wait {
-    fn requested(api: &web::Data<Api>, request: &HttpRequest, caller: &Caller) -> Result<Option<Wait>, ApiError> {
-        let query = Query::parse(request.query_string());
-        let mut parameters = Parameters::of(&query, &["wait", "tenant"]);
-        let seconds = parameters.number("wait", 0, SECONDS_MAX);
-        let Some(seconds @ 1..) = parameters.checked(seconds).map_err(ApiError::Invalid)? else { return Ok(None) };
-        let permit = WaitPermit::take(api, request, &caller.tenant, None)?;
+    fn requested(call: &Call<Submit>, query: WaitQuery) -> Result<Option<Wait>, ApiError> {
+        let Some(seconds @ 1..) = query.wait else { return Ok(None) };
+        let permit = WaitPermit::take(&call.api, &call.request, call.tenant(), None)?;
         Ok(Some(Wait { permit, deadline: Instant::now() + Duration::from_secs(seconds.into()) }))
     }
 
     /// Returns the run as it is at its end, or at the deadline.
-    async fn until_end(self, api: &web::Data<Api>, request: &HttpRequest, id: Uuid) -> Result<Run, ApiError> {
-        let mut status = api.store(live_status::read(&api.verdict_pool, id)).await?.map(|(_, status)| status);
+    async fn until_end(self, mut call: Call<Submit>, id: Uuid) -> Result<Run, ApiError> {
+        let mut status = call.store(live_status::read(&call.api.verdict_pool, id)).await?.map(|(_, status)| status);
         while let Some(seen) = status.filter(|status| !RunState::of(&status.state).is_final()) {
             let Outcome::Status(changed) = self.permit.wait(Seen::Status(seen), self.deadline).await else { break };
             status = changed;
         }
-        // The token may have been revoked meanwhile.
-        let caller = caller(api, request, Permission::Submit).await?;
-        let read = async { Ok(caller.view(runs::read(api.verdict_session(&caller), id).await?)) };
-        api.waits.status_reads.run(api, read).await
+        call.recheck().await?;
+        let read = async { Ok(call.caller.view(runs::read(call.verdict_session(), id).await?)) };
+        call.api.waits.status_reads.run(&call.api, read).await
     }
 }

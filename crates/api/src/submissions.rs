@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use actix_web::http::header::LOCATION;
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_operations::InvalidField;
@@ -22,10 +22,9 @@ use judge_relay_store::submissions::{Mode, NewSubmission, Submitted, states, sub
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::auth::{Permission, caller};
 use super::body::read_json;
+use super::call::{Call, Reply, Submit};
 use super::error::{ApiError, ProblemDetails};
-use super::error_responses::WithBody;
 use super::idempotency::{REPLAYED, required_key};
 use super::{Api, reads};
 
@@ -93,12 +92,10 @@ enum Outcome {
 
 /// Creates a submission. It is committed and queued for judging before the 202 is sent.
 #[utoipa::path(
-    post, path = "/v1/submissions", tag = "submissions", security(("bearer" = [])),
+    post, path = "/v1/submissions", tag = "submissions",
     params(
         ("Idempotency-Key" = String, Header,
             description = "1 to 255 visible ASCII characters; the same key with the same body is the same submission"),
-        ("tenant" = Option<String>, Query,
-            description = "Another tenant; only for the environment's administrator token"),
     ),
     request_body(content = AnySubmissionBody),
     responses(
@@ -107,25 +104,14 @@ enum Outcome {
             ("Location" = String, description = "The URL of the new resource"),
             ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
         )),
-        (status = 401, description = "No valid token",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 403, description = "The role may not submit",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "The key belongs to another body, or was cancelled",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "The body is invalid; all problems are listed",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 503, description = "PostgreSQL does not answer; send it again",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        WithBody,
-    )
+        (status = 409, description = "The key belongs to another body, or was cancelled"),
+    ),
 )]
-pub async fn submit(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Submit).await?;
-    let body = read_json(&request, body, api.body_limits.single).await?;
-    let lanes = api.lane_names().await?;
-    let checked = submission_body::single(&body, required_key(&request), &lanes);
-    let mut outcomes = counted(store(&api, &caller.tenant, vec![checked], |_| "$".to_owned()).await)?;
+pub async fn submit(call: Call<Submit>, body: web::Payload) -> Reply {
+    let body = read_json(&call.request, body, call.api.body_limits.single).await?;
+    let lanes = call.api.lane_names().await?;
+    let checked = submission_body::single(&body, required_key(&call.request), &lanes);
+    let mut outcomes = counted(store(&call.api, call.tenant(), vec![checked], |_| "$".to_owned()).await)?;
     match outcomes.pop() {
         Some(Outcome::Committed { submission, is_replay }) => Ok(accepted(&submission, is_replay)),
         Some(Outcome::KeyTaken(owner)) => Err(ApiError::KeyTaken(owner)),
@@ -137,35 +123,18 @@ pub async fn submit(api: web::Data<Api>, request: HttpRequest, body: web::Payloa
 
 /// Creates up to 500 submissions. Each item gets its own answer; an invalid one does not affect the others.
 #[utoipa::path(
-    post, path = "/v1/submissions:batch", tag = "submissions", security(("bearer" = [])),
-    params(
-        ("tenant" = Option<String>, Query,
-            description = "Another tenant; only for the environment's administrator token"),
-    ),
+    post, path = "/v1/submissions:batch", tag = "submissions",
     request_body(content = AnyBatchBody),
     responses(
         (status = 200, description = "One answer per item, in order", body = BatchAnswer),
-        (status = 401, description = "No valid token",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 403, description = "The role may not submit",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "The batch as a whole is invalid",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 503, description = "PostgreSQL does not answer; send it again",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        WithBody,
-    )
+        (status = 422, description = "The batch as a whole is invalid"),
+    ),
 )]
-pub async fn submit_batch(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    body: web::Payload,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Submit).await?;
-    let body = read_json(&request, body, api.body_limits.batch).await?;
-    let lanes = api.lane_names().await?;
+pub async fn submit_batch(call: Call<Submit>, body: web::Payload) -> Reply {
+    let body = read_json(&call.request, body, call.api.body_limits.batch).await?;
+    let lanes = call.api.lane_names().await?;
     let checked = submission_body::batch(&body, &lanes).map_err(ApiError::Invalid)?;
-    let outcomes = counted(store(&api, &caller.tenant, checked, |at| format!("$.items[{at}]")).await)?;
+    let outcomes = counted(store(&call.api, call.tenant(), checked, |at| format!("$.items[{at}]")).await)?;
     let items = outcomes.into_iter().map(item_answer).collect();
     Ok(HttpResponse::Ok().json(BatchAnswer { items }))
 }

@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::command::Nullable;
 use judge_relay_operations::tokens::{self, Authority, NewToken, Role, TokenSettings};
@@ -12,13 +12,10 @@ use judge_relay_store::tokens::{self as store, Token, TokenReport};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::Api;
-use super::auth::{Caller, Permission, caller, tenant_asked_for};
-use super::body::read_command;
-use super::error::{ApiError, ProblemDetails};
-use super::error_responses::{WithBody, WithToken};
-use super::paging::Parameters;
-use super::query::Query;
+use super::auth::tenant_asked_for;
+use super::call::{Call, ManageTokens, Reply};
+use super::error::ApiError;
+use super::query::{QueryString, query};
 
 /// A created token.
 #[derive(Clone, Serialize, ToSchema)]
@@ -46,23 +43,21 @@ impl fmt::Debug for MadeToken {
 
 /// Creates a token. Only this response contains it.
 #[utoipa::path(
-    post, path = "/v1/admin/tokens", tag = "tokens", security(("bearer" = [])),
+    post, path = "/v1/admin/tokens", tag = "tokens",
     request_body(content = NewToken),
     responses(
         (status = 201, description = "The token, shown once", body = MadeToken),
-        (status = 403, description = "Not an administrator of that tenant", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "A live token has this name", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken, WithBody,
-    )
+        (status = 403, description = "Not an administrator of that tenant"),
+        (status = 409, description = "A live token has this name"),
+    ),
 )]
-pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    let authority = Authority { any_tenant: caller.is_environment_admin, shared_controls: caller.shared_controls };
-    created(tokens::create(api.session(&caller), authority, read_command(&api, &request, body).await?).await?)
+pub async fn make(call: Call<ManageTokens>, body: web::Payload) -> Reply {
+    let authority =
+        Authority { any_tenant: call.caller.is_environment_admin, shared_controls: call.caller.shared_controls };
+    created(tokens::create(call.session(), authority, call.command(body).await?).await?)
 }
 
-fn created((stored, token): (Token, String)) -> Result<HttpResponse, ApiError> {
+fn created((stored, token): (Token, String)) -> Reply {
     let Token { name, tenant, role, shared_controls, expires_at, .. } = stored;
     let role = role.known().ok_or(ApiError::Internal)?;
     Ok(HttpResponse::Created().json(MadeToken { name, tenant, role, shared_controls, expires_at, token }))
@@ -77,106 +72,81 @@ pub struct TokenList {
 
 /// Lists the live tokens of the tenant, and when each was last used. The tokens themselves are not stored.
 #[utoipa::path(
-    get, path = "/v1/admin/tokens", tag = "tokens", security(("bearer" = [])),
-    params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
-    responses(
-        (status = 200, description = "The tokens", body = TokenList),
-        (status = 403, description = "Not an administrator", body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken,
-    )
+    get, path = "/v1/admin/tokens", tag = "tokens",
+    responses((status = 200, description = "The tokens", body = TokenList)),
 )]
-pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    let items = api.store(store::list(&api.pool, &caller.tenant)).await?;
+pub async fn list(call: Call<ManageTokens>) -> Reply {
+    let items = call.store(store::list(call.pool(), call.tenant())).await?;
     Ok(HttpResponse::Ok().json(TokenList { items }))
 }
 
 /// Creates a second live token of the same name, tenant, role and settings. Both are valid until the older one is revoked.
 #[utoipa::path(
-    post, path = "/v1/admin/tokens/{name}:rotate", tag = "tokens", security(("bearer" = [])),
+    post, path = "/v1/admin/tokens/{name}:rotate", tag = "tokens",
     params(("name" = String, Path, description = "The token's name")),
     responses(
         (status = 201, description = "The new token, shown once", body = MadeToken),
-        (status = 403, description = "Not an administrator", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 404, description = "No live token of that name", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "Two live tokens have this name already, or the token has expired", body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken,
-    )
+        (status = 404, description = "No live token of that name"),
+        (status = 409, description = "Two live tokens have this name already, or the token has expired"),
+    ),
 )]
-pub async fn rotate(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    name: web::Path<String>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    let successor = tokens::rotate(api.session(&caller), authority(&request, &caller)?, &name).await?;
-    api.tokens.forget(&name);
+pub async fn rotate(call: Call<ManageTokens>, name: web::Path<String>) -> Reply {
+    let successor = tokens::rotate(call.session(), authority(&call)?, &name).await?;
+    call.api.tokens.forget(&name);
     created(successor)
 }
 
 /// Changes the expiry date of a token, or its right to control lanes and actors. Other replicas follow within ten seconds.
 #[utoipa::path(
-    patch, path = "/v1/admin/tokens/{name}", tag = "tokens", security(("bearer" = [])),
+    patch, path = "/v1/admin/tokens/{name}", tag = "tokens",
     params(("name" = String, Path, description = "The token's name")),
     request_body(content = TokenSettings),
     responses(
         (status = 200, description = "The settings after the change", body = TokenSettings),
-        (status = 403, description = "Not an administrator, or one without shared_controls while the token would have it", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 404, description = "No live token of that name", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "The token's role cannot have shared_controls", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken, WithBody,
-    )
+        (status = 403,
+            description = "Not an administrator, or one without shared_controls while the token would have it"),
+        (status = 404, description = "No live token of that name"),
+        (status = 409, description = "The token's role cannot have shared_controls"),
+    ),
 )]
-pub async fn set_token(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    name: web::Path<String>,
-    body: web::Payload,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    let input = read_command(&api, &request, body).await?;
-    let token = tokens::set(api.session(&caller), authority(&request, &caller)?, &name, input).await?;
-    api.tokens.forget(&name);
+pub async fn set_token(call: Call<ManageTokens>, name: web::Path<String>, body: web::Payload) -> Reply {
+    let input = call.command(body).await?;
+    let token = tokens::set(call.session(), authority(&call)?, &name, input).await?;
+    call.api.tokens.forget(&name);
     let (shared_controls, expires_at) = (Some(token.shared_controls), Nullable(Some(token.expires_at)));
     Ok(HttpResponse::Ok().json(TokenSettings { shared_controls, expires_at }))
 }
 
 /// Names are unique across tenants, so the environment's administrator need not name the tenant.
-fn authority(request: &HttpRequest, caller: &Caller) -> Result<Authority, ApiError> {
+fn authority(call: &Call<ManageTokens>) -> Result<Authority, ApiError> {
+    let Call { caller, request, .. } = call;
     let any_tenant = caller.is_environment_admin && tenant_asked_for(request)?.is_none();
     Ok(Authority { any_tenant, shared_controls: caller.shared_controls })
+}
+
+query! {
+    /// Which tokens of a name.
+    pub struct RevokeQuery {
+        /// older: only the older of two; all of them if it is not given
+        which: Option<String> = word(&["older"]),
+    }
 }
 
 /// Revokes the live tokens of a name, or only the older of two. Replicas that have cached one may accept it for up to
 /// ten more seconds.
 #[utoipa::path(
-    delete, path = "/v1/admin/tokens/{name}", tag = "tokens", security(("bearer" = [])),
-    params(
-        ("name" = String, Path, description = "The token's name"),
-        ("which" = Option<String>, Query, description = "older: only the older of two; all of them if it is not given"),
-    ),
+    delete, path = "/v1/admin/tokens/{name}", tag = "tokens",
+    params(("name" = String, Path, description = "The token's name")),
     responses(
         (status = 204, description = "Revoked"),
-        (status = 403, description = "Not an administrator", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 404, description = "No live token of that name", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "There is only one", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "A bad parameter", body = ProblemDetails, content_type = "application/problem+json"),
-        WithToken,
-    )
+        (status = 404, description = "No live token of that name"),
+        (status = 409, description = "There is only one"),
+    ),
 )]
-pub async fn revoke(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    name: web::Path<String>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ManageTokens).await?;
-    let query = Query::parse(request.query_string());
-    let mut parameters = Parameters::of(&query, &["which", "tenant"]);
-    let which = parameters.word("which", &["older"]);
-    let is_older_meant = parameters.checked(which.is_some()).map_err(ApiError::Invalid)?;
-    tokens::revoke(api.session(&caller), authority(&request, &caller)?, &name, is_older_meant).await?;
-    api.tokens.forget(&name);
+pub async fn revoke(call: Call<ManageTokens>, name: web::Path<String>, query: QueryString<RevokeQuery>) -> Reply {
+    let is_older_meant = query.read()?.which.is_some();
+    tokens::revoke(call.session(), authority(&call)?, &name, is_older_meant).await?;
+    call.api.tokens.forget(&name);
     Ok(HttpResponse::NoContent().finish())
 }
 

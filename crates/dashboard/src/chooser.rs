@@ -3,7 +3,7 @@
 use actix_web::{HttpRequest, HttpResponse, web};
 use judge_relay_api::Api;
 use judge_relay_api::error::ApiError;
-use judge_relay_api::paging::Parameters;
+use judge_relay_api::query::Parameters;
 use judge_relay_store::names::NameKind;
 use judge_relay_store::search::choices;
 use maud::{Markup, html};
@@ -58,9 +58,10 @@ fn input(context: &PageContext, name: &str, kind: NameKind, is_new: IsNew) -> Ma
 /// `/dashboard/choices`: the ids and names of a `kind` that match the text `q`, as JSON. Without a text, the recent ones.
 pub(crate) async fn choices(api: &web::Data<Api>, request: &HttpRequest) -> Result<HttpResponse, ApiError> {
     let context = PageContext::open(api, request, "choices").await?;
-    let mut parameters = Parameters::of(&context.query, &["kind", "q", "tenant"]);
-    let given = (parameters.word("kind", &NameKind::ALL.map(NameKind::as_str)), parameters.text("q"));
-    let (kind, text) = parameters.checked(given).map_err(ApiError::Invalid)?;
+    let mut parameters = Parameters::of(&context.query);
+    let kind = parameters.word("kind", &NameKind::ALL.map(NameKind::as_str));
+    let text = parameters.text("q");
+    parameters.check()?;
     let kind = NameKind::ALL.into_iter().find(|one| Some(one.as_str()) == kind.as_deref()).unwrap_or(NameKind::Problem);
     let tenant = &context.caller.tenant;
     let found = match text {

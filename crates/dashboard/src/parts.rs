@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use chrono::{DateTime, SecondsFormat, TimeDelta, Timelike, Utc};
-use judge_relay_api::paging::time_of;
+use judge_relay_api::query::time_of;
 use judge_relay_operations::phrase::Phrase;
 pub(super) use judge_relay_operations::phrase::number;
 use judge_relay_operations::status::StatusText;

@@ -20,6 +20,20 @@ fn every_operation_has_an_id_of_its_own() {
     }
 }
 
+#[test]
+fn routes_with_a_token_document_tenant_and_the_usual_errors() {
+    let document = judge_relay_api::document();
+    for operation in operations(&document["paths"]).filter(|operation| operation["security"].is_array()) {
+        let id = operation["operationId"].as_str().unwrap();
+        let has_tenant = operation["parameters"].as_array().into_iter().flatten().any(|one| one["name"] == "tenant");
+        assert_eq!(has_tenant, id != "admin_get_statistics", "tenant in {id}");
+        for status in ["401", "403", "422", "503"] {
+            let content = &operation["responses"][status]["content"];
+            assert!(content["application/problem+json"].is_object(), "{id} lacks {status}");
+        }
+    }
+}
+
 /// openapi-generator's Java client does not compile otherwise.
 #[test]
 fn no_parameter_has_a_choice_of_types() {

@@ -1,6 +1,6 @@
 //! `/v1/admin/rejudge-batches`: creates, reads and controls batches. RejudgeRunner executes them.
 
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::creation::Created;
 use judge_relay_operations::rejudge_batches::{self as batches, CreateBatch};
@@ -17,14 +17,10 @@ use uuid::Uuid;
 
 use super::preview::PreviewAnswer;
 use super::{id_in, known_tenant};
-use crate::Api;
-use crate::auth::{Permission, caller};
-use crate::body::read_command;
-use crate::error::{ApiError, ProblemDetails};
-use crate::error_responses::{ForOperators, ForViewers, WithBody};
+use crate::call::{Call, Operate, ReadStatus, Reply};
 use crate::idempotency::{created, optional_key};
-use crate::paging::{Paged, place_of};
-use crate::query::Query;
+use crate::paging::{Paged, Paging, page};
+use crate::query::QueryString;
 
 /// A batch of rejudges.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -175,23 +171,20 @@ impl From<BatchRow> for BatchAnswer {
     }
 }
 
-/// Batches of a tenant.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct BatchList {
-    /// The batches, newest first.
-    pub items: Vec<BatchAnswer>,
-    /// The value of `after` for the next page; null on the last one.
-    pub next: Option<String>,
-    /// The URL of the next page; null on the last one.
-    pub next_url: Option<String>,
+page! {
+    /// Batches of a tenant.
+    pub struct BatchList {
+        /// The batches, newest first.
+        items: Vec<BatchAnswer>,
+    }
 }
 
 /// Rejudges many submissions. With `dry_run` it only counts them and validates the patch.
 #[utoipa::path(
-    post, path = "/v1/admin/rejudge-batches", tag = "operators", security(("bearer" = [])),
+    post, path = "/v1/admin/rejudge-batches", tag = "operators",
     params(
-        ("Idempotency-Key" = Option<String>, Header, description = "1 to 255 visible ASCII characters; the same key with the same body is the same batch"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
+        ("Idempotency-Key" = Option<String>, Header,
+            description = "1 to 255 visible ASCII characters; the same key with the same body is the same batch"),
     ),
     request_body(content = CreateBatch),
     responses(
@@ -200,19 +193,16 @@ pub struct BatchList {
             ("Location" = String, description = "The URL of the new resource"),
             ("Idempotency-Replayed" = bool, description = "Present when an earlier request created it"),
         )),
-        (status = 409, description = "The key belongs to another batch", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators, WithBody,
-    )
+        (status = 409, description = "The key belongs to another batch"),
+    ),
 )]
-pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
-    let input = read_command(&api, &request, body).await?;
-    known_tenant(&api, &caller).await?;
-    Ok(match batches::create(api.session(&caller), input, optional_key(&request)).await? {
+pub async fn make(call: Call<Operate>, body: web::Payload) -> Reply {
+    let input = call.command(body).await?;
+    known_tenant(&call).await?;
+    Ok(match batches::create(call.session(), input, optional_key(&call.request)).await? {
         Created::DryRun(preview) => HttpResponse::Ok().json(PreviewAnswer::from(preview)),
         Created::Stored { row, is_new } => {
-            (api.wake)();
+            (call.api.wake)();
             created(format!("/v1/admin/rejudge-batches/{}", row.id), is_new).json(BatchAnswer::from(row))
         }
     })
@@ -220,44 +210,28 @@ pub async fn make(api: web::Data<Api>, request: HttpRequest, body: web::Payload)
 
 /// Lists the batches of the tenant, newest first.
 #[utoipa::path(
-    get, path = "/v1/admin/rejudge-batches", tag = "operators", security(("bearer" = [])),
-    params(
-        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
-        ("after" = Option<String>, Query, description = "`next` of the previous page"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
-    responses(
-        (status = 200, description = "A page", body = BatchList),
-        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        ForViewers,
-    )
+    get, path = "/v1/admin/rejudge-batches", tag = "operators",
+    responses((status = 200, description = "A page", body = BatchList)),
 )]
-pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ReadStatus).await?;
-    let (before, limit) = place_of(&Query::parse(request.query_string())).map_err(ApiError::Invalid)?;
-    let rows = api.store(store::list(&api.pool, &caller.tenant, before, limit + 1)).await?;
-    let Paged { rows, next, next_url } = Paged::of(&request, rows, limit, |row| row.id);
-    let items = caller.view(rows).into_iter().map(BatchAnswer::from).collect();
-    Ok(HttpResponse::Ok().json(BatchList { items, next, next_url }))
+pub async fn list(call: Call<ReadStatus>, query: QueryString<Paging>) -> Reply {
+    let Paging { after, limit } = query.read()?;
+    let rows = call.store(store::list(call.pool(), call.tenant(), after, limit + 1)).await?;
+    let page = Paged::of(&call.request, call.caller.view(rows), limit, |row| row.id);
+    Ok(HttpResponse::Ok().json(BatchList::from(page)))
 }
 
 /// Reads a batch with its progress, changes and failures.
 #[utoipa::path(
-    get, path = "/v1/admin/rejudge-batches/{id}", tag = "operators", security(("bearer" = [])),
-    params(
-        ("id" = Uuid, Path, description = "The batch's id"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
+    get, path = "/v1/admin/rejudge-batches/{id}", tag = "operators",
+    params(("id" = Uuid, Path, description = "The batch's id")),
     responses(
         (status = 200, description = "The batch", body = BatchAnswer),
-        (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
-        ForViewers,
-    )
+        (status = 404, description = "The tenant has no such batch"),
+    ),
 )]
-pub async fn read(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ReadStatus).await?;
-    let row = batches::read(api.session(&caller), id_in(&id, "batch")?).await?;
-    Ok(HttpResponse::Ok().json(BatchAnswer::from(caller.view(row))))
+pub async fn read(call: Call<ReadStatus>, id: web::Path<String>) -> Reply {
+    let row = batches::read(call.session(), id_in(&id, "batch")?).await?;
+    Ok(HttpResponse::Ok().json(BatchAnswer::from(call.caller.view(row))))
 }
 
 /// Defines the handler of one action on a batch.
@@ -265,21 +239,16 @@ macro_rules! controls {
     ($($(#[doc = $help:literal])+ $name:ident $path:literal $control:expr;)+) => {$(
         $(#[doc = $help])+
         #[utoipa::path(
-            post, path = $path, tag = "operators", security(("bearer" = [])),
-            params(
-                ("id" = Uuid, Path, description = "The batch's id"),
-                ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-            ),
+            post, path = $path, tag = "operators",
+            params(("id" = Uuid, Path, description = "The batch's id")),
             responses(
                 (status = 200, description = "The batch as it is now", body = BatchAnswer),
-                (status = 404, description = "The tenant has no such batch", body = ProblemDetails, content_type = "application/problem+json"),
-                (status = 409, description = "Its state does not allow it", body = ProblemDetails, content_type = "application/problem+json"),
-                ForOperators,
-            )
+                (status = 404, description = "The tenant has no such batch"),
+                (status = 409, description = "Its state does not allow it"),
+            ),
         )]
-        pub async fn $name(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
-            let caller = caller(&api, &request, Permission::Operate).await?;
-            let row = batches::control(api.session(&caller), id_in(&id, "batch")?, $control).await?;
+        pub async fn $name(call: Call<Operate>, id: web::Path<String>) -> Reply {
+            let row = batches::control(call.session(), id_in(&id, "batch")?, $control).await?;
             Ok(HttpResponse::Ok().json(BatchAnswer::from(row)))
         }
     )+};

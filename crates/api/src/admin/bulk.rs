@@ -1,7 +1,7 @@
 //! `POST /v1/admin/submissions:redrive` and `:cancel`: bulk commands on a selection. Bulk rejudges take the same
 //! selection; see `batches`.
 
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use judge_relay_operations::command::{Command, Input};
 use judge_relay_operations::submissions::bulk::{self, Bulk, ChangeMany};
 use judge_relay_operations::{Outcome, Session};
@@ -12,11 +12,7 @@ use uuid::Uuid;
 
 use super::known_tenant;
 use super::preview::PreviewAnswer;
-use crate::Api;
-use crate::auth::{Permission, caller};
-use crate::body::read_command;
-use crate::error::{ApiError, ProblemDetails};
-use crate::error_responses::{ForOperators, WithBody};
+use crate::call::{Call, Operate, Reply};
 
 /// The outcome of a bulk command.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -42,18 +38,16 @@ pub struct Refused {
 
 /// Reads a bulk command, runs its operation and responds.
 pub(super) async fn execute<C: Command, T>(
-    api: &Api,
-    request: &HttpRequest,
+    call: &Call<Operate>,
     body: web::Payload,
     operation: impl AsyncFnOnce(Session<'_>, Input<C>) -> Outcome<Bulk<T>>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(api, request, Permission::Operate).await?;
-    let input = read_command(api, request, body).await?;
-    known_tenant(api, &caller).await?;
-    let answer = match operation(api.session(&caller), input).await? {
+) -> Reply {
+    let input = call.command(body).await?;
+    known_tenant(call).await?;
+    let answer = match operation(call.session(), input).await? {
         Bulk::DryRun(found) => ManyOrPreview::Preview(found.into()),
         Bulk::Page { answers, next } => {
-            (api.wake)();
+            (call.api.wake)();
             let mut page = ManyAnswer { dry_run: false, done: 0, refused: Vec::new(), next };
             for (id, answer) in answers {
                 match answer {
@@ -73,17 +67,12 @@ macro_rules! verbs {
     ($($(#[doc = $help:literal])+ $name:ident $path:literal;)+) => {$(
         $(#[doc = $help])+
         #[utoipa::path(
-            post, path = $path, tag = "operators", security(("bearer" = [])),
-            params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
+            post, path = $path, tag = "operators",
             request_body(content = ChangeMany),
-            responses(
-                (status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview),
-                (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
-                ForOperators, WithBody,
-            )
+            responses((status = 200, description = "The outcome, or the preview of a dry run", body = ManyOrPreview)),
         )]
-        pub async fn $name(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
-            execute(&api, &request, body, async |session, input| bulk::$name(session, input).await).await
+        pub async fn $name(call: Call<Operate>, body: web::Payload) -> Reply {
+            execute(&call, body, async |session, input| bulk::$name(session, input).await).await
         }
     )+};
 }

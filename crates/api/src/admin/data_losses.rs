@@ -1,6 +1,6 @@
 //! `/v1/admin/data-losses`: the time ranges that PostgreSQL has lost, and the submissions that are known to be missing.
 
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use judge_relay_store::recovery::data_losses as store;
 use judge_relay_store::recovery::data_losses::{DataLoss, MissingSubmission, NOTE};
 use serde::Serialize;
@@ -8,12 +8,10 @@ use utoipa::ToSchema;
 
 use super::dead_letter_reads::whose;
 use super::id_in;
-use crate::Api;
-use crate::auth::{Permission, caller};
-use crate::error::{ApiError, ProblemDetails};
-use crate::error_responses::ForViewers;
-use crate::paging::{Paged, place_of};
-use crate::query::Query;
+use crate::call::{Call, ReadStatus, Reply};
+use crate::error::ApiError;
+use crate::paging::{Paged, Paging};
+use crate::query::QueryString;
 
 /// The losses.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -39,41 +37,29 @@ pub struct MissingSubmissionList {
 
 /// Lists the time ranges whose commits PostgreSQL has lost in a failover or restore.
 #[utoipa::path(
-    get, path = "/v1/admin/data-losses", tag = "operators", security(("bearer" = [])),
-    params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
-    responses((status = 200, description = "The losses", body = DataLossList), ForViewers)
+    get, path = "/v1/admin/data-losses", tag = "operators",
+    responses((status = 200, description = "The losses", body = DataLossList)),
 )]
-pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ReadStatus).await?;
-    let items = api.store(store::list(&api.pool, whose(&caller), false)).await?;
+pub async fn list(call: Call<ReadStatus>) -> Reply {
+    let items = call.store(store::list(call.pool(), whose(&call.caller), false)).await?;
     Ok(HttpResponse::Ok().json(DataLossList { items, note: NOTE }))
 }
 
 /// Lists the tenant's submissions that are known to be missing. The environment's administrator also sees those of no known tenant.
 #[utoipa::path(
-    get, path = "/v1/admin/data-losses/{id}/submissions", tag = "operators", security(("bearer" = [])),
-    params(
-        ("id" = uuid::Uuid, Path, description = "The loss"),
-        ("limit" = Option<i64>, Query, description = "Page size, 1 to 200; default 50"),
-        ("after" = Option<String>, Query, description = "`next` of the previous page"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
+    get, path = "/v1/admin/data-losses/{id}/submissions", tag = "operators",
+    params(("id" = uuid::Uuid, Path, description = "The loss")),
     responses(
         (status = 200, description = "A page", body = MissingSubmissionList),
-        (status = 404, description = "No such loss", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "Invalid parameters; all are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        ForViewers,
-    )
+        (status = 404, description = "No such loss"),
+    ),
 )]
-pub async fn missing(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    id: web::Path<String>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ReadStatus).await?;
-    let (after, limit) = place_of(&Query::parse(request.query_string())).map_err(ApiError::Invalid)?;
-    let rows = api.store(store::missing(&api.pool, id_in(&id, "data loss")?, whose(&caller), after, limit + 1)).await?;
+pub async fn missing(call: Call<ReadStatus>, id: web::Path<String>, query: QueryString<Paging>) -> Reply {
+    let Paging { after, limit } = query.read()?;
+    let rows = call
+        .store(store::missing(call.pool(), id_in(&id, "data loss")?, whose(&call.caller), after, limit + 1))
+        .await?;
     let rows = rows.ok_or(ApiError::NotFound("data loss"))?;
-    let Paged { rows: items, next, next_url } = Paged::of(&request, rows, limit, |row| row.submission_id);
+    let Paged { rows: items, next, next_url } = Paged::of(&call.request, rows, limit, |row| row.submission_id);
     Ok(HttpResponse::Ok().json(MissingSubmissionList { items, next, next_url, note: NOTE }))
 }

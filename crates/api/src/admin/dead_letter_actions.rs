@@ -1,6 +1,6 @@
 //! `POST /v1/admin/dead-letters:redrive` and `:dismiss`.
 
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use judge_relay_operations::dead_letters::{
     self, DeadLetterAnswer, DeadLetterPage, DismissDeadLetters, RedriveDeadLetters,
 };
@@ -8,11 +8,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::dead_letter_reads::whose;
-use crate::Api;
-use crate::auth::{Permission, caller};
-use crate::body::read_command;
-use crate::error::{ApiError, ProblemDetails};
-use crate::error_responses::{ForOperators, WithBody};
+use crate::call::{Call, Operate, Reply};
 
 /// The outcome for the dead letters.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -32,24 +28,14 @@ pub struct DeadLettersAnswer {
 
 /// Redrives the submissions of dead letters. Repeat it until `left` is 0.
 #[utoipa::path(
-    post, path = "/v1/admin/dead-letters:redrive", tag = "operators", security(("bearer" = [])),
-    params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
+    post, path = "/v1/admin/dead-letters:redrive", tag = "operators",
     request_body(content = RedriveDeadLetters),
-    responses(
-        (status = 200, description = "The outcome for each item", body = DeadLettersAnswer),
-        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators, WithBody,
-    )
+    responses((status = 200, description = "The outcome for each item", body = DeadLettersAnswer)),
 )]
-pub async fn redrive_dead_letters(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    body: web::Payload,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
-    let input = read_command(&api, &request, body).await?;
-    let page = dead_letters::redrive(api.session(&caller), input).await?;
-    (api.wake)();
+pub async fn redrive_dead_letters(call: Call<Operate>, body: web::Payload) -> Reply {
+    let input = call.command(body).await?;
+    let page = dead_letters::redrive(call.session(), input).await?;
+    (call.api.wake)();
     let (left, DeadLetterPage { dry_run, matched, done, items }) = (page.left(), page);
     Ok(HttpResponse::Ok().json(DeadLettersAnswer { dry_run, matched, redriven: done, left, items }))
 }
@@ -71,19 +57,13 @@ pub struct DismissAnswer {
 
 /// Dismisses dead letters. Those of parked submissions are refused: redrive, rejudge or cancel the submission instead.
 #[utoipa::path(
-    post, path = "/v1/admin/dead-letters:dismiss", tag = "operators", security(("bearer" = [])),
-    params(("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token")),
+    post, path = "/v1/admin/dead-letters:dismiss", tag = "operators",
     request_body(content = DismissDeadLetters),
-    responses(
-        (status = 200, description = "The outcome for each item", body = DismissAnswer),
-        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators, WithBody,
-    )
+    responses((status = 200, description = "The outcome for each item", body = DismissAnswer)),
 )]
-pub async fn dismiss(api: web::Data<Api>, request: HttpRequest, body: web::Payload) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
-    let input = read_command(&api, &request, body).await?;
-    let page = dead_letters::dismiss(api.session(&caller), whose(&caller), input).await?;
+pub async fn dismiss(call: Call<Operate>, body: web::Payload) -> Reply {
+    let input = call.command(body).await?;
+    let page = dead_letters::dismiss(call.session(), whose(&call.caller), input).await?;
     let (left, DeadLetterPage { dry_run, matched, done, items }) = (page.left(), page);
     Ok(HttpResponse::Ok().json(DismissAnswer { dry_run, matched, dismissed: done, left, items }))
 }

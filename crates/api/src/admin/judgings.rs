@@ -1,15 +1,12 @@
 //! `GET /v1/admin/submissions/{id}/judgings`: why a submission has the verdict that it has.
 
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use judge_relay_operations::submissions::judgings::{self, Judging};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::id_in;
-use crate::Api;
-use crate::auth::{Permission, caller};
-use crate::error::{ApiError, ProblemDetails};
-use crate::error_responses::ForViewers;
+use crate::call::{Call, ReadStatus, Reply};
 
 /// The judgings of a submission.
 #[derive(Serialize, ToSchema)]
@@ -20,19 +17,14 @@ pub struct JudgingList {
 
 /// Lists every judging of a submission with its verdict, cases and limits, and who ordered it and why.
 #[utoipa::path(
-    get, path = "/v1/admin/submissions/{id}/judgings", tag = "operators", security(("bearer" = [])),
-    params(
-        ("id" = Uuid, Path, description = "The submission's id"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
+    get, path = "/v1/admin/submissions/{id}/judgings", tag = "operators",
+    params(("id" = Uuid, Path, description = "The submission's id")),
     responses(
         (status = 200, description = "The first judging and the rejudges", body = JudgingList),
-        (status = 404, description = "The tenant has no such submission", body = ProblemDetails, content_type = "application/problem+json"),
-        ForViewers,
-    )
+        (status = 404, description = "The tenant has no such submission"),
+    ),
 )]
-pub async fn list(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ReadStatus).await?;
-    let items = judgings::list(api.session(&caller), id_in(&id, "submission")?).await?;
+pub async fn list(call: Call<ReadStatus>, id: web::Path<String>) -> Reply {
+    let items = judgings::list(call.session(), id_in(&id, "submission")?).await?;
     Ok(HttpResponse::Ok().json(JudgingList { items }))
 }

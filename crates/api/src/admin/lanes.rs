@@ -1,6 +1,6 @@
 //! `/v1/admin/lanes`: backlog, weights, caps and pausing. All tenants share the lanes.
 
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use judge_relay_operations::lanes::{self, SetLane};
 use judge_relay_store::lanes as store;
 use judge_relay_store::lanes::LaneReport;
@@ -8,10 +8,8 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::Api;
-use crate::auth::{Permission, caller};
-use crate::body::read_command;
-use crate::error::{ApiError, ProblemDetails};
-use crate::error_responses::{ForSharedControls, ForViewers, WithBody};
+use crate::call::{Call, ReadStatus, Reply, SharedControls};
+use crate::error::ApiError;
 
 /// All lanes.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -22,15 +20,11 @@ pub struct LaneList {
 
 /// Lists the lanes with their settings, backlog and jobs at the judge.
 #[utoipa::path(
-    get, path = "/v1/admin/lanes", tag = "operators", security(("bearer" = [])),
-    responses(
-        (status = 200, description = "The lanes", body = LaneList),
-        ForViewers,
-    )
+    get, path = "/v1/admin/lanes", tag = "operators",
+    responses((status = 200, description = "The lanes", body = LaneList)),
 )]
-pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    caller(&api, &request, Permission::ReadStatus).await?;
-    let items = api.store(store::report(&api.pool)).await?;
+pub async fn list(call: Call<ReadStatus>) -> Reply {
+    let items = call.store(store::report(call.pool())).await?;
     Ok(HttpResponse::Ok().json(LaneList { items }))
 }
 
@@ -39,17 +33,15 @@ macro_rules! verbs {
     ($($(#[doc = $help:literal])+ $name:ident $path:literal $paused:literal;)+) => {$(
         $(#[doc = $help])+
         #[utoipa::path(
-            post, path = $path, tag = "operators", security(("bearer" = [])),
+            post, path = $path, tag = "operators",
             params(("name" = String, Path, description = "The lane's name")),
             responses(
                 (status = 200, description = "The lane as it is now", body = LaneReport),
-                (status = 404, description = "There is no such lane", body = ProblemDetails, content_type = "application/problem+json"),
-                ForSharedControls,
-            )
+                (status = 404, description = "There is no such lane"),
+            ),
         )]
-        pub async fn $name(api: web::Data<Api>, request: HttpRequest, name: web::Path<String>) -> Result<HttpResponse, ApiError> {
-            let caller = caller(&api, &request, Permission::SharedControls).await?;
-            changed(&api, &name, lanes::set_paused(api.session(&caller), &[&name], $paused).await?)
+        pub async fn $name(call: Call<SharedControls>, name: web::Path<String>) -> Reply {
+            changed(&call.api, &name, lanes::set_paused(call.session(), &[&name], $paused).await?)
         }
     )+};
 }
@@ -63,28 +55,20 @@ verbs! {
 
 /// Changes the weight, cap or reserve of a lane. Every replica applies the change within a second.
 #[utoipa::path(
-    patch, path = "/v1/admin/lanes/{name}", tag = "operators", security(("bearer" = [])),
+    patch, path = "/v1/admin/lanes/{name}", tag = "operators",
     params(("name" = String, Path, description = "The lane's name")),
     request_body(content = SetLane),
     responses(
         (status = 200, description = "The lane as it is now", body = LaneReport),
-        (status = 404, description = "There is no such lane", body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "The body is invalid; all problems are listed", body = ProblemDetails, content_type = "application/problem+json"),
-        ForSharedControls, WithBody,
-    )
+        (status = 404, description = "There is no such lane"),
+    ),
 )]
-pub async fn set(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    name: web::Path<String>,
-    body: web::Payload,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::SharedControls).await?;
-    let input = read_command(&api, &request, body).await?;
-    changed(&api, &name, lanes::set(api.session(&caller), &name, input).await?)
+pub async fn set(call: Call<SharedControls>, name: web::Path<String>, body: web::Payload) -> Reply {
+    let input = call.command(body).await?;
+    changed(&call.api, &name, lanes::set(call.session(), &name, input).await?)
 }
 
-fn changed(api: &Api, name: &str, lanes: Vec<LaneReport>) -> Result<HttpResponse, ApiError> {
+fn changed(api: &Api, name: &str, lanes: Vec<LaneReport>) -> Reply {
     (api.wake)();
     Ok(HttpResponse::Ok().json(lanes.into_iter().find(|lane| lane.name == name).ok_or(ApiError::NotFound("lane"))?))
 }

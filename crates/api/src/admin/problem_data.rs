@@ -5,77 +5,56 @@ use std::io::{self, Read};
 
 use actix_web::body::SizedStream;
 use actix_web::http::header::ContentDisposition;
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use futures_util::stream;
 use judge_relay_operations::problems::cases::{self, ProblemCase};
 use judge_relay_operations::problems::{download, report};
 
-use super::problems::{ProblemZip, requested_version};
-use crate::Api;
-use crate::auth::{Permission, caller};
-use crate::error::{ApiError, ProblemDetails};
-use crate::error_responses::ForOperators;
+use super::problems::{ProblemZip, VersionQuery};
+use crate::call::{Call, Operate, Reply};
+use crate::error::ApiError;
+use crate::query::QueryString;
 
 /// Bytes of a download that are read at once.
 const PART_BYTES: u64 = 256 << 10;
 
 /// Reads the input and the answer of one case.
 #[utoipa::path(
-    get, path = "/v1/admin/problems/{problem_id}/cases/{number}", tag = "operators", security(("bearer" = [])),
+    get, path = "/v1/admin/problems/{problem_id}/cases/{number}", tag = "operators",
     params(
         ("problem_id" = String, Path, description = "The id that submissions name"),
         ("number" = usize, Path, description = "The place of the case in the problem's `cases`, from 1"),
-        ("version" = Option<i32>, Query, description = "The version's number; default: the current one"),
     ),
     responses(
         (status = 200, description = "The case", body = ProblemCase),
-        (status = 404, description = "There is no such problem, version or case",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "A parameter is invalid",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators,
-    )
+        (status = 404, description = "There is no such problem, version or case"),
+    ),
 )]
-pub async fn case(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    path: web::Path<(String, String)>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
-    let session = api.session(&caller);
+pub async fn case(call: Call<Operate>, path: web::Path<(String, String)>, query: QueryString<VersionQuery>) -> Reply {
+    let session = call.session();
     let (id, number) = path.into_inner();
-    let version = report::find(session, &id, requested_version(&request)?).await?;
+    let version = report::find(session, &id, query.read()?.version).await?;
     let number = number.parse().map_err(|_| ApiError::NotFound("case"))?;
     Ok(HttpResponse::Ok().json(cases::read(session, &version, number).await?))
 }
 
 /// Downloads a version as a zip. Uploading that without options gives the same problem.
 #[utoipa::path(
-    get, path = "/v1/admin/problems/{problem_id}/zip", tag = "operators", security(("bearer" = [])),
-    params(
-        ("problem_id" = String, Path, description = "The id that submissions name"),
-        ("version" = Option<i32>, Query, description = "The version's number; default: the current one"),
-    ),
+    get, path = "/v1/admin/problems/{problem_id}/zip", tag = "operators",
+    params(("problem_id" = String, Path, description = "The id that submissions name")),
     responses(
         (status = 200, description = "The zip", body = inline(ProblemZip), content_type = "application/octet-stream"),
-        (status = 404, description = "There is no such problem or version",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 409, description = "This replica cannot write temporary files",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        (status = 422, description = "A parameter is invalid",
-            body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators,
-        (status = 503, description = "PostgreSQL does not answer, or too many uploads and downloads are in progress",
-            body = ProblemDetails, content_type = "application/problem+json"),
-    )
+        (status = 404, description = "There is no such problem or version"),
+        (status = 409, description = "This replica cannot write temporary files"),
+        (status = 503, description = "PostgreSQL does not answer, or too many uploads and downloads are in progress"),
+    ),
 )]
-pub async fn zip(api: web::Data<Api>, request: HttpRequest, id: web::Path<String>) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
-    let session = api.session(&caller);
-    let version = report::find(session, &id, requested_version(&request)?).await?;
+pub async fn zip(call: Call<Operate>, id: web::Path<String>, query: QueryString<VersionQuery>) -> Reply {
+    let session = call.session();
+    let version = report::find(session, &id, query.read()?.version).await?;
     let disposition = ContentDisposition::attachment(download::file_name(&version));
     // A download takes a thread and temporary files like an upload, and holds its slot until the last byte.
-    let slot = api.uploads.take(&caller.tenant).ok_or(ApiError::TooManyUploads)?;
+    let slot = call.api.uploads.take(call.tenant()).ok_or(ApiError::TooManyUploads)?;
     let file = download::zip(session, version, slot.clone()).await?;
     let size = file.metadata().map_err(|_| ApiError::Internal)?.len();
     let parts = stream::try_unfold((file, slot), |(file, slot)| async move {

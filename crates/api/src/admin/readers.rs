@@ -1,16 +1,13 @@
 //! `/v1/admin/readers`: the named readers of the tenant's feed.
 
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use judge_relay_operations::readers;
 use judge_relay_protocol::consumer_lag::ConsumerLag;
 use judge_relay_store::consumer_lag;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::Api;
-use crate::auth::{Permission, caller};
-use crate::error::{ApiError, ProblemDetails};
-use crate::error_responses::{ForOperators, ForViewers};
+use crate::call::{Call, Operate, ReadStatus, Reply};
 
 /// All readers of a tenant.
 #[derive(Debug, Serialize, ToSchema)]
@@ -21,31 +18,24 @@ pub struct ReaderList {
 
 /// Lists the named readers of the feed, with their lag.
 #[utoipa::path(
-    get, path = "/v1/admin/readers", tag = "operators", security(("bearer" = [])),
-    responses((status = 200, description = "The readers", body = ReaderList), ForViewers)
+    get, path = "/v1/admin/readers", tag = "operators",
+    responses((status = 200, description = "The readers", body = ReaderList)),
 )]
-pub async fn list(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::ReadStatus).await?;
-    let items = api.store(consumer_lag::of_readers(&api.pool, &caller.tenant)).await?;
+pub async fn list(call: Call<ReadStatus>) -> Reply {
+    let items = call.store(consumer_lag::of_readers(call.pool(), call.tenant())).await?;
     Ok(HttpResponse::Ok().json(ReaderList { items }))
 }
 
 /// Forgets a reader that is no longer used, which ends its alerts. Its cursor stays valid.
 #[utoipa::path(
-    delete, path = "/v1/admin/readers/{name}", tag = "operators", security(("bearer" = [])),
+    delete, path = "/v1/admin/readers/{name}", tag = "operators",
     params(("name" = String, Path, description = "The reader's name")),
     responses(
         (status = 204, description = "Forgotten"),
-        (status = 404, description = "The tenant has no such reader", body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators,
-    )
+        (status = 404, description = "The tenant has no such reader"),
+    ),
 )]
-pub async fn forget(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    name: web::Path<String>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
-    readers::forget(api.session(&caller), &name).await?;
+pub async fn forget(call: Call<Operate>, name: web::Path<String>) -> Reply {
+    readers::forget(call.session(), &name).await?;
     Ok(HttpResponse::NoContent().finish())
 }

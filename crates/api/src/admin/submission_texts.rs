@@ -1,7 +1,7 @@
 //! `GET /v1/admin/submissions/{id}/request`, `/source` and `/report`: the texts that hold programs and their output, for operators only.
 
 use actix_web::http::header::{ContentDisposition, ContentType, X_CONTENT_TYPE_OPTIONS};
-use actix_web::{HttpRequest, HttpResponse, web};
+use actix_web::{HttpResponse, web};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::request::{Program, Source};
 use judge_relay_store::hidden_tenant::HiddenTenant;
@@ -9,53 +9,36 @@ use judge_relay_store::{rejudge, reports};
 
 use super::id_in;
 use crate::Api;
-use crate::auth::{Caller, Permission, caller};
-use crate::error::{ApiError, ProblemDetails};
-use crate::error_responses::ForOperators;
+use crate::auth::{Caller, Permission};
+use crate::call::{Call, Operate, Reply};
+use crate::error::ApiError;
 
 /// Reads the request of the current generation as it is sent to the judge, without callback addresses. It holds the program.
 /// For an uploaded problem it has only the version's id, the language and the source.
 #[utoipa::path(
-    get, path = "/v1/admin/submissions/{id}/request", tag = "operators", security(("bearer" = [])),
-    params(
-        ("id" = Uuid, Path, description = "The submission's id"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
+    get, path = "/v1/admin/submissions/{id}/request", tag = "operators",
+    params(("id" = Uuid, Path, description = "The submission's id")),
     responses(
-        (status = 200, description = "The request, every number as it was written", body = Object, content_type = "application/json"),
-        (status = 404, description = "The tenant has no such submission, or it has no such text", body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators,
-    )
+        (status = 200, description = "The request, every number as it was written", body = Object,
+            content_type = "application/json"),
+        (status = 404, description = "The tenant has no such submission, or it has no such text"),
+    ),
 )]
-pub async fn request(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    id: web::Path<String>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
-    Ok(HttpResponse::Ok().insert_header(ContentType::json()).body(request_text(&api, &caller, &id).await?))
+pub async fn request(call: Call<Operate>, id: web::Path<String>) -> Reply {
+    Ok(HttpResponse::Ok().insert_header(ContentType::json()).body(request_text(&call.api, &call.caller, &id).await?))
 }
 
 /// Downloads the source code of the submitted program.
 #[utoipa::path(
-    get, path = "/v1/admin/submissions/{id}/source", tag = "operators", security(("bearer" = [])),
-    params(
-        ("id" = Uuid, Path, description = "The submission's id"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
+    get, path = "/v1/admin/submissions/{id}/source", tag = "operators",
+    params(("id" = Uuid, Path, description = "The submission's id")),
     responses(
         (status = 200, description = "The source code, as an attachment", body = String, content_type = "text/plain"),
-        (status = 404, description = "The tenant has no such submission, or its source is not in its request", body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators,
-    )
+        (status = 404, description = "The tenant has no such submission, or its source is not in its request"),
+    ),
 )]
-pub async fn source(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    id: web::Path<String>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
-    let Some(Program { source: Source::Text(text), extension }) = program(&api, &caller, &id).await? else {
+pub async fn source(call: Call<Operate>, id: web::Path<String>) -> Reply {
+    let Some(Program { source: Source::Text(text), extension }) = program(&call.api, &call.caller, &id).await? else {
         return Err(ApiError::NotFound("source"));
     };
     Ok(HttpResponse::Ok()
@@ -67,24 +50,16 @@ pub async fn source(
 
 /// Reads the judge's report behind the current verdict. It may hold what the program printed.
 #[utoipa::path(
-    get, path = "/v1/admin/submissions/{id}/report", tag = "operators", security(("bearer" = [])),
-    params(
-        ("id" = Uuid, Path, description = "The submission's id"),
-        ("tenant" = Option<String>, Query, description = "Another tenant; only for the environment's administrator token"),
-    ),
+    get, path = "/v1/admin/submissions/{id}/report", tag = "operators",
+    params(("id" = Uuid, Path, description = "The submission's id")),
     responses(
-        (status = 200, description = "The report, every number as it was written", body = Object, content_type = "application/json"),
-        (status = 404, description = "The tenant has no such submission, or it has no such text", body = ProblemDetails, content_type = "application/problem+json"),
-        ForOperators,
-    )
+        (status = 200, description = "The report, every number as it was written", body = Object,
+            content_type = "application/json"),
+        (status = 404, description = "The tenant has no such submission, or it has no such text"),
+    ),
 )]
-pub async fn report(
-    api: web::Data<Api>,
-    request: HttpRequest,
-    id: web::Path<String>,
-) -> Result<HttpResponse, ApiError> {
-    let caller = caller(&api, &request, Permission::Operate).await?;
-    Ok(HttpResponse::Ok().insert_header(ContentType::json()).body(report_text(&api, &caller, &id).await?))
+pub async fn report(call: Call<Operate>, id: web::Path<String>) -> Reply {
+    Ok(HttpResponse::Ok().insert_header(ContentType::json()).body(report_text(&call.api, &call.caller, &id).await?))
 }
 
 /// The stored request; for operators only.

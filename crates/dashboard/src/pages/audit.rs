@@ -1,8 +1,9 @@
 //! The audit log, including refused actions, newest first.
 
-use judge_relay_api::admin::audit::asked;
+use judge_relay_api::admin::audit::AuditQuery;
 use judge_relay_api::error::ApiError;
-use judge_relay_api::paging::next_cursor;
+use judge_relay_api::paging::{Paging, next_cursor};
+use judge_relay_api::query::Parameters;
 use judge_relay_store::operator::audit as store;
 use judge_relay_store::operator::audit::{DONE, RecordedAction};
 use maud::{Markup, html};
@@ -22,7 +23,9 @@ const EXACT: [(&str, L); 3] = [("actor", L::Who), ("action", L::What), ("target"
 
 /// The page of the log that the URL names, with the names of its submissions and the cursor of the next page.
 async fn read(context: &PageContext) -> Result<(Vec<RecordedAction>, SubmissionNames, Option<String>), ApiError> {
-    let (mut filter, limit) = asked(&context.query, "q").map_err(ApiError::Invalid)?;
+    let parameters = Parameters::of(&context.query).renaming("search", "q");
+    let (conditions, Paging { after, limit }) = parameters.read::<(AuditQuery, Paging)>()?;
+    let mut filter = conditions.filter(after);
     filter.also_actions = context.preferences.originals_of(filter.search.as_deref().unwrap_or_default());
     let mut rows =
         context.api.store(store::list(&context.api.pool, &context.caller.tenant, &filter, limit + 1)).await?;

@@ -4,8 +4,7 @@ use std::ops::Range;
 
 use chrono::{DateTime, TimeDelta, Utc};
 use judge_relay_api::error::ApiError;
-use judge_relay_api::paging::Parameters;
-use judge_relay_api::query::problem;
+use judge_relay_api::query::{Parameters, problem};
 use judge_relay_store::statistics::markers::{self, MARKERS_MAX, Marker, MarkerKind};
 use judge_relay_store::statistics::{self, Figures, Point, Span, Stage, Statistics};
 use maud::{Markup, html};
@@ -48,10 +47,10 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let api = &context.api;
     let lanes = api.lane_names().await?;
     let lanes: Vec<&str> = lanes.iter().map(String::as_str).collect();
-    let mut parameters = Parameters::of(&context.query, &["span", "lane", "from", "to", "tenant"]);
+    let mut parameters = Parameters::of(&context.query);
     let (span, lane) = (parameters.word("span", &RANGES.map(|(word, ..)| word)), parameters.word("lane", &lanes));
     let (from, to) = (parameters.time("from"), parameters.time("to"));
-    parameters.checked(()).map_err(ApiError::Invalid)?;
+    parameters.check()?;
     let (span, _, length) = RANGES.into_iter().find(|(word, ..)| Some(*word) == span.as_deref()).unwrap_or(RANGES[1]);
     let range = checked_range(from, to, length, context.now)?;
     let resolution = Span::finest_kept(context.now - range.start);

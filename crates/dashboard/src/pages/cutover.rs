@@ -1,6 +1,6 @@
 //! The tenant's cutover rule, and how its shadow submissions compare with the old pipeline.
 
-use judge_relay_api::admin::cutover::asked;
+use judge_relay_api::admin::cutover::ComparisonQuery;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::cursor_of;
 use judge_relay_operations::phrase::{Argument, Phrase};
@@ -21,7 +21,7 @@ use crate::parts::{
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (api, tenant) = (&context.api, &context.caller.tenant);
-    let (filter, limit) = asked(&context.query).map_err(ApiError::Invalid)?;
+    let (filter, limit) = context.query.read::<ComparisonQuery>()?.filter_and_limit();
     let rule = api.store(cutover::rule(&api.pool, tenant)).await?;
     let found = api.store(comparison::compare(&api.pool, tenant, &filter, limit)).await?;
     let ids = found

@@ -1,8 +1,8 @@
 //! Parked work, which the API calls dead letters: by cause and individually, with its actions.
 
-use judge_relay_api::admin::dead_letter_reads::{Payload, conditions, whole, whose};
+use judge_relay_api::admin::dead_letter_reads::{DeadLetterQuery, Payload, whole, whose};
 use judge_relay_api::error::ApiError;
-use judge_relay_api::paging::next_cursor;
+use judge_relay_api::paging::{Paging, next_cursor};
 use judge_relay_store::dead_letters::{self, DeadLetter, Group};
 use judge_relay_store::names::NameKind;
 use maud::{Markup, html};
@@ -19,7 +19,8 @@ use crate::parts::{badge, copyable, empty, maybe_time, number, pager, tenant_fie
 
 /// The page of the list that the URL names, with the names of its submissions and the cursor of the next page.
 async fn read(context: &PageContext) -> Result<(Vec<DeadLetter>, SubmissionNames, Option<String>), ApiError> {
-    let (filter, limit) = conditions(&context.query, true).map_err(ApiError::Invalid)?;
+    let (conditions, Paging { after, limit }) = context.query.read::<(DeadLetterQuery, Paging)>()?;
+    let filter = conditions.filter(after);
     let (api, whose) = (&context.api, whose(&context.caller));
     let mut rows = context.caller.view(api.store(dead_letters::list(&api.pool, whose, &filter, limit + 1)).await?);
     let next = next_cursor(&mut rows, limit, |dead_letter| dead_letter.id);
@@ -30,8 +31,9 @@ async fn read(context: &PageContext) -> Result<(Vec<DeadLetter>, SubmissionNames
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (rows, names, next) = read(context).await?;
-    let (filter, _) = conditions(&context.query, true).map_err(ApiError::Invalid)?;
-    let (api, all_pages) = (&context.api, dead_letters::DeadLetterFilter { before: None, ..filter });
+    let (conditions, _) = context.query.read::<(DeadLetterQuery, Paging)>()?;
+    let all_pages = conditions.filter(None);
+    let api = &context.api;
     let groups = api.store(dead_letters::groups(&api.pool, whose(&context.caller), &all_pages)).await?;
     let groups = context.caller.view(groups);
     let has_boxes = context.may_operate() && rows.iter().any(|row| row.resolved_at.is_none());

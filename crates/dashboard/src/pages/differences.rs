@@ -2,13 +2,13 @@
 
 use judge_relay_api::admin::batches::{BatchAnswer, ChangeAnswer};
 use judge_relay_api::admin::id_in;
-use judge_relay_api::admin::shadows::requested_items;
+use judge_relay_api::admin::shadows::{ItemsQuery, StateQuery};
 use judge_relay_api::error::ApiError;
-use judge_relay_api::paging::next_cursor;
+use judge_relay_api::paging::{Paging, next_cursor};
 use judge_relay_operations::rejudge_batches;
 use judge_relay_protocol::states::{BatchState, ItemState};
 use judge_relay_store::rejudge_batches::differences::NO_VERDICT;
-use judge_relay_store::rejudge_batches::items::{ALL, Item};
+use judge_relay_store::rejudge_batches::items::{ALL, Item, ItemFilter};
 use maud::{Markup, html};
 use url::form_urlencoded::Serializer;
 use uuid::Uuid;
@@ -29,7 +29,8 @@ pub(super) fn rows_link(context: &PageContext, batch: &BatchAnswer, filters: &[(
 
 /// The page of rows that the URL names, and the cursor of the next one.
 async fn requested(context: &PageContext, batch: Uuid) -> Result<(Vec<Item>, Option<String>), ApiError> {
-    let (filter, after, limit) = requested_items(&context.query)?;
+    let ((StateQuery { state }, conditions), Paging { after, limit }) = context.query.read::<ItemsQuery>()?;
+    let filter = ItemFilter { state, conditions };
     let rows = rejudge_batches::items(context.api.session(&context.caller), batch, &filter, after, limit + 1).await?;
     let mut rows = context.caller.view(rows);
     let next = next_cursor(&mut rows, limit, |row| row.submission_id);

@@ -26,7 +26,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let first = destinations.first().copied().unwrap_or_default();
     let text =
         if says_which { context.query_text.clone() } else { format!("{}&destination={first}", context.query_text) };
-    let found = asked_for(&context.api, &context.caller, &Query::parse(text.trim_start_matches('&'))).await?;
+    let found = asked_for(&context.api, &context.caller, Query::parse(text.trim_start_matches('&')).read()?).await?;
     let names = SubmissionNames::of(context, found.rows.iter().map(|row| row.submission_id)).await?;
     let next = found.next.map(cursor_of);
     let body = html! {

@@ -14,7 +14,7 @@ use crate::parts::{empty, pager_with_labels, tenant_field, time, verbatim};
 
 /// The list of problems.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
-    let list = problems::find(&context.api, &context.caller, &context.query).await?;
+    let list = problems::find(&context.api, &context.caller, context.query.read()?).await?;
     let none = if context.given("q").is_empty() { L::NoUploadedProblems } else { L::NoMatchingProblem };
     let body = html! {
         div.lead { div { h1 { (context.label(L::UploadedProblems)) } p.quiet { (context.label(L::UploadedProblemsHelp)) } } }

@@ -1,8 +1,8 @@
 //! Quarantined outbox rows, what each one blocks, and their actions.
 
-use judge_relay_api::admin::quarantine::{asked, whole};
+use judge_relay_api::admin::quarantine::{QuarantineQuery, whole};
 use judge_relay_api::error::ApiError;
-use judge_relay_api::paging::next_cursor;
+use judge_relay_api::paging::{Paging, next_cursor};
 use judge_relay_store::names::NameKind;
 use judge_relay_store::quarantine as store;
 use judge_relay_store::quarantine::Quarantined;
@@ -18,8 +18,8 @@ use crate::parts::{Button, copyable, empty, number, pager, tenant_field, time, v
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
-    let (problem_id, before, limit) = asked(&context.query).map_err(ApiError::Invalid)?;
-    let found = store::list(&context.api.pool, &context.caller.tenant, problem_id.as_deref(), before, limit + 1);
+    let (QuarantineQuery { problem_id }, Paging { after, limit }) = context.query.read()?;
+    let found = store::list(&context.api.pool, &context.caller.tenant, problem_id.as_deref(), after, limit + 1);
     let mut rows = context.caller.view(context.api.store(found).await?);
     let next = next_cursor(&mut rows, limit, |row| row.event_id);
     let names = SubmissionNames::of(context, rows.iter().filter_map(|row| row.submission_id)).await?;

@@ -3,7 +3,7 @@
 use judge_relay_api::admin::batches::BatchAnswer;
 use judge_relay_api::admin::id_in;
 use judge_relay_api::error::ApiError;
-use judge_relay_api::paging::{next_cursor, place_of};
+use judge_relay_api::paging::{Paging, next_cursor};
 use judge_relay_operations::rejudge_batches;
 use judge_relay_protocol::states::{BatchState, ItemState};
 use judge_relay_store::names::{self, NameKind, Names};
@@ -24,8 +24,8 @@ use crate::parts::{Button, badge, copyable, empty, maybe_time, number, pager, ti
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
-    let (before, limit) = place_of(&context.query).map_err(ApiError::Invalid)?;
-    let mut rows = context.api.store(store::list(&context.api.pool, &context.caller.tenant, before, limit + 1)).await?;
+    let Paging { after, limit } = context.query.read()?;
+    let mut rows = context.api.store(store::list(&context.api.pool, &context.caller.tenant, after, limit + 1)).await?;
     let next = next_cursor(&mut rows, limit, |row| row.id);
     let lanes = context.api.lane_names().await?;
     let batches: Vec<BatchAnswer> = rows.into_iter().map(BatchAnswer::from).collect();

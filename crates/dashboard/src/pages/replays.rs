@@ -2,7 +2,7 @@
 
 use judge_relay_api::admin::id_in;
 use judge_relay_api::error::ApiError;
-use judge_relay_api::paging::{next_cursor, place_of};
+use judge_relay_api::paging::{Paging, next_cursor};
 use judge_relay_protocol::states::ReplayState;
 use judge_relay_store::event_replays as store;
 use judge_relay_store::event_replays::Replay;
@@ -17,8 +17,8 @@ use crate::parts::{Button, badge, copyable, empty, maybe_time, number, pager, ti
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
-    let (before, limit) = place_of(&context.query).map_err(ApiError::Invalid)?;
-    let mut rows = context.api.store(store::list(&context.api.pool, &context.caller.tenant, before, limit + 1)).await?;
+    let Paging { after, limit } = context.query.read()?;
+    let mut rows = context.api.store(store::list(&context.api.pool, &context.caller.tenant, after, limit + 1)).await?;
     let next = next_cursor(&mut rows, limit, |row| row.id);
     let body = html! {
         div.lead { div { h1 { (context.label(L::EventReplays)) } p.quiet { (context.label(L::ReplaysHelp)) } } }

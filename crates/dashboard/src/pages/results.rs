@@ -2,7 +2,8 @@
 
 use chrono::{DateTime, Utc};
 use judge_relay_api::error::ApiError;
-use judge_relay_api::results::{self, FILTERS};
+use judge_relay_api::query::FromQuery;
+use judge_relay_api::results::{self, ResultsQuery};
 use judge_relay_operations::results::{ResultCell, ResultProblem, ResultRow, ResultTable};
 use judge_relay_store::names::NameKind;
 use maud::{Markup, html};
@@ -21,7 +22,7 @@ const COLUMNS_MAX: usize = 60;
 const TRUST: &str = "trust_submitted_at";
 
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
-    let results = results::page(&context.api, &context.caller, &context.query).await?;
+    let results = results::page(&context.api, &context.caller, context.query.read()?).await?;
     let download = |more: &[(&str, &str)]| context.api(&format!("results.csv?{}", query_with(context, more, &[])));
     let body = html! {
         div.lead {
@@ -101,7 +102,9 @@ fn deadline(context: &PageContext, results: &ResultTable) -> Markup {
 
 /// The filters of this page with some more and without others, for the download and the list of submissions.
 fn query_with(context: &PageContext, more: &[(&str, &str)], without: &[&str]) -> String {
-    let kept = FILTERS.iter().filter(|name| !without.contains(name) && more.iter().all(|(other, _)| other != *name));
+    let filters = ResultsQuery::documented();
+    let names = filters.iter().map(|filter| filter.name.as_str());
+    let kept = names.filter(|name| !without.contains(name) && more.iter().all(|(other, _)| other != name));
     let given = kept.map(|name| (name, context.given(name))).filter(|(_, value)| !value.is_empty());
     Serializer::new(String::new()).extend_pairs(given).extend_pairs(more).finish()
 }

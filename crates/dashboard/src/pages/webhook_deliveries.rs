@@ -56,7 +56,7 @@ async fn find(
     name: &str,
 ) -> Result<(Vec<WebhookDelivery>, SubmissionNames, Option<String>), ApiError> {
     context.caller.must(Permission::ManageTokens)?;
-    let (rows, next) = find_deliveries(&context.api, &context.caller, name, &context.query).await?;
+    let (rows, next) = find_deliveries(&context.api, &context.caller, name, context.query.read()?).await?;
     let names = SubmissionNames::of(context, rows.iter().filter_map(WebhookDelivery::submission_id)).await?;
     Ok((rows, names, next))
 }

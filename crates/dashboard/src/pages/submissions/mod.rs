@@ -9,8 +9,8 @@ use std::collections::HashMap;
 use chrono::TimeDelta;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::listing::{Asked, patience};
-use judge_relay_api::paging::{Parameters, cursor_of};
-use judge_relay_api::query::Query;
+use judge_relay_api::paging::cursor_of;
+use judge_relay_api::query::{Parameters, Query};
 use judge_relay_protocol::submission::State;
 use judge_relay_store::programs::{self, Outline};
 use judge_relay_store::reports::SubmissionRow;
@@ -35,7 +35,7 @@ const SLOW_AFTER: TimeDelta = TimeDelta::minutes(2);
 
 fn requested(context: &PageContext, lanes: &[String]) -> Result<Asked, ApiError> {
     let query = Query::parse(&context.query_text).without(NEWER_THAN);
-    let mut asked = Asked::of(&query, lanes).map_err(ApiError::Invalid)?;
+    let mut asked = Asked::of(&query, lanes)?;
     // Here `q` is the wide search, which the API calls `search`.
     asked.terms.text = asked.text.take().or(asked.terms.text);
     Ok(asked)
@@ -48,7 +48,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let asked = requested(context, &lanes)?;
     let mut parameters = Parameters::lenient(&context.query);
     let newer_than = parameters.uuid(NEWER_THAN);
-    parameters.checked(()).map_err(ApiError::Invalid)?;
+    parameters.check()?;
     let search = api.store(Search::start(&api.pool, &context.caller.tenant, &asked.terms, patience(api))).await?;
     if newer_than.is_some() {
         let new = api.store(search.count(&asked.selection, newer_than, patience(api))).await?.sum(|_| true);

@@ -1,11 +1,18 @@
 //! Parses a query string. Each parameter may appear once.
 //!
-//! Each handler defines the parameters that it takes.
+//! `declaration` says how a route declares the parameters that it takes.
+
+mod declaration;
+mod parameters;
 
 use std::collections::HashSet;
 
+pub(crate) use declaration::query;
+pub use declaration::{AllTenants, FromQuery, QueryString};
 use judge_relay_operations::InvalidField;
-use judge_relay_operations::fields::id_problem;
+pub use parameters::{Parameters, time_of};
+
+use crate::ApiError;
 
 /// Maximum number of unknown parameters reported, so that the size of a response stays bounded.
 const UNKNOWN_MAX: usize = 20;
@@ -33,8 +40,13 @@ impl Query {
         Query { pairs }
     }
 
+    /// Reads a declared query, and refuses unknown parameters.
+    pub fn read<Q: FromQuery>(&self) -> Result<Q, ApiError> {
+        Parameters::of(self).read()
+    }
+
     /// Every parameter that is not in `known`, each once.
-    pub(super) fn unknown_parameters(&self, known: &[&str]) -> Vec<InvalidField> {
+    fn unknown_parameters(&self, known: &[&str]) -> Vec<InvalidField> {
         let mut problems = Vec::new();
         let mut seen = HashSet::new();
         for (name, _) in &self.pairs {
@@ -62,13 +74,19 @@ pub fn problem(name: &str, rule: impl Into<String>) -> InvalidField {
     InvalidField::new(format!("query {shown}"), rule)
 }
 
-/// A parameter that follows the rules of an id.
-pub(super) fn single_id(query: &Query, name: &str) -> Result<Option<String>, InvalidField> {
-    let Some(value) = query.single(name)? else { return Ok(None) };
-    match id_problem(value) {
-        Some(rule) => Err(problem(name, rule)),
-        None => Ok(Some(value.to_owned())),
-    }
+/// The only parameter that is read, which follows the rules of an id.
+pub(super) fn single_id(query: &Query, name: &str) -> Result<Option<String>, ApiError> {
+    let mut parameters = Parameters::lenient(query);
+    let id = parameters.id(name);
+    parameters.check()?;
+    Ok(id)
+}
+
+/// The paths of the problems that reading a query has found.
+#[cfg(test)]
+pub(crate) fn invalid_paths<Q>(read: Result<Q, ApiError>) -> Vec<String> {
+    let Err(ApiError::Invalid(problems)) = read else { return Vec::new() };
+    problems.into_iter().map(|problem| problem.path).collect()
 }
 
 #[cfg(test)]
