@@ -5,6 +5,8 @@ use std::time::Duration;
 use actix_web::{HttpRequest, HttpResponse};
 use chrono::{DateTime, Utc};
 use judge_relay_operations::submissions::SubmissionSummary;
+use judge_relay_operations::submissions::body::Scope;
+use judge_relay_operations::submissions::selection::{SelectSubmissions, TimeBound};
 use judge_relay_protocol::Verdict;
 use judge_relay_store::live_status;
 use judge_relay_store::search::{Search, Terms};
@@ -87,17 +89,75 @@ query! {
     }
 }
 
-/// The validated request.
-#[derive(Debug, Default)]
-pub struct Asked {
-    pub selection: Selection,
+impl SubmissionsQuery {
+    pub fn read(query: &Query, lanes: &[String]) -> Result<SubmissionsQuery, ApiError> {
+        Parameters::of(query).with_lanes(lanes).read()
+    }
+
+    /// The conditions as a command takes them. Neither side has `..`, so no condition can be forgotten.
+    fn conditions(self) -> SelectSubmissions {
+        let SubmissionsQuery {
+            problem_id,
+            user_id,
+            contest_id,
+            course_id,
+            external_id,
+            lane,
+            verdict,
+            state,
+            stuck_seconds,
+            from,
+            to,
+            language,
+            outdated,
+            q,
+            search,
+            after: _,
+            limit: _,
+        } = self;
+        SelectSubmissions {
+            ids: None,
+            problem_id,
+            user_id,
+            scope: Some(Scope { contest: contest_id, course: course_id }),
+            external_id,
+            lane,
+            verdict,
+            state,
+            stuck_seconds,
+            from: from.map(TimeBound),
+            to: to.map(TimeBound),
+            language,
+            outdated,
+            q,
+            search,
+        }
+    }
+}
+
+/// A requested list of submissions.
+#[derive(Debug)]
+pub struct Listing {
+    /// What a command must be given to affect exactly this list.
+    pub conditions: SelectSubmissions,
+    /// The conditions that the search index answers faster.
     pub terms: Terms,
-    /// The value of `q`.
-    pub text: Option<String>,
+    /// The other conditions.
+    pub selection: Selection,
     pub before: Option<Uuid>,
     pub limit: i64,
-    /// Where the search for the text stopped at its limit.
+    /// Where the search for `q` stopped at its limit.
     search_next: Option<Uuid>,
+}
+
+impl From<SubmissionsQuery> for Listing {
+    fn from(query: SubmissionsQuery) -> Listing {
+        let SubmissionsQuery { after, limit, .. } = query;
+        let conditions = query.conditions();
+        let mut selection = Selection::from(conditions.clone());
+        let terms = Terms { text: selection.search.take(), language: selection.language.take() };
+        Listing { conditions, terms, selection, before: after, limit, search_next: None }
+    }
 }
 
 /// Lists submissions of the tenant, newest first. All given conditions must match.
@@ -120,18 +180,18 @@ pub fn is_search(query: &Query) -> bool {
 }
 
 async fn read_page(api: &Api, tenant: &str, request: &HttpRequest, query: QueryString<SubmissionsQuery>) -> Reply {
-    let asked = with_external_ids(api, tenant, query).await?;
-    let search = api.store(Search::start(&api.pool, tenant, &asked.terms, patience(api))).await?;
-    let patience = if asked.terms.is_empty() { Duration::ZERO } else { patience(api) };
-    let found = search.page(&asked.selection, asked.before, asked.limit, patience);
+    let list = resolve(api, tenant, query).await?;
+    let search = api.store(Search::start(&api.pool, tenant, &list.terms, patience(api))).await?;
+    let patience = if list.terms.is_empty() { Duration::ZERO } else { patience(api) };
+    let found = search.page(&list.selection, list.before, list.limit, patience);
     let found = api.store(found).await?;
-    let Paged { rows, next, next_url } = Paged::until(request, found.rows, found.next.or(asked.search_next));
+    let Paged { rows, next, next_url } = Paged::until(request, found.rows, found.next.or(list.search_next));
     let items = rows.into_iter().map(SubmissionSummary::from).collect();
     Ok(HttpResponse::Ok().json(SubmissionList {
         items,
         next,
         next_url,
-        search_incomplete: asked.search_next.is_some(),
+        search_incomplete: list.search_next.is_some(),
         indexing: search.is_indexing,
     }))
 }
@@ -151,14 +211,14 @@ pub async fn count(call: Call<Read>, query: QueryString<SubmissionsQuery>) -> Re
 }
 
 async fn read_count(api: &Api, tenant: &str, query: QueryString<SubmissionsQuery>) -> Reply {
-    let asked = with_external_ids(api, tenant, query).await?;
-    let mut count = if asked.terms.is_empty() {
-        api.store(selection::count(&api.pool, tenant, &asked.selection)).await?
+    let list = resolve(api, tenant, query).await?;
+    let mut count = if list.terms.is_empty() {
+        api.store(selection::count(&api.pool, tenant, &list.selection)).await?
     } else {
-        let search = api.store(Search::start(&api.pool, tenant, &asked.terms, patience(api))).await?;
-        api.store(search.count(&asked.selection, None, patience(api))).await?.sum(|_| true)
+        let search = api.store(Search::start(&api.pool, tenant, &list.terms, patience(api))).await?;
+        api.store(search.count(&list.selection, None, patience(api))).await?.sum(|_| true)
     };
-    count.is_exact &= asked.search_next.is_none();
+    count.is_exact &= list.search_next.is_none();
     Ok(HttpResponse::Ok().json(count))
 }
 
@@ -167,19 +227,9 @@ pub fn patience(api: &Api) -> Duration {
     api.store_limit / 4
 }
 
-/// Parses the conditions and resolves the search text to submissions.
-async fn asked(api: &Api, tenant: &str, query: &Query) -> Result<Asked, ApiError> {
-    let lanes = api.lane_names().await?;
-    let mut asked = Asked::of(query, &lanes)?;
-    if let Some(text) = &asked.text {
-        let found = api.store(selection::look_up(&api.pool, tenant, text, asked.before)).await?;
-        (asked.selection.ids, asked.search_next) = (Some(found.ids), found.next);
-    }
-    Ok(asked)
-}
-
-/// The same, and `external_id` may be repeated. Not for the dashboard, whose bulk actions can pass on only one.
-async fn with_external_ids(api: &Api, tenant: &str, query: QueryString<SubmissionsQuery>) -> Result<Asked, ApiError> {
+/// Reads the query, and turns `q` and a repeated `external_id` into ids. The dashboard allows only one external id,
+/// because a command takes only one.
+async fn resolve(api: &Api, tenant: &str, query: QueryString<SubmissionsQuery>) -> Result<Listing, ApiError> {
     let mut query = query.raw;
     let external_ids = query.take_repeated("external_id");
     let invalid = |rule: String| ApiError::Invalid(vec![problem("external_id", rule)]);
@@ -189,7 +239,13 @@ async fn with_external_ids(api: &Api, tenant: &str, query: QueryString<Submissio
     if let Some(rule) = external_ids.iter().find_map(|id| judge_relay_operations::fields::id_problem(id)) {
         return Err(invalid(rule.to_owned()));
     }
-    let mut list = asked(api, tenant, &query).await?;
+    let lanes = api.lane_names().await?;
+    let mut list = Listing::from(SubmissionsQuery::read(&query, &lanes)?);
+    if let Some(text) = list.selection.q.take() {
+        let found = api.store(selection::look_up(&api.pool, tenant, &text, list.before)).await?;
+        list.selection.ids = Some(found.ids);
+        list.search_next = found.next;
+    }
     if !external_ids.is_empty() {
         let mut ids = api.store(live_status::with_external_ids(&api.pool, tenant, &external_ids)).await?;
         ids.retain(|id| list.selection.ids.as_ref().is_none_or(|searched| searched.contains(id)));
@@ -204,36 +260,12 @@ fn external_ids_schema() -> utoipa::openapi::Array {
     utoipa::openapi::ArrayBuilder::new().items(String::schema()).max_items(Some(EXTERNAL_IDS_MAX)).build()
 }
 
-impl Asked {
-    pub fn of(query: &Query, lanes: &[String]) -> Result<Asked, ApiError> {
-        let query: SubmissionsQuery = Parameters::of(query).with_lanes(lanes).read()?;
-        let selection = Selection {
-            user_id: query.user_id,
-            problem_id: query.problem_id,
-            contest_id: query.contest_id,
-            course_id: query.course_id,
-            external_id: query.external_id,
-            lane: query.lane,
-            state: query.state,
-            verdict: query.verdict,
-            from: query.from,
-            to: query.to,
-            stuck_seconds: query.stuck_seconds,
-            outdated: query.outdated,
-            // Lists find the language and the texts faster through the search index.
-            ..Selection::default()
-        };
-        let terms = Terms { text: query.search, language: query.language };
-        Ok(Asked { selection, terms, text: query.q, before: query.after, limit: query.limit, search_next: None })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn named(query: &str) -> Vec<String> {
-        crate::query::invalid_paths(Asked::of(&Query::parse(query), &["default".to_owned()]))
+        crate::query::invalid_paths(SubmissionsQuery::read(&Query::parse(query), &["default".to_owned()]))
     }
 
     #[test]
@@ -246,8 +278,8 @@ mod tests {
 
     #[test]
     fn nothing_is_required() {
-        let asked = Asked::of(&Query::parse(""), &[]).expect("sound");
-        assert!(asked.selection.is_everything());
-        assert_eq!(asked.limit, crate::paging::LIMIT_DEFAULT);
+        let list = Listing::from(SubmissionsQuery::read(&Query::parse(""), &[]).expect("sound"));
+        assert!(list.selection.is_everything());
+        assert_eq!(list.limit, crate::paging::LIMIT_DEFAULT);
     }
 }

@@ -45,6 +45,34 @@ async fn a_selection_matches_what_the_list_shows() {
     }
 }
 
+#[actix::test]
+async fn bulk_actions_send_the_filters_of_their_page() {
+    let scene = Scene::set().await;
+    let mut body = with("/user_id", json!("ann"));
+    body["problem_id"] = json!("sum");
+    body["external_id"] = json!("a-1");
+    body["scope"] = json!({"contest": "final", "course": "cs1"});
+    body["lane"] = json!("default");
+    assert_eq!(scene.submit("key", &body).await.status, 202);
+    // The script trims a text unless it is `verbatim`, and a trimmed id would be another one.
+    for (filter, field, value, kind) in [
+        ("user_id", "user_id", "ann", "verbatim"),
+        ("problem_id", "problem_id", "sum", "verbatim"),
+        ("contest_id", "scope.contest", "final", "verbatim"),
+        ("course_id", "scope.course", "cs1", "verbatim"),
+        ("external_id", "external_id", "a-1", "verbatim"),
+        ("lane", "lane", "default", "verbatim"),
+        ("state", "state", "open", "verbatim"),
+        ("from", "from", "2020-01-01T00:00:00Z", "verbatim"),
+        ("to", "to", "2999-01-01T00:00:00Z", "verbatim"),
+        ("stuck_seconds", "stuck_seconds", "0", "json"),
+    ] {
+        let page = scene.page(&session_of(ADMIN), &format!("submissions?{filter}={value}")).await.text;
+        let input = format!(r#"name="selection.{field}" value="{value}" data-kind="{kind}""#);
+        assert!(page.contains(&input), "the bulk actions lack the filter {filter}");
+    }
+}
+
 #[test]
 fn only_the_programs_of_one_language_get_more_time() {
     on_relay(Options::default(), async |relay| {

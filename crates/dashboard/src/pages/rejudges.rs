@@ -68,19 +68,38 @@ fn described(context: &PageContext, batch: &BatchAnswer, names: &Names) -> Strin
     let (selection, reader) = (selection_of(batch), context.preferences);
     let named = named_conditions(&selection)
         .map(|(label, kind, id)| (label, Some(names.get(kind, id).unwrap_or(id).to_owned())));
+    // Without `..`, so that a new condition must get its words.
+    let Selection {
+        ids,
+        problem_id: _,
+        user_id: _,
+        contest_id: _,
+        course_id,
+        external_id,
+        lane,
+        verdict,
+        state,
+        stuck_seconds,
+        from,
+        to,
+        language,
+        outdated,
+        q,
+        search,
+    } = selection.clone();
     let others = [
-        (L::SelectedRows, selection.ids.as_ref().map(|ids| number(ids.len()))),
-        (L::Course, selection.course_id.clone()),
-        (L::ExternalId, selection.external_id.clone()),
-        (L::ProgramLanguage, selection.language.clone()),
-        (L::Search, selection.search.clone().or_else(|| selection.q.clone())),
-        (L::JudgedWith, selection.outdated.map(|outdated| context.label(version_label(outdated)).to_owned())),
-        (L::Lane, selection.lane.clone()),
-        (L::Verdict, selection.verdict.as_deref().map(|word| reader.word(word))),
-        (L::State, selection.state.as_deref().map(|word| reader.word(word))),
-        (L::StuckFor, selection.stuck_seconds.map(number)),
-        (L::SubmittedFrom, selection.from.map(|at| reader.time(at))),
-        (L::SubmittedBefore, selection.to.map(|at| reader.time(at))),
+        (L::SelectedRows, ids.map(|ids| number(ids.len()))),
+        (L::Course, course_id),
+        (L::ExternalId, external_id),
+        (L::ProgramLanguage, language),
+        (L::Search, search.or(q)),
+        (L::JudgedWith, outdated.map(|outdated| context.label(version_label(outdated)).to_owned())),
+        (L::Lane, lane),
+        (L::Verdict, verdict.as_deref().map(|word| reader.word(word))),
+        (L::State, state.as_deref().map(|word| reader.word(word))),
+        (L::StuckFor, stuck_seconds.map(number)),
+        (L::SubmittedFrom, from.map(|at| reader.time(at))),
+        (L::SubmittedBefore, to.map(|at| reader.time(at))),
     ];
     let given = named
         .chain(others)

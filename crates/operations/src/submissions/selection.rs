@@ -5,6 +5,7 @@ use judge_relay_protocol::{SubmissionId, Verdict};
 use judge_relay_store::live_status;
 use judge_relay_store::search::{Search, Terms};
 use judge_relay_store::selection::{self, Selection};
+use serde::Serialize;
 use uuid::Uuid;
 
 use super::body::Scope;
@@ -19,6 +20,7 @@ pub const SECONDS_RULE: &str = "must be a whole number of seconds, 0 or more";
 
 command! {
     /// Conditions on submissions.
+    #[derive(Serialize)]
     #[schema(as = SelectionBody)]
     pub struct SelectSubmissions {
         /// These, at most 5000.
@@ -60,8 +62,50 @@ command! {
     }
 }
 
+/// Lists and commands both reach the store this way. Neither side has `..`, so no condition can be forgotten.
+impl From<SelectSubmissions> for Selection {
+    fn from(conditions: SelectSubmissions) -> Selection {
+        let SelectSubmissions {
+            ids,
+            problem_id,
+            user_id,
+            scope,
+            external_id,
+            lane,
+            verdict,
+            state,
+            stuck_seconds,
+            from,
+            to,
+            language,
+            outdated,
+            q,
+            search,
+        } = conditions;
+        let Scope { contest: contest_id, course: course_id } = scope.unwrap_or_default();
+        Selection {
+            ids,
+            problem_id,
+            user_id,
+            contest_id,
+            course_id,
+            external_id,
+            lane,
+            verdict,
+            state,
+            stuck_seconds,
+            from: from.map(|TimeBound(at)| at),
+            to: to.map(|TimeBound(at)| at),
+            language,
+            outdated,
+            q,
+            search,
+        }
+    }
+}
+
 /// One end of a range of time. Unlike the time of an event, it may lie in any year.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct TimeBound(pub DateTime<Utc>);
 
 impl FieldValue for TimeBound {
@@ -100,68 +144,33 @@ pub(crate) fn validate(conditions: SelectSubmissions, lanes: &[String], validati
 }
 
 fn validate_conditions(conditions: SelectSubmissions, lanes: &[String], validation: &mut Validation) -> Selection {
-    let SelectSubmissions {
-        ids,
-        problem_id,
-        user_id,
-        scope,
-        external_id,
-        lane,
-        verdict,
-        state,
-        stuck_seconds,
-        from,
-        to,
-        language,
-        outdated,
-        q,
-        search,
-    } = conditions;
-    let Scope { contest: contest_id, course: course_id } = scope.unwrap_or_default();
-    validation.count("$.selection.ids", ids.as_deref(), IDS_MAX);
-    validation.id("$.selection.problem_id", problem_id.as_deref());
-    validation.id("$.selection.user_id", user_id.as_deref());
-    validation.id("$.selection.scope.contest", contest_id.as_deref());
-    validation.id("$.selection.scope.course", course_id.as_deref());
-    validation.id("$.selection.external_id", external_id.as_deref());
-    validation.id("$.selection.language", language.as_deref());
-    if q.is_some() && search.is_some() {
+    let mut selection = Selection::from(conditions);
+    validation.count("$.selection.ids", selection.ids.as_deref(), IDS_MAX);
+    validation.id("$.selection.problem_id", selection.problem_id.as_deref());
+    validation.id("$.selection.user_id", selection.user_id.as_deref());
+    validation.id("$.selection.scope.contest", selection.contest_id.as_deref());
+    validation.id("$.selection.scope.course", selection.course_id.as_deref());
+    validation.id("$.selection.external_id", selection.external_id.as_deref());
+    validation.id("$.selection.language", selection.language.as_deref());
+    if selection.q.is_some() && selection.search.is_some() {
         validation.report("$.selection.q", "cannot be combined with search; give one of them");
     }
-    let [q, search] = [("$.selection.q", q), ("$.selection.search", search)]
-        .map(|(path, text)| validation.parsed(path, parse_search(&text?)));
+    selection.q = selection.q.and_then(|text| validation.parsed("$.selection.q", parse_search(&text)));
+    selection.search = selection.search.and_then(|text| validation.parsed("$.selection.search", parse_search(&text)));
     let words = [
-        ("$.selection.lane", &lane, lanes.iter().map(String::as_str).collect()),
-        ("$.selection.verdict", &verdict, Verdict::ALL.map(Verdict::as_str).to_vec()),
-        ("$.selection.state", &state, selection::states()),
+        ("$.selection.lane", &selection.lane, lanes.iter().map(String::as_str).collect()),
+        ("$.selection.verdict", &selection.verdict, Verdict::ALL.map(Verdict::as_str).to_vec()),
+        ("$.selection.state", &selection.state, selection::states()),
     ];
     for (path, word, valid) in words {
         if word.as_deref().is_some_and(|word| !valid.contains(&word)) {
             validation.report(path, format!("must be one of: {}", valid.join(", ")));
         }
     }
-    if stuck_seconds.is_some_and(|seconds| seconds < 0) {
+    if selection.stuck_seconds.is_some_and(|seconds| seconds < 0) {
         validation.report("$.selection.stuck_seconds", SECONDS_RULE);
     }
-    let [from, to] = [from, to].map(|bound| bound.map(|TimeBound(at)| at));
-    Selection {
-        ids,
-        problem_id,
-        user_id,
-        contest_id,
-        course_id,
-        external_id,
-        lane,
-        verdict,
-        state,
-        stuck_seconds,
-        from,
-        to,
-        language,
-        outdated,
-        q,
-        search,
-    }
+    selection
 }
 
 /// The submission with this id, or else the only one with this external id or short id. An unknown UUID is returned as

@@ -1,49 +1,32 @@
 //! The commands for the selected rows and for all matching submissions.
 
+use judge_relay_operations::submissions::selection::SelectSubmissions;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::reports::SubmissionRow;
+use judge_relay_store::selection::Selection;
 use maud::{Markup, html};
+use serde_json::{Value, json};
 
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::pages::rejudge_form;
 
-/// The names of this list's filters in a command's selection. If one were missing, a command would affect more than the page shows.
-const CONDITIONS: [(&str, &str); 13] = [
-    ("problem_id", "selection.problem_id"),
-    ("user_id", "selection.user_id"),
-    ("contest_id", "selection.scope.contest"),
-    ("course_id", "selection.scope.course"),
-    ("external_id", "selection.external_id"),
-    ("lane", "selection.lane"),
-    ("state", "selection.state"),
-    ("verdict", "selection.verdict"),
-    ("from", "selection.from"),
-    ("to", "selection.to"),
-    ("stuck_seconds", "selection.stuck_seconds"),
-    ("language", "selection.language"),
-    ("outdated", "selection.outdated"),
-];
-
 /// The commands. Those for selected rows appear once a row is selected. `is_whole`: the list has no other page.
 pub(super) fn bulk(
     context: &PageContext,
     lanes: &[String],
-    search: Option<&str>,
+    conditions: &SelectSubmissions,
     rows: &[SubmissionRow],
     is_whole: bool,
 ) -> Markup {
-    let given: Vec<(&str, &str)> = CONDITIONS
-        .iter()
-        .map(|(name, field)| (*field, context.given(name)))
-        .chain(search.map(|text| ("selection.search", text)))
-        .filter(|(_, value)| !value.is_empty())
-        .collect();
     html! {
         section.sheet.bulk.for-selected { h2 { (context.label(L::SelectedRows)) } (commands(context, lanes, None, Some(rows))) }
         // Without a condition, they would affect everything.
-        @if !given.is_empty() {
-            section.sheet.bulk { h2 { (context.label(L::AllMatchingRows)) } (commands(context, lanes, Some(&given), is_whole.then_some(rows))) }
+        @if !Selection::from(conditions.clone()).is_everything() {
+            section.sheet.bulk {
+                h2 { (context.label(L::AllMatchingRows)) }
+                (commands(context, lanes, Some(conditions), is_whole.then_some(rows)))
+            }
         }
     }
 }
@@ -81,18 +64,22 @@ fn commands(context: &PageContext, lanes: &[String], given: Given<'_>, rows: Opt
 }
 
 /// The conditions to send with a command; `None`: it applies to the selected rows.
-type Given<'a> = Option<&'a [(&'a str, &'a str)]>;
+type Given<'a> = Option<&'a SelectSubmissions>;
 
+/// The conditions that the list was read with. They are sent whole, so a command affects no more than the list shows.
 fn sent(given: Given<'_>) -> Markup {
-    let kind = |name: &str| match name {
-        "selection.stuck_seconds" => Some("number"),
-        "selection.outdated" => Some("json"),
-        _ => None,
-    };
-    html! {
-        @for (name, value) in given.unwrap_or_default() {
-            input type="hidden" name=(name) value=(value) data-kind=[kind(name)];
-        }
+    hidden_fields("selection", &json!(given))
+}
+
+/// The fields from which the script builds `value` at this path of a request's body.
+fn hidden_fields(path: &str, value: &Value) -> Markup {
+    match value {
+        Value::Null => html! {},
+        Value::Object(fields) => html! {
+            @for (name, field) in fields { (hidden_fields(&format!("{path}.{name}"), field)) }
+        },
+        Value::String(text) => html! { input type="hidden" name=(path) value=(text) data-kind="verbatim"; },
+        other => html! { input type="hidden" name=(path) value=(other) data-kind="json"; },
     }
 }
 

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 
 use chrono::TimeDelta;
 use judge_relay_api::error::ApiError;
-use judge_relay_api::listing::{Asked, patience};
+use judge_relay_api::listing::{Listing, SubmissionsQuery, patience};
 use judge_relay_api::paging::cursor_of;
 use judge_relay_api::query::{Parameters, Query};
 use judge_relay_protocol::submission::State;
@@ -33,37 +33,37 @@ const NEW_FOR: TimeDelta = TimeDelta::hours(1);
 /// An unfinished submission stands out once it has not changed for this long.
 const SLOW_AFTER: TimeDelta = TimeDelta::minutes(2);
 
-fn requested(context: &PageContext, lanes: &[String]) -> Result<Asked, ApiError> {
+fn requested(context: &PageContext, lanes: &[String]) -> Result<Listing, ApiError> {
     let query = Query::parse(&context.query_text).without(NEWER_THAN);
-    let mut asked = Asked::of(&query, lanes)?;
+    let mut query = SubmissionsQuery::read(&query, lanes)?;
     // Here `q` is the wide search, which the API calls `search`.
-    asked.terms.text = asked.text.take().or(asked.terms.text);
-    Ok(asked)
+    query.search = query.q.take().or(query.search);
+    Ok(query.into())
 }
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (api, title) = (&context.api, context.label(L::Submissions));
     let lanes = api.lane_names().await?;
-    let asked = requested(context, &lanes)?;
+    let list = requested(context, &lanes)?;
     let mut parameters = Parameters::lenient(&context.query);
     let newer_than = parameters.uuid(NEWER_THAN);
     parameters.check()?;
-    let search = api.store(Search::start(&api.pool, &context.caller.tenant, &asked.terms, patience(api))).await?;
+    let search = api.store(Search::start(&api.pool, &context.caller.tenant, &list.terms, patience(api))).await?;
     if newer_than.is_some() {
-        let new = api.store(search.count(&asked.selection, newer_than, patience(api))).await?.sum(|_| true);
+        let new = api.store(search.count(&list.selection, newer_than, patience(api))).await?.sum(|_| true);
         let text = context.named(L::NewRows, &at_least(new));
         return Ok(Page::still(title, html! { @if new.count > 0 { (text) } }));
     }
-    let page = api.store(search.page(&asked.selection, asked.before, asked.limit, patience(api))).await?;
+    let page = api.store(search.page(&list.selection, list.before, list.limit, patience(api))).await?;
     let (rows, next) = (page.rows, page.next.map(cursor_of));
-    let is_cut_short = next.is_some() && i64::try_from(rows.len()) != Ok(asked.limit);
+    let is_cut_short = next.is_some() && i64::try_from(rows.len()) != Ok(list.limit);
     let ids: Vec<Uuid> = rows.iter().map(|row| row.id).collect();
     let outlines = api.store(programs::outlines(&api.pool, &ids)).await?;
-    let form = filters::form(context, &lanes, asked.terms.text.as_deref()).await?;
-    let counts = filters::counts(context, &search, &asked.selection).await;
+    let form = filters::form(context, &lanes, list.terms.text.as_deref()).await?;
+    let counts = filters::counts(context, &search, &list.selection).await;
     let body = html! {
-        div.lead { h1 { (title) } @if asked.before.is_none() { (announcement(context, ids.first().copied())) } @if !rows.is_empty() { (csv::link(context)) } }
+        div.lead { h1 { (title) } @if list.before.is_none() { (announcement(context, ids.first().copied())) } @if !rows.is_empty() { (csv::link(context)) } }
         (form)
         section.sheet.bare {
             (counts)
@@ -72,7 +72,9 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             @if is_cut_short { (empty(context, L::SearchContinues)) } @else if rows.is_empty() { (empty(context, L::NothingFound)) }
             (pager(context, next.as_deref()))
         }
-        @if context.may_operate() && !rows.is_empty() { (actions::bulk(context, &lanes, asked.terms.text.as_deref(), &rows, asked.before.is_none() && next.is_none())) }
+        @if context.may_operate() && !rows.is_empty() {
+            (actions::bulk(context, &lanes, &list.conditions, &rows, list.before.is_none() && next.is_none()))
+        }
         @if context.may_operate() { (program_form::section(context, &lanes).await?) }
     };
     Ok(Page::still(title, body))
@@ -83,13 +85,13 @@ pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
     const INDEXING: &str =
         "the search index is catching up, so the search would miss submissions; try again, or use other conditions";
     let api = &context.api;
-    let asked = requested(context, &api.lane_names().await?)?;
-    let search = api.store(Search::start(&api.pool, &context.caller.tenant, &asked.terms, patience(api))).await?;
+    let list = requested(context, &api.lane_names().await?)?;
+    let search = api.store(Search::start(&api.pool, &context.caller.tenant, &list.terms, patience(api))).await?;
     // A file cannot say that it is incomplete.
     if search.is_indexing {
         return Err(ApiError::NotNow(INDEXING.into()));
     }
-    let page = api.store(search.page(&asked.selection, asked.before, asked.limit, patience(api))).await?;
+    let page = api.store(search.page(&list.selection, list.before, list.limit, patience(api))).await?;
     let ids: Vec<Uuid> = page.rows.iter().map(|row| row.id).collect();
     let outlines = api.store(programs::outlines(&api.pool, &ids)).await?;
     let columns = "id external_id user_id user_name problem_id problem_name contest_id contest_name course_id language lane state \
