@@ -129,6 +129,23 @@ fn each_store_and_the_controller_is_spoken_to_in_one_place_only() {
 }
 
 #[test]
+fn one_module_knows_the_prefixes_of_hidden_tenants() {
+    const MODULE: &str = "crates/store/src/hidden_tenant.rs";
+    // The last two would match all hidden tenants.
+    const PREFIXES: [&str; 5] = ["~shadow", "~deleted", "~verify", "'~%'", "starts_with('~')"];
+    let mut problems = Vec::new();
+    for (path, text) in sources(PRODUCT).into_iter().chain(files(PRODUCT, "sql")) {
+        // The oracle must not use the store that it checks.
+        if path == MODULE || path.starts_with("crates/lab/src/drill/oracle/") {
+            continue;
+        }
+        let found = code(&text).filter(|(_, line)| PREFIXES.iter().any(|prefix| line.contains(prefix)));
+        problems.extend(found.map(|(number, _)| format!("{path}:{number}: use {MODULE} instead of the prefix")));
+    }
+    assert_none(&problems);
+}
+
+#[test]
 fn decisions_are_pure() {
     let mut problems = Vec::new();
     for (path, text) in sources("crates/protocol/src crates/lab/src/model") {

@@ -1,10 +1,11 @@
 //! The events in the OpenAPI document: the payload of each type, and the request that a webhook endpoint gets.
 //!
-//! The store writes the payloads, mostly in SQL. `tests/clients/test_schemas.py` compares real ones with these types.
+//! The store serialises [`JudgedData`], and writes the other fields and payloads in SQL.
+//! `tests/clients/test_schemas.py` compares real ones with these types.
 #![expect(dead_code, reason = "only for the OpenAPI document")]
 
-use judge_relay_protocol::problem::scoring::GroupScore;
 use judge_relay_protocol::webhook::TEST_EVENT;
+use judge_relay_store::transitions::JudgedData;
 use serde_json::{Value, json};
 use utoipa::{PartialSchema, ToSchema};
 use uuid::Uuid;
@@ -22,36 +23,6 @@ struct SubmissionData {
     generation: i32,
     /// The event's place among those of the submission.
     sequence: i64,
-}
-
-/// The submission has a verdict, which replaces any earlier one.
-#[derive(ToSchema)]
-struct JudgedData {
-    /// As submitted.
-    user_id: String,
-    /// As submitted.
-    problem_id: String,
-    /// As submitted.
-    contest_id: Option<String>,
-    /// As submitted.
-    course_id: Option<String>,
-    /// The verdict.
-    #[schema(example = "wrong_answer")]
-    verdict: String,
-    /// The submission is excluded, so the verdict does not count.
-    excluded: bool,
-    /// The time of the slowest case.
-    time_max_ms: Option<i64>,
-    /// The time of all cases.
-    time_total_ms: Option<i64>,
-    /// The peak memory of any case.
-    memory_max_bytes: Option<i64>,
-    /// The points. This and the next two fields are left out for a pass-fail problem.
-    score: Option<f64>,
-    /// The points of the problem.
-    max_score: Option<f64>,
-    /// The points in each group of cases.
-    groups: Option<Vec<GroupScore>>,
 }
 
 /// The service has given up on the submission, until an operator redrives it.
@@ -109,7 +80,7 @@ struct TestData {
 pub(super) fn add_to(document: &mut Value) {
     let payloads = [
         ("SubmissionJudging", json!(SubmissionData::schema())),
-        ("SubmissionJudged", of_submission::<JudgedData>()),
+        ("SubmissionJudged", of_submission::<JudgedData<'_>>()),
         ("SubmissionParked", of_submission::<ParkedData>()),
         ("SubmissionCancelled", of_submission::<CancelledData>()),
         (TEST_EVENT, json!(TestData::schema())),

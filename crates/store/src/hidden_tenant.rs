@@ -3,6 +3,8 @@
 //! A hidden tenant's name is a prefix and the owner's name. Only this module and the migrations know the prefixes.
 //! They are in stored rows, triggers and indexes, so they cannot change.
 
+use crate::sql::{Sql, sql};
+
 /// The hidden tenants that each tenant has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HiddenTenant {
@@ -35,6 +37,23 @@ impl HiddenTenant {
     pub fn matches(self, tenant: &str) -> bool {
         tenant.starts_with(self.prefix())
     }
+
+    /// [`HiddenTenant::of`] for the owner in a column.
+    pub(crate) fn of_column(self, column: &'static str) -> Sql<'static> {
+        sql!("('{prefix}' || {column})", prefix = Sql::fixed(self.prefix()), column = Sql::fixed(column))
+    }
+
+    /// [`HiddenTenant::matches`] for a column. The pattern is a literal, so that a generic plan can use an index.
+    pub(crate) fn matches_column(self, column: &'static str) -> Sql<'static> {
+        sql!("({column} like '{prefix}%')", prefix = Sql::fixed(self.prefix()), column = Sql::fixed(column))
+    }
+}
+
+/// The tenant that owns a submission or shadow, given the column of its stored tenant. For a run, the result is still
+/// hidden, so a run finds none of its owner's keys or rules.
+pub(crate) fn owner_unless_run(column: &'static str) -> Sql<'static> {
+    let prefix = Sql::fixed(HiddenTenant::Shadows.prefix());
+    sql!("regexp_replace({column}, '^{prefix}', '')", prefix, column = Sql::fixed(column))
 }
 
 /// The tenant that owns a submission, shadow or run, given the tenant under which that is stored.

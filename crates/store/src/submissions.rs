@@ -203,7 +203,7 @@ async fn with_versions<'a>(
                  where id = v.id and languages is not null
                      -- A retry gets its earlier submission, whatever the problem takes by now.
                      and not exists (select from submissions s
-                                     where s.tenant in (item.tenant, '~shadow:' || item.tenant)
+                                     where s.tenant in (item.tenant, {shadows_tenant})
                                      and s.idempotency_key = key))
          from unnest({tenants}::text[], {problem_ids}::text[], {idempotency_keys}::text[], {sizes}::int[],
              {requests}::text[])
@@ -214,7 +214,8 @@ async fn with_versions<'a>(
         problem_ids = texts(|item| &item.problem_id),
         idempotency_keys = texts(|item| &item.idempotency_key),
         sizes = &sizes,
-        requests = texts(|item| StoredRequest::without_source(&item.request))
+        requests = texts(|item| StoredRequest::without_source(&item.request)),
+        shadows_tenant = HiddenTenant::Shadows.of_column("item.tenant")
     );
     let versions: Vec<Row> = statement.load(connection).await?;
     for (((at, sent), bytes), found) in short.into_iter().zip(sizes).zip(versions) {

@@ -14,10 +14,10 @@ with item as materialized (
         select k.idempotency_key
         from (
             select id, idempotency_key from submissions
-            where tenant = '~shadow:' || {tenant} and idempotency_key = given.idempotency_key
+            where tenant = {shadows_tenant} and idempotency_key = given.idempotency_key
             union all
             select id, idempotency_key from submissions
-            where tenant = '~shadow:' || {tenant} and external_id = given.external_id and given.idempotency_key is null
+            where tenant = {shadows_tenant} and external_id = given.external_id and given.idempotency_key is null
             offset 0
         ) s
         cross join lateral (

@@ -11,7 +11,7 @@ with scanned as materialized (
         memory_max_bytes, judged_at
     from submissions
     -- A range, so that the planner cannot follow the primary key through the submissions of all tenants.
-    where tenant between '~shadow:' || {tenant} and '~shadow:' || {tenant} and id < {after}
+    where tenant between {shadows_tenant} and {shadows_tenant} and id < {after}
     order by tenant, id desc
     limit {scan_max}
 ),

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use crate::hidden_tenant::HiddenTenant;
 use crate::reports::decoded;
 use crate::sql::sql_file;
 use crate::{OrUnknown, Pool, StoreResult};
@@ -60,7 +61,12 @@ pub enum Attachment {
 
 /// Stores up to [`ATTACH_MAX`] old verdicts, and returns their outcomes in order. It writes to no submission.
 pub async fn attach(pool: &Pool, tenant: &str, verdicts: &[OldVerdict]) -> StoreResult<Vec<Attachment>> {
-    let statement = sql_file!("attach.sql", tenant, verdicts = serde_json::json!(verdicts));
+    let statement = sql_file!(
+        "attach.sql",
+        tenant,
+        verdicts = serde_json::json!(verdicts),
+        shadows_tenant = HiddenTenant::Shadows.of(tenant)
+    );
     let text: String = statement.get_result(&mut pool.get().await?).await?;
     decoded(&text)
 }
@@ -171,7 +177,8 @@ pub async fn compare(pool: &Pool, tenant: &str, filter: &ComparisonFilter, limit
         limit,
         from = filter.from,
         to = filter.to,
-        problem_id = &filter.problem_id
+        problem_id = &filter.problem_id,
+        shadows_tenant = HiddenTenant::Shadows.of(tenant)
     );
     let text: String = statement.get_result(&mut pool.get().await?).await?;
     decoded(&text)

@@ -16,7 +16,7 @@ left join lateral (
 -- With another key, the shadow could still be submitted live and count again.
 left join lateral (
     select s.idempotency_key as key
-    from (select * from submissions where tenant = '~shadow:' || {tenant} and external_id = item.external_id offset 0) s
+    from (select * from submissions where tenant = {shadows_tenant} and external_id = item.external_id offset 0) s
     where earlier.submission_id is null
         and (s.user_id, s.problem_id) = (item.user_id, item.problem_id)
         -- The shadows of rejudges have no such row.

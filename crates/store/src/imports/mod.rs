@@ -12,6 +12,7 @@ use uuid::Uuid;
 
 use super::operator::audit::{self, Action};
 use super::{Pool, StoreResult};
+use crate::hidden_tenant::HiddenTenant;
 use crate::sql::{Sql, column, row, sql, sql_file};
 
 /// Admits one batch or undo of a tenant at a time.
@@ -70,7 +71,8 @@ pub async fn plan(
         external_ids = column(items, |item| &*item.external_id),
         keys = column(items, |item| &*item.key),
         user_ids = column(items, |item| &*item.user_id),
-        problem_ids = column(items, |item| &*item.problem_id)
+        problem_ids = column(items, |item| &*item.problem_id),
+        shadows_tenant = HiddenTenant::Shadows.of(tenant)
     );
     let rows: Vec<Row> = statement.load(connection).await?;
     let stored = |row: &Row| match (row.earlier_import, row.other) {

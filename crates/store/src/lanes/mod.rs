@@ -12,6 +12,7 @@ use super::operator::Answered;
 use super::operator::audit::{self, Action, DONE};
 use super::schema::lanes;
 use super::{Pool, StoreResult};
+use crate::hidden_tenant::HiddenTenant;
 use crate::sql::{Sql, clock_timestamp, row, sql, sql_file};
 
 /// A lane as an operator set it.
@@ -120,7 +121,11 @@ row! {
 
 /// Finds it among the next submissions of 5,000 users in each lane, so that a backlog does not make the search slow.
 pub async fn oldest_waiting(pool: &Pool) -> StoreResult<Option<OldestWaiting>> {
-    let query = sql_file!("oldest_waiting.sql", scanned_max = 5_000_i64);
+    let query = sql_file!(
+        "oldest_waiting.sql",
+        scanned_max = 5_000_i64,
+        is_hidden = HiddenTenant::Shadows.matches_column("s.tenant")
+    );
     Ok(query.load(&mut pool.get().await?).await?.pop())
 }
 

@@ -56,6 +56,6 @@ cross join lateral (select * from submissions where id = candidate.id offset 0) 
 where s.state in ('pending', 'judging')
     and s.verdict is null
     and s.lane <> 'rejudge'
-    and not starts_with(s.tenant, '~shadow:')
+    and not {is_hidden}
 order by s.created_at
 limit 1

@@ -8,7 +8,7 @@ with scanned as materialized (
     select r.submission_id, r.generation
     from (
         select id from problem_versions
-        where tenant in ({tenant}, '~deleted:' || {tenant}) and problem_id = {problem_id}
+        where tenant in ({tenant}, {deleted_tenant}) and problem_id = {problem_id}
         order by number desc offset 1
     ) older
     cross join lateral (select submission_id, generation from judge_requests where problem_version = older.id offset 0) r

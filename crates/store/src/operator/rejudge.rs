@@ -11,6 +11,7 @@ use uuid::Uuid;
 
 use super::audit::{self, Action, DONE};
 use super::{Answered, Creation, hash_of};
+use crate::hidden_tenant::HiddenTenant;
 use crate::schema::{judge_requests, rejudge_keys, submissions};
 use crate::selection::{COUNTED_MAX, Count, SCANNED_MAX};
 use crate::sql::{sql, sql_file};
@@ -215,7 +216,13 @@ pub async fn request(pool: &Pool, tenant: &str, id: SubmissionId) -> StoreResult
 /// Counts the submissions that have a verdict from an older version of the problem, or wait for one. A batch with the filter
 /// `outdated` rejudges them.
 pub async fn count_outdated(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<Count> {
-    let count =
-        sql_file!("count_outdated.sql", tenant, problem_id, counted_max = COUNTED_MAX, scanned_max = SCANNED_MAX);
+    let count = sql_file!(
+        "count_outdated.sql",
+        tenant,
+        problem_id,
+        counted_max = COUNTED_MAX,
+        scanned_max = SCANNED_MAX,
+        deleted_tenant = HiddenTenant::DeletedProblems.of(tenant)
+    );
     Ok(count.get_result(&mut pool.get().await?).await?)
 }

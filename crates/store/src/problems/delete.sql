@@ -2,7 +2,7 @@
 
 with hidden as (
     update problem_versions
-    set tenant = '~deleted:' || tenant
+    set tenant = {deleted_tenant}
     where (tenant, problem_id) = ({tenant}, {problem_id})
     returning id
 )
@@ -12,5 +12,5 @@ where version_id = any(array(
     select id from hidden
     union all
     -- The variants of `problems verify` are hidden already.
-    select id from problem_versions where (tenant, problem_id) = ('~verify:' || {tenant}, {problem_id})
+    select id from problem_versions where (tenant, problem_id) = ({variants_tenant}, {problem_id})
 ))

@@ -6,6 +6,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use serde_json::json;
 use uuid::Uuid;
 
+use crate::hidden_tenant::HiddenTenant;
 use crate::operator::Answered;
 use crate::operator::audit::{self, Action, DONE};
 use crate::sql::{sql, sql_file};
@@ -34,7 +35,13 @@ pub async fn delete(pool: &Pool, tenant: &str, problem_id: &str, by: &str) -> St
             }
             let refusal = open_work(connection, tenant, problem_id).await?;
             if refusal.is_none() {
-                let hide = sql_file!("delete.sql", tenant, problem_id);
+                let hide = sql_file!(
+                    "delete.sql",
+                    tenant,
+                    problem_id,
+                    deleted_tenant = HiddenTenant::DeletedProblems.of(tenant),
+                    variants_tenant = HiddenTenant::Variants.of(tenant)
+                );
                 hide.execute(connection).await?;
                 runs::fail_for_deleted_problems(connection, tenant).await?;
             }
@@ -49,7 +56,8 @@ pub async fn delete(pool: &Pool, tenant: &str, problem_id: &str, by: &str) -> St
 
 /// Why the problem cannot be deleted now.
 async fn open_work(connection: &mut AsyncPgConnection, tenant: &str, problem_id: &str) -> StoreResult<Option<String>> {
-    let found: (Option<Uuid>, i64) = sql_file!("open_work.sql", tenant, problem_id).get_result(connection).await?;
+    let statement = sql_file!("open_work.sql", tenant, problem_id, variants_tenant = HiddenTenant::Variants.of(tenant));
+    let found: (Option<Uuid>, i64) = statement.get_result(connection).await?;
     Ok(match found {
         (Some(batch), _) => Some(format!("rejudge batch {batch} is unfinished; wait for it, apply it or cancel it")),
         (None, 0) => None,
@@ -59,7 +67,12 @@ async fn open_work(connection: &mut AsyncPgConnection, tenant: &str, problem_id:
 
 /// Whether the problem is deleted, and none of its submissions has a request of its own to be judged by.
 pub async fn prevents_rejudges(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<bool> {
-    let read = sql_file!("prevents_rejudges.sql", tenant, problem_id);
+    let read = sql_file!(
+        "prevents_rejudges.sql",
+        tenant,
+        problem_id,
+        deleted_tenant = HiddenTenant::DeletedProblems.of(tenant)
+    );
     Ok(read.get_result(&mut pool.get().await?).await?)
 }
 
@@ -67,9 +80,10 @@ pub async fn prevents_rejudges(pool: &Pool, tenant: &str, problem_id: &str) -> S
 pub async fn next_number(connection: &mut AsyncPgConnection, tenant: &str, problem_id: &str) -> StoreResult<i32> {
     let statement = sql!(
         "select coalesce(max(number), 0) + 1 from problem_versions
-         where tenant in ({tenant}, '~deleted:' || {tenant}) and problem_id = {problem_id}",
+         where tenant in ({tenant}, {deleted_tenant}) and problem_id = {problem_id}",
         tenant,
-        problem_id
+        problem_id,
+        deleted_tenant = HiddenTenant::DeletedProblems.of(tenant)
     );
     Ok(statement.get_result(connection).await?)
 }

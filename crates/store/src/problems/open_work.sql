@@ -25,7 +25,7 @@ select
         from problem_versions v
         cross join lateral (select * from judge_requests where problem_version = v.id offset 0) r
         cross join lateral (select * from submissions where id = r.submission_id offset 0) s
-        where v.tenant in ({tenant}, '~verify:' || {tenant})
+        where v.tenant in ({tenant}, {variants_tenant})
             and v.problem_id = {problem_id}
             and s.generation = r.generation
             and s.state in ('pending', 'judging', 'parked')

@@ -1,6 +1,6 @@
 -- Whether a problem was deleted and not uploaded again, and has no submission in the long form.
 
-select exists (select from problem_versions where (tenant, problem_id) = ('~deleted:' || {tenant}, {problem_id}))
+select exists (select from problem_versions where (tenant, problem_id) = ({deleted_tenant}, {problem_id}))
     and not exists (select from problem_versions where (tenant, problem_id) = ({tenant}, {problem_id}))
     and not exists (
         select

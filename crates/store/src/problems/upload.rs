@@ -7,6 +7,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::Version;
+use crate::hidden_tenant::HiddenTenant;
 use crate::instances::DEAD_AFTER_SECONDS;
 use crate::operator::audit::{self, Action, DONE};
 use crate::reports::decoded;
@@ -167,10 +168,9 @@ pub async fn older_replicas_beside_problems(pool: &Pool) -> StoreResult<Vec<Stri
     if older_replicas(&mut connection, true).await?.is_empty() {
         return Ok(Vec::new());
     }
-    match sql!("select bool_or(is_scored) from problem_versions where tenant not like '~deleted:%'")
-        .get_result::<Option<bool>>(&mut connection)
-        .await?
-    {
+    let is_deleted = HiddenTenant::DeletedProblems.matches_column("tenant");
+    let any_scored = sql!("select bool_or(is_scored) from problem_versions where not {is_deleted}", is_deleted);
+    match any_scored.get_result::<Option<bool>>(&mut connection).await? {
         Some(needs_jobs) => older_replicas(&mut connection, needs_jobs).await,
         None => Ok(Vec::new()),
     }

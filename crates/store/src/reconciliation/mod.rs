@@ -7,6 +7,7 @@ use diesel_async::{AsyncConnection, RunQueryDsl, SimpleAsyncConnection};
 use serde::Serialize;
 
 use super::{Pool, StoreResult, lanes};
+use crate::hidden_tenant::HiddenTenant;
 use crate::sql::{Sql, row, sql_file};
 
 row! {
@@ -74,7 +75,8 @@ pub async fn read_by_kind(pool: &Pool) -> StoreResult<CountsByKind> {
         .transaction(async |connection| {
             connection.batch_execute("set transaction isolation level repeatable read").await?;
             let all = read_sql().get_result(connection).await?;
-            let runs = sql_file!("runs.sql").get_result(connection).await?;
+            let statement = sql_file!("runs.sql", is_run = HiddenTenant::Runs.matches_column("tenant"));
+            let runs = statement.get_result(connection).await?;
             Ok(CountsByKind { all, runs })
         })
         .await

@@ -10,4 +10,4 @@ select
     count(*) filter (where state = 'cancelled'),
     (select removed from sweeps where kind = 'runs')
 from submissions
-where tenant like '~shadow:~shadow:%'
+where {is_run}

@@ -2,8 +2,7 @@
 //! operator then applies or discards the differences.
 //!
 //! A shadow is an ordinary submission, so system errors, deadlines, losses and retries need no special rules. Only its
-//! tenant differs: it is in no real tenant's lists or counters, and its events are superseded when they
-//! are written.
+//! tenant differs: it is in no real tenant's lists or counters, and its events are superseded when they are written.
 
 use std::collections::HashMap;
 use std::time::Duration;

@@ -33,7 +33,7 @@ select json_build_object(
             and actor ->> 'hindrance' is not null
         limit 1
     ),
-    'is_shadow', s.tenant like '~shadow:%',
+    'is_shadow', {is_hidden},
     'submission', (
         select row_to_json(named)
         from (
@@ -42,7 +42,7 @@ select json_build_object(
                 (select name from display_names n where (n.tenant, n.kind, n.id) = (owner, 'user', s.user_id)) as user_name,
                 (select name from display_names n where (n.tenant, n.kind, n.id) = (owner, 'problem', s.problem_id)) as problem_name,
                 (select name from display_names n where (n.tenant, n.kind, n.id) = (owner, 'contest', s.contest_id)) as contest_name
-            from regexp_replace(s.tenant, '^~shadow:', '') as owner
+            from {owner} as owner
         ) named
     ),
     'intents', coalesce(
@@ -127,4 +127,4 @@ select json_build_object(
     )
 )::text
 from submissions s
-where s.id = {id} and s.tenant in ({tenant}, '~shadow:' || {tenant})
+where s.id = {id} and s.tenant in ({tenant}, {shadows_tenant})

@@ -9,6 +9,7 @@ use serde::Deserialize;
 use uuid::Uuid;
 
 use super::decoded;
+use crate::hidden_tenant::HiddenTenant;
 use crate::sql::sql_file;
 use crate::{OrUnknown, Pool, StoreResult};
 
@@ -46,6 +47,7 @@ pub struct VersionRow {
 
 /// The newest 100 generations, oldest first; none when the tenant has no such submission.
 pub async fn list(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Vec<JudgingRow>> {
-    let rows: Vec<String> = sql_file!("judgings.sql", id, tenant).load(&mut pool.get().await?).await?;
+    let statement = sql_file!("judgings.sql", id, tenant, shadows_tenant = HiddenTenant::Shadows.of(tenant));
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }

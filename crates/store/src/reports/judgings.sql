@@ -100,5 +100,5 @@ select json_build_object(
     )
 )::text
 from submissions s, judging j
-where s.id = {id} and s.tenant in ({tenant}, '~shadow:' || {tenant})
+where s.id = {id} and s.tenant in ({tenant}, {shadows_tenant})
 order by j.generation

@@ -14,6 +14,7 @@ use uuid::Uuid;
 
 use super::{Pool, StoreError, StoreResult};
 use crate::OrUnknown;
+use crate::hidden_tenant::{HiddenTenant, owner_unless_run};
 use crate::live_status::CaseProgress;
 use crate::sql::{sql, sql_file};
 
@@ -247,7 +248,15 @@ pub struct StoredReport {
 
 /// The journey of a tenant's submission; none when that tenant has no such submission.
 pub async fn journey(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Journey>> {
-    let rows: Vec<String> = sql_file!("journey.sql", id, tenant).load(&mut pool.get().await?).await?;
+    let statement = sql_file!(
+        "journey.sql",
+        id,
+        tenant,
+        shadows_tenant = HiddenTenant::Shadows.of(tenant),
+        is_hidden = HiddenTenant::Shadows.matches_column("s.tenant"),
+        owner = owner_unless_run("s.tenant")
+    );
+    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|text| decoded(&text)).transpose()
 }
 
@@ -263,10 +272,11 @@ pub async fn report_text(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Opt
     let statement = sql!(
         "select r.report::text from submissions s
          join results r on r.judge_id = s.verdict_judge_id and r.submission_id = s.id and r.disposition = 'applied'
-         where s.id = {id} and s.tenant in ({tenant}, '~shadow:' || {tenant}) and r.report is not null
+         where s.id = {id} and s.tenant in ({tenant}, {shadows_tenant}) and r.report is not null
          order by r.applied_at desc limit 1",
         id,
-        tenant
+        tenant,
+        shadows_tenant = HiddenTenant::Shadows.of(tenant)
     );
     let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     Ok(rows.into_iter().next())

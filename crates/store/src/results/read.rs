@@ -13,7 +13,7 @@ use judge_relay_protocol::submission::{AttemptState, Standing};
 use uuid::Uuid;
 
 use super::Incoming;
-use crate::hidden_tenant::owner_of_submission;
+use crate::hidden_tenant::{owner_of_submission, owner_unless_run};
 use crate::sql::{row, sql, sql_file};
 use crate::standing::StandingRow;
 use crate::{OrUnknown, StoreResult, controller, cutover};
@@ -100,11 +100,12 @@ pub(super) async fn lock_and_read(shared: &AsyncPgConnection, incoming: &[Incomi
          from judge_attempts where judge_id = any({judge_ids})",
         judge_ids
     );
+    let submissions = sql_file!("read_submissions.sql", ids = &ids, owner = owner_unless_run("s.tenant"));
     // `biased` sends the lock first. Without it, `join!` rotates the order in which it polls.
     let (lock, rows, attempts, model) = tokio::join!(
         biased;
         lock.execute(&mut &*shared),
-        sql_file!("read_submissions.sql", ids = &ids).load::<SubmissionColumns>(&mut &*shared),
+        submissions.load::<SubmissionColumns>(&mut &*shared),
         attempts.load::<AttemptColumns>(&mut &*shared),
         controller::read_in(shared),
     );

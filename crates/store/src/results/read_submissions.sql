@@ -17,7 +17,7 @@ select
     (
         select c.verdict_order
         from cutover_rules c
-        where c.tenant = case when s.tenant like '~shadow:%' then substr(s.tenant, 9) else s.tenant end
+        where c.tenant = {owner}
     ),
     r.problem_version is not null and (select is_scored from problem_versions where id = r.problem_version)
 from submissions s

@@ -3,7 +3,7 @@
 
 select
     s.id, s.generation, s.last_sequence, s.counted_verdict, s.excluded_at, s.verdict_generation, s.verdict_judge_id,
-    s.tenant like '~shadow:%' as is_shadow
+    {is_hidden} as is_shadow
 from sweep
 join submissions s on s.id = any(array(select id from page))
 where s.state in ('judged', 'cancelled')

@@ -51,9 +51,9 @@ deleted as (
 keys as (
     delete from submission_keys k
     using deleted d
-    where k.tenant = regexp_replace(d.tenant, '^~shadow:', '')
+    where k.tenant = {owner}
         and k.idempotency_key = d.idempotency_key
-        and (k.mode = 'shadow') = (d.tenant like '~shadow:%')
+        and (k.mode = 'shadow') = {is_hidden}
     returning d.id, d.verdict, d.score, k.mode, k.submitted_at
 ),
 

@@ -12,7 +12,7 @@ where id = any(array(
             from problem_versions newer
             where (newer.tenant, newer.problem_id) = (v.tenant, v.problem_id)
                 -- A variant of `problems verify` is never current, so it counts as replaced by itself.
-                and newer.number >= v.number + case when starts_with(v.tenant, '~verify:') then 0 else 1 end
+                and newer.number >= v.number + case when {is_variant} then 0 else 1 end
                 and newer.created_at < (select clock_timestamp() - {days} * interval '1 day')
         )
         and not exists (select from judge_requests where problem_version = v.id offset 0)

@@ -12,6 +12,7 @@ use diesel_async::RunQueryDsl;
 use judge_relay_base::kill_point::KillPoint;
 
 use super::{Pool, StoreResult, runs};
+use crate::hidden_tenant::{HiddenTenant, owner_unless_run};
 use crate::sql::{Sql, sql, sql_file};
 
 /// Retention periods in days; 0 means forever.
@@ -193,7 +194,14 @@ const KINDS: &[Kind] = &[
     Kind {
         table: "problem_versions",
         days: |_| 1,
-        sql: |days, limit| sql_file!("expire_problem_versions.sql", days, limit),
+        sql: |days, limit| {
+            sql_file!(
+                "expire_problem_versions.sql",
+                days,
+                limit,
+                is_variant = HiddenTenant::Variants.matches_column("v.tenant")
+            )
+        },
     },
     Kind { table: "problem_files", days: |_| 1, sql: |days, limit| sql_file!("expire_problem_files.sql", days, limit) },
     Kind {
@@ -234,10 +242,17 @@ async fn delete_expired(pool: &Pool, kind: &Kind, days: i32, limit: i32) -> Stor
 /// Deletes the expired data of up to `limit` runs, and of as many submissions.
 async fn sweep_submissions(pool: &Pool, keep: &Keep, limit: i32) -> StoreResult<Vec<Swept>> {
     let mut swept = runs::sweep(pool, limit).await?;
-    let deletable = || sql_file!("deletable.sql");
+    let deletable = || sql_file!("deletable.sql", is_hidden = HiddenTenant::Shadows.matches_column("s.tenant"));
     let statements = [
         (
-            sql_file!("delete_submissions.sql", days = keep.submissions, limit, deletable = deletable()),
+            sql_file!(
+                "delete_submissions.sql",
+                days = keep.submissions,
+                limit,
+                deletable = deletable(),
+                owner = owner_unless_run("d.tenant"),
+                is_hidden = HiddenTenant::Shadows.matches_column("d.tenant")
+            ),
             keep.submissions,
         ),
         (sql_file!("delete_histories.sql", days = keep.history, limit, deletable = deletable()), keep.history),

@@ -11,7 +11,7 @@ expired as materialized (
     select id
     from submissions
     where exists (select from sweep)
-        and tenant like '~shadow:~shadow:%'
+        and {is_run}
         and state in ('judged', 'cancelled')
         and updated_at < clock_timestamp() - {lifetime_minutes} * interval '1 minute'
     limit {limit}

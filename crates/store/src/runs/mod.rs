@@ -127,7 +127,12 @@ pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Run
 /// Cancels up to `limit` overdue runs and deletes as many expired ones. Returns the deleted rows by table.
 pub(crate) async fn sweep(pool: &Pool, limit: i32) -> StoreResult<Vec<(String, i64)>> {
     let mut connection = pool.get().await?;
-    let statement = sql_file!("overdue.sql", lifetime_minutes = LIFETIME_MINUTES, limit);
+    let statement = sql_file!(
+        "overdue.sql",
+        lifetime_minutes = LIFETIME_MINUTES,
+        limit,
+        is_run = HiddenTenant::Runs.matches_column("tenant")
+    );
     let overdue: Vec<(String, Uuid)> = statement.load(&mut connection).await?;
     for (tenant, id) in overdue {
         let ids = [SubmissionId(id)];
@@ -140,5 +145,11 @@ pub(crate) async fn sweep(pool: &Pool, limit: i32) -> StoreResult<Vec<(String, i
 
 async fn delete_expired(connection: &mut AsyncPgConnection, limit: i32) -> StoreResult<Vec<(String, i64)>> {
     sql!("select set_config('judge_relay.skip_archive', 'on', true)").execute(connection).await?;
-    Ok(sql_file!("delete_expired.sql", lifetime_minutes = LIFETIME_MINUTES, limit).load(connection).await?)
+    let statement = sql_file!(
+        "delete_expired.sql",
+        lifetime_minutes = LIFETIME_MINUTES,
+        limit,
+        is_run = HiddenTenant::Runs.matches_column("tenant")
+    );
+    Ok(statement.load(connection).await?)
 }

@@ -4,7 +4,7 @@ select tenant, id
 from (
     select tenant, id, state, created_at
     from submissions
-    where tenant like '~shadow:~shadow:%'
+    where {is_run}
     offset 0
 ) run
 where state = 'parked'

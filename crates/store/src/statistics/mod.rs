@@ -18,6 +18,7 @@ pub use self::series::{Bin, Figures, LaneFigures, Point, Stage, StageStatistics,
 use super::hidden::unless_hidden;
 use super::schema::{journey_statistics as cells, journey_statistics_mark as mark};
 use super::{Pool, StoreResult, clock};
+use crate::hidden_tenant::HiddenTenant;
 use crate::sql::{Sql, sql, sql_file};
 
 named_enum! {
@@ -57,10 +58,16 @@ const RANGE_MINUTES_MAX: i32 = 10;
 const OPEN_TRANSACTIONS: &str = "
     select xact_start from pg_stat_activity
     where datname = current_database() and pid <> pg_backend_pid() and backend_type = 'client backend'";
-/// Whether submission `s` is a copy that a comparison judges. The shadows of a cutover have the same tenant, but are live work.
-/// `offset 0` forces a lookup per shadow instead of a scan of the outbox.
-const IS_COPY: &str = "(starts_with(s.tenant, '~shadow:') and exists (
-    select from outbox_events o where o.aggregate_id = s.id and o.generation = 1 and o.cause = 'rejudge' offset 0))";
+
+/// Whether submission `s` is a copy that a comparison judges. The shadows of a cutover have the same tenant, but are
+/// live work. `offset 0` forces a lookup per shadow instead of a scan of the outbox.
+fn is_copy() -> Sql<'static> {
+    sql!(
+        "({is_hidden} and exists (select from outbox_events o
+                                  where o.aggregate_id = s.id and o.generation = 1 and o.cause = 'rejudge' offset 0))",
+        is_hidden = HiddenTenant::Shadows.matches_column("s.tenant")
+    )
+}
 
 /// Counts the next time range, unless another replica is doing so. Returns whether a further range is ready.
 pub async fn count(pool: &Pool) -> StoreResult<bool> {
@@ -90,7 +97,7 @@ async fn count_in(connection: &mut AsyncPgConnection, open: &'static str) -> Sto
         until,
         limits = histogram::limits(),
         widths = Span::ALL.map(|span| span.points().0).to_vec(),
-        is_copy = Sql::fixed(IS_COPY)
+        is_copy = is_copy()
     );
     statement.execute(connection).await?;
     diesel::update(mark::table)

@@ -25,7 +25,9 @@ pub async fn cancel(
         new_states = column(done, |one| one.1.left.state.as_str()),
         new_generations = column(done, |one| one.1.left.generation.0),
         cancelled_generations = column(done, |one| one.1.generation.0),
-        event_ids = column(done, |_| Uuid::now_v7())
+        event_ids = column(done, |_| Uuid::now_v7()),
+        standing_verdict = sql_file!("standing_verdict.sql"),
+        write_events = super::write_events()
     );
     let written = statement.execute(connection).await?;
     // The caller decided under locks that it still holds, so a row that does not match is a bug.

@@ -22,22 +22,15 @@ cancelled as (
     returning
         s.id, s.last_sequence, s.tenant, s.external_id, s.state, s.verdict, s.verdict_generation, a.withdrawn,
         a.event_id, s.score, s.max_score
+),
+
+event as (
+    select
+        event_id, id, tenant, external_id, withdrawn as generation, last_sequence as sequence,
+        'SubmissionCancelled' as event_type,
+        'cancelled' as cause,
+        jsonb_build_object('state', state) || {standing_verdict} as details
+    from cancelled
 )
 
-insert into outbox_events (
-    event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, superseded_at, payload
-)
-select
-    event_id, id, last_sequence, withdrawn, 'events', 'SubmissionCancelled', 'cancelled',
-    case when tenant like '~shadow:%' then clock_timestamp() end,
-    jsonb_build_object(
-        'tenant', tenant,
-        'submission_id', id,
-        'external_id', external_id,
-        'generation', withdrawn,
-        'sequence', last_sequence,
-        'state', state,
-        'standing_verdict', verdict,
-        'standing_verdict_generation', verdict_generation
-    ) || jsonb_strip_nulls(jsonb_build_object('standing_score', score, 'standing_max_score', max_score))
-from cancelled
+{write_events}

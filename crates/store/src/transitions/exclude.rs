@@ -21,7 +21,9 @@ pub async fn set_excluded(
         event_ids = column(ids, |_| Uuid::now_v7()),
         exclude = asked.change == ExclusionChange::Exclude,
         reason = asked.reason,
-        change = asked.change.outcome()
+        change = asked.change.outcome(),
+        standing_verdict = sql_file!("standing_verdict.sql"),
+        write_events = super::write_events()
     );
     statement.execute(connection).await?;
     Ok(())

@@ -13,28 +13,23 @@ with changed as (
     from unnest({ids}::uuid[], {generations}::int[], {event_ids}::uuid[]) as item (id, generation, event_id)
     where s.id = any({ids}) and s.id = item.id
     returning s.*, item.event_id
+),
+
+event as (
+    select
+        event_id, id, tenant, external_id, last_generation as generation, last_sequence as sequence,
+        'SubmissionCancelled' as event_type,
+        'cancelled' as cause,
+        jsonb_build_object(
+            'state', state,
+            'change', {change},
+            'excluded', {exclude},
+            'user_id', user_id,
+            'problem_id', problem_id,
+            'contest_id', contest_id,
+            'course_id', course_id
+        ) || {standing_verdict} as details
+    from changed
 )
 
-insert into outbox_events (
-    event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, superseded_at, payload
-)
-select
-    event_id, id, last_sequence, last_generation, 'events', 'SubmissionCancelled', 'cancelled',
-    case when tenant like '~shadow:%' then clock_timestamp() end,
-    jsonb_build_object(
-        'tenant', tenant,
-        'submission_id', id,
-        'external_id', external_id,
-        'generation', last_generation,
-        'sequence', last_sequence,
-        'state', state,
-        'standing_verdict', verdict,
-        'standing_verdict_generation', verdict_generation,
-        'change', {change},
-        'excluded', {exclude},
-        'user_id', user_id,
-        'problem_id', problem_id,
-        'contest_id', contest_id,
-        'course_id', course_id
-    ) || jsonb_strip_nulls(jsonb_build_object('standing_score', score, 'standing_max_score', max_score))
-from changed
+{write_events}

@@ -2,6 +2,10 @@
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
+use judge_relay_protocol::problem::scoring::{GroupScore, Points};
+use serde::Serialize;
+use serde_json::json;
+use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::StoreResult;
@@ -16,31 +20,60 @@ pub struct Judge<'a> {
     pub row: &'a SubmissionForVerdict,
 }
 
+/// The submission has a verdict, which replaces any earlier one.
+#[derive(Serialize, ToSchema)]
+pub struct JudgedData<'a> {
+    /// As submitted.
+    user_id: &'a str,
+    /// As submitted.
+    problem_id: &'a str,
+    /// As submitted.
+    contest_id: Option<&'a str>,
+    /// As submitted.
+    course_id: Option<&'a str>,
+    /// The verdict.
+    #[schema(example = "wrong_answer")]
+    verdict: &'a str,
+    /// The submission is excluded, so the verdict does not count.
+    excluded: bool,
+    /// The time of the slowest case.
+    time_max_ms: Option<i64>,
+    /// The time of all cases.
+    time_total_ms: Option<i64>,
+    /// The peak memory of any case.
+    memory_max_bytes: Option<i64>,
+    /// The points. This and the next two fields are left out for a pass-fail problem.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<f64>)]
+    score: Option<Points>,
+    /// The points of the problem.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<f64>)]
+    max_score: Option<Points>,
+    /// The points in each group of cases.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<GroupScore>>)]
+    groups: Option<&'a [GroupScore]>,
+}
+
 impl Judge<'_> {
-    fn payload(&self) -> serde_json::Value {
+    fn details(&self) -> JudgedData<'_> {
         let Judge { finish, verdict, row } = self;
-        let mut payload = serde_json::json!({
-            "tenant": row.tenant,
-            "submission_id": finish.submission,
-            "external_id": row.external_id,
-            "user_id": row.user_id,
-            "problem_id": row.problem_id,
-            "contest_id": row.contest_id,
-            "course_id": row.course_id,
-            "generation": finish.generation,
-            "sequence": row.last_sequence + 1,
-            "verdict": verdict.as_str(),
-            "excluded": row.is_excluded,
-            "time_max_ms": finish.report.time_max_ms,
-            "time_total_ms": finish.report.time_total_ms,
-            "memory_max_bytes": finish.report.memory_max_bytes,
-        });
-        if let Some(score) = finish.report.score.as_ref().filter(|_| row.is_scored) {
-            payload["score"] = serde_json::json!(score.score);
-            payload["max_score"] = serde_json::json!(score.max_score);
-            payload["groups"] = serde_json::json!(score.groups);
+        let score = finish.report.score.as_ref().filter(|_| row.is_scored);
+        JudgedData {
+            user_id: &row.user_id,
+            problem_id: &row.problem_id,
+            contest_id: row.contest_id.as_deref(),
+            course_id: row.course_id.as_deref(),
+            verdict: verdict.as_str(),
+            excluded: row.is_excluded,
+            time_max_ms: finish.report.time_max_ms,
+            time_total_ms: finish.report.time_total_ms,
+            memory_max_bytes: finish.report.memory_max_bytes,
+            score: score.map(|score| score.score),
+            max_score: score.map(|score| score.max_score),
+            groups: score.map(|score| score.groups.as_slice()),
         }
-        payload
     }
 }
 
@@ -60,7 +93,11 @@ pub async fn judge(connection: &AsyncPgConnection, all: &[Judge<'_>]) -> StoreRe
         time_total_ms = finishes().map(|one| one.report.time_total_ms).collect::<Vec<_>>(),
         memory_max_bytes = finishes().map(|one| one.report.memory_max_bytes).collect::<Vec<_>>(),
         event_ids = column(all, |_| Uuid::now_v7()),
-        payloads = column(all, Judge::payload)
+        tenants = column(all, |one| one.row.tenant.as_str()),
+        external_ids = column(all, |one| one.row.external_id.as_deref()),
+        sequences = column(all, |one| one.row.last_sequence + 1),
+        details = column(all, |one| json!(one.details())),
+        write_events = super::write_events()
     );
     statement.execute(&mut &*connection).await?;
     Ok(())

@@ -1,16 +1,17 @@
--- Stores verdicts and writes their events. The events of hidden submissions, such as shadows, are superseded at once.
+-- Stores verdicts and writes their events.
 --
 -- `time_max_ms`: longest times of a case in ms
 -- `memory_max_bytes`: peak memory in bytes
--- `payloads`: payloads of the events, which also hold the scores
+-- `details`: the `JudgedData` of each event, which also holds the scores
 
 with verdict as (
     select *
     from unnest(
         {submissions}, {generations}, {verdicts}, {judge_ids}, {time_max_ms}, {time_total_ms}, {memory_max_bytes},
-        {event_ids}, {payloads}
+        {event_ids}, {tenants}, {external_ids}, {sequences}, {details}
     ) as verdict (
-        id, generation, verdict, judge_id, time_max_ms, time_total_ms, memory_max_bytes, event_id, payload
+        id, generation, verdict, judge_id, time_max_ms, time_total_ms, memory_max_bytes,
+        event_id, tenant, external_id, sequence, details
     )
 ),
 
@@ -25,22 +26,23 @@ judged as (
         time_max_ms = v.time_max_ms,
         time_total_ms = v.time_total_ms,
         memory_max_bytes = v.memory_max_bytes,
-        score = trim_scale((v.payload -> 'score')::numeric),
-        max_score = trim_scale((v.payload -> 'max_score')::numeric),
-        group_scores = v.payload -> 'groups',
+        score = trim_scale((v.details -> 'score')::numeric),
+        max_score = trim_scale((v.details -> 'max_score')::numeric),
+        group_scores = v.details -> 'groups',
         judged_at = clock_timestamp(),
         updated_at = clock_timestamp(),
         last_sequence = s.last_sequence + 1
     from verdict v
     where s.id = any({submissions}) and s.id = v.id
+),
+
+event as (
+    select
+        event_id, id, tenant, external_id, generation, sequence,
+        'SubmissionJudged' as event_type,
+        'verdict' as cause,
+        details
+    from verdict
 )
 
-insert into outbox_events (
-    event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, payload, superseded_at
-)
-select
-    event_id, id,
-    (payload ->> 'sequence')::bigint,
-    generation, 'events', 'SubmissionJudged', 'verdict', payload,
-    case when payload ->> 'tenant' like '~shadow:%' then clock_timestamp() end
-from verdict
+{write_events}

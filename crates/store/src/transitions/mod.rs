@@ -19,6 +19,7 @@ use uuid::Uuid;
 
 pub(super) use self::cancel::cancel;
 pub(super) use self::exclude::set_excluded;
+pub use self::judge::JudgedData;
 pub(super) use self::judge::{Judge, end_overtaken_work, judge};
 pub(super) use self::park::park_with;
 pub use self::park::{Park, park};
@@ -26,7 +27,13 @@ pub(super) use self::rejudge::{rejudge, with_current_version};
 pub(super) use self::requeue::{BudgetChange, Requeue, requeue};
 pub(super) use self::submit::submit;
 use super::StoreResult;
-use crate::sql::{sql, sql_file};
+use crate::hidden_tenant::HiddenTenant;
+use crate::sql::{Sql, sql, sql_file};
+
+/// The end of each statement that writes events.
+fn write_events() -> Sql<'static> {
+    sql_file!("write_events.sql", is_hidden = HiddenTenant::Shadows.matches_column("tenant"))
+}
 
 /// Closes live attempts without a verdict. A verdict that arrives later still counts.
 pub(super) async fn close_attempts(

@@ -52,7 +52,9 @@ pub async fn park_with(connection: &mut AsyncPgConnection, parks: &[Park], with_
         dead_letter_ids = fresh(),
         event_ids = fresh(),
         with_dead_letters,
-        summaries = column(parks, |park| park.summary)
+        summaries = column(parks, |park| park.summary),
+        standing_verdict = sql_file!("standing_verdict.sql"),
+        write_events = super::write_events()
     );
     let parked: Vec<(Uuid, String)> = statement.load(connection).await?;
     for (id, problem) in parked {

@@ -43,24 +43,16 @@ letters as (
     select letter_id, boundary, cause_class, summary, message, id, generation, intent_id
     from parked
     where {with_dead_letters}
+),
+
+event as (
+    select
+        event_id, id, tenant, external_id, generation, last_sequence as sequence,
+        'SubmissionParked' as event_type,
+        'parked' as cause,
+        jsonb_build_object('cause', cause_class, 'message', summary) || {standing_verdict} as details
+    from parked
 )
 
-insert into outbox_events (
-    event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, superseded_at, payload
-)
-select
-    event_id, id, last_sequence, generation, 'events', 'SubmissionParked', 'parked',
-    case when tenant like '~shadow:%' then clock_timestamp() end,
-    jsonb_build_object(
-        'tenant', tenant,
-        'submission_id', id,
-        'external_id', external_id,
-        'generation', generation,
-        'sequence', last_sequence,
-        'standing_verdict', verdict,
-        'standing_verdict_generation', verdict_generation,
-        'cause', cause_class,
-        'message', summary
-    ) || jsonb_strip_nulls(jsonb_build_object('standing_score', score, 'standing_max_score', max_score))
-from parked
+{write_events}
 returning aggregate_id, (select problem_id from submissions where id = aggregate_id)
