@@ -56,6 +56,18 @@ fn from_the_table_to_a_case() {
         browser.press("#program [data-run]").await;
         browser.until_it_says("First difference, in line 1").await;
 
+        let points = serde_json::from_value(json!({"points": "10"})).unwrap();
+        let three_cases = zip_of_pairs(&[("1", "1"), ("2", "2"), ("3", "3")]);
+        upload_zip(&pool, "default", "copy", &three_cases, points).await.unwrap();
+        rows(&database, "select enqueue_source('copy', 'cy', 'python', 'print(1)', 'cy', course_id => 'cs1')").await;
+        until(&database, "select state from submissions where user_id = 'cy'", "judged").await;
+        dashboard.go("results?course_id=cs1&to=2999-01-01T00:00:00Z").await;
+        for text in ["3.33 / 10", "older version of the problem: 2", "--course cs1 --outdated", "as late: 0"] {
+            browser.until_it_says(text).await;
+        }
+        let download = "return fetch(document.querySelector('a.csv + a').href).then((file) => file.text())";
+        assert!(browser.run(download).await.as_str().unwrap().contains(r#""cy";"";"0";"3,33333"#));
+
         dashboard.go("dead-letters").await;
         browser.until_it_says("The judge refused it: ").await;
         let pages = [
