@@ -36,11 +36,12 @@ impl<'a> Transaction<'a> {
         Ok((&mut self.shared()).batch_execute("begin").await?)
     }
 
-    /// Poll this after the last statements. `sql` is a COMMIT with a comment that is unique to this set of statements.
+    /// Poll this after the last statements. `sql` is a COMMIT with a comment that names them in PostgreSQL's logs.
     ///
-    /// A connection prepares a statement on first use, and sends prepared statements first. The COMMIT must therefore
-    /// not be prepared before all statements that precede it. So use its text only with this set and always with the
-    /// whole set. A failure discards the connection.
+    /// Statements are sent in the order in which they are first polled, even if only some are prepared already:
+    /// diesel-async holds the fair lock of its statement cache while it prepares one. So the COMMIT must pass through
+    /// that cache too, which `batch_execute` does not, and no statement may await anything else before it is sent.
+    /// `tests/it/store/together.rs` checks the order. A failure discards the connection.
     ///
     /// If PostgreSQL rejects a statement, the COMMIT becomes a rollback. A statement that cannot even be sent would not
     /// have that effect, but that takes a value above 2 GiB, which no batch approaches.

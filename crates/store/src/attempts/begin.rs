@@ -72,8 +72,7 @@ pub struct AttemptRules {
     pub deadlines: DeadlinePolicy,
 }
 
-/// No other statement may have this text. A connection sends a statement that it has prepared before one that it has
-/// not, and the rows must not be read before they are locked.
+/// Locks in the order of the ids, so that two batches cannot deadlock.
 pub(super) fn lock_submissions(ids: &[Uuid]) -> Sql<'_> {
     sql!("select s.id from submissions s where s.id = any({ids}) order by s.id for update", ids)
 }
