@@ -38,6 +38,27 @@ fn parameters_are_named_and_outside_comments() {
 }
 
 #[test]
+fn json_rows_require_their_nullable_columns() {
+    // No statement builds these. Most are stored JSON, in which earlier versions left fields out.
+    const NOT_ROWS: [&str; 7] =
+        ["ActorSnapshot", "CancelledRejudges", "Lease", "ReplacedPart", "ReportedPass", "Selection", "WebhookAttempt"];
+    let mut problems = Vec::new();
+    for (path, text) in sources("crates/store/src crates/lab/src/sql") {
+        // A struct inside `json_row!` is indented.
+        for rest in text.split("\n#[derive(").skip(1) {
+            let item = rest.split("\n}").next().unwrap_or_default();
+            let Some((attributes, body)) = item.split_once("struct ") else { continue };
+            let Some(name) = body.lines().next().and_then(|line| line.strip_suffix(" {")) else { continue };
+            let is_lenient = body.matches(": Option<").count() > body.matches("Option::deserialize").count();
+            if attributes.contains("Deserialize") && is_lenient && !NOT_ROWS.contains(&name) {
+                problems.push(format!("{path}: declare {name} with json_row!, or list it in NOT_ROWS"));
+            }
+        }
+    }
+    assert_none(&problems);
+}
+
+#[test]
 fn every_sql_file_is_in_the_store_and_is_used() {
     let modules = sources(PRODUCT);
     let mut problems = Vec::new();

@@ -15,5 +15,6 @@ mod reads;
 mod results;
 mod search;
 mod selection;
+mod statements;
 mod submissions;
 mod together;

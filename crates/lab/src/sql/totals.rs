@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 
 use diesel::QueryDsl;
 use diesel_async::RunQueryDsl;
-use judge_relay_store::reports::decoded;
 use judge_relay_store::schema::submissions;
-use judge_relay_store::sql::sql_file;
+use judge_relay_store::sql::{decoded, json_row, sql_file};
 use judge_relay_store::{Pool, StoreResult};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -27,63 +26,65 @@ pub struct RunProgress {
     pub unpublished: i64,
 }
 
-/// Every count of a run, of one snapshot.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Totals {
-    /// Submissions committed.
-    pub submitted: i64,
-    /// Judged submissions.
-    pub judged: i64,
-    /// Parked submissions.
-    pub parked: i64,
-    /// Judged submissions by verdict.
-    pub verdicts: BTreeMap<String, i64>,
-    /// Outbox rows `SubmissionJudged`.
-    pub judged_events: i64,
-    /// Submissions that have such a row.
-    pub submissions_with_judged_event: i64,
-    /// Outbox rows for the `events` stream, of every type.
-    pub events: i64,
-    /// Outbox rows that are still to be published.
-    pub unpublished: i64,
-    /// Sum of `problem_stats_now.submits`.
-    pub problem_submits: i64,
-    /// Sum of `problem_stats_now.accepts`.
-    pub problem_accepts: i64,
-    /// Sum of `user_stats_now.submits`.
-    pub user_submits: i64,
-    /// Sum of `scope_user_stats_now.submits`, contests and courses.
-    pub scope_submits: i64,
-    /// What that sum must be: judged submissions whose program ran, once per contest and once per course.
-    pub scope_submits_expected: i64,
-    /// Attempts begun.
-    pub attempts: i64,
-    /// Attempts whose POST was answered 201, or not at all: the controller may have the job.
-    pub attempts_at_controller: i64,
-    /// Attempts that are not over.
-    pub live_attempts: i64,
-    /// Finishes that became a verdict.
-    pub applied: i64,
-    /// Finishes that reported a system error.
-    pub system_errors: i64,
-    /// Duplicate finishes.
-    pub duplicates: i64,
-    /// Finishes that conflicted with an applied verdict.
-    pub conflicts: i64,
-    /// Finishes kept for other reasons.
-    pub other_results: i64,
-    /// Dead letters that nobody has resolved.
-    pub open_letters: i64,
-    /// Median time from commit to the first POST, milliseconds.
-    pub to_post_p50_ms: Option<f64>,
-    /// 99th percentile of it.
-    pub to_post_p99_ms: Option<f64>,
-    /// Median time from commit to the verdict, milliseconds.
-    pub to_verdict_p50_ms: Option<f64>,
-    /// 99th percentile of it.
-    pub to_verdict_p99_ms: Option<f64>,
-    /// First commit to last verdict, seconds.
-    pub span_seconds: Option<f64>,
+json_row! {
+    /// Every count of a run, of one snapshot.
+    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+    pub struct Totals {
+        /// Submissions committed.
+        pub submitted: i64,
+        /// Judged submissions.
+        pub judged: i64,
+        /// Parked submissions.
+        pub parked: i64,
+        /// Judged submissions by verdict.
+        pub verdicts: BTreeMap<String, i64>,
+        /// Outbox rows `SubmissionJudged`.
+        pub judged_events: i64,
+        /// Submissions that have such a row.
+        pub submissions_with_judged_event: i64,
+        /// Outbox rows for the `events` stream, of every type.
+        pub events: i64,
+        /// Outbox rows that are still to be published.
+        pub unpublished: i64,
+        /// Sum of `problem_stats_now.submits`.
+        pub problem_submits: i64,
+        /// Sum of `problem_stats_now.accepts`.
+        pub problem_accepts: i64,
+        /// Sum of `user_stats_now.submits`.
+        pub user_submits: i64,
+        /// Sum of `scope_user_stats_now.submits`, contests and courses.
+        pub scope_submits: i64,
+        /// What that sum must be: judged submissions whose program ran, once per contest and once per course.
+        pub scope_submits_expected: i64,
+        /// Attempts begun.
+        pub attempts: i64,
+        /// Attempts whose POST was answered 201, or not at all: the controller may have the job.
+        pub attempts_at_controller: i64,
+        /// Attempts that are not over.
+        pub live_attempts: i64,
+        /// Finishes that became a verdict.
+        pub applied: i64,
+        /// Finishes that reported a system error.
+        pub system_errors: i64,
+        /// Duplicate finishes.
+        pub duplicates: i64,
+        /// Finishes that conflicted with an applied verdict.
+        pub conflicts: i64,
+        /// Finishes kept for other reasons.
+        pub other_results: i64,
+        /// Dead letters that nobody has resolved.
+        pub open_letters: i64,
+        /// Median time from commit to the first POST, milliseconds.
+        pub to_post_p50_ms: Option<f64>,
+        /// 99th percentile of it.
+        pub to_post_p99_ms: Option<f64>,
+        /// Median time from commit to the verdict, milliseconds.
+        pub to_verdict_p50_ms: Option<f64>,
+        /// 99th percentile of it.
+        pub to_verdict_p99_ms: Option<f64>,
+        /// First commit to last verdict, seconds.
+        pub span_seconds: Option<f64>,
+    }
 }
 
 /// Reads the progress of a run.

@@ -9,8 +9,7 @@ use judge_relay_protocol::fair_order::FairTag;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use crate::reports::decoded;
-use crate::sql::{Sql, sql_file};
+use crate::sql::{Sql, decoded, sql_file};
 use crate::{Pool, StoreResult};
 
 /// A subquery for the attempts of these jobs.

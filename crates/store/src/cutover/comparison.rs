@@ -9,8 +9,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::hidden_tenant::HiddenTenant;
-use crate::reports::decoded;
-use crate::sql::sql_file;
+use crate::sql::{decoded, json_row, sql_file};
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The most shadows that one statement compares.
@@ -105,40 +104,42 @@ impl Agreement {
     }
 }
 
-/// A shadow whose verdicts differ, or that is parked.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct ShadowDifference {
-    /// The shadow's id.
-    pub id: Uuid,
-    /// Its key.
-    pub idempotency_key: String,
-    /// The site's own id.
-    pub external_id: Option<String>,
-    /// The problem.
-    pub problem_id: String,
-    /// The user.
-    pub user_id: String,
-    /// Its `submitted_at`, or else when it arrived.
-    pub submitted_at: DateTime<Utc>,
-    /// The old pipeline's verdict.
-    pub old_verdict: Option<String>,
-    /// The old pipeline's run time in milliseconds.
-    pub old_time_ms: Option<i64>,
-    /// The old pipeline's memory in bytes.
-    pub old_memory_bytes: Option<i64>,
-    /// When the old pipeline finished it.
-    pub old_judged_at: Option<DateTime<Utc>>,
-    /// The verdict here. Null: it is parked.
-    #[schema(value_type = Option<String>)]
-    pub verdict: Option<OrUnknown<Verdict>>,
-    /// Longest time of a case here, in milliseconds.
-    pub time_max_ms: Option<i64>,
-    /// Time of all cases here, in milliseconds.
-    pub time_total_ms: Option<i64>,
-    /// Most memory of a case here, in bytes.
-    pub memory_max_bytes: Option<i64>,
-    /// When it was judged here.
-    pub judged_at: Option<DateTime<Utc>>,
+json_row! {
+    /// A shadow whose verdicts differ, or that is parked.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct ShadowDifference {
+        /// The shadow's id.
+        pub id: Uuid,
+        /// Its key.
+        pub idempotency_key: String,
+        /// The site's own id.
+        pub external_id: Option<String>,
+        /// The problem.
+        pub problem_id: String,
+        /// The user.
+        pub user_id: String,
+        /// Its `submitted_at`, or else when it arrived.
+        pub submitted_at: DateTime<Utc>,
+        /// The old pipeline's verdict.
+        pub old_verdict: Option<String>,
+        /// The old pipeline's run time in milliseconds.
+        pub old_time_ms: Option<i64>,
+        /// The old pipeline's memory in bytes.
+        pub old_memory_bytes: Option<i64>,
+        /// When the old pipeline finished it.
+        pub old_judged_at: Option<DateTime<Utc>>,
+        /// The verdict here. Null: it is parked.
+        #[schema(value_type = Option<String>)]
+        pub verdict: Option<OrUnknown<Verdict>>,
+        /// Longest time of a case here, in milliseconds.
+        pub time_max_ms: Option<i64>,
+        /// Time of all cases here, in milliseconds.
+        pub time_total_ms: Option<i64>,
+        /// Most memory of a case here, in bytes.
+        pub memory_max_bytes: Option<i64>,
+        /// When it was judged here.
+        pub judged_at: Option<DateTime<Utc>>,
+    }
 }
 
 /// Which shadows are compared.
@@ -154,17 +155,19 @@ pub struct ComparisonFilter {
     pub after: Option<Uuid>,
 }
 
-/// The comparison of up to [`SCAN_MAX`] shadows.
-#[derive(Clone, Debug, Deserialize)]
-pub struct Comparison {
-    /// Of all shadows that were scanned.
-    pub agreement: Agreement,
-    /// Newest first.
-    pub differences: Vec<ShadowDifference>,
-    /// Were all remaining shadows scanned?
-    pub is_complete: bool,
-    /// Where the next page begins.
-    pub next: Option<Uuid>,
+json_row! {
+    /// The comparison of up to [`SCAN_MAX`] shadows.
+    #[derive(Clone, Debug, Deserialize)]
+    pub struct Comparison {
+        /// Of all shadows that were scanned.
+        pub agreement: Agreement,
+        /// Newest first.
+        pub differences: Vec<ShadowDifference>,
+        /// Were all remaining shadows scanned?
+        pub is_complete: bool,
+        /// Where the next page begins.
+        pub next: Option<Uuid>,
+    }
 }
 
 /// Compares the next shadows, and lists up to `limit` differences.

@@ -14,10 +14,9 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::operator::audit::{self, Action, DONE};
-use super::reports::decoded;
 use super::schema::cutover_rules;
 use super::{Pool, StoreResult};
-use crate::sql::{sql, sql_file};
+use crate::sql::{decoded, json_row, sql, sql_file};
 
 /// The most contests that a rule may list.
 pub const CONTESTS_MAX: usize = 1_000;
@@ -36,22 +35,24 @@ const LEVERAGE_ORDER: [Verdict; 10] = [
     Verdict::WrongAnswer,
 ];
 
-/// Which new submissions of a tenant are live. The others are shadows.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct CutoverRule {
-    /// The watermark. Submissions before it are shadows, whatever their contest and user.
-    pub live_from: Option<DateTime<Utc>>,
-    /// A warning: the watermark has not been reached, so submissions that are made now are shadows.
-    pub live_from_is_future: bool,
-    /// Submissions of these contests are live, for all users.
-    pub contests: Vec<String>,
-    /// The other submissions are live for this percentage of the users.
-    pub percent: i32,
-    /// Which failing case decides the verdict, the highest first. Empty: the first failing case.
-    #[schema(value_type = Vec<String>)]
-    pub verdict_order: Vec<Verdict>,
-    /// When the tenant was rolled back. Null once the rule lets submissions be live again.
-    pub rolled_back_at: Option<DateTime<Utc>>,
+json_row! {
+    /// Which new submissions of a tenant are live. The others are shadows.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct CutoverRule {
+        /// The watermark. Submissions before it are shadows, whatever their contest and user.
+        pub live_from: Option<DateTime<Utc>>,
+        /// A warning: the watermark has not been reached, so submissions that are made now are shadows.
+        pub live_from_is_future: bool,
+        /// Submissions of these contests are live, for all users.
+        pub contests: Vec<String>,
+        /// The other submissions are live for this percentage of the users.
+        pub percent: i32,
+        /// Which failing case decides the verdict, the highest first. Empty: the first failing case.
+        #[schema(value_type = Vec<String>)]
+        pub verdict_order: Vec<Verdict>,
+        /// When the tenant was rolled back. Null once the rule lets submissions be live again.
+        pub rolled_back_at: Option<DateTime<Utc>>,
+    }
 }
 
 impl CutoverRule {

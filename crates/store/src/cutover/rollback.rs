@@ -15,9 +15,8 @@ use uuid::Uuid;
 
 use super::RuleChange;
 use crate::rejudge_batches::{self, Control};
-use crate::reports::decoded;
 use crate::schema::{self, submissions};
-use crate::sql::{Sql, sql, sql_file};
+use crate::sql::{Sql, decoded, json_row, sql, sql_file};
 use crate::{OrUnknown, Pool, StoreResult, cancel};
 
 const LOOK_EVERY: Duration = Duration::from_millis(50);
@@ -105,24 +104,26 @@ pub struct OldOpen {
     pub external_ids: Vec<String>,
 }
 
-/// A live submission that the rollback cancelled, or that is open in the old pipeline.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Listed {
-    pub id: Uuid,
-    pub idempotency_key: String,
-    /// The site's own id.
-    pub external_id: Option<String>,
-    pub user_id: String,
-    pub problem_id: String,
-    /// When it arrived.
-    pub created_at: DateTime<Utc>,
-    /// Its state here.
-    pub state: OrUnknown<State>,
-    /// Its verdict here.
-    pub verdict: Option<OrUnknown<Verdict>>,
-    /// Does the export name it?
-    #[serde(skip_serializing)]
-    pub is_open_there: bool,
+json_row! {
+    /// A live submission that the rollback cancelled, or that is open in the old pipeline.
+    #[derive(Clone, Debug, Serialize, Deserialize)]
+    pub struct Listed {
+        pub id: Uuid,
+        pub idempotency_key: String,
+        /// The site's own id.
+        pub external_id: Option<String>,
+        pub user_id: String,
+        pub problem_id: String,
+        /// When it arrived.
+        pub created_at: DateTime<Utc>,
+        /// Its state here.
+        pub state: OrUnknown<State>,
+        /// Its verdict here.
+        pub verdict: Option<OrUnknown<Verdict>>,
+        /// Does the export name it?
+        #[serde(skip_serializing)]
+        pub is_open_there: bool,
+    }
 }
 
 /// Lists them, oldest first.

@@ -14,13 +14,12 @@ use uuid::Uuid;
 
 use super::operator::audit::{self, Action, DONE};
 use super::operator::{self, Answered};
-use super::reports::decoded;
 use super::schema::dead_letters;
 use super::search::{submission_has_words, words_for_list};
 use super::transitions::{Park, park_with};
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
-use crate::sql::{Sql, clock_timestamp, sql, sql_file};
+use crate::sql::{Sql, clock_timestamp, decoded, json_row, sql, sql_file};
 
 /// An item that cannot be processed and is to be dead-lettered.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -135,43 +134,45 @@ pub struct DeadLetterFilter {
     pub before: Option<Uuid>,
 }
 
-/// A dead letter without its payload.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[schema(as = Letter)]
-pub struct DeadLetter {
-    /// Its id.
-    pub id: Uuid,
-    /// The actor that gave up.
-    #[schema(example = "JudgeDispatcher")]
-    pub boundary: String,
-    /// The cause by which dead letters are grouped.
-    #[schema(example = "refused_400")]
-    pub cause_class: String,
-    /// What happened, without error texts of the judge, a worker or a store.
-    pub summary: String,
-    /// What happened. Only operators see error texts here; others get the summary.
-    pub message: String,
-    /// When it was written.
-    pub created_at: DateTime<Utc>,
-    /// Its submission, if known.
-    pub submission_id: Option<Uuid>,
-    /// The submission's generation.
-    pub generation: Option<i32>,
-    /// The submission's problem.
-    pub problem_id: Option<String>,
-    /// The submission's current state.
-    #[schema(value_type = Option<String>)]
-    pub submission_state: Option<OrUnknown<State>>,
-    /// Whether its submission is parked until a redrive, rejudge or cancel. If so, the dead letter cannot be dismissed.
-    pub is_waited_for: bool,
-    /// The size of its payload in bytes; null if it has none.
-    pub payload_bytes: Option<i64>,
-    /// When it was resolved.
-    pub resolved_at: Option<DateTime<Utc>>,
-    /// The operator or actor that resolved it.
-    pub resolved_by: Option<String>,
-    /// How it was resolved: `redriven`, `rejudged`, `cancelled`, `dismissed: …`, or the event that made it obsolete.
-    pub resolution: Option<String>,
+json_row! {
+    /// A dead letter without its payload.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    #[schema(as = Letter)]
+    pub struct DeadLetter {
+        /// Its id.
+        pub id: Uuid,
+        /// The actor that gave up.
+        #[schema(example = "JudgeDispatcher")]
+        pub boundary: String,
+        /// The cause by which dead letters are grouped.
+        #[schema(example = "refused_400")]
+        pub cause_class: String,
+        /// What happened, without error texts of the judge, a worker or a store.
+        pub summary: String,
+        /// What happened. Only operators see error texts here; others get the summary.
+        pub message: String,
+        /// When it was written.
+        pub created_at: DateTime<Utc>,
+        /// Its submission, if known.
+        pub submission_id: Option<Uuid>,
+        /// The submission's generation.
+        pub generation: Option<i32>,
+        /// The submission's problem.
+        pub problem_id: Option<String>,
+        /// The submission's current state.
+        #[schema(value_type = Option<String>)]
+        pub submission_state: Option<OrUnknown<State>>,
+        /// Whether its submission is parked until a redrive, rejudge or cancel. If so, the dead letter cannot be dismissed.
+        pub is_waited_for: bool,
+        /// The size of its payload in bytes; null if it has none.
+        pub payload_bytes: Option<i64>,
+        /// When it was resolved.
+        pub resolved_at: Option<DateTime<Utc>>,
+        /// The operator or actor that resolved it.
+        pub resolved_by: Option<String>,
+        /// How it was resolved: `redriven`, `rejudged`, `cancelled`, `dismissed: …`, or the event that made it obsolete.
+        pub resolution: Option<String>,
+    }
 }
 
 /// Dead letters with the same cause and actor.

@@ -17,11 +17,10 @@ use uuid::Uuid;
 use super::operator::audit::{self, Action, DONE};
 use super::operator::{Answered, Creation, find_by_key, hash_of};
 use super::own_events::{SUBMISSION, replay as own};
-use super::reports::decoded;
 use super::schema::event_replays;
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
-use crate::sql::{clock_timestamp, sql, sql_file};
+use crate::sql::{clock_timestamp, decoded, json_row, sql, sql_file};
 
 /// The maximum number of events that can be listed by id.
 pub const IDS_MAX: usize = 5_000;
@@ -212,36 +211,38 @@ pub async fn cancel(pool: &Pool, tenant: &str, id: Uuid, by: &str) -> StoreResul
         .await
 }
 
-/// A replay and its progress.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct Replay {
-    /// Its id.
-    pub id: Uuid,
-    /// running, cancelled or done.
-    #[schema(value_type = String, example = "running")]
-    pub state: OrUnknown<ReplayState>,
-    /// The reason that the operator gave.
-    pub reason: Option<String>,
-    /// The operator who created it.
-    pub created_by: String,
-    /// When it was created.
-    pub created_at: DateTime<Utc>,
-    /// The selection as requested.
-    pub selection: Selection,
-    /// Whether the selection is complete.
-    pub is_selected: bool,
-    /// Submissions, and aggregates of own events, that were selected so far.
-    pub submissions: i64,
-    /// Selected submissions that have not started. One with a quarantined row waits until the quarantine ends.
-    pub waiting: i64,
-    /// Selected submissions whose events are being published.
-    pub begun: i64,
-    /// Events that were made due again so far.
-    pub events: i64,
-    /// When it last made progress.
-    pub updated_at: DateTime<Utc>,
-    /// When it finished.
-    pub finished_at: Option<DateTime<Utc>>,
+json_row! {
+    /// A replay and its progress.
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+    pub struct Replay {
+        /// Its id.
+        pub id: Uuid,
+        /// running, cancelled or done.
+        #[schema(value_type = String, example = "running")]
+        pub state: OrUnknown<ReplayState>,
+        /// The reason that the operator gave.
+        pub reason: Option<String>,
+        /// The operator who created it.
+        pub created_by: String,
+        /// When it was created.
+        pub created_at: DateTime<Utc>,
+        /// The selection as requested.
+        pub selection: Selection,
+        /// Whether the selection is complete.
+        pub is_selected: bool,
+        /// Submissions, and aggregates of own events, that were selected so far.
+        pub submissions: i64,
+        /// Selected submissions that have not started. One with a quarantined row waits until the quarantine ends.
+        pub waiting: i64,
+        /// Selected submissions whose events are being published.
+        pub begun: i64,
+        /// Events that were made due again so far.
+        pub events: i64,
+        /// When it last made progress.
+        pub updated_at: DateTime<Utc>,
+        /// When it finished.
+        pub finished_at: Option<DateTime<Utc>>,
+    }
 }
 
 /// Up to `limit` replays of a tenant, the newest first; only those older than `before`, if it is given.

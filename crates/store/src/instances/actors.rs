@@ -13,9 +13,8 @@ use uuid::Uuid;
 
 use crate::instances::DEAD_AFTER_SECONDS;
 use crate::operator::audit::{self, Action, DONE};
-use crate::reports::decoded;
 use crate::schema::actor_orders;
-use crate::sql::{clock_timestamp, sql, sql_file};
+use crate::sql::{clock_timestamp, decoded, json_row, sql, sql_file};
 use crate::{OrUnknown, Pool, StoreError, StoreResult};
 
 /// One actor as its replica reported it. The replica may run another version, so the values are plain strings.
@@ -69,20 +68,22 @@ pub struct ReportedPass {
     pub at: DateTime<Utc>,
 }
 
-/// The actors of one live replica.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[schema(as = ToldActors)]
-pub struct InstanceActors {
-    /// The process.
-    pub instance_id: Uuid,
-    /// Its host; in Kubernetes the pod.
-    pub hostname: String,
-    /// When it last reported, which it does every few seconds; null before its first report.
-    pub reported_at: Option<DateTime<Utc>>,
-    /// Whether its actors may be crashed for drills.
-    pub drills: bool,
-    /// Its actors, in the order in which they were started.
-    pub actors: Vec<ActorSnapshot>,
+json_row! {
+    /// The actors of one live replica.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    #[schema(as = ToldActors)]
+    pub struct InstanceActors {
+        /// The process.
+        pub instance_id: Uuid,
+        /// Its host; in Kubernetes the pod.
+        pub hostname: String,
+        /// When it last reported, which it does every few seconds; null before its first report.
+        pub reported_at: Option<DateTime<Utc>>,
+        /// Whether its actors may be crashed for drills.
+        pub drills: bool,
+        /// Its actors, in the order in which they were started.
+        pub actors: Vec<ActorSnapshot>,
+    }
 }
 
 /// Stores the state of a replica's actors. Returns false if the replica has no row in `instances` yet.

@@ -6,8 +6,7 @@ use uuid::Uuid;
 
 use crate::hidden::unless_hidden;
 use crate::instances::DEAD_AFTER_SECONDS;
-use crate::reports::decoded;
-use crate::sql::{Sql, sql};
+use crate::sql::{Sql, decoded, sql};
 use crate::{Pool, StoreResult};
 
 const WRITE_BLOCKERS: &str = "

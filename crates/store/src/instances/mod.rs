@@ -11,10 +11,9 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::reports::decoded;
 use super::schema::instances;
 use super::{Pool, StoreResult};
-use crate::sql::{sql, sql_file};
+use crate::sql::{decoded, json_row, sql, sql_file};
 
 /// A replica is dead if its last heartbeat is older than this. Heartbeats are sent every two seconds.
 pub const DEAD_AFTER_SECONDS: i32 = 6;
@@ -49,27 +48,29 @@ pub async fn alive(pool: &Pool) -> StoreResult<Vec<Uuid>> {
     Ok(alive)
 }
 
-/// A replica of the service.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct InstanceReport {
-    /// Its id, which identifies its leases and its stream consumers.
-    pub instance_id: Uuid,
-    /// Its host; in Kubernetes the pod.
-    pub hostname: String,
-    /// The version of the software.
-    pub version: String,
-    /// The start of its current unbroken series of heartbeats.
-    pub started_at: DateTime<Utc>,
-    /// Its last heartbeat.
-    pub heartbeat_at: DateTime<Utc>,
-    /// Whether its heartbeat is fresh. Other replicas take over the work of a dead one.
-    pub is_alive: bool,
-    /// Whether its actors may be crashed for drills; null if it has not reported yet.
-    pub drills: Option<bool>,
-    /// The names of its actors that are not running; empty for a healthy replica.
-    pub troubled_actors: Vec<String>,
-    /// Attempts that it is sending, or was sending when it died.
-    pub sending: i64,
+json_row! {
+    /// A replica of the service.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct InstanceReport {
+        /// Its id, which identifies its leases and its stream consumers.
+        pub instance_id: Uuid,
+        /// Its host; in Kubernetes the pod.
+        pub hostname: String,
+        /// The version of the software.
+        pub version: String,
+        /// The start of its current unbroken series of heartbeats.
+        pub started_at: DateTime<Utc>,
+        /// Its last heartbeat.
+        pub heartbeat_at: DateTime<Utc>,
+        /// Whether its heartbeat is fresh. Other replicas take over the work of a dead one.
+        pub is_alive: bool,
+        /// Whether its actors may be crashed for drills; null if it has not reported yet.
+        pub drills: Option<bool>,
+        /// The names of its actors that are not running; empty for a healthy replica.
+        pub troubled_actors: Vec<String>,
+        /// Attempts that it is sending, or was sending when it died.
+        pub sending: i64,
+    }
 }
 
 /// Lists the live replicas, and those that died without a shutdown within the last day, newest first.

@@ -7,10 +7,9 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use crate::reports::decoded;
 use crate::schema::operator_actions;
 use crate::search::words::{submission_has_word, typed_words, words_for_list};
-use crate::sql::{Sql, sql, sql_file};
+use crate::sql::{Sql, decoded, json_row, sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// The outcome of a successful action.
@@ -50,27 +49,29 @@ pub async fn record(connection: &mut AsyncPgConnection, action: &Action<'_>) -> 
     Ok(())
 }
 
-/// An operator action that was executed or refused.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct RecordedAction {
-    /// Its id.
-    pub id: Uuid,
-    /// When it happened.
-    pub at: DateTime<Utc>,
-    /// The name of the token, or the user of the command line.
-    pub actor: String,
-    /// The action, as `<object>.<verb>`.
-    #[schema(example = "lane.pause")]
-    pub action: String,
-    /// The object of the action.
-    pub target: String,
-    /// `done`, or why nothing was done.
-    pub outcome: String,
-    /// The tenant; null if the action concerns all tenants.
-    pub tenant: Option<String>,
-    /// Counts and other details.
-    #[schema(value_type = Object)]
-    pub details: serde_json::Value,
+json_row! {
+    /// An operator action that was executed or refused.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct RecordedAction {
+        /// Its id.
+        pub id: Uuid,
+        /// When it happened.
+        pub at: DateTime<Utc>,
+        /// The name of the token, or the user of the command line.
+        pub actor: String,
+        /// The action, as `<object>.<verb>`.
+        #[schema(example = "lane.pause")]
+        pub action: String,
+        /// The object of the action.
+        pub target: String,
+        /// `done`, or why nothing was done.
+        pub outcome: String,
+        /// The tenant; null if the action concerns all tenants.
+        pub tenant: Option<String>,
+        /// Counts and other details.
+        #[schema(value_type = Object)]
+        pub details: serde_json::Value,
+    }
 }
 
 impl RecordedAction {

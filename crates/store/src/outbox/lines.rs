@@ -9,8 +9,7 @@ use judge_relay_protocol::fair_order::{FairTag, Line, Rank, WaitingRow};
 use serde::Deserialize;
 
 use super::{FoundRow, Scan, bigint};
-use crate::reports::decoded;
-use crate::sql::sql_file;
+use crate::sql::{decoded, sql_file};
 use crate::{Pool, StoreResult};
 
 /// The most new rows that a refresh reads, and the size of its page of the scan.

@@ -8,9 +8,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::reports::decoded;
 use super::{Pool, StoreResult};
-use crate::sql::{Sql, sql_file};
+use crate::sql::{Sql, decoded, json_row, sql_file};
 
 /// The number of rows that `waiting.sql` scans for one page, however few of them match.
 const SCANNED_MAX: i64 = 5_000;
@@ -18,28 +17,30 @@ const SCANNED_MAX: i64 = 5_000;
 /// The states of a row that waits to be published.
 pub const WAITING: [&str; 4] = ["due", "leased", "later", "held"];
 
-/// The backlog of one destination.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Waiting {
-    /// `judge:<lane>`, `events`, or `own-events` once they are in use.
-    #[schema(example = "judge:default")]
-    pub destination: String,
-    /// Is its lane paused?
-    pub paused: bool,
-    /// To be published now.
-    pub due: i64,
-    /// Being published by a process.
-    pub leased: i64,
-    /// To be published later: a back-off.
-    pub later: i64,
-    /// Held back while the workers fail repeatedly.
-    pub held: i64,
-    /// Quarantined until an operator acts.
-    pub quarantined: i64,
-    /// When the oldest counted row was written, not counting quarantined rows.
-    pub oldest_at: Option<DateTime<Utc>>,
-    /// Are there more than the 10,000 that were counted?
-    pub has_more: bool,
+json_row! {
+    /// The backlog of one destination.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct Waiting {
+        /// `judge:<lane>`, `events`, or `own-events` once they are in use.
+        #[schema(example = "judge:default")]
+        pub destination: String,
+        /// Is its lane paused?
+        pub paused: bool,
+        /// To be published now.
+        pub due: i64,
+        /// Being published by a process.
+        pub leased: i64,
+        /// To be published later: a back-off.
+        pub later: i64,
+        /// Held back while the workers fail repeatedly.
+        pub held: i64,
+        /// Quarantined until an operator acts.
+        pub quarantined: i64,
+        /// When the oldest counted row was written, not counting quarantined rows.
+        pub oldest_at: Option<DateTime<Utc>>,
+        /// Are there more than the 10,000 that were counted?
+        pub has_more: bool,
+    }
 }
 
 /// The statement of [`summary`]. Public so that tests can check its plan.
@@ -53,41 +54,43 @@ pub async fn summary(pool: &Pool) -> StoreResult<Vec<Waiting>> {
     rows.iter().map(|text| decoded(text)).collect()
 }
 
-/// A row of the outbox, without its payload.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct OutboxRow {
-    /// Its event id.
-    pub event_id: Uuid,
-    /// The submission that it belongs to.
-    pub submission_id: Uuid,
-    /// `judge:<lane>` or `events`.
-    #[schema(example = "judge:default")]
-    pub destination: String,
-    /// The type of the event or intent.
-    #[schema(example = "JudgeRequested")]
-    pub event_type: String,
-    /// The submission's generation.
-    pub generation: i32,
-    /// Its sequence number within the submission.
-    pub sequence: i64,
-    /// How often it was replayed; 0 for the first publication.
-    pub replay: i32,
-    /// Why it was written.
-    #[schema(example = "submit")]
-    pub cause: String,
-    /// `due`, `leased`, `later`, `held`, `quarantined`, `published` or `superseded`.
-    #[schema(value_type = String, example = "due")]
-    pub state: OutboxState,
-    /// When it was written.
-    pub occurred_at: DateTime<Utc>,
-    /// When it is due.
-    pub available_at: DateTime<Utc>,
-    /// When it was published.
-    pub published_at: Option<DateTime<Utc>>,
-    /// How often it was leased.
-    pub attempt_count: i32,
-    /// The last error.
-    pub last_error: Option<String>,
+json_row! {
+    /// A row of the outbox, without its payload.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct OutboxRow {
+        /// Its event id.
+        pub event_id: Uuid,
+        /// The submission that it belongs to.
+        pub submission_id: Uuid,
+        /// `judge:<lane>` or `events`.
+        #[schema(example = "judge:default")]
+        pub destination: String,
+        /// The type of the event or intent.
+        #[schema(example = "JudgeRequested")]
+        pub event_type: String,
+        /// The submission's generation.
+        pub generation: i32,
+        /// Its sequence number within the submission.
+        pub sequence: i64,
+        /// How often it was replayed; 0 for the first publication.
+        pub replay: i32,
+        /// Why it was written.
+        #[schema(example = "submit")]
+        pub cause: String,
+        /// `due`, `leased`, `later`, `held`, `quarantined`, `published` or `superseded`.
+        #[schema(value_type = String, example = "due")]
+        pub state: OutboxState,
+        /// When it was written.
+        pub occurred_at: DateTime<Utc>,
+        /// When it is due.
+        pub available_at: DateTime<Utc>,
+        /// When it was published.
+        pub published_at: Option<DateTime<Utc>>,
+        /// How often it was leased.
+        pub attempt_count: i32,
+        /// The last error.
+        pub last_error: Option<String>,
+    }
 }
 
 /// A filter on unpublished rows.
@@ -124,12 +127,14 @@ pub fn waiting_sql<'a>(condition: &Condition<'a>, limit: i64) -> Sql<'a> {
     )
 }
 
-/// The result of `waiting.sql`.
-#[derive(Deserialize)]
-struct Scan {
-    rows: Vec<OutboxRow>,
-    last: Option<Uuid>,
-    scanned: i64,
+json_row! {
+    /// The result of `waiting.sql`.
+    #[derive(Deserialize)]
+    struct Scan {
+        rows: Vec<OutboxRow>,
+        last: Option<Uuid>,
+        scanned: i64,
+    }
 }
 
 /// Lists up to `limit` unpublished rows, queue by queue.
@@ -153,17 +158,19 @@ pub async fn of_submission(pool: &Pool, tenant: &str, submission: Uuid) -> Store
     rows.iter().map(|text| decoded(text)).collect()
 }
 
-/// An outbox row with all its columns.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct WholeOutboxRow {
-    /// Its state.
-    #[schema(value_type = String, example = "leased")]
-    pub state: OutboxState,
-    /// The host of the process that leased it last, if that process is known.
-    pub claimed_host: Option<String>,
-    /// Every column of the table, by its name.
-    #[schema(value_type = Object)]
-    pub columns: serde_json::Map<String, serde_json::Value>,
+json_row! {
+    /// An outbox row with all its columns.
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+    pub struct WholeOutboxRow {
+        /// Its state.
+        #[schema(value_type = String, example = "leased")]
+        pub state: OutboxState,
+        /// The host of the process that leased it last, if that process is known.
+        pub claimed_host: Option<String>,
+        /// Every column of the table, by its name.
+        #[schema(value_type = Object)]
+        pub columns: serde_json::Map<String, serde_json::Value>,
+    }
 }
 
 /// One row of a tenant's submissions.

@@ -18,9 +18,8 @@ with scanned as materialized (
         and o.published_at is null
         and o.superseded_at is null
         and o.quarantined_at is null
-        and (o.fair_tag, o.event_id) > (coalesce((
-            select fair_tag from outbox_events where event_id = {after}
-        ), -1), {after})
+        and (o.fair_tag, o.event_id)
+            > (coalesce((select fair_tag from outbox_events where event_id = {after}), -1), {after})
     order by o.fair_tag, o.event_id
     -- `SCANNED_MAX` as a literal, because the planner must know the limit.
     limit 5000

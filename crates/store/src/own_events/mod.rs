@@ -13,9 +13,8 @@ use serde::Deserialize;
 use uuid::Uuid;
 
 use super::event_log::LoggedEvent;
-use super::reports::decoded;
 use super::{Pool, StoreResult};
-use crate::sql::{sql, sql_file};
+use crate::sql::{decoded, sql, sql_file};
 
 /// The aggregate type of all other events.
 pub const SUBMISSION: &str = "submission";

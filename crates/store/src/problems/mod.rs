@@ -18,8 +18,7 @@ use judge_relay_protocol::problem::{Definition, Details};
 use serde::{Deserialize, Deserializer};
 use uuid::Uuid;
 
-use crate::reports::decoded;
-use crate::sql::sql;
+use crate::sql::{decoded, sql};
 use crate::{Pool, StoreResult};
 
 /// One version of a problem. It never changes, so it may be cached.

@@ -10,8 +10,7 @@ use super::Version;
 use crate::hidden_tenant::HiddenTenant;
 use crate::instances::DEAD_AFTER_SECONDS;
 use crate::operator::audit::{self, Action, DONE};
-use crate::reports::decoded;
-use crate::sql::{sql, sql_file};
+use crate::sql::{decoded, sql, sql_file};
 use crate::{Pool, StoreError, StoreResult};
 
 /// What an upload wants to make current.

@@ -17,53 +17,54 @@ use super::event_log::Payload;
 use super::operator::audit::{self, Action, DONE};
 use super::operator::{self, Answered};
 use super::own_events::quarantine as own;
-use super::reports::decoded;
 use super::schema::outbox_events;
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
-use crate::sql::{row, sql, sql_file};
+use crate::sql::{decoded, json_row, row, sql, sql_file};
 
 /// The maximum number of rows that one transaction skips.
 pub const TOGETHER_MAX: usize = 500;
 
-/// A row in quarantine, without its payload.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Quarantined {
-    /// The row.
-    pub event_id: Uuid,
-    /// `submission`, or the aggregate type of an own event.
-    pub aggregate_type: String,
-    /// The id of that submission or aggregate.
-    pub aggregate_id: String,
-    /// The submission that it belongs to. This and its other fields are null only for own events.
-    pub submission_id: Option<Uuid>,
-    /// The submission's problem.
-    pub problem_id: Option<String>,
-    /// The submission's current state.
-    #[schema(value_type = Option<String>)]
-    pub submission_state: Option<OrUnknown<State>>,
-    /// `judge:<lane>`, `events` or `own-events`.
-    #[schema(example = "events")]
-    pub destination: String,
-    /// The type of the event or intent.
-    #[schema(example = "SubmissionJudged")]
-    pub event_type: String,
-    /// The submission's generation.
-    pub generation: Option<i32>,
-    /// Its sequence number within the aggregate.
-    pub sequence: i64,
-    /// When it was written.
-    pub occurred_at: DateTime<Utc>,
-    /// Since when it is in quarantine.
-    pub quarantined_at: DateTime<Utc>,
-    /// The reason.
-    pub reason: Option<String>,
-    /// Bytes of its payload as text.
-    pub payload_bytes: i64,
-    /// How many later events of the aggregate wait for it.
-    pub blocked_events: i64,
-    /// Whether the submission cannot be judged without this row. If so, the row cannot be skipped.
-    pub blocks_judging: bool,
+json_row! {
+    /// A row in quarantine, without its payload.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct Quarantined {
+        /// The row.
+        pub event_id: Uuid,
+        /// `submission`, or the aggregate type of an own event.
+        pub aggregate_type: String,
+        /// The id of that submission or aggregate.
+        pub aggregate_id: String,
+        /// The submission that it belongs to. This and its other fields are null only for own events.
+        pub submission_id: Option<Uuid>,
+        /// The submission's problem.
+        pub problem_id: Option<String>,
+        /// The submission's current state.
+        #[schema(value_type = Option<String>)]
+        pub submission_state: Option<OrUnknown<State>>,
+        /// `judge:<lane>`, `events` or `own-events`.
+        #[schema(example = "events")]
+        pub destination: String,
+        /// The type of the event or intent.
+        #[schema(example = "SubmissionJudged")]
+        pub event_type: String,
+        /// The submission's generation.
+        pub generation: Option<i32>,
+        /// Its sequence number within the aggregate.
+        pub sequence: i64,
+        /// When it was written.
+        pub occurred_at: DateTime<Utc>,
+        /// Since when it is in quarantine.
+        pub quarantined_at: DateTime<Utc>,
+        /// The reason.
+        pub reason: Option<String>,
+        /// Bytes of its payload as text.
+        pub payload_bytes: i64,
+        /// How many later events of the aggregate wait for it.
+        pub blocked_events: i64,
+        /// Whether the submission cannot be judged without this row. If so, the row cannot be skipped.
+        pub blocks_judging: bool,
+    }
 }
 
 /// Lists up to `limit` rows of a tenant, newest first, optionally only those of a problem or older than `before`.

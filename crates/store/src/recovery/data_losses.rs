@@ -9,9 +9,8 @@ use uuid::Uuid;
 
 use crate::dead_letters::TenantScope;
 use crate::operator::audit::{self, Action, DONE};
-use crate::reports::decoded;
 use crate::schema::data_losses;
-use crate::sql::{clock_timestamp, column, sql, sql_file};
+use crate::sql::{clock_timestamp, column, decoded, json_row, sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// The note that accompanies every list of losses or missing submissions.
@@ -19,38 +18,42 @@ pub const NOTE: &str = "The list of missing submissions may be incomplete. First
                         time range. Clients must repeat all requests of that range afterwards, \
                         with the same idempotency keys.";
 
-/// A time range whose commits PostgreSQL has lost.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct DataLoss {
-    /// Its id.
-    pub id: Uuid,
-    /// Requests that were answered before this are safe; null: the start is unknown.
-    pub lost_from: Option<DateTime<Utc>>,
-    /// Requests that were sent after this are safe.
-    pub lost_until: DateTime<Utc>,
-    /// When the service noticed it.
-    pub found_at: DateTime<Utc>,
-    /// When the streams had been searched for missing submissions; null: the search runs. Callbacks can add more later.
-    pub searched_at: Option<DateTime<Utc>>,
-    /// Submissions that are known to be missing, and that the caller may see.
-    pub missing: i64,
-    /// Submissions of all tenants that were sent to the judge again because their result was lost.
-    pub resent: i64,
-    /// When an operator marked it as handled.
-    pub acknowledged_at: Option<DateTime<Utc>>,
+json_row! {
+    /// A time range whose commits PostgreSQL has lost.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct DataLoss {
+        /// Its id.
+        pub id: Uuid,
+        /// Requests that were answered before this are safe; null: the start is unknown.
+        pub lost_from: Option<DateTime<Utc>>,
+        /// Requests that were sent after this are safe.
+        pub lost_until: DateTime<Utc>,
+        /// When the service noticed it.
+        pub found_at: DateTime<Utc>,
+        /// When the streams had been searched for missing submissions; null: the search runs. Callbacks can add more later.
+        pub searched_at: Option<DateTime<Utc>>,
+        /// Submissions that are known to be missing, and that the caller may see.
+        pub missing: i64,
+        /// Submissions of all tenants that were sent to the judge again because their result was lost.
+        pub resent: i64,
+        /// When an operator marked it as handled.
+        pub acknowledged_at: Option<DateTime<Utc>>,
+    }
 }
 
-/// A submission that a stream or a callback names, and that the database does not have.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct MissingSubmission {
-    /// The id that its client was given.
-    pub submission_id: Uuid,
-    /// `events`, `work_stream` or `callback`.
-    pub found_in: String,
-    /// Its tenant; known only from an event.
-    pub tenant: Option<String>,
-    /// Its external id; known only from an event.
-    pub external_id: Option<String>,
+json_row! {
+    /// A submission that a stream or a callback names, and that the database does not have.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct MissingSubmission {
+        /// The id that its client was given.
+        pub submission_id: Uuid,
+        /// `events`, `work_stream` or `callback`.
+        pub found_in: String,
+        /// Its tenant; known only from an event.
+        pub tenant: Option<String>,
+        /// Its external id; known only from an event.
+        pub external_id: Option<String>,
+    }
 }
 
 impl MissingSubmission {
@@ -60,16 +63,18 @@ impl MissingSubmission {
     }
 }
 
-/// A loss, confirmed or not, for which evidence is still collected.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-pub struct Recent {
-    pub id: Uuid,
-    /// Milliseconds since the lost range began, if that is known.
-    pub began_ms_ago: Option<u64>,
-    /// Is it confirmed and not acknowledged?
-    pub is_open: bool,
-    /// Have the streams been searched?
-    pub is_searched: bool,
+json_row! {
+    /// A loss, confirmed or not, for which evidence is still collected.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+    pub struct Recent {
+        pub id: Uuid,
+        /// Milliseconds since the lost range began, if that is known.
+        pub began_ms_ago: Option<u64>,
+        /// Is it confirmed and not acknowledged?
+        pub is_open: bool,
+        /// Have the streams been searched?
+        pub is_searched: bool,
+    }
 }
 
 /// The losses of the last day and those that were never searched, the oldest first.

@@ -11,8 +11,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::differences::DifferenceFilter;
-use crate::reports::decoded;
-use crate::sql::sql_file;
+use crate::sql::{decoded, json_row, sql_file};
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The state filter that matches every item.
@@ -23,53 +22,55 @@ pub fn state_filters() -> Vec<&'static str> {
     [ALL, "unfinished"].into_iter().chain(ItemState::ALL.map(ItemState::as_str)).collect()
 }
 
-/// A submission in a rejudge batch.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[schema(as = RejudgeItem)]
-pub struct Item {
-    /// The submission.
-    pub submission_id: Uuid,
-    /// One of the states that the batch's `items` counts. A `judged` item that applying will skip is shown as `overtaken`.
-    #[schema(value_type = String, example = "begun")]
-    pub state: OrUnknown<ItemState>,
-    /// When the item last changed.
-    pub updated_at: DateTime<Utc>,
-    /// Why it failed.
-    pub message: Option<String>,
-    /// The verdict when the item started.
-    #[schema(value_type = Option<String>)]
-    pub before: Option<OrUnknown<Verdict>>,
-    /// The new verdict, once its last run has one.
-    #[schema(value_type = Option<String>)]
-    pub after: Option<OrUnknown<Verdict>>,
-    /// In a comparison, the copy that is judged. Read it like a submission to see its status and cases.
-    pub shadow_id: Option<Uuid>,
-    /// The verdict of each finished run, in order.
-    #[schema(value_type = Vec<String>)]
-    pub runs: Vec<OrUnknown<Verdict>>,
-    /// The score when the item started; null for a pass-fail problem.
-    #[schema(value_type = Option<f64>)]
-    pub score_before: Option<Points>,
-    /// The score of the new verdict.
-    #[schema(value_type = Option<f64>)]
-    pub score_after: Option<Points>,
-    /// The score of each finished run, in order.
-    #[schema(value_type = Vec<f64>)]
-    pub run_scores: Vec<Points>,
-    /// Whether the runs have different verdicts or scores.
-    pub unstable: bool,
-    /// The id assigned by the online judge. This and the following fields are null once the submission is deleted.
-    pub external_id: Option<String>,
-    /// The user.
-    pub user_id: Option<String>,
-    /// The user's display name.
-    pub user_name: Option<String>,
-    /// The problem.
-    pub problem_id: Option<String>,
-    /// The problem's display name.
-    pub problem_name: Option<String>,
-    /// The language of the program.
-    pub language: Option<String>,
+json_row! {
+    /// A submission in a rejudge batch.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    #[schema(as = RejudgeItem)]
+    pub struct Item {
+        /// The submission.
+        pub submission_id: Uuid,
+        /// One of the states that the batch's `items` counts. A `judged` item that applying will skip is shown as `overtaken`.
+        #[schema(value_type = String, example = "begun")]
+        pub state: OrUnknown<ItemState>,
+        /// When the item last changed.
+        pub updated_at: DateTime<Utc>,
+        /// Why it failed.
+        pub message: Option<String>,
+        /// The verdict when the item started.
+        #[schema(value_type = Option<String>)]
+        pub before: Option<OrUnknown<Verdict>>,
+        /// The new verdict, once its last run has one.
+        #[schema(value_type = Option<String>)]
+        pub after: Option<OrUnknown<Verdict>>,
+        /// In a comparison, the copy that is judged. Read it like a submission to see its status and cases.
+        pub shadow_id: Option<Uuid>,
+        /// The verdict of each finished run, in order.
+        #[schema(value_type = Vec<String>)]
+        pub runs: Vec<OrUnknown<Verdict>>,
+        /// The score when the item started; null for a pass-fail problem.
+        #[schema(value_type = Option<f64>)]
+        pub score_before: Option<Points>,
+        /// The score of the new verdict.
+        #[schema(value_type = Option<f64>)]
+        pub score_after: Option<Points>,
+        /// The score of each finished run, in order.
+        #[schema(value_type = Vec<f64>)]
+        pub run_scores: Vec<Points>,
+        /// Whether the runs have different verdicts or scores.
+        pub unstable: bool,
+        /// The id assigned by the online judge. This and the following fields are null once the submission is deleted.
+        pub external_id: Option<String>,
+        /// The user.
+        pub user_id: Option<String>,
+        /// The user's display name.
+        pub user_name: Option<String>,
+        /// The problem.
+        pub problem_id: Option<String>,
+        /// The problem's display name.
+        pub problem_name: Option<String>,
+        /// The language of the program.
+        pub language: Option<String>,
+    }
 }
 
 /// Which items are listed.

@@ -26,12 +26,11 @@ use uuid::Uuid;
 
 use super::operator::audit::{self, Action, DONE};
 use super::operator::{Answered, Creation, find_by_key, hash_of};
-use super::reports::decoded;
 use super::schema::rejudge_batches;
 use super::selection::{Selection, queued};
 use super::{Pool, StoreResult};
 use crate::OrUnknown;
-use crate::sql::{clock_timestamp, sql, sql_file};
+use crate::sql::{clock_timestamp, decoded, json_row, sql, sql_file};
 
 /// The newest format of batches. A replica that does not state it cannot work on a batch that has it.
 pub(crate) const BATCH_FORMAT: i32 = 2;
@@ -244,15 +243,17 @@ pub struct ItemCounts {
     pub excluded: i64,
 }
 
-/// A verdict that a batch changed, and how often.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct VerdictChange {
-    /// The previous verdict, if any.
-    pub before: Option<String>,
-    /// The new verdict.
-    pub after: String,
-    /// How many submissions.
-    pub count: i64,
+json_row! {
+    /// A verdict that a batch changed, and how often.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    pub struct VerdictChange {
+        /// The previous verdict, if any.
+        pub before: Option<String>,
+        /// The new verdict.
+        pub after: String,
+        /// How many submissions.
+        pub count: i64,
+    }
 }
 
 /// An item that could not be begun.
@@ -263,60 +264,67 @@ pub struct ItemFailure {
     pub message: String,
 }
 
-/// A batch and its progress.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct BatchRow {
-    pub id: Uuid,
-    /// The reason that the operator gave.
-    pub reason: Option<String>,
-    /// The operator who created it.
-    pub created_by: String,
-    /// When it was created.
-    pub created_at: DateTime<Utc>,
-    /// The selection as requested.
-    pub selection: serde_json::Value,
-    /// Is every request patched?
-    pub is_patched: bool,
-    /// The lane of its generations.
-    pub lane: String,
-    /// At most so many of its generations are open at once.
-    pub open_max: i32,
-    /// running, paused, cancelled or done; of a shadow batch also compared and applying.
-    pub state: OrUnknown<BatchState>,
-    /// Does it judge shadows?
-    pub is_shadow: bool,
-    /// How often each shadow is judged.
-    pub repeat: i32,
-    /// When its selection was complete.
-    pub selected_at: Option<DateTime<Utc>>,
-    /// How many submissions were selected so far.
-    pub item_count: i32,
-    /// When it last made progress.
-    pub updated_at: DateTime<Utc>,
-    /// When it finished.
-    pub finished_at: Option<DateTime<Utc>>,
-    /// Its items by state.
-    pub items: ItemCounts,
-    /// The changed verdicts, most frequent first. Empty in lists.
-    pub changes: Vec<VerdictChange>,
-    /// The verdicts that stayed the same. Empty in lists.
-    #[serde(default)]
-    pub unchanged: Vec<VerdictChange>,
-    /// How many scores changed. Not in lists.
-    pub score_changes: Option<differences::ScoreChanges>,
-    /// What it replaces in the requests. Not in lists.
-    pub replaces: Option<replacements::Replacements>,
-    /// How many submissions got different verdicts in their runs. Not in lists.
-    pub unstable: Option<i64>,
-    /// The first failed items. Empty in lists.
-    pub failures: Vec<ItemFailure>,
-    /// The submissions of the first overtaken items. Empty in lists.
-    #[serde(default)]
-    pub overtaken: Vec<Uuid>,
-    /// What a comparison has missed. Not in lists.
-    pub arrived: Option<arrivals::Arrivals>,
-    /// Its rejudges that a client has cancelled. Not in lists.
-    pub cancelled_by_client: Option<cancelled::CancelledRejudges>,
+json_row! {
+    /// A batch and its progress.
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    pub struct BatchRow {
+        pub id: Uuid,
+        /// The reason that the operator gave.
+        pub reason: Option<String>,
+        /// The operator who created it.
+        pub created_by: String,
+        /// When it was created.
+        pub created_at: DateTime<Utc>,
+        /// The selection as requested.
+        pub selection: serde_json::Value,
+        /// Is every request patched?
+        pub is_patched: bool,
+        /// The lane of its generations.
+        pub lane: String,
+        /// At most so many of its generations are open at once.
+        pub open_max: i32,
+        /// running, paused, cancelled or done; of a shadow batch also compared and applying.
+        pub state: OrUnknown<BatchState>,
+        /// Does it judge shadows?
+        pub is_shadow: bool,
+        /// How often each shadow is judged.
+        pub repeat: i32,
+        /// When its selection was complete.
+        pub selected_at: Option<DateTime<Utc>>,
+        /// How many submissions were selected so far.
+        pub item_count: i32,
+        /// When it last made progress.
+        pub updated_at: DateTime<Utc>,
+        /// When it finished.
+        pub finished_at: Option<DateTime<Utc>>,
+        /// Its items by state.
+        pub items: ItemCounts,
+        /// The changed verdicts, most frequent first. Empty in lists.
+        pub changes: Vec<VerdictChange>,
+        /// The verdicts that stayed the same. Empty in lists.
+        #[serde(default)]
+        pub unchanged: Vec<VerdictChange>,
+        /// How many scores changed. Not in lists.
+        #[serde(default)]
+        pub score_changes: Option<differences::ScoreChanges>,
+        /// What it replaces in the requests. Not in lists.
+        #[serde(default)]
+        pub replaces: Option<replacements::Replacements>,
+        /// How many submissions got different verdicts in their runs. Not in lists.
+        #[serde(default)]
+        pub unstable: Option<i64>,
+        /// The first failed items. Empty in lists.
+        pub failures: Vec<ItemFailure>,
+        /// The submissions of the first overtaken items. Empty in lists.
+        #[serde(default)]
+        pub overtaken: Vec<Uuid>,
+        /// What a comparison has missed. Not in lists.
+        #[serde(default)]
+        pub arrived: Option<arrivals::Arrivals>,
+        /// Its rejudges that a client has cancelled. Not in lists.
+        #[serde(default)]
+        pub cancelled_by_client: Option<cancelled::CancelledRejudges>,
+    }
 }
 
 /// Up to `limit` batches of a tenant, the newest first; only those older than `before`, if it is given.

@@ -8,9 +8,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use crate::reports::decoded;
 use crate::schema::rejudge_batches;
-use crate::sql::sql_file;
+use crate::sql::{decoded, json_row, sql_file};
 use crate::{Pool, StoreResult};
 
 /// What a batch replaces in the requests. It has no test data and no source code.
@@ -33,17 +32,20 @@ pub struct ReplacedPart {
     pub limit: Option<i64>,
 }
 
-/// A step from one version of a problem to another.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct ReplacedVersion {
-    /// The problem.
-    pub problem_id: String,
-    /// The version that the submissions had.
-    pub before: VersionOutline,
-    /// The version that the batch judges them with.
-    pub after: VersionOutline,
-    /// All that differs between the two. Null after the first 20 steps of a batch.
-    pub changes: Option<Vec<Change>>,
+json_row! {
+    /// A step from one version of a problem to another.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct ReplacedVersion {
+        /// The problem.
+        pub problem_id: String,
+        /// The version that the submissions had.
+        pub before: VersionOutline,
+        /// The version that the batch judges them with.
+        pub after: VersionOutline,
+        /// All that differs between the two. Null after the first 20 steps of a batch.
+        #[serde(default)]
+        pub changes: Option<Vec<Change>>,
+    }
 }
 
 /// The main figures of a problem's version.

@@ -8,32 +8,33 @@ use judge_relay_protocol::states::JudgingState;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::decoded;
 use crate::hidden_tenant::HiddenTenant;
-use crate::sql::sql_file;
+use crate::sql::{decoded, json_row, sql_file};
 use crate::{OrUnknown, Pool, StoreResult};
 
-/// One generation. `judge_relay_operations::submissions::judgings::Judging` describes the fields that it shares.
-#[derive(Clone, Debug, Deserialize)]
-pub struct JudgingRow {
-    pub generation: i32,
-    pub state: Option<OrUnknown<JudgingState>>,
-    pub verdict: Option<OrUnknown<Verdict>>,
-    pub score: Option<Points>,
-    pub is_current: bool,
-    pub started_at: Option<DateTime<Utc>>,
-    pub judged_at: Option<DateTime<Utc>>,
-    /// The judger's word for the result of each case.
-    pub cases: Vec<String>,
-    /// The stored request, which holds the program.
-    pub request: Option<String>,
-    pub version: Option<VersionRow>,
-    pub is_patched: bool,
-    pub patch_parts: Vec<String>,
-    pub ordered_by: Option<String>,
-    pub reason: Option<String>,
-    pub batch_id: Option<Uuid>,
-    pub applied_by: Option<String>,
+json_row! {
+    /// One generation. `judge_relay_operations::submissions::judgings::Judging` describes the fields that it shares.
+    #[derive(Clone, Debug, Deserialize)]
+    pub struct JudgingRow {
+        pub generation: i32,
+        pub state: Option<OrUnknown<JudgingState>>,
+        pub verdict: Option<OrUnknown<Verdict>>,
+        pub score: Option<Points>,
+        pub is_current: bool,
+        pub started_at: Option<DateTime<Utc>>,
+        pub judged_at: Option<DateTime<Utc>>,
+        /// The judger's word for the result of each case.
+        pub cases: Vec<String>,
+        /// The stored request, which holds the program.
+        pub request: Option<String>,
+        pub version: Option<VersionRow>,
+        pub is_patched: bool,
+        pub patch_parts: Vec<String>,
+        pub ordered_by: Option<String>,
+        pub reason: Option<String>,
+        pub batch_id: Option<Uuid>,
+        pub applied_by: Option<String>,
+    }
 }
 
 /// The version of an uploaded problem.

@@ -6,8 +6,10 @@
 (
     -- The concatenation keeps the planner from reading the whole tenant in the order of its users.
     select distinct
-        case when coalesce({contest_id}::text, {problem_id}::text) is null
-            then user_id else user_id || '' end as user_id
+        case
+            when coalesce({contest_id}::text, {problem_id}::text) is null then user_id
+            else user_id || ''
+        end as user_id
     from submissions
     where ({problem_id}::text is null or problem_id = {problem_id})
         and {in_time}

@@ -54,7 +54,8 @@ pub(super) fn named(tenant: &str, kind: &str, words: &str) -> String {
     )
 }
 
-/// Whether `word` is part of the folded `external_id`, or of the id or name of the user, problem or contest of the row `s`.
+/// Whether `word` is part of the folded `external_id`, or of the id or name of the user, problem or contest of
+/// the row `s`.
 fn has_word(tenant: &str, external_id: &str, words: &str) -> String {
     // The array hides its size from the planner, which therefore always hashes it. A word has no spaces.
     let names = ["user", "problem", "contest"].map(|kind| {
@@ -64,7 +65,8 @@ fn has_word(tenant: &str, external_id: &str, words: &str) -> String {
     format!("strpos({external_id}, word) > 0 or {}", names.join(" or "))
 }
 
-/// Whether each of `words` is part of the folded `external_id`, or of the id or name of the user, problem or contest of the row `s`.
+/// Whether each of `words` is part of the folded `external_id`, or of the id or name of the user, problem or contest of
+/// the row `s`.
 pub(super) fn has_words(tenant: &str, external_id: &str, words: &str) -> String {
     every_word(words, &has_word(tenant, external_id, words))
 }
@@ -77,7 +79,8 @@ pub(super) fn submission_has_word(tenant: &str, words: &str) -> String {
     format!("{has_word} or length({digits}) >= 6 and strpos(upper(s.submission_id::text collate \"C\"), {digits}) > 0")
 }
 
-/// Whether the tenant's submission with this id has all `words`; true if there are none. `id` must not refer to a row `s`.
+/// Whether the tenant's submission with this id has all `words`; true if there are none.
+/// `id` must not refer to a row `s`.
 pub(crate) fn submission_has_words(tenant: &str, id: &str, words: &str) -> String {
     let found = every_word(words, &submission_has_word(tenant, words));
     format!(

@@ -168,7 +168,8 @@ impl<'a> Search<'a> {
         let rows = match among {
             Some(found) => sql!(
                 "select s.* from unnest({ids}::uuid[]) as id,
-                        lateral (select * from submission_search where tenant = {tenant} and submission_id = id offset 0) s",
+                        lateral (select * from submission_search
+                                 where tenant = {tenant} and submission_id = id offset 0) s",
                 tenant = self.tenant,
                 ids = &found.ids
             ),

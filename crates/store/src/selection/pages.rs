@@ -4,8 +4,8 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use uuid::Uuid;
 
 use super::{Scan, Selection};
-use crate::reports::{SubmissionRow, decoded};
-use crate::sql::sql_file;
+use crate::reports::SubmissionRow;
+use crate::sql::{decoded, sql_file};
 use crate::{Pool, StoreResult};
 
 /// The maximum number of open submissions that are looked up by id. If there are more, a plain scan finds them quickly.

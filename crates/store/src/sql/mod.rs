@@ -8,9 +8,11 @@
 //! `format!` checks the names, so a missing, unused or misspelt parameter does not compile. It writes only `$1`, `$2` …
 //! into the text; the values are sent separately. Their SQL types, and those of the rows, follow from the Rust types.
 
+mod json;
 mod statement;
 mod types;
 
+pub use json::{decoded, json_row};
 pub use statement::{Argument, Sql};
 pub use types::SqlTyped;
 pub(crate) use types::row;

@@ -4,9 +4,8 @@ use diesel_async::RunQueryDsl;
 use serde::Deserialize;
 
 use super::hidden::unless_hidden;
-use super::reports::decoded;
 use super::{Pool, StoreResult};
-use crate::sql::{Sql, row, sql, sql_file};
+use crate::sql::{Sql, decoded, json_row, row, sql, sql_file};
 
 fn slots() -> Sql<'static> {
     sql_file!("slots.sql")
@@ -17,28 +16,32 @@ const NO_SLOTS: &str = "select '' as name, 0::bigint as bytes where false";
 const DATABASE_BYTES: &str =
     "select sum(pg_database_size(oid)) from pg_database where has_database_privilege(oid, 'connect')";
 
-/// A replication slot.
-#[derive(Clone, Debug, Deserialize)]
-pub struct Slot {
-    pub name: String,
-    /// Whether a reader is connected.
-    pub is_active: bool,
-    /// PostgreSQL's `wal_status`; `unused` before the slot's first use.
-    pub wal_status: String,
-    /// The write-ahead log that it retains.
-    pub bytes: f64,
-    /// Bytes per second, from the second sample on.
-    pub growth: Option<f64>,
+json_row! {
+    /// A replication slot.
+    #[derive(Clone, Debug, Deserialize)]
+    pub struct Slot {
+        pub name: String,
+        /// Whether a reader is connected.
+        pub is_active: bool,
+        /// PostgreSQL's `wal_status`; `unused` before the slot's first use.
+        pub wal_status: String,
+        /// The write-ahead log that it retains.
+        pub bytes: f64,
+        /// Bytes per second, from the second sample on.
+        pub growth: Option<f64>,
+    }
 }
 
-/// The estimated or measured use of the disk.
-#[derive(Clone, Copy, Debug, Deserialize)]
-pub struct Disk {
-    /// Bytes in use.
-    pub bytes: f64,
-    /// Its size.
-    pub capacity: f64,
-    growth: Option<f64>,
+json_row! {
+    /// The estimated or measured use of the disk.
+    #[derive(Clone, Copy, Debug, Deserialize)]
+    pub struct Disk {
+        /// Bytes in use.
+        pub bytes: f64,
+        /// Its size.
+        pub capacity: f64,
+        growth: Option<f64>,
+    }
 }
 
 impl Disk {
@@ -61,18 +64,20 @@ row! {
     }
 }
 
-/// The current state.
-#[derive(Clone, Debug, Default, Deserialize)]
-pub struct Storage {
-    /// The slots of all databases.
-    pub slots: Vec<Slot>,
-    /// The disk, if a replica knows its size.
-    pub disk: Option<Disk>,
-    #[serde(skip)]
-    pub tables: Vec<Table>,
-    /// For how long the oldest row has waited for the archive.
-    #[serde(skip)]
-    pub archive_oldest_seconds: f64,
+json_row! {
+    /// The current state.
+    #[derive(Clone, Debug, Default, Deserialize)]
+    pub struct Storage {
+        /// The slots of all databases.
+        pub slots: Vec<Slot>,
+        /// The disk, if a replica knows its size.
+        pub disk: Option<Disk>,
+        #[serde(skip)]
+        pub tables: Vec<Table>,
+        /// For how long the oldest row has waited for the archive.
+        #[serde(skip)]
+        pub archive_oldest_seconds: f64,
+    }
 }
 
 /// Updates the samples that are a minute old. `disk_bytes` is the size of the disk, or 0.

@@ -12,12 +12,11 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::operator::audit::{self, Action, DONE};
-use super::reports::decoded;
 use super::schema::api_tokens;
 use super::{Pool, StoreError, StoreResult};
 use crate::OrUnknown;
 use crate::hidden_tenant::{HiddenTenant, SHADOWS_GET_NO_TOKENS};
-use crate::sql::{clock_timestamp, column, sql, sql_file};
+use crate::sql::{clock_timestamp, column, decoded, json_row, sql, sql_file};
 
 /// The identity of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,19 +37,21 @@ pub struct Settings {
     pub expires_at: Option<Option<DateTime<Utc>>>,
 }
 
-/// A stored token.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Token {
-    pub name: String,
-    pub tenant: String,
-    pub role: OrUnknown<Role>,
-    /// May it control lanes and actors?
-    pub shared_controls: bool,
-    /// When it expires.
-    pub expires_at: Option<DateTime<Utc>>,
-    /// The time until then, by the database's clock.
-    #[serde(skip_serializing)]
-    pub seconds_left: Option<f64>,
+json_row! {
+    /// A stored token.
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    pub struct Token {
+        pub name: String,
+        pub tenant: String,
+        pub role: OrUnknown<Role>,
+        /// May it control lanes and actors?
+        pub shared_controls: bool,
+        /// When it expires.
+        pub expires_at: Option<DateTime<Utc>>,
+        /// The time until then, by the database's clock.
+        #[serde(skip_serializing)]
+        pub seconds_left: Option<f64>,
+    }
 }
 
 /// The tokens with these hashes that are neither revoked nor expired.
@@ -72,26 +73,28 @@ pub async fn note_use(pool: &Pool, token_hash: &[u8; 32]) -> StoreResult<()> {
     Ok(())
 }
 
-/// A token that has not been revoked.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct TokenReport {
-    /// Its name; two may have the same while one replaces the other.
-    pub name: String,
-    /// The tenant whose submissions it can read and create.
-    pub tenant: String,
-    /// client, viewer, operator or admin.
-    #[schema(value_type = String, example = "client")]
-    pub role: OrUnknown<Role>,
-    /// When it was created.
-    pub created_at: DateTime<Utc>,
-    /// When it was last used, to the minute; null: never.
-    pub last_used_at: Option<DateTime<Utc>>,
-    /// Whether a newer token has the same name, so that this one is due to be revoked.
-    pub is_replaced: bool,
-    /// May it control the lanes and actors that all tenants share?
-    pub shared_controls: bool,
-    /// When it expires; null: never. An expired token is listed until it is revoked.
-    pub expires_at: Option<DateTime<Utc>>,
+json_row! {
+    /// A token that has not been revoked.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    pub struct TokenReport {
+        /// Its name; two may have the same while one replaces the other.
+        pub name: String,
+        /// The tenant whose submissions it can read and create.
+        pub tenant: String,
+        /// client, viewer, operator or admin.
+        #[schema(value_type = String, example = "client")]
+        pub role: OrUnknown<Role>,
+        /// When it was created.
+        pub created_at: DateTime<Utc>,
+        /// When it was last used, to the minute; null: never.
+        pub last_used_at: Option<DateTime<Utc>>,
+        /// Whether a newer token has the same name, so that this one is due to be revoked.
+        pub is_replaced: bool,
+        /// May it control the lanes and actors that all tenants share?
+        pub shared_controls: bool,
+        /// When it expires; null: never. An expired token is listed until it is revoked.
+        pub expires_at: Option<DateTime<Utc>>,
+    }
 }
 
 /// The live tokens of a tenant by name, the older of two first.

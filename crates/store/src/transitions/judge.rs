@@ -82,16 +82,15 @@ pub async fn judge(connection: &AsyncPgConnection, all: &[Judge<'_>]) -> StoreRe
     if all.is_empty() {
         return Ok(());
     }
-    let finishes = || all.iter().map(|one| one.finish);
     let statement = sql_file!(
         "judge.sql",
-        submissions = finishes().map(|one| one.submission.0).collect::<Vec<_>>(),
-        generations = finishes().map(|one| one.generation.0).collect::<Vec<_>>(),
+        submissions = column(all, |one| one.finish.submission.0),
+        generations = column(all, |one| one.finish.generation.0),
         verdicts = column(all, |one| one.verdict.as_str()),
-        judge_ids = finishes().map(|one| one.judge_id.0).collect::<Vec<_>>(),
-        time_max_ms = finishes().map(|one| one.report.time_max_ms).collect::<Vec<_>>(),
-        time_total_ms = finishes().map(|one| one.report.time_total_ms).collect::<Vec<_>>(),
-        memory_max_bytes = finishes().map(|one| one.report.memory_max_bytes).collect::<Vec<_>>(),
+        judge_ids = column(all, |one| one.finish.judge_id.0),
+        time_max_ms = column(all, |one| one.finish.report.time_max_ms),
+        time_total_ms = column(all, |one| one.finish.report.time_total_ms),
+        memory_max_bytes = column(all, |one| one.finish.report.memory_max_bytes),
         event_ids = column(all, |_| Uuid::now_v7()),
         tenants = column(all, |one| one.row.tenant.as_str()),
         external_ids = column(all, |one| one.row.external_id.as_deref()),

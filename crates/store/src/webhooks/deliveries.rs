@@ -19,7 +19,7 @@ use super::{WebhookAttempt, decode, set_heads_due};
 use crate::event_log::Payload;
 use crate::schema::{webhook_deliveries as deliveries, webhook_endpoints as endpoints};
 use crate::search::{conditions, words_for_list};
-use crate::sql::{clock_timestamp, sql, sql_file};
+use crate::sql::{clock_timestamp, json_row, sql, sql_file};
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// The states of a delivery.
@@ -36,36 +36,38 @@ static HAS_WORDS: LazyLock<String> = LazyLock::new(|| {
     conditions::submission_has_words("asked.tenant", id, "asked.words")
 });
 
-/// One event for one endpoint.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub struct WebhookDelivery {
-    /// The event's position in the event log.
-    pub position: i64,
-    /// The value of `webhook-id`.
-    pub event_id: Uuid,
-    /// The event's type.
-    pub event_type: String,
-    /// `submission`, or a type of the site's own.
-    pub aggregate_type: String,
-    /// The id of the submission or other aggregate.
-    pub aggregate_id: String,
-    /// When the event was logged.
-    pub logged_at: DateTime<Utc>,
-    /// `pending`, `delivered` or `parked`.
-    #[schema(value_type = String)]
-    pub state: OrUnknown<DeliveryState>,
-    /// The earliest time of the next request. Null while a pending delivery waits for an earlier event of its aggregate.
-    pub due_at: Option<DateTime<Utc>>,
-    /// Requests since it was created or repeated.
-    pub requests: u32,
-    /// Failures that count towards parking it.
-    pub attempts_used: u32,
-    /// The last ten requests, the newest first.
-    pub history: Vec<WebhookAttempt>,
-    /// The body of its request, by the endpoint's current settings. Only a list by `event_id` or `position` has it.
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Object>, nullable = false)]
-    pub payload: Option<Payload>,
+json_row! {
+    /// One event for one endpoint.
+    #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+    pub struct WebhookDelivery {
+        /// The event's position in the event log.
+        pub position: i64,
+        /// The value of `webhook-id`.
+        pub event_id: Uuid,
+        /// The event's type.
+        pub event_type: String,
+        /// `submission`, or a type of the site's own.
+        pub aggregate_type: String,
+        /// The id of the submission or other aggregate.
+        pub aggregate_id: String,
+        /// When the event was logged.
+        pub logged_at: DateTime<Utc>,
+        /// `pending`, `delivered` or `parked`.
+        #[schema(value_type = String)]
+        pub state: OrUnknown<DeliveryState>,
+        /// The earliest time of the next request. Null while a pending delivery waits for an earlier event of its aggregate.
+        pub due_at: Option<DateTime<Utc>>,
+        /// Requests since it was created or repeated.
+        pub requests: u32,
+        /// Failures that count towards parking it.
+        pub attempts_used: u32,
+        /// The last ten requests, the newest first.
+        pub history: Vec<WebhookAttempt>,
+        /// The body of its request, by the endpoint's current settings. Only a list by `event_id` or `position` has it.
+        #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<Object>, nullable = false)]
+        pub payload: Option<Payload>,
+    }
 }
 
 impl WebhookDelivery {

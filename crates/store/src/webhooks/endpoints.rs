@@ -21,62 +21,64 @@ use crate::operator::audit::{self, Action, DONE};
 use crate::schema::{
     judging_event_subscriptions as subscriptions, webhook_deliveries as deliveries, webhook_endpoints as endpoints,
 };
-use crate::sql::{clock_timestamp, sql, sql_file};
+use crate::sql::{clock_timestamp, json_row, sql, sql_file};
 use crate::{OrUnknown, Pool, StoreResult};
 
 /// Each endpoint costs a row per event, and connections.
 const PER_TENANT_MAX: usize = 20;
 
-/// A webhook endpoint.
-#[derive(Clone, Serialize, Deserialize, ToSchema)]
-pub struct WebhookEndpoint {
-    /// Its tenant.
-    pub tenant: String,
-    /// Unique in the tenant.
-    pub name: String,
-    /// Where events are sent.
-    pub url: String,
-    /// The types that it gets. `*` is every type but `SubmissionJudging`.
-    pub event_types: Vec<String>,
-    /// Do verdicts include cases and compiler message?
-    pub details: bool,
-    /// The most requests that it gets at once; null: only the service's limit applies.
-    pub concurrency_max: Option<i32>,
-    /// The current limit, which adapts to its answers; null until a replica has set it.
-    pub concurrency: Option<i32>,
-    /// `active`, `paused` (it waits until `paused_until`), `failing` or `disabled`.
-    #[schema(value_type = String)]
-    pub state: OrUnknown<EndpointState>,
-    /// `manual`, `gone` (it answered 410) or `failing`.
-    pub disabled_reason: Option<String>,
-    /// The first failure since the last success.
-    pub failing_since: Option<DateTime<Utc>>,
-    /// The end of a pause that the receiver asked for with `Retry-After`.
-    pub paused_until: Option<DateTime<Utc>>,
-    /// Events that it still has to get, counted up to 10,000.
-    pub pending: i64,
-    /// The age of the oldest of them.
-    pub lag_seconds: f64,
-    /// Deliveries that were given up, counted up to 10,000.
-    pub parked: i64,
-    /// Pending deliveries that retention has deleted.
-    pub expired: i64,
-    /// When each older secret stops signing.
-    pub old_secrets_expire_at: Vec<DateTime<Utc>>,
-    /// The latest request, test events aside.
-    pub last_attempt: Option<WebhookAttempt>,
-    /// The id of the latest test event.
-    pub test_id: Option<Uuid>,
-    /// Its result; null until it has been sent.
-    pub test_result: Option<WebhookAttempt>,
-    /// When it was created.
-    pub created_at: DateTime<Utc>,
-    /// The new signing secret. Only the answers to creation and rotation have it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub secret: Option<String>,
-    /// Event types that may be misspelt. Only the answers to creation and change have it.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
+json_row! {
+    /// A webhook endpoint.
+    #[derive(Clone, Serialize, Deserialize, ToSchema)]
+    pub struct WebhookEndpoint {
+        /// Its tenant.
+        pub tenant: String,
+        /// Unique in the tenant.
+        pub name: String,
+        /// Where events are sent.
+        pub url: String,
+        /// The types that it gets. `*` is every type but `SubmissionJudging`.
+        pub event_types: Vec<String>,
+        /// Do verdicts include cases and compiler message?
+        pub details: bool,
+        /// The most requests that it gets at once; null: only the service's limit applies.
+        pub concurrency_max: Option<i32>,
+        /// The current limit, which adapts to its answers; null until a replica has set it.
+        pub concurrency: Option<i32>,
+        /// `active`, `paused` (it waits until `paused_until`), `failing` or `disabled`.
+        #[schema(value_type = String)]
+        pub state: OrUnknown<EndpointState>,
+        /// `manual`, `gone` (it answered 410) or `failing`.
+        pub disabled_reason: Option<String>,
+        /// The first failure since the last success.
+        pub failing_since: Option<DateTime<Utc>>,
+        /// The end of a pause that the receiver asked for with `Retry-After`.
+        pub paused_until: Option<DateTime<Utc>>,
+        /// Events that it still has to get, counted up to 10,000.
+        pub pending: i64,
+        /// The age of the oldest of them.
+        pub lag_seconds: f64,
+        /// Deliveries that were given up, counted up to 10,000.
+        pub parked: i64,
+        /// Pending deliveries that retention has deleted.
+        pub expired: i64,
+        /// When each older secret stops signing.
+        pub old_secrets_expire_at: Vec<DateTime<Utc>>,
+        /// The latest request, test events aside.
+        pub last_attempt: Option<WebhookAttempt>,
+        /// The id of the latest test event.
+        pub test_id: Option<Uuid>,
+        /// Its result; null until it has been sent.
+        pub test_result: Option<WebhookAttempt>,
+        /// When it was created.
+        pub created_at: DateTime<Utc>,
+        /// The new signing secret. Only the answers to creation and rotation have it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub secret: Option<String>,
+        /// Event types that may be misspelt. Only the answers to creation and change have it.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub warnings: Vec<String>,
+    }
 }
 
 impl WebhookEndpoint {

@@ -18,7 +18,7 @@ use uuid::Uuid;
 
 use super::{WebhookAttempt, decode, set_heads_due};
 use crate::instances::DEAD_AFTER_SECONDS;
-use crate::sql::{sql, sql_file};
+use crate::sql::{json_row, sql, sql_file};
 use crate::{Pool, StoreResult};
 
 /// While requests are in flight, their leases are checked this often.
@@ -57,30 +57,32 @@ pub struct Step {
     pub leased: Vec<Lease>,
 }
 
-/// An endpoint as the sender needs it.
-#[derive(Deserialize)]
-pub struct SendingEndpoint {
-    pub id: Uuid,
-    pub tenant: String,
-    pub name: String,
-    /// Its URL.
-    pub url: String,
-    /// Does it get complete verdicts?
-    pub details: bool,
-    pub secrets: Secrets,
-    /// The database's time at the start of the step.
-    pub now: DateTime<Utc>,
-    event_types: Vec<String>,
-    position: i64,
-    health: EndpointHealth,
-    pace: Pace,
-    concurrency_max: Option<u32>,
-    leases: Vec<Lease>,
-    disabled_reason: Option<String>,
-    last_attempt: Option<Value>,
-    test_id: Option<Uuid>,
-    test_result: Option<Value>,
-    live_replicas: Vec<Uuid>,
+json_row! {
+    /// An endpoint as the sender needs it.
+    #[derive(Deserialize)]
+    pub struct SendingEndpoint {
+        pub id: Uuid,
+        pub tenant: String,
+        pub name: String,
+        /// Its URL.
+        pub url: String,
+        /// Does it get complete verdicts?
+        pub details: bool,
+        pub secrets: Secrets,
+        /// The database's time at the start of the step.
+        pub now: DateTime<Utc>,
+        event_types: Vec<String>,
+        position: i64,
+        health: EndpointHealth,
+        pace: Pace,
+        concurrency_max: Option<u32>,
+        leases: Vec<Lease>,
+        disabled_reason: Option<String>,
+        last_attempt: Option<Value>,
+        test_id: Option<Uuid>,
+        test_result: Option<Value>,
+        live_replicas: Vec<Uuid>,
+    }
 }
 
 /// The right to send one request.
