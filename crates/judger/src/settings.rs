@@ -14,7 +14,7 @@ use crate::Options;
 use crate::content::Content;
 use crate::languages::{Language, Languages};
 use crate::options::SLOTS_MAX;
-use crate::sandbox::go_judge::Access;
+use crate::sandbox::go_judge::{Access, LONGEST_WAIT};
 use crate::sandbox::local::{LocalSandbox, Probe, Toolchains};
 use crate::sandbox::{LOCAL, Place, Sandbox, Source};
 use crate::work_folder::WorkFolder;
@@ -32,7 +32,7 @@ pub struct Settings {
     pub languages: Languages,
     /// For downloads, whose URLs may come from anybody.
     pub guarded_client: HttpClient,
-    /// For the service and the sandboxes, which may be on this machine.
+    /// For the service, which may be on this machine.
     pub client: HttpClient,
     pub folder: WorkFolder,
 }
@@ -56,13 +56,14 @@ impl Settings {
         let nearby = parse_ranges("loopback,link-local,0.0.0.0").map_err(anyhow::Error::msg)?;
         let [guarded_client, client] = [download_policy, AddressPolicy::new(&nearby, &[])]
             .map(|policy| http_client(policy, CONNECT_LIMIT, Arc::clone(&tls), resolve));
+        let sandbox_client = http_client(AddressPolicy::new(&nearby, &[]), LONGEST_WAIT, tls, resolve);
         let parent = options.work_dir.clone().unwrap_or_else(std::env::temp_dir);
         let data = std::env::var_os("JUDGE_RELAY_DATA").map(PathBuf::from);
         let folder = WorkFolder::of_installation(&parent, data.as_deref())
             .with_context(|| format!("--work-dir: cannot make a folder in {}", parent.display()))?;
 
         let access =
-            Access { client: client.clone(), token: sandbox_token, allows_unsafe: options.allow_unsafe_go_judge };
+            Access { client: sandbox_client, token: sandbox_token, allows_unsafe: options.allow_unsafe_go_judge };
         let sources = sources(options, &access, || local_sandbox(folder.path(), options, &languages))?;
         let is_mixed = sources.len() > 1 && sources.iter().any(is_local);
         let local_warning = is_mixed.then_some(BESIDE_DATA).inspect(|warning| log::warn!("local sandbox: {warning}"));

@@ -154,6 +154,9 @@ async fn answer(state: web::Data<State>, request: HttpRequest, body: Bytes) -> H
     while state.condition.is(Impairment::Hung) {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
+    if state.condition.is(Impairment::SlowChecks) && request.path() == "/config" {
+        tokio::time::sleep(Duration::from_secs(8)).await;
+    }
     let Traits { token, lacks_cgroups, has_symlink_fault, .. } = &state.traits;
     let given = request.headers().get("authorization").and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
     let id = request.path().strip_prefix("/file/").unwrap_or_default();

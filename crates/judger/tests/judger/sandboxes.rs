@@ -1,6 +1,6 @@
 //! Sandboxes that die, hang, lack a language or must not be used, and the files that stay in them.
 
-use std::fs;
+use std::{fs, thread};
 
 use judge_relay_judger::stand_in::{Impairment, Traits};
 use judge_relay_protocol::judger_status::SandboxStatus;
@@ -62,6 +62,20 @@ fn the_jobs_of_a_hung_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
     until_working(&rig, 1);
     hanging.server.hang(false);
     until_working(&rig, 2);
+}
+
+#[test]
+fn a_sandbox_that_answers_runs_is_not_silent() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "plaintext", &[]).ready();
+    sandbox.server.impair(Some(Impairment::SlowChecks));
+    let address = sandbox.address;
+    let slow_check = thread::spawn(move || crate::web::call(address, "GET", "/config", &[], ""));
+    while !slow_check.is_finished() {
+        rig.submit(&plain());
+        let status = until(|| rig.status(), |status| status.running == 0);
+        assert_eq!(status.sandboxes[0].fault, None);
+    }
 }
 
 #[test]

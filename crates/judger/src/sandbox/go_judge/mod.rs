@@ -2,6 +2,7 @@
 
 mod long_errors;
 mod signals;
+mod silence;
 mod wire;
 
 use std::collections::{HashMap, HashSet};
@@ -18,6 +19,7 @@ use hyper::{Method, Request, StatusCode};
 use judge_relay_http_client::HttpClient;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
+use silence::{Answers, sleep_excluding_stalls};
 use tokio::time::{Instant, timeout};
 
 use super::{Beginning, Command, File, Outcome, Sandbox, SandboxError};
@@ -29,10 +31,14 @@ const OURS: &str = "judge-relay-";
 const UPLOAD: &str = "judge-relay-upload";
 /// A file of ours that nobody holds for this long is from an earlier judger, or from a run whose answer was lost.
 const ORPHAN_AGE: Duration = Duration::from_secs(10);
+/// How often the server's files are listed. The list grows with its cache, so not every check reads it.
+const LISTING_INTERVAL: Duration = Duration::from_secs(5);
 /// The wait for an answer that needs no work.
 const QUICK: Duration = Duration::from_secs(5);
 /// The wait for the transfer of a file, and for a run beyond its wall limit.
 const SLOW: Duration = Duration::from_secs(30);
+/// The limit of a connect and of a check's requests. Shorter waits decide before it whether the server has failed.
+pub const LONGEST_WAIT: Duration = Duration::from_secs(120);
 /// The largest answer that is not a file.
 const ANSWER_BYTES_MAX: u64 = 16 << 20;
 
@@ -46,6 +52,7 @@ pub struct Access {
 pub struct GoJudge {
     address: SocketAddr,
     access: Access,
+    answers: Answers,
     files: Arc<Mutex<Files>>,
     /// `None` until a run has tried it.
     can_reset_signals: Mutex<Option<bool>>,
@@ -60,6 +67,7 @@ struct Files {
     output_names: HashSet<String>,
     /// With the time at which each was first seen.
     orphans: HashMap<String, Instant>,
+    listed_at: Option<Instant>,
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -69,14 +77,13 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 #[async_trait(?Send)]
 impl Sandbox for GoJudge {
     async fn check(&self) -> Result<(), SandboxError> {
-        if !self.access.allows_unsafe
-            && let Some(flaw) = flaw(&parsed(&self.call(Method::GET, "/config", None, QUICK).await?)?)
-        {
-            return Err(SandboxError::Failed(format!("{flaw}, or pass --allow-unsafe-go-judge to the judger")));
+        tokio::select! {
+            biased;
+            inspected = self.inspect() => inspected?,
+            () = self.answers.until_silent_for(QUICK) => return Err(no_answer_within(QUICK)),
+            // The server keeps answering other requests, so the next check asks again.
+            () = sleep_excluding_stalls(SLOW) => {}
         }
-        // This route also checks the token.
-        let names: HashMap<String, String> = parsed(&self.call(Method::GET, "/file", None, QUICK).await?)?;
-        self.find_orphans(names);
         self.delete_released().await;
         Ok(())
     }
@@ -118,7 +125,27 @@ impl Sandbox for GoJudge {
 
 impl GoJudge {
     pub fn new(address: SocketAddr, access: Access) -> GoJudge {
-        GoJudge { address, access, files: Arc::default(), can_reset_signals: Mutex::default() }
+        GoJudge {
+            address,
+            access,
+            answers: Answers::default(),
+            files: Arc::default(),
+            can_reset_signals: Mutex::default(),
+        }
+    }
+
+    async fn inspect(&self) -> Result<(), SandboxError> {
+        if self.access.allows_unsafe {
+            self.call(Method::GET, "/version", None, LONGEST_WAIT).await?;
+        } else if let Some(flaw) = flaw(&parsed(&self.call(Method::GET, "/config", None, LONGEST_WAIT).await?)?) {
+            return Err(SandboxError::Failed(format!("{flaw}, or pass --allow-unsafe-go-judge to the judger")));
+        }
+        let listed_at = locked(&self.files).listed_at;
+        if listed_at.is_none_or(|at| at.elapsed() >= LISTING_INTERVAL) {
+            // This route also checks the token.
+            self.find_orphans(parsed(&self.call(Method::GET, "/file", None, LONGEST_WAIT).await?)?);
+        }
+        Ok(())
     }
 
     async fn post_run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
@@ -169,6 +196,7 @@ impl GoJudge {
             };
             let no_answer = |error| failed(format!("does not answer: {error}"));
             let answer = http_client::send(&self.access.client, request, body).await.map_err(no_answer)?;
+            self.answers.count();
             let status = answer.status();
             let size = answer.body().size_hint().exact();
             let body = http_client::read(answer, bytes_max).await.map_err(no_answer)?;
@@ -188,7 +216,11 @@ impl GoJudge {
                 status => Err(failed(format!("answers {path} with {}: {text}", status.as_u16()))),
             }
         };
-        timeout(limit, exchange).await.unwrap_or_else(|_| Err(failed(format!("does not answer within {limit:?}"))))
+        tokio::select! {
+            biased;
+            answer = exchange => answer,
+            () = sleep_excluding_stalls(limit) => Err(no_answer_within(limit)),
+        }
     }
 
     fn hold(&self, id: String) -> File {
@@ -203,7 +235,7 @@ impl GoJudge {
     }
 
     fn find_orphans(&self, names: HashMap<String, String>) {
-        let Files { held, to_delete, output_names, orphans } = &mut *locked(&self.files);
+        let Files { held, to_delete, output_names, orphans, listed_at } = &mut *locked(&self.files);
         let is_ours = |name: &String| name.starts_with(OURS) || output_names.contains(name);
         let unheld = names.into_iter().filter(|(id, name)| is_ours(name) && !held.contains(id));
         let with_time = |(id, _)| {
@@ -212,6 +244,7 @@ impl GoJudge {
         };
         *orphans = unheld.map(with_time).collect();
         to_delete.extend(orphans.extract_if(|_, seen| seen.elapsed() >= ORPHAN_AGE).map(|(id, _)| id));
+        *listed_at = Some(Instant::now());
     }
 
     /// A file that is not deleted now is found as an orphan later.
@@ -220,6 +253,10 @@ impl GoJudge {
         let delete = async |id| drop(self.call(Method::DELETE, &format!("/file/{id}"), None, QUICK).await);
         drop(timeout(QUICK, stream::iter(ids).for_each_concurrent(4, delete)).await);
     }
+}
+
+fn no_answer_within(limit: Duration) -> SandboxError {
+    SandboxError::Failed(format!("go-judge does not answer within {limit:?}"))
 }
 
 /// Why a server with this configuration must not judge, and the fix.
