@@ -24,6 +24,7 @@ mod sandbox;
 mod scheduling;
 mod server;
 mod settings;
+mod tasks;
 mod test_data;
 mod work_folder;
 

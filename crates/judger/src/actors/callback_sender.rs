@@ -10,8 +10,7 @@ use std::collections::{HashMap, VecDeque};
 use std::rc::Rc;
 use std::time::Duration;
 
-use actix::fut::wrap_future;
-use actix::{Actor, ActorFutureExt, AsyncContext, Context, Handler, Message, Supervised};
+use actix::{Actor, Context, Handler, Message, StreamHandler, Supervised};
 use bytes::Bytes;
 use hyper::Method;
 use hyper::header::CONTENT_TYPE;
@@ -27,6 +26,7 @@ use crate::http_client;
 use crate::job::AdmittedJob;
 use crate::metrics::Counter;
 use crate::settings::Settings;
+use crate::tasks::Tasks;
 
 const CONCURRENCY: usize = 64;
 const ANSWER_BYTES_MAX: u64 = 64 << 10;
@@ -68,7 +68,16 @@ impl Callback {
 #[rtype("Vec<Uuid>")]
 pub struct ListUndelivered;
 
+/// The end of one try to send a job's first callback.
+struct Tried {
+    job: Uuid,
+    /// The pause before this try.
+    wait: Duration,
+    result: Result<(), String>,
+}
+
 pub struct CallbackSender {
+    tries: Tasks<Tried>,
     client: HttpClient,
     permits: Rc<Semaphore>,
     /// By job. The first of each is being sent.
@@ -80,33 +89,23 @@ pub struct CallbackSender {
 impl CallbackSender {
     pub fn new(settings: &Settings) -> CallbackSender {
         let (client, permits) = (settings.client.clone(), Rc::new(Semaphore::new(CONCURRENCY)));
-        CallbackSender { client, permits, pending: HashMap::new(), is_failing: false }
+        CallbackSender { tries: Tasks::default(), client, permits, pending: HashMap::new(), is_failing: false }
     }
 
-    fn send_first(&mut self, job: Uuid, wait: Duration, ctx: &mut Context<Self>) {
+    fn send_first(&mut self, job: Uuid, wait: Duration) {
         let Some(callback) = self.pending.get(&job).and_then(VecDeque::front).cloned() else {
             self.pending.remove(&job);
             return;
         };
         let (client, permits) = (self.client.clone(), Rc::clone(&self.permits));
-        let sending = async move {
+        self.tries.spawn(async move {
             if !wait.is_zero() {
                 sleep(wait).await;
             }
             let _permit = permits.acquire().await;
-            timeout(TIMEOUT, post(&client, callback)).await.unwrap_or(Err(format!("no answer within {TIMEOUT:?}")))
-        };
-        ctx.spawn(wrap_future::<_, Self>(sending).map(move |result, sender, ctx| {
-            sender.record(&result);
-            let callbacks = sender.pending.entry(job).or_default();
-            // A later callback makes a failed update worthless.
-            if result.is_ok() || (callbacks.len() > 1 && !callbacks[0].is_finish) {
-                callbacks.pop_front();
-                sender.send_first(job, Duration::ZERO, ctx);
-            } else {
-                sender.send_first(job, (wait * 2).clamp(RETRY_BASE, RETRY_MAX), ctx);
-            }
-        }));
+            let answer = timeout(TIMEOUT, post(&client, callback)).await;
+            Tried { job, wait, result: answer.unwrap_or(Err(format!("no answer within {TIMEOUT:?}"))) }
+        });
     }
 
     fn record(&mut self, result: &Result<(), String>) {
@@ -134,18 +133,33 @@ impl Actor for CallbackSender {
     type Context = Context<Self>;
 
     fn started(&mut self, ctx: &mut Context<Self>) {
+        self.tries.attach(ctx);
         for job in self.pending.keys().copied().collect::<Vec<_>>() {
-            self.send_first(job, Duration::ZERO, ctx);
+            self.send_first(job, Duration::ZERO);
         }
     }
 }
 
 impl Supervised for CallbackSender {}
 
+impl StreamHandler<Tried> for CallbackSender {
+    fn handle(&mut self, Tried { job, wait, result }: Tried, _: &mut Context<Self>) {
+        self.record(&result);
+        let callbacks = self.pending.entry(job).or_default();
+        // A later callback makes a failed update worthless.
+        if result.is_ok() || (callbacks.len() > 1 && !callbacks[0].is_finish) {
+            callbacks.pop_front();
+            self.send_first(job, Duration::ZERO);
+        } else {
+            self.send_first(job, (wait * 2).clamp(RETRY_BASE, RETRY_MAX));
+        }
+    }
+}
+
 impl Handler<Callback> for CallbackSender {
     type Result = ();
 
-    fn handle(&mut self, callback: Callback, ctx: &mut Context<Self>) {
+    fn handle(&mut self, callback: Callback, _: &mut Context<Self>) {
         let job = callback.job;
         let callbacks = self.pending.entry(job).or_default();
         // Of the updates that wait, only the newest is worth sending.
@@ -154,7 +168,7 @@ impl Handler<Callback> for CallbackSender {
         }
         callbacks.push_back(callback);
         if callbacks.len() == 1 {
-            self.send_first(job, Duration::ZERO, ctx);
+            self.send_first(job, Duration::ZERO);
         }
     }
 }

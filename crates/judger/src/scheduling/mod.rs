@@ -2,7 +2,11 @@
 //!
 //! A job is a series of steps, such as a compilation or a case. Between two steps it may lose its slot to another job;
 //! `order` says to which. Slots that no job needs are lent to the running jobs, for further cases.
+//!
+//! A [plan](Schedule::plan) visits all jobs, so most steps [start without one](Schedule::continue_job), and with many
+//! jobs [one plan serves several changes](Schedule::pause_after_plan).
 
+mod neighbours;
 mod order;
 mod shares;
 #[cfg(test)]
@@ -23,6 +27,9 @@ const TIME_SLICE: Duration = Duration::from_secs(1);
 const INTERRUPTIBLE_FOR: Duration = Duration::from_secs(1);
 /// A user stays slow for this long after the end of a slow job.
 const SLOW_FOR: Duration = Duration::from_secs(60);
+/// The pause after a plan has a millisecond for each so many jobs.
+const JOBS_PER_PAUSE_MS: usize = 20;
+const PAUSE_MAX: Duration = Duration::from_millis(25);
 
 /// Jobs are numbered in the order of their arrival.
 pub type JobNumber = u64;
@@ -70,6 +77,17 @@ pub struct Grant<'a> {
     pub slots: usize,
 }
 
+/// What a job does after one of its steps has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Continuation {
+    /// It starts the steps of its grant, and nothing changes for other jobs.
+    Runs,
+    /// It starts them, but has returned a borrowed slot, which a plan may lend to another job.
+    RunsAndReturnsSlot,
+    /// It starts nothing before the next plan.
+    AwaitsPlan,
+}
+
 /// A lane, a tenant and a user id. What a user's programs do in one lane, as in a rejudge, has no effect in another.
 type User = Rc<[String; 3]>;
 
@@ -77,6 +95,8 @@ type User = Rc<[String; 3]>;
 pub struct Schedule {
     jobs: BTreeMap<JobNumber, Job>,
     order: Order,
+    /// By sandbox: the slots that may be lent, and that no job there can use.
+    spare_slots: BTreeMap<String, usize>,
     /// Until when each user is slow.
     slow_users: BTreeMap<User, Duration>,
     /// The last [`Job::turn`] that was given out.
@@ -108,6 +128,30 @@ struct Slot {
     borrowed: usize,
 }
 
+impl Job {
+    fn release_slot(&mut self, order: &mut Order) {
+        if self.slot.take().is_some() {
+            order.note_slot_released(self);
+        }
+    }
+}
+
+impl Slot {
+    fn suits(&self, demand: &Demand<'_>) -> bool {
+        self.neighbours == demand.neighbours && demand.sandboxes.iter().any(|(sandbox, _)| *sandbox == self.sandbox)
+    }
+
+    fn start_slice_if_prepared(&mut self, now: Duration, demand: &Demand<'_>) {
+        if !demand.is_preparing {
+            self.slice_end.get_or_insert(now + TIME_SLICE);
+        }
+    }
+
+    fn is_in_slice(&self, now: Duration) -> bool {
+        self.slice_end.is_none_or(|end| now < end)
+    }
+}
+
 impl Schedule {
     pub fn add(&mut self, number: JobNumber, origin: &Origin) {
         self.last_turn += 1;
@@ -125,7 +169,8 @@ impl Schedule {
 
     /// If the job has had its turn, its user's other jobs go to the end of the lane's queue.
     pub fn remove(&mut self, number: JobNumber) {
-        let Some(ended) = self.jobs.remove(&number).filter(|job| job.has_begun) else { return };
+        let Some(mut ended) = self.jobs.remove(&number).filter(|job| job.has_begun) else { return };
+        ended.release_slot(&mut self.order);
         for job in self.jobs.values_mut().filter(|job| job.user == ended.user) {
             self.last_turn += 1;
             job.turn = self.last_turn;
@@ -140,26 +185,47 @@ impl Schedule {
         }
     }
 
-    /// What a job may run, by the last plan.
+    /// What a job may run.
     pub fn grant(&self, number: JobNumber) -> Option<Grant<'_>> {
         let slot = self.jobs.get(&number)?.slot.as_ref()?;
         let slots = if slot.awaits_neighbours { 0 } else { 1 + slot.borrowed };
         Some(Grant { sandbox: &slot.sandbox, slots })
     }
 
-    /// Distributes the slots anew; to be called after every change. A job without a demand gets none.
+    /// Renews the grant of a job one of whose steps has ended, if a plan would leave it its slot. Visits no other job.
+    pub fn continue_job(&mut self, now: Duration, number: JobNumber, demand: &Demand<'_>) -> Continuation {
+        let Some(Job { slot: Some(slot), user, .. }) = self.jobs.get_mut(&number) else {
+            return Continuation::AwaitsPlan;
+        };
+        let Some(spare) = self.spare_slots.get_mut(&slot.sandbox) else { return Continuation::AwaitsPlan };
+        slot.start_slice_if_prepared(now, demand);
+        let keeps_slot = slot.suits(demand) && (demand.is_in_step || slot.is_in_slice(now));
+        if !keeps_slot || self.slow_users.contains_key(user) {
+            return Continuation::AwaitsPlan;
+        }
+        // While a slot is spare, the neighbours have all that they can use.
+        let may_be_needed = *spare == 0;
+        let available = slot.borrowed + *spare;
+        slot.borrowed = demand.further_cases.min(available);
+        *spare = available - slot.borrowed;
+        if may_be_needed && *spare > 0 { Continuation::RunsAndReturnsSlot } else { Continuation::Runs }
+    }
+
+    /// How long changes should be collected for the next plan. The pause grows as the cost of a plan does, so plans
+    /// take the same small share of the time with any number of jobs, up to [`PAUSE_MAX`].
+    pub fn pause_after_plan(&self) -> Duration {
+        Duration::from_millis((self.jobs.len() / JOBS_PER_PAUSE_MS) as u64).min(PAUSE_MAX)
+    }
+
+    /// Distributes the slots anew, after a change of the jobs or sandboxes. A job without a demand gets none.
     pub fn plan(&mut self, now: Duration, capacity: &Capacity<'_>, demands: &Demands<'_>) {
         self.order.advance(now.saturating_sub(self.now), capacity.values().sum());
         self.now = now;
         self.classify();
         self.release_slots(demands);
-        while let Some((number, sandbox)) = self.next_for(&self.free_slots(capacity), demands) {
-            self.give_slot(number, sandbox, demands);
-        }
+        self.give_free_slots(capacity, demands);
         self.interrupt_jobs_out_of_turn(demands);
-        for (sandbox, slots) in capacity {
-            self.use_idle_slots(sandbox, *slots, demands);
-        }
+        self.use_idle_slots(capacity, demands);
         self.record_claims(capacity, demands);
     }
 
@@ -179,24 +245,16 @@ impl Schedule {
 
     /// Frees the slots of the jobs that are between two steps and past their time slice. They compete for them again.
     fn release_slots(&mut self, demands: &Demands<'_>) {
-        let reserved = self.slots().filter(|slot| slot.awaits_neighbours);
-        let reserved: BTreeSet<String> = reserved.map(|slot| slot.sandbox.clone()).collect();
         for (number, job) in &mut self.jobs {
             let (Some(slot), Some(demand)) = (&mut job.slot, demands.get(number)) else {
-                job.slot = None;
+                job.release_slot(&mut self.order);
                 continue;
             };
-            if !demand.is_preparing {
-                slot.slice_end.get_or_insert(self.now + TIME_SLICE);
-            }
-            let still_suits = slot.neighbours == demand.neighbours
-                && demand.sandboxes.iter().any(|(sandbox, _)| *sandbox == slot.sandbox);
-            let is_in_slice = job.class == Class::Ordinary
-                && slot.slice_end.is_none_or(|end| self.now < end)
-                && !reserved.contains(&slot.sandbox);
-            let keeps_slot = demand.is_in_step || (still_suits && (is_in_slice || slot.awaits_neighbours));
+            slot.start_slice_if_prepared(self.now, demand);
+            let is_in_slice = job.class == Class::Ordinary && slot.is_in_slice(self.now);
+            let keeps_slot = demand.is_in_step || (slot.suits(demand) && (is_in_slice || slot.awaits_neighbours));
             if !keeps_slot {
-                job.slot = None;
+                job.release_slot(&mut self.order);
             }
         }
     }
@@ -206,15 +264,15 @@ impl Schedule {
     }
 
     /// A borrowed slot counts as free.
-    fn free_slots<'a>(&self, capacity: &Capacity<'a>) -> Capacity<'a> {
+    fn give_free_slots(&mut self, capacity: &Capacity<'_>, demands: &Demands<'_>) {
         let mut free = capacity.clone();
         for slot in self.slots() {
-            if let Some(count) = free.get_mut(slot.sandbox.as_str()) {
-                *count = if slot.neighbours == Neighbours::None { 0 } else { count.saturating_sub(1) };
-            }
+            occupy(&mut free, &slot.sandbox, slot.neighbours);
         }
-        free.retain(|_, count| *count > 0);
-        free
+        while let Some((number, sandbox)) = self.next_for(&free, demands) {
+            self.give_slot(number, sandbox, demands);
+            occupy(&mut free, sandbox, demands[&number].neighbours);
+        }
     }
 
     /// The job that gets one of these slots, and the best sandbox for it.
@@ -224,13 +282,13 @@ impl Schedule {
         }
         let waiting = self.jobs.iter().filter(|(_, job)| job.slot.is_none());
         let candidates = waiting.filter_map(|(number, job)| Candidate::new(*number, job, demands.get(number)?, free));
-        let running: Vec<&Job> = self.jobs.values().filter(|job| job.slot.is_some()).collect();
-        let next = self.order.next(candidates.collect(), running)?;
+        let next = self.order.next(candidates.collect())?;
         Some((next.number, next.sandbox))
     }
 
     fn give_slot(&mut self, number: JobNumber, sandbox: &str, demands: &Demands<'_>) {
         let (Some(job), Some(demand)) = (self.jobs.get_mut(&number), demands.get(&number)) else { return };
+        self.order.note_slot_given(job);
         job.has_begun = true;
         job.slot = Some(Slot {
             sandbox: sandbox.to_owned(),
@@ -249,33 +307,35 @@ impl Schedule {
             self.order.is_out_of_turn(job).then(|| (*number, slot.sandbox.clone()))
         });
         for (number, sandbox) in interruptible.collect::<Vec<_>>() {
+            if !self.has_waiting_job_in_turn(demands) {
+                return;
+            }
             let is_reserved = self.slots().any(|slot| slot.sandbox == sandbox && slot.neighbours == Neighbours::None);
             let Some((successor, _)) = self.next_for(&Capacity::from([(&*sandbox, 1)]), demands) else { continue };
             if !is_reserved && !self.order.is_out_of_turn(&self.jobs[&successor]) {
-                self.jobs.entry(number).and_modify(|job| job.slot = None);
+                self.jobs.entry(number).and_modify(|job| job.release_slot(&mut self.order));
                 self.give_slot(successor, &sandbox, demands);
             }
         }
     }
 
-    /// Lends the idle slots of a sandbox, or starts the job that has waited for the sandbox to become empty.
-    fn use_idle_slots(&mut self, sandbox: &str, slots: usize, demands: &Demands<'_>) {
+    fn has_waiting_job_in_turn(&self, demands: &Demands<'_>) -> bool {
+        let mut in_turn = self.jobs.iter().filter(|(_, job)| job.slot.is_none() && !self.order.is_out_of_turn(job));
+        in_turn.any(|(number, _)| demands.get(number).is_some_and(|demand| !demand.sandboxes.is_empty()))
+    }
+
+    fn use_idle_slots(&mut self, capacity: &Capacity<'_>, demands: &Demands<'_>) {
+        let mut by_sandbox: BTreeMap<&str, Vec<_>> = capacity.keys().map(|name| (*name, Vec::new())).collect();
         let with_demand = self.jobs.iter_mut().filter_map(|(number, job)| job.slot.as_mut().zip(demands.get(number)));
-        let mut taken: Vec<_> = with_demand.filter(|(slot, _)| slot.sandbox == sandbox).collect();
-        if let [(only, _)] = &mut taken[..] {
-            only.awaits_neighbours = false;
+        for (slot, demand) in with_demand {
+            if let Some(taken) = by_sandbox.get_mut(slot.sandbox.as_str()) {
+                taken.push((slot, demand));
+            }
         }
-        let may_lend = taken.iter().all(|(_, demand)| demand.neighbours == Neighbours::Any);
-        let mut idle = if may_lend { slots.saturating_sub(taken.len()) } else { 0 };
-        // Borrowers keep what they have before anybody gets more, because returning a slot ends its case.
-        for (slot, demand) in &mut taken {
-            slot.borrowed = slot.borrowed.min(demand.further_cases).min(idle);
-            idle -= slot.borrowed;
-        }
-        for (slot, demand) in &mut taken {
-            let more = (demand.further_cases - slot.borrowed).min(idle);
-            slot.borrowed += more;
-            idle -= more;
+        self.spare_slots.clear();
+        for (sandbox, mut taken) in by_sandbox {
+            neighbours::clear_for_lone_job(&mut taken, self.now);
+            self.spare_slots.insert(sandbox.to_owned(), neighbours::lend(&mut taken, capacity[sandbox]));
         }
     }
 
@@ -290,6 +350,16 @@ impl Schedule {
                 None => continue,
             };
             self.order.claim(job, claim);
+        }
+    }
+}
+
+/// Takes a job's slots from the free ones. A full sandbox has no entry there.
+fn occupy(free: &mut Capacity<'_>, sandbox: &str, neighbours: Neighbours) {
+    match free.get_mut(sandbox) {
+        Some(count) if *count > 1 && neighbours != Neighbours::None => *count -= 1,
+        _ => {
+            free.remove(sandbox);
         }
     }
 }

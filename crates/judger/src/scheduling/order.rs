@@ -5,7 +5,7 @@
 //! 3. Among the others, the user with the fewest slots is next, and a job that has begun goes before a new one.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -43,6 +43,10 @@ pub(super) struct Order {
 #[derive(Default)]
 struct Lane {
     weight: u32,
+    /// How many of its jobs hold a slot.
+    slots: usize,
+    /// The same for each user who has such a job.
+    slots_by_user: HashMap<User, usize>,
     class_shares: Shares<Class>,
     slow_user_shares: Shares<User>,
 }
@@ -73,6 +77,20 @@ impl Order {
         key
     }
 
+    pub fn note_slot_given(&mut self, job: &Job) {
+        let Some(lane) = self.lanes.get_mut(&job.lane) else { return };
+        lane.slots += 1;
+        *lane.slots_by_user.entry(Rc::clone(&job.user)).or_default() += 1;
+    }
+
+    pub fn note_slot_released(&mut self, job: &Job) {
+        let Some(lane) = self.lanes.get_mut(&job.lane) else { return };
+        lane.slots -= 1;
+        if let Some(slots @ 2..) = lane.slots_by_user.remove(&job.user) {
+            lane.slots_by_user.insert(Rc::clone(&job.user), slots - 1);
+        }
+    }
+
     pub fn claim(&mut self, job: &Job, claim: Claim) {
         let Some(lane) = self.lanes.get_mut(&job.lane) else { return };
         self.lane_shares.claim(&job.lane, lane.weight, claim);
@@ -97,37 +115,22 @@ impl Order {
         is_slow_and_ahead || self.lane_shares.is_ahead(&job.lane)
     }
 
-    pub fn next<'j, 's>(
-        &self,
-        mut candidates: Vec<Candidate<'j, 's>>,
-        mut running: Vec<&Job>,
-    ) -> Option<Candidate<'j, 's>> {
+    pub fn next<'j, 's>(&self, mut candidates: Vec<Candidate<'j, 's>>) -> Option<Candidate<'j, 's>> {
         let waiting_lanes = self.lanes.iter().filter(|(name, _)| candidates.iter().any(|one| one.job.lane == **name));
         let (name, lane) = waiting_lanes.min_by_key(|(name, lane)| {
             // Among equal leads, the one that would grow least.
-            let slots = 1 + running.iter().filter(|job| job.lane == **name).count();
-            (self.lane_shares.lead(name), Duration::from_secs(slots as u64) / lane.weight)
+            (self.lane_shares.lead(name), Duration::from_secs(1 + lane.slots as u64) / lane.weight)
         })?;
         candidates.retain(|one| one.job.lane == *name);
-        running.retain(|job| job.lane == *name);
-        lane.next(candidates, &running, BEGUN_PER_SLOT * self.slots)
+        lane.next(candidates, BEGUN_PER_SLOT * self.slots)
     }
 }
 
 impl Lane {
-    fn next<'j, 's>(
-        &self,
-        mut candidates: Vec<Candidate<'j, 's>>,
-        running: &[&Job],
-        begun_max: usize,
-    ) -> Option<Candidate<'j, 's>> {
-        let mut slots_by_user: BTreeMap<&User, usize> = BTreeMap::new();
-        for job in running {
-            *slots_by_user.entry(&job.user).or_default() += 1;
-        }
-        let slots_of = |job: &Job| slots_by_user.get(&job.user).copied().unwrap_or(0);
+    fn next<'j, 's>(&self, mut candidates: Vec<Candidate<'j, 's>>, begun_max: usize) -> Option<Candidate<'j, 's>> {
+        let slots_of = |job: &Job| self.slots_by_user.get(&job.user).copied().unwrap_or(0);
 
-        let begun = running.len() + candidates.iter().filter(|one| one.job.has_begun).count();
+        let begun = self.slots + candidates.iter().filter(|one| one.job.has_begun).count();
         let is_full = begun >= begun_max + BEGUN_RESERVE;
         candidates.retain(|one| one.job.has_begun || begun < begun_max || (!is_full && slots_of(one.job) == 0));
 

@@ -26,7 +26,7 @@ use uuid::Uuid;
 
 use crate::actors::Actors;
 use crate::actors::callback_sender::ListUndelivered;
-use crate::actors::job_scheduler::{GetStatus, Refusal, Submit, Withdraw};
+use crate::actors::job_scheduler::{GetStatus, IsDraining, Refusal, Submit, Withdraw};
 use crate::heng_request;
 use crate::job::AdmittedJob;
 use crate::metrics::{self, Counter};
@@ -108,7 +108,10 @@ impl Api {
     async fn submit_heng_request(&self, request: &HttpRequest, body: &[u8]) -> Result<(), Rejection> {
         let body = self.guard.admit(request, body)?;
         // Before the validation, so that the service's check request sees a drain too.
-        let status = self.status().await.filter(|status| !status.draining).ok_or_else(Rejection::not_now)?;
+        let is_draining = timeout(ANSWER_LIMIT, self.actors.scheduler.send(IsDraining)).await;
+        if !matches!(is_draining, Ok(Ok(false))) {
+            return Err(Rejection::not_now());
+        }
         let problems: Vec<_> = validate(&body, Expected::Present).iter().map(Problem::controller_message).collect();
         if !problems.is_empty() {
             return Err(Rejection::new(400, problems));
@@ -118,7 +121,7 @@ impl Api {
         let origin = web::Query::<Origin>::from_query(request.query_string())
             .map_err(|error| Rejection::invalid(format!("the query cannot be read: {error}")))?;
         let job = heng_request::into_job(&body, origin.into_inner()).map_err(Rejection::invalid)?;
-        self.submit(job, status.undelivered).await
+        self.submit(job).await
     }
 
     async fn submit_job(&self, request: &HttpRequest, body: &str) -> Result<(), Rejection> {
@@ -126,11 +129,11 @@ impl Api {
         let job = serde_json::from_str(body).map_err(|error| {
             Rejection::invalid(format!("the job cannot be read; update the judger to the service's version: {error}"))
         })?;
-        let undelivered = self.undelivered().await.ok_or_else(Rejection::not_now)?;
-        self.submit(job, undelivered.len()).await
+        self.submit(job).await
     }
 
-    async fn submit(&self, job: Job, undelivered: usize) -> Result<(), Rejection> {
+    async fn submit(&self, job: Job) -> Result<(), Rejection> {
+        let undelivered = self.undelivered().await.ok_or_else(Rejection::not_now)?.len();
         let job = AdmittedJob::new(job, &self.settings.languages).map_err(Rejection::invalid)?;
         match self.actors.scheduler.send(Submit { job, undelivered }).await {
             Ok(Ok(())) => Ok(()),

@@ -4,7 +4,7 @@ use judge_relay_protocol::judger_status::JobState;
 use serde_json::{Value, json};
 
 use crate::harness::{JOBS, JUDGES, Rig, Sandbox, in_both_sandboxes, job_id, kinds_of, program, request, until, with};
-use crate::typed::{CPU, obeying, three};
+use crate::typed::{CPU, job, obeying, three};
 
 in_both_sandboxes!(a_withdrawn_job_frees_its_slot);
 
@@ -100,4 +100,22 @@ fn own_failures_empty_no_slot() {
     rig.expect(&three("exit(137)"), "RuntimeError");
     rig.expect(&three("table = b'x' * (100 << 20)"), "MemoryLimitExceeded");
     assert_eq!(state(&rig, neighbour), Some(JobState::Running));
+}
+
+#[test]
+fn many_jobs_run_each_case_once() {
+    let flags = ["--slots", "4", "--parallel-cases", "false", "--download-allow", "loopback"];
+    let rig = Rig::new(Sandbox::Local, "python,plaintext", &flags);
+    // Behind these, so many jobs gather that plans are delayed.
+    let blockers = [(); 4].map(|()| rig.submit(&endless()));
+    let by_url = json!({"remote": {"url": rig.web.file("/second", "")}});
+    let quick = with(job("plaintext", "3", &[("", "3"); 3]), "/files/2.in", by_url);
+    let numbers = [(); 60].map(|()| rig.submit(&quick));
+    for blocker in blockers {
+        withdraw(&rig, blocker);
+    }
+    for number in numbers {
+        assert_eq!(kinds_of(&rig.result(number)), "Accepted Accepted Accepted");
+    }
+    assert_eq!(rig.web.requests("/second").len(), numbers.len());
 }

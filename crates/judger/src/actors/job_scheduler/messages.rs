@@ -1,6 +1,5 @@
 //! The messages of JobScheduler, and what it does for each.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use actix::fut::wrap_future;
@@ -52,7 +51,7 @@ impl Handler<Submit> for JobScheduler {
         self.accepted += 1;
         self.schedule.add(self.accepted, &job.spec.origin);
         self.jobs.insert(self.accepted, OpenJob::new(job));
-        self.dispatch(ctx);
+        self.request_plan(ctx);
         Ok(())
     }
 }
@@ -68,7 +67,7 @@ impl Handler<Withdraw> for JobScheduler {
     fn handle(&mut self, Withdraw(id): Withdraw, ctx: &mut Context<Self>) {
         if let Some(number) = self.number_of(id) {
             self.remove(number);
-            self.dispatch(ctx);
+            self.request_plan(ctx);
         }
     }
 }
@@ -104,7 +103,7 @@ impl Handler<Found> for JobScheduler {
         }
         self.unresolved = unresolved;
         self.finish_hopeless(ctx);
-        self.dispatch(ctx);
+        self.request_plan(ctx);
     }
 }
 
@@ -129,8 +128,9 @@ impl Handler<Checked> for JobScheduler {
         let Some(state) = self.sandboxes.get_mut(&sandbox) else { return Vec::new() };
         let Some(fault) = fault else {
             let due = self.settings.languages.all().iter().filter(|language| state.is_due(&language.name));
-            let awaited: BTreeSet<_> = self.jobs.values().flat_map(|open| open.job().languages()).collect();
-            let tests = due.cloned().map(|language| DueTest { is_awaited: awaited.contains(&language.name), language });
+            let awaited = || self.jobs.values().flat_map(|open| open.job().languages());
+            let is_awaited = |language: &Language| awaited().any(|name| *name == language.name);
+            let tests = due.cloned().map(|language| DueTest { is_awaited: is_awaited(&language), language });
             return tests.collect();
         };
         state.fail(fault.to_string());
@@ -139,7 +139,7 @@ impl Handler<Checked> for JobScheduler {
             self.release_files(&sandbox);
         }
         self.take_back(&sandbox);
-        self.dispatch(ctx);
+        self.request_plan(ctx);
         Vec::new()
     }
 }
@@ -165,7 +165,7 @@ impl Handler<Tested> for JobScheduler {
             state.warnings = warnings;
         }
         self.finish_hopeless(ctx);
-        self.dispatch(ctx);
+        self.request_plan(ctx);
     }
 }
 
@@ -192,6 +192,19 @@ impl Handler<Drain> for JobScheduler {
 
     fn handle(&mut self, _: Drain, _: &mut Context<Self>) {
         self.is_draining = true;
+    }
+}
+
+/// Unlike [`GetStatus`], this visits no job.
+#[derive(Message)]
+#[rtype(bool)]
+pub struct IsDraining;
+
+impl Handler<IsDraining> for JobScheduler {
+    type Result = bool;
+
+    fn handle(&mut self, _: IsDraining, _: &mut Context<Self>) -> bool {
+        self.is_draining
     }
 }
 

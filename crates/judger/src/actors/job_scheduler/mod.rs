@@ -6,26 +6,25 @@
 //! If it dies here: it keeps its jobs with their finished cases, and starts the interrupted steps again.
 //! Poison: a job that panics, or at one of whose cases sandboxes fail three times, ends as a system error.
 
+mod dispatch;
 mod faults;
+mod lending;
 mod messages;
 mod open_job;
 mod sandbox_state;
 mod status;
 mod updates;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use actix::fut::wrap_future;
-use actix::{Actor, ActorFutureExt, Addr, AsyncContext, Context, Supervised};
-use anyhow::anyhow;
-use futures_util::future::abortable;
+use actix::{Actor, ActorFutureExt, Addr, AsyncContext, Context, SpawnHandle, StreamHandler, Supervised};
 use judge_relay_protocol::job::result::{Finish, Kind};
-use judge_relay_supervision::catch_item;
-pub use messages::{Checked, Close, Drain, DueTest, Found, GetStatus, Refusal, Submit, Tested, Withdraw};
-use open_job::{OpenJob, RunningStep};
+pub use messages::{Checked, Close, Drain, DueTest, Found, GetStatus, IsDraining, Refusal, Submit, Tested, Withdraw};
+use open_job::OpenJob;
 use sandbox_state::SandboxState;
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -34,11 +33,12 @@ use super::callback_sender::{Callback, CallbackSender};
 use crate::job::AdmittedJob;
 use crate::judging::{Output, Step, StepError, deciding_kind, system_error};
 use crate::metrics::Counter;
-use crate::scheduling::{Capacity, Demands, JobNumber, Neighbours, Schedule};
+use crate::scheduling::{JobNumber, Schedule};
 use crate::settings::Settings;
+use crate::tasks::Tasks;
 use crate::test_data::TestData;
 
-/// How often due updates are sent.
+/// How often due updates are sent, and how often a plan is made at least.
 const TICK: Duration = Duration::from_millis(200);
 /// How many ids of ended jobs are remembered, so that a repeated request starts nothing.
 const ENDED_MAX: usize = 10_000;
@@ -53,6 +53,11 @@ pub struct JobScheduler {
     schedule: Schedule,
     /// The zero of the schedule's clock.
     created: Instant,
+    /// The earliest time for the next plan.
+    pause_end: Instant,
+    /// Set while a plan waits for that time.
+    plan_timer: Option<SpawnHandle>,
+    steps: Tasks<EndedStep>,
     /// The number of the last job.
     accepted: JobNumber,
     jobs: BTreeMap<JobNumber, OpenJob>,
@@ -60,6 +65,12 @@ pub struct JobScheduler {
     finishing: BTreeMap<JobNumber, (Rc<AdmittedJob>, Finish)>,
     ended: VecDeque<Uuid>,
     is_draining: bool,
+}
+
+struct EndedStep {
+    number: JobNumber,
+    step: Step,
+    result: Result<Output, StepError>,
 }
 
 impl JobScheduler {
@@ -72,6 +83,9 @@ impl JobScheduler {
             unresolved: Vec::new(),
             schedule: Schedule::default(),
             created: Instant::now(),
+            pause_end: Instant::now(),
+            plan_timer: None,
+            steps: Tasks::default(),
             accepted: 0,
             jobs: BTreeMap::new(),
             finishing: BTreeMap::new(),
@@ -88,89 +102,22 @@ impl JobScheduler {
         for open in self.jobs.values_mut() {
             open.updates.send_if_due(open.judging.cases_done(), &self.sender);
         }
-        self.dispatch(ctx);
-    }
-
-    /// Has the slots distributed anew, and ends and starts steps accordingly.
-    fn dispatch(&mut self, ctx: &mut Context<Self>) {
-        self.plan();
-        let mut starting = Vec::new();
-        for (number, open) in &mut self.jobs {
-            starting.extend(open.follow(self.schedule.grant(*number)).into_iter().map(|step| (*number, step)));
-        }
-        for (number, step) in starting {
-            self.start_step(number, step, ctx);
-        }
-        self.note_borrowers();
-    }
-
-    /// Marks the steps that run beside a borrower.
-    fn note_borrowers(&mut self) {
-        let borrowers = self.jobs.values().filter(|open| open.running.len() > 1);
-        let mut lending: BTreeSet<_> = borrowers.map(|open| open.sandbox.clone()).collect();
-        // The build of a header slows its neighbours as a borrower does, so the same rules apply to it.
-        let sensitive = self.jobs.values().filter(|open| open.judging.neighbours() != Neighbours::Any);
-        let kept_clear: BTreeSet<_> = sensitive.filter_map(|open| open.sandbox.clone()).collect();
-        for (name, state) in &self.sandboxes {
-            state.runner.forbid_header_builds(kept_clear.contains(name));
-            if state.runner.is_building_header() {
-                lending.insert(Some(name.clone()));
-            }
-        }
-        for open in self.jobs.values_mut().filter(|open| lending.contains(&open.sandbox)) {
-            open.running.values_mut().for_each(|step| step.had_borrower = true);
-        }
-    }
-
-    fn plan(&mut self) {
-        let working = || self.sandboxes.values().filter(|state| !state.has_fault());
-        let capacity: Capacity<'_> = working().map(|state| (&*state.name, state.slots)).collect();
-        let most_slots = capacity.values().copied().max().unwrap_or(1);
-        let borrowed_max = if self.settings.options.parallel_cases { most_slots - 1 } else { 0 };
-        let mut demands = Demands::new();
-        for (number, open) in self.jobs.iter().filter(|(_, open)| !self.is_draining || open.updates.has_started()) {
-            let able = working().filter(|state| state.can_judge(open.job())).map(|state| &*state.name);
-            demands.insert(*number, open.demand(able.collect(), borrowed_max));
-        }
-        self.schedule.plan(self.created.elapsed(), &capacity, &demands);
-    }
-
-    fn start_step(&mut self, number: JobNumber, step: Step, ctx: &mut Context<Self>) {
-        let Some(open) = self.jobs.get_mut(&number) else { return };
-        let Some(state) = open.sandbox.as_ref().and_then(|name| self.sandboxes.get(name)) else { return };
-        let update = open.updates.before(step).map(|update| self.sender.send(update));
-        let task = open.judging.task(step, &state.runner);
-        let data = Rc::clone(&self.data);
-        let (running, future) = abortable(async move {
-            if let Some(update) = update {
-                update.await.unwrap_or(());
-            }
-            let result = catch_item(task.run(&data)).await;
-            result.unwrap_or_else(|panic| Err(StepError::Job(anyhow!("the judger {panic}"))))
-        });
-        open.running.insert(step, RunningStep { future, had_borrower: false });
-        ctx.spawn(wrap_future::<_, Self>(running).map(move |result, scheduler, ctx| {
-            let Ok(result) = result else { return };
-            if let Some(finish) = scheduler.settle(number, step, result) {
-                scheduler.finish(number, finish, ctx);
-            }
-            scheduler.dispatch(ctx);
-        }));
+        self.request_plan(ctx);
     }
 
     /// Takes the result of a step. Returns the finish if the job has ended.
     fn settle(&mut self, number: JobNumber, step: Step, result: Result<Output, StepError>) -> Option<Finish> {
         let open = self.jobs.get_mut(&number)?;
-        let had_borrower = open.running.remove(&step)?.had_borrower;
+        let start = open.running.remove(&step)?.start;
         let sandbox = open.sandbox.clone()?;
         match result {
             Ok(mut output) => {
                 if output.is_slow() {
                     self.schedule.mark_slow(number);
                 }
-                if let Some(evidence) = output.evidence_mut() {
-                    evidence.had_borrower = had_borrower;
-                    evidence.is_impaired = self.sandboxes.get(&sandbox).is_some_and(SandboxState::is_impaired);
+                if let (Some(evidence), Some(state)) = (output.evidence_mut(), self.sandboxes.get(&sandbox)) {
+                    evidence.had_borrower = state.lending.had_borrower_since(start);
+                    evidence.is_impaired = state.is_impaired();
                 }
                 open.judging.record(step, &sandbox, Ok(output))
             }
@@ -231,11 +178,24 @@ impl Actor for JobScheduler {
 
     fn started(&mut self, ctx: &mut Context<Self>) {
         // A restart has dropped all futures.
+        self.steps.attach(ctx);
         self.jobs.values_mut().for_each(|open| open.running.clear());
         self.finishing.keys().for_each(|number| self.hand_over(*number, ctx));
         ctx.run_interval(TICK, Self::tick);
-        self.dispatch(ctx);
+        self.dispatch_all();
     }
 }
 
 impl Supervised for JobScheduler {}
+
+impl StreamHandler<EndedStep> for JobScheduler {
+    fn handle(&mut self, EndedStep { number, step, result }: EndedStep, ctx: &mut Context<Self>) {
+        match self.settle(number, step, result) {
+            Some(finish) => {
+                self.finish(number, finish, ctx);
+                self.request_plan(ctx);
+            }
+            None => self.dispatch_one(number, ctx),
+        }
+    }
+}

@@ -6,6 +6,8 @@ use std::rc::Rc;
 use futures_util::future::AbortHandle;
 use tokio::time::Instant;
 
+use super::lending::Mark;
+use super::sandbox_state::SandboxState;
 use super::updates::Updates;
 use crate::job::AdmittedJob;
 use crate::judging::{Judging, Step};
@@ -25,8 +27,7 @@ pub struct OpenJob {
 /// Dropping this ends the step's processes, and its output never arrives.
 pub struct RunningStep {
     pub future: AbortHandle,
-    /// Whether a case of any job has run in a borrowed slot of the sandbox at the same time.
-    pub had_borrower: bool,
+    pub start: Mark,
 }
 
 impl Drop for RunningStep {
@@ -56,20 +57,21 @@ impl OpenJob {
         self.sandbox.as_deref() == Some(sandbox)
     }
 
-    /// `able` are the sandboxes that have the job's languages.
-    pub fn demand<'a>(&self, able: Vec<&'a str>, borrowed_max: usize) -> Demand<'a> {
-        let mut demand = Demand {
-            sandboxes: self.judging.choose_sandboxes(able),
-            neighbours: self.judging.neighbours(),
-            is_preparing: true,
-            ..Demand::default()
-        };
+    pub fn demand<'a>(&self, sandboxes: &'a BTreeMap<String, SandboxState>, may_borrow: bool) -> Demand<'a> {
+        let mut demand = Demand { neighbours: self.judging.neighbours(), is_preparing: true, ..Demand::default() };
         if let Some(sandbox) = &self.sandbox {
             let next = self.judging.next_step(sandbox);
             demand.is_in_step = self.running.contains_key(&next);
             demand.is_preparing = !matches!(next, Step::Case(_));
-            demand.further_cases = self.further_cases(sandbox).take(borrowed_max).count();
+            demand.further_cases = if may_borrow { self.further_cases(sandbox).count() } else { 0 };
         }
+        // A job cannot move during a step, so the other sandboxes need no look.
+        let reachable = match &self.sandbox {
+            Some(own) if demand.is_in_step => sandboxes.range::<String, _>(own..=own),
+            _ => sandboxes.range::<String, _>(..),
+        };
+        let able = reachable.filter(|(_, state)| !state.has_fault() && state.can_judge(self.job()));
+        demand.sandboxes = self.judging.choose_sandboxes(able.map(|(name, _)| name.as_str()).collect());
         demand
     }
 

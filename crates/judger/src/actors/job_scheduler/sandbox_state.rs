@@ -8,6 +8,7 @@ use judge_relay_protocol::judger_status::{FailedLanguage, SandboxStatus, UNUSED_
 use log::Level;
 use tokio::time::Instant;
 
+use super::lending::Lending;
 use crate::job::AdmittedJob;
 use crate::judging::{PassedTest, Runner};
 use crate::languages::Language;
@@ -23,6 +24,7 @@ pub struct SandboxState {
     pub name: String,
     pub slots: usize,
     pub runner: Rc<Runner>,
+    pub lending: Lending,
     pub warnings: Vec<String>,
     /// Ends with the next self-test that runs to its end.
     fault: Option<String>,
@@ -43,6 +45,7 @@ impl SandboxState {
             name: runner.name.clone(),
             slots,
             runner: Rc::new(runner),
+            lending: Lending::default(),
             warnings: Vec::new(),
             fault: Some("it has not been tested yet".to_owned()),
             tests: BTreeMap::new(),

@@ -2,9 +2,12 @@
 
 mod simulation;
 
+use judge_relay_protocol::job::Origin;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use simulation::{COMPILE_MS, HANGING_MS, Program, Simulation};
+
+use super::Schedule;
 
 const SLOTS: [usize; 3] = [1, 2, 64];
 const ANN: usize = 1_000_000;
@@ -161,5 +164,37 @@ fn every_job_ends_whatever_happens() {
             }
             assert!(simulation.waits.keys().eq(&jobs), "seed {seed} with {slots} slots");
         }
+    }
+}
+
+#[test]
+fn cases_in_a_slice_need_no_plan() {
+    for slots in SLOTS {
+        let mut simulation = Simulation::new(slots);
+        for user in 0..2 * slots {
+            simulation.submit(Program { cases: 1_000, case_ms: 10, ..correct("default", user) });
+        }
+        simulation.run_for(COMPILE_MS + 999);
+        assert_eq!(simulation.plans, 1);
+        simulation.run_for(1);
+        assert_eq!(simulation.plans, 2);
+    }
+}
+
+#[test]
+fn a_lone_job_waits_for_one_case() {
+    let mut simulation = Simulation::new(2);
+    simulation.submit(Program { cases: 1_000, case_ms: 10, ..correct("default", 0) });
+    simulation.run_for(COMPILE_MS);
+    let lone = simulation.submit(Program { cases: 1, needs_sandbox_alone: true, ..correct("default", ANN) });
+    assert_eq!(simulation.finish(lone), 10 + COMPILE_MS + 500);
+}
+
+#[test]
+fn only_many_jobs_delay_a_plan() {
+    for (jobs, pause_ms) in [(19, 0), (20, 1), (256, 12), (500, 25), (520, 25)] {
+        let mut schedule = Schedule::default();
+        (0..jobs).for_each(|number| schedule.add(number, &Origin::default()));
+        assert_eq!(schedule.pause_after_plan().as_millis(), pause_ms);
     }
 }

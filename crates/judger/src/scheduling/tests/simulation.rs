@@ -1,4 +1,6 @@
-//! A judger on a virtual clock, in milliseconds. After each plan it checks what must always hold.
+//! A judger on a virtual clock, in milliseconds. After each change it checks what must always hold.
+//!
+//! Its plans take no time, so it makes no pause after them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -6,7 +8,7 @@ use std::time::Duration;
 use judge_relay_protocol::job::Origin;
 
 use crate::scheduling::order::{BEGUN_PER_SLOT, BEGUN_RESERVE};
-use crate::scheduling::{Capacity, Demand, Demands, JobNumber, Neighbours, Preference, Schedule};
+use crate::scheduling::{Capacity, Continuation, Demand, Demands, JobNumber, Neighbours, Preference, Schedule};
 
 const SANDBOXES: [&str; 4] = ["a", "b", "c", "d"];
 pub const COMPILE_MS: u64 = 200;
@@ -59,6 +61,8 @@ pub struct Simulation {
     pub waits: BTreeMap<JobNumber, u64>,
     /// The slot time of each lane.
     pub used: BTreeMap<&'static str, u64>,
+    pub plans: usize,
+    needs_plan: bool,
     schedule: Schedule,
     installed: Capacity<'static>,
     working: Capacity<'static>,
@@ -83,6 +87,7 @@ impl Simulation {
         let origin =
             Origin { lane: program.lane.to_owned(), user: program.user.to_string(), weight, ..Origin::default() };
         self.submitted += 1;
+        self.needs_plan = true;
         self.schedule.add(self.submitted, &origin);
         let job = Job {
             program,
@@ -99,12 +104,14 @@ impl Simulation {
     /// Returns whether the job was still open.
     pub fn cancel(&mut self, number: JobNumber) -> bool {
         self.schedule.remove(number);
+        self.needs_plan = true;
         self.jobs.remove(&number).is_some()
     }
 
     pub fn kill_sandbox(&mut self, index: usize) {
         let sandbox = SANDBOXES[index % self.installed.len()];
         self.working.remove(sandbox);
+        self.needs_plan = true;
         for job in self.jobs.values_mut() {
             job.compiled_in.remove(sandbox);
             job.step_end.take_if(|_| job.sandbox == Some(sandbox));
@@ -113,6 +120,7 @@ impl Simulation {
 
     pub fn revive_sandboxes(&mut self) {
         self.working = self.installed.clone();
+        self.needs_plan = true;
     }
 
     pub fn run_for(&mut self, milliseconds: u64) {
@@ -120,7 +128,7 @@ impl Simulation {
         while self.now < end {
             self.advance(end);
         }
-        self.plan();
+        self.dispatch();
     }
 
     /// Runs until the job has ended, and returns its wait.
@@ -134,25 +142,31 @@ impl Simulation {
 
     /// Moves the clock to the next end of a step, but not beyond `limit`.
     fn advance(&mut self, limit: u64) {
-        self.plan();
+        self.dispatch();
         let next = self.jobs.values().filter_map(|job| job.step_end).fold(limit, u64::min);
         for (number, job) in self.jobs.iter_mut().filter(|(_, job)| job.step_end.is_some()) {
             *self.used.entry(job.program.lane).or_default() += next - self.now;
             if job.step_end.take_if(|end| *end == next).is_none() {
                 continue;
             }
-            if !job.is_compiled() {
+            if job.is_compiled() {
+                job.program.cases -= 1;
+                if job.program.case_ms == HANGING_MS {
+                    self.schedule.mark_slow(*number);
+                }
+            } else {
                 job.compiled_in.extend(job.sandbox);
-                continue;
             }
-            job.program.cases -= 1;
-            if job.program.case_ms == HANGING_MS {
-                self.schedule.mark_slow(*number);
+            if job.program.cases > 0 {
+                let demand = job.demand(&self.working);
+                let continuation = self.schedule.continue_job(Duration::from_millis(next), *number, &demand);
+                self.needs_plan |= continuation != Continuation::Runs;
             }
         }
         self.now = next;
         for (number, job) in self.jobs.extract_if(.., |_, job| job.program.cases == 0) {
             self.schedule.remove(number);
+            self.needs_plan = true;
             self.waits.insert(number, self.now - job.submitted);
         }
     }
@@ -160,6 +174,13 @@ impl Simulation {
     fn plan(&mut self) {
         let demands: Demands<'_> = self.jobs.iter().map(|(number, job)| (*number, job.demand(&self.working))).collect();
         self.schedule.plan(Duration::from_millis(self.now), &self.working, &demands);
+        self.plans += 1;
+    }
+
+    fn dispatch(&mut self) {
+        if std::mem::take(&mut self.needs_plan) {
+            self.plan();
+        }
         let mut left = self.working.clone();
         for (number, job) in &mut self.jobs {
             let grant = self.schedule.grant(*number);
@@ -175,6 +196,7 @@ impl Simulation {
             job.has_begun = true;
         }
         self.check_no_slot_is_wasted();
+        self.check_idle_slots_are_lent(&left);
         self.check_begun_jobs_are_bounded();
     }
 
@@ -186,6 +208,19 @@ impl Simulation {
             let inside: Vec<&Job> = self.jobs.values().filter(|job| job.sandbox == Some(name)).collect();
             let is_taken = inside.len() == *slots || inside.iter().any(|job| job.program.needs_sandbox_alone);
             assert!(is_taken, "a job waits beside a free slot at {} ms", self.now);
+        }
+    }
+
+    fn check_idle_slots_are_lent(&self, idle: &Capacity<'_>) {
+        let lone = self.jobs.values().filter(|job| job.program.needs_sandbox_alone);
+        let reserved: BTreeSet<_> = lone.filter_map(|job| job.sandbox).collect();
+        for (number, job) in &self.jobs {
+            let Some(grant) = self.schedule.grant(*number) else { continue };
+            if reserved.contains(grant.sandbox) {
+                assert!(grant.slots <= 1, "a slot of a reserved sandbox is lent at {} ms", self.now);
+            } else if idle[grant.sandbox] > 0 {
+                assert_eq!(grant.slots as u64, job.program.cases, "an idle slot is not lent at {} ms", self.now);
+            }
         }
     }
 

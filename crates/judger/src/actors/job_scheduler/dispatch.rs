@@ -1,0 +1,93 @@
+//! Asks the schedule what may run, and ends and starts steps accordingly: for all jobs by a plan, or for one without.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use actix::{AsyncContext, Context};
+use anyhow::anyhow;
+use judge_relay_supervision::catch_item;
+use tokio::time::Instant;
+
+use super::open_job::{OpenJob, RunningStep};
+use super::{EndedStep, JobScheduler};
+use crate::judging::{Step, StepError};
+use crate::scheduling::{Capacity, Continuation, Demands, JobNumber, Neighbours};
+
+impl JobScheduler {
+    /// Has the slots distributed anew: at once, or when the pause after the last plan ends.
+    pub(super) fn request_plan(&mut self, ctx: &mut Context<Self>) {
+        let wait = self.pause_end.saturating_duration_since(Instant::now());
+        match self.plan_timer {
+            Some(_) => {}
+            None if wait.is_zero() => self.dispatch_all(),
+            None => self.plan_timer = Some(ctx.run_later(wait, |scheduler, _| scheduler.dispatch_all())),
+        }
+    }
+
+    pub(super) fn dispatch_all(&mut self) {
+        self.plan();
+        let mut starting = Vec::new();
+        for (number, open) in &mut self.jobs {
+            let grant = self.schedule.grant(*number);
+            let steps = open.follow(grant);
+            starting.extend(grant.map(|_| (*number, steps)));
+        }
+        let sensitive = self.jobs.values().filter(|open| open.judging.neighbours() != Neighbours::Any);
+        let kept_clear: BTreeSet<_> = sensitive.filter_map(|open| open.sandbox.as_ref()).collect();
+        for (name, state) in &mut self.sandboxes {
+            state.runner.forbid_header_builds(kept_clear.contains(name));
+            state.lending.forget_borrowers();
+        }
+        for (number, steps) in starting {
+            self.start_steps(number, steps);
+        }
+        self.plan_timer = None;
+        self.pause_end = Instant::now() + self.schedule.pause_after_plan();
+    }
+
+    /// Continues a job one of whose steps has ended.
+    pub(super) fn dispatch_one(&mut self, number: JobNumber, ctx: &mut Context<Self>) {
+        let Some(open) = self.jobs.get_mut(&number) else { return };
+        let demand = open.demand(&self.sandboxes, self.settings.options.parallel_cases);
+        let continuation = self.schedule.continue_job(self.created.elapsed(), number, &demand);
+        // Even a job that must wait ends its void cases now, so that their results cannot arrive before the plan.
+        let mut steps = open.follow(self.schedule.grant(number));
+        if continuation == Continuation::AwaitsPlan {
+            steps.clear();
+        }
+        self.start_steps(number, steps);
+        if continuation != Continuation::Runs {
+            self.request_plan(ctx);
+        }
+    }
+
+    fn plan(&mut self) {
+        let working = self.sandboxes.values().filter(|state| !state.has_fault());
+        let capacity: Capacity<'_> = working.map(|state| (&*state.name, state.slots)).collect();
+        let demand = |open: &OpenJob| open.demand(&self.sandboxes, self.settings.options.parallel_cases);
+        let admitted = self.jobs.iter().filter(|(_, open)| !self.is_draining || open.updates.has_started());
+        let demands: Demands<'_> = admitted.map(|(number, open)| (*number, demand(open))).collect();
+        self.schedule.plan(self.created.elapsed(), &capacity, &demands);
+    }
+
+    /// Also notes whether the job is a borrower now.
+    fn start_steps(&mut self, number: JobNumber, steps: Vec<Step>) {
+        let Some(open) = self.jobs.get_mut(&number) else { return };
+        let Some(state) = open.sandbox.as_ref().and_then(|name| self.sandboxes.get_mut(name)) else { return };
+        for step in steps {
+            let update = open.updates.before(step).map(|update| self.sender.send(update));
+            let task = open.judging.task(step, &state.runner);
+            let data = Rc::clone(&self.data);
+            let future = self.steps.spawn(async move {
+                if let Some(update) = update {
+                    update.await.unwrap_or(());
+                }
+                let caught = catch_item(task.run(&data)).await;
+                let result = caught.unwrap_or_else(|panic| Err(StepError::Job(anyhow!("the judger {panic}"))));
+                EndedStep { number, step, result }
+            });
+            open.running.insert(step, RunningStep { future, start: state.lending.mark() });
+        }
+        state.lending.note(number, open.running.len(), state.runner.is_building_header());
+    }
+}
