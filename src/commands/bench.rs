@@ -33,6 +33,7 @@ Each figure has a baseline (`floor` in the output): the same work done in the si
   idle-latency  the same SQL, a row a statement
   judger        cases/s and a run: the same sandbox called directly; the time to a verdict: the program compiled and run
                 without a sandbox, one case after the other. This part runs real programs in the judger.
+  slots         the judger with 8 slots instead of 256, measured first. The sandboxes are stand-ins that run no programs.
   backlog       the service's own statements in empty tables
   bloat         the same load for as long without the transaction
 `idle`, `memory` and `desk` (dashboard latency) have no baseline.
@@ -61,7 +62,7 @@ pub(super) struct Arguments {
     /// measured unless parts are given.
     #[arg(long, value_enum, value_name = "CURVE", num_args = 0.., require_equals = true, value_delimiter = ',')]
     curves: Option<Vec<Axis>>,
-    /// Events or submissions per round [default: 20000 events, 10000 submissions, 1000000 imported rows]. Sequential measurements send at most 500, and `judger` 100.
+    /// Events or submissions per round [default: 20000 events, 10000 submissions, 1000000 imported rows]. Sequential measurements send at most 500, `judger` 100, and `slots` 32 for each sandbox.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     count: Option<u32>,
     /// Number of rounds, each with its baseline. The medians are reported.

@@ -132,6 +132,15 @@ fn real_programs_are_measured_beside_their_sandbox() {
 
 #[test]
 #[ignore = "slow"]
+fn one_judger_feeds_256_slots() {
+    let output = bench(&["slots", "--count", "10", "--rounds", "1", "--json"]);
+    let report: BenchReport = serde_json::from_str(&said(&output)).unwrap();
+    assert_eq!(report.figures[0].id, "slots/case_ms");
+    assert!(report.figures.iter().all(|figure| figure.figure > 0.0), "{report:?}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn every_target_is_looked_for_by_one_of_these_tests() {
     let part = |id: &str| id.split('/').next().unwrap_or_default().replace('_', "-");
     let is_shared = |id: &str| SHARES.iter().flat_map(|parts| parts.iter()).any(|name| part(id).starts_with(name));

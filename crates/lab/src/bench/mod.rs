@@ -29,6 +29,7 @@ mod publish;
 mod relay;
 mod report;
 mod rounds;
+mod slots;
 mod submit;
 mod targets;
 mod waits;
@@ -73,6 +74,8 @@ pub enum BenchPart {
     EndToEnd,
     /// How fast real programs are judged through the service and the judger.
     Judger,
+    /// What a case costs the judger with 256 slots of stand-in sandboxes.
+    Slots,
     /// The latency of one submission on an idle system.
     IdleLatency,
     /// The cost of an idle replica.
@@ -217,6 +220,7 @@ async fn measure(part: BenchPart, options: &BenchSettings, progress: ProgressSin
         BenchPart::Import => import::measure(options, progress).await,
         BenchPart::EndToEnd => end_to_end::measure(options, progress).await,
         BenchPart::Judger => judger::measure(options, progress).await,
+        BenchPart::Slots => slots::measure(options, progress).await,
         BenchPart::IdleLatency => idle_latency::measure(options, progress).await,
         BenchPart::Idle => idle::measure(options, progress).await,
         BenchPart::Memory => memory::measure(options, progress).await,
