@@ -187,7 +187,7 @@ pub async fn resolve(session: Session<'_>, text: &str) -> Outcome<SubmissionId> 
     }
     if matches.is_empty() {
         matches = session.store(selection::look_up(pool, tenant, text, None)).await?.ids;
-        matches.retain(|id| selection::short_id(*id).eq_ignore_ascii_case(selection::without_ellipsis(text)));
+        matches.retain(|id| selection::short_id(*id) == selection::typed_id(text));
     }
     matches.sort_unstable();
     Err(OperationError::NotNow(match matches[..] {

@@ -1,7 +1,7 @@
 //! Turns a [`Selection`] into the subquery that all statements over it share.
 
 use super::Selection;
-use super::search::ids_beginning_with;
+use super::search::{ids_beginning_with, typed_id};
 use super::windows::Range;
 use crate::search::words::{has_words, words_of};
 use crate::sql::{Sql, sql, sql_file};
@@ -74,6 +74,7 @@ impl Selection {
             language,
             outdated,
             text,
+            short_id = text.map(typed_id),
             first_id,
             last_id,
             has_words = has_words(tenant, folded_external_id, &words),

@@ -67,7 +67,7 @@ where ({user_id}::text is null or s.user_id = {user_id})
         or s.external_id = {text}
         or {first_id}::uuid is not null and (
             s.id between {first_id} and {last_id}::uuid
-            or right(s.id::text, 12) = lower(btrim({text}, '…. '))
+            or right(s.id::text, 12) = {short_id}
             or (
                 select bool_or(judge_id between {first_id} and {last_id}) from judge_attempts where submission_id = s.id
             )

@@ -15,7 +15,7 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::submission::State;
 pub use pages::{Page, page};
 pub use preview::{COUNTED_MAX, Count, Group, Preview, count, preview};
-pub use search::{Found, look_up, short_id, without_ellipsis};
+pub use search::{Found, look_up, short_id, typed_id};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 

@@ -63,7 +63,8 @@ struct Search<'a> {
 impl Search<'_> {
     async fn probe(&self, connection: &mut AsyncPgConnection) -> StoreResult<[Vec<Uuid>; 3]> {
         let Search { tenant, text, first, last, .. } = *self;
-        let probe = sql_file!("search_probe.sql", tenant, text, first, last, limit = i64::from(PROBED_MAX));
+        let short_id = typed_id(text);
+        let probe = sql_file!("search_probe.sql", tenant, text, short_id, first, last, limit = i64::from(PROBED_MAX));
         let probed: (Vec<Uuid>, Vec<Uuid>, Vec<Uuid>) = probe.get_result(connection).await?;
         Ok(probed.into())
     }
@@ -78,7 +79,8 @@ impl Search<'_> {
     async fn scan(&self, connection: &mut AsyncPgConnection) -> StoreResult<Found> {
         let Search { tenant, text, first, last, before } = *self;
         let scanned_max = i64::from(SCANNED_MAX);
-        let scan = sql_file!("search_scan.sql", tenant, text, first, last, before, scanned_max);
+        let short_id = typed_id(text);
+        let scan = sql_file!("search_scan.sql", tenant, text, short_id, first, last, before, scanned_max);
         let rows: Vec<(Uuid, bool)> = scan.load(connection).await?;
         let next = rows.get(usize::from(SCANNED_MAX) - 1).map(|(id, _)| *id);
         Ok(Found { ids: rows.into_iter().filter_map(|(id, matches)| matches.then_some(id)).collect(), next })
@@ -90,14 +92,14 @@ pub fn short_id(id: Uuid) -> String {
     id.to_string().rsplit('-').next().unwrap_or_default().to_owned()
 }
 
-/// Pages show a part of an id with an ellipsis, which readers copy with it or type as dots.
-pub fn without_ellipsis(text: &str) -> &str {
-    text.trim().trim_matches(['…', '.', ' '])
+/// A part of an id in lower case, without the ellipsis that readers copy from a page or type as dots.
+pub fn typed_id(text: &str) -> String {
+    text.trim().trim_matches(['…', '.', ' ']).to_ascii_lowercase()
 }
 
 /// The lowest and the highest id with this prefix, or `None` if the text is not a prefix of an id.
 pub(super) fn ids_beginning_with(text: &str) -> Option<(Uuid, Uuid)> {
-    let digits: String = without_ellipsis(text).chars().filter(|character| *character != '-').collect();
+    let digits: String = typed_id(text).chars().filter(|character| *character != '-').collect();
     if !(DIGITS_MIN..=32).contains(&digits.len()) || !digits.chars().all(|digit| digit.is_ascii_hexdigit()) {
         return None;
     }

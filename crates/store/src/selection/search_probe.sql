@@ -9,7 +9,7 @@ select
     array(
         select id from submissions where tenant = {tenant} and external_id = {text}
         union all
-        select id from submissions where right(id::text, 12) collate "C" = lower(btrim({text}, '…. '))
+        select id from submissions where right(id::text, 12) collate "C" = {short_id}
         limit {limit}
     ),
     array(

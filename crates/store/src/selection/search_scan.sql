@@ -9,7 +9,7 @@ select
     (
         id between {first} and {last}
         or external_id = {text}
-        or right(id::text, 12) = lower(btrim({text}, '…. '))
+        or right(id::text, 12) = {short_id}
         or (
             select bool_or(judge_id between {first} and {last})
             from judge_attempts
