@@ -47,8 +47,8 @@ pub fn to_stderr(line: Arguments<'_>) {
 pub(crate) fn write_new(path: &Path, mut content: impl Read) -> io::Result<u64> {
     if path == Path::new("-") {
         STDOUT_HAS_FILE.store(true, Ordering::Relaxed);
-        let size = io::copy(&mut content, &mut stdout())?;
-        return stdout().flush().map(|()| size);
+        let written = io::copy(&mut content, &mut stdout()).and_then(|size| stdout().flush().map(|()| size));
+        return written.or_else(|error| if error.kind() == ErrorKind::BrokenPipe { Ok(0) } else { Err(error) });
     }
     let mut file = File::create_new(path)?;
     io::copy(&mut content, &mut file).inspect_err(|_| drop(std::fs::remove_file(path)))

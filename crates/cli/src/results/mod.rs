@@ -91,7 +91,7 @@ async fn write_files(session: Session<'_>, arguments: &Arguments, results: &Resu
         let csv = results.to_csv(Dialect::new(arguments.decimal_comma));
         json["file"] = json!(file.to_string_lossy());
         if file == Path::new("-") {
-            out!("{}", csv.trim_end_matches('\n'));
+            crate::output::write_new(file, csv.as_bytes()).map_err(|error| unwritable(file, &error))?;
             lines.clear();
         } else {
             std::fs::write(file, csv).map_err(|error| unwritable(file, &error))?;
