@@ -36,6 +36,7 @@ mod growth;
 mod http;
 mod idle;
 mod import;
+mod inherited_files;
 mod installation_drill;
 mod interleaving;
 mod journey;

@@ -20,8 +20,10 @@ impl SpawningThread {
         let (requests, received) = mpsc::channel::<Request>();
         let thread = thread::Builder::new().name(name.to_owned()).spawn(move || {
             for (mut command, answer) in received {
+                // A drill has a sandbox in this process, whose files the child must not inherit.
+                let child = judge_relay_judger::children::spawn(&mut command, Vec::new());
                 // If the caller is gone, the child has no owner.
-                if let Err(mpsc::SendError(Ok(mut orphan))) = answer.send(command.spawn()) {
+                if let Err(mpsc::SendError(Ok(mut orphan))) = answer.send(child) {
                     orphan.kill().ok();
                     orphan.wait().ok();
                 }

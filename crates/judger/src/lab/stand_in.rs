@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 pub use super::held_cases::{HELD_PREFIX, HeldCases, HeldEnd};
 use super::impairment::Condition;
 pub use super::impairment::Impairment;
-use crate::sandbox::local::{Isolation, LocalSandbox, Toolchains, children};
+use crate::sandbox::local::{Isolation, LocalSandbox, Toolchains};
 use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, Sandbox, SandboxError};
 use crate::work_folder::WorkFolder;
 
@@ -69,12 +69,6 @@ impl Drop for StandIn {
         drop(self.server.stop(false));
         drop(self.thread.take().map(JoinHandle::join));
     }
-}
-
-/// Starts another child of this process at a moment when it cannot inherit the files of a stand-in's case.
-pub fn between_starts<T>(start: impl FnOnce() -> T) -> T {
-    let _turn = children::turn_to_start();
-    start()
 }
 
 /// A healthy server without a token.

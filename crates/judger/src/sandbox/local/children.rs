@@ -1,4 +1,4 @@
-//! Starts all child processes of the judger, so that each inherits only its own files.
+//! Starts the children of a process that has a local sandbox, so that each inherits only its own files.
 //!
 //! To pass a file in a `pre_exec` hook, the standard library would fork the whole judger. Instead, the file is
 //! inheritable for the moment of the start, and a lock keeps other starts out of that moment.
@@ -6,20 +6,16 @@
 use std::io;
 use std::os::fd::OwnedFd;
 use std::process::{Child, Command, Output, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
 use rustix::io::{FdFlags, fcntl_setfd};
 
-static STARTING: Mutex<()> = Mutex::new(());
-
 /// While this is held, no other thread has an inheritable file.
-pub fn turn_to_start() -> MutexGuard<'static, ()> {
-    STARTING.lock().unwrap_or_else(PoisonError::into_inner)
-}
+static STARTING: Mutex<()> = Mutex::new(());
 
 /// The child gets the files under their present numbers.
 pub fn spawn(command: &mut Command, files: Vec<OwnedFd>) -> io::Result<Child> {
-    let _turn = turn_to_start();
+    let _turn = STARTING.lock().unwrap_or_else(PoisonError::into_inner);
     // Declared after the guard, so the files are closed before the lock is released, also after an error.
     let inheritable = files;
     for file in &inheritable {

@@ -167,7 +167,7 @@ impl Stages<'_> {
         self.fill("default").await?;
         let mut replica = self.environment.replicas.last().context("the drill has no replica")?.lock().await;
         replica.kill()?;
-        judge_relay_judger::stand_in::between_starts(|| replica.start())?;
+        replica.start()?;
         drop(replica);
         self.note("SIGKILL of a replica").await?;
         self.until(ALL_ENDED).await
