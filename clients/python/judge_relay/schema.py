@@ -302,6 +302,7 @@ class ResultCell(TypedDict):
     expired: bool
     last_submission_id: NotRequired[str | None]
     max_score: NotRequired[float | None]
+    outdated: bool
     score: NotRequired[float | None]
     solved: bool
     solved_at: NotRequired[str | None]
@@ -313,6 +314,7 @@ class ResultCell(TypedDict):
 class ResultProblem(TypedDict):
     problem_id: str
     problem_name: NotRequired[str | None]
+    rejudge_command: NotRequired[str | None]
 
 
 class ResultRow(TypedDict):
@@ -327,6 +329,7 @@ class ResultRow(TypedDict):
 
 class ResultTable(TypedDict):
     items: list[ResultRow]
+    late_submissions: int
     next: NotRequired[str | None]
     problems: list[ResultProblem]
 

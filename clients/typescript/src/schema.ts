@@ -610,6 +610,7 @@ export interface components {
             last_submission_id?: string | null;
             /** Format: double */
             max_score?: number | null;
+            outdated: boolean;
             /** Format: double */
             score?: number | null;
             solved: boolean;
@@ -624,6 +625,7 @@ export interface components {
         ResultProblem: {
             problem_id: string;
             problem_name?: string | null;
+            rejudge_command?: string | null;
         };
         ResultRow: {
             cells: {
@@ -640,6 +642,8 @@ export interface components {
         };
         ResultTable: {
             items: components["schemas"]["ResultRow"][];
+            /** Format: int64 */
+            late_submissions: number;
             next?: string | null;
             problems: components["schemas"]["ResultProblem"][];
         };
@@ -1013,7 +1017,9 @@ export interface operations {
     };
     list_languages: {
         parameters: {
-            query?: never;
+            query?: {
+                tenant?: string;
+            };
             header?: never;
             path?: never;
             cookie?: never;
@@ -1029,6 +1035,22 @@ export interface operations {
                 };
             };
             401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -1395,6 +1417,14 @@ export interface operations {
                     "application/problem+json": components["schemas"]["ProblemDetails"];
                 };
             };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
             503: {
                 headers: {
                     [name: string]: unknown;
@@ -1687,6 +1717,14 @@ export interface operations {
                     "application/problem+json": components["schemas"]["ProblemDetails"];
                 };
             };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
             503: {
                 headers: {
                     [name: string]: unknown;
@@ -1736,6 +1774,14 @@ export interface operations {
                 };
             };
             404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -1933,6 +1979,8 @@ export interface operations {
                 language?: string;
                 outdated?: boolean;
                 tenant?: string;
+                limit?: number;
+                after?: string;
             };
             header?: never;
             path?: never;
@@ -2008,6 +2056,7 @@ export interface operations {
                 include_in_runs?: boolean;
                 keep_options?: boolean;
                 dry_run?: boolean;
+                tenant?: string;
             };
             header?: never;
             path: {
