@@ -154,7 +154,7 @@ pub enum Submitted {
 }
 
 row! {
-    /// A row of [`KNOWN`].
+    /// A stored submission that has the key of a new one.
     struct Known {
         tenant: String,
         key: String,

@@ -52,8 +52,8 @@ pub async fn features(pool: &Pool) -> StoreResult<Option<Features>> {
 pub async fn store_features(pool: &Pool, features: &Features) -> StoreResult<()> {
     let statement = sql!(
         "update controller_state set features = {features}
-         where features is distinct
-         from {features} and (select set_config('synchronous_commit', 'off', true)) is not null",
+         where features is distinct from {features}
+             and (select set_config('synchronous_commit', 'off', true)) is not null",
         features = &features.0
     );
     statement.execute(&mut pool.get().await?).await?;
@@ -116,8 +116,8 @@ pub async fn report(pool: &Pool) -> StoreResult<Option<SystemStatus>> {
 pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(SystemStatus, Time)>> {
     let statement = sql!(
         "update controller_reports set polled_at = clock_timestamp()
-         where (polled_at is null or polled_at not between clock_timestamp() - interval '950 ms'
-             and clock_timestamp())
+         where (polled_at is null
+                or polled_at not between clock_timestamp() - interval '950 ms' and clock_timestamp())
            and (select set_config('synchronous_commit', 'off', true)) is not null
          returning report, polled_at"
     );

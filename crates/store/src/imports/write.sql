@@ -80,8 +80,8 @@ recorded as (
     insert into imported_submissions as i
         (tenant, external_id, submission_id, identity_hash, result_hash, request_hash, run_id, run_hash)
     select
-        {tenant}, external_id, id, identity_hash, result_hash, request_hash, {run}, result_hash # coalesce(request_hash,
-        0)
+        {tenant}, external_id, id, identity_hash, result_hash, request_hash, {run},
+        result_hash # coalesce(request_hash, 0)
     from written
     on conflict (tenant, external_id) do update
     set

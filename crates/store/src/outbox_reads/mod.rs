@@ -100,7 +100,7 @@ pub struct Condition<'a> {
     pub tenant: &'a str,
     /// For this destination.
     pub destination: &'a str,
-    /// One of [`waiting`]; none: all of them.
+    /// One of [`WAITING`]; none: all of them.
     pub state: Option<&'a str>,
     /// Only rows after this one, in the list's order.
     pub after: Option<Uuid>,

@@ -13,8 +13,9 @@ from (
     select
         *,
         coalesce(
-            state <> 'ambiguous' and answered_at < {accepted_before} or state <> 'sending'
-                and started_at < {sent_before}, false
+            state <> 'ambiguous' and answered_at < {accepted_before}
+                or state <> 'sending' and started_at < {sent_before},
+            false
         ) as is_proven
     from (
         {jobs}

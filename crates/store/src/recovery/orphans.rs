@@ -123,8 +123,8 @@ pub async fn scan_submissions(
 pub async fn requeue_submissions(pool: &Pool, orphans: &[OrphanedSubmission]) -> StoreResult<usize> {
     let locked = sql!(
         "select s.id from submissions s
-         join unnest({submissions}::uuid[], {last_sequences}::bigint[], {updated_at}::timestamptz[]) as seen (id,
-             last_sequence, updated_at)
+         join unnest({submissions}::uuid[], {last_sequences}::bigint[], {updated_at}::timestamptz[])
+             as seen (id, last_sequence, updated_at)
              using (id, last_sequence, updated_at)
          where s.state in ('pending', 'judging') order by s.id for update of s",
         submissions = column(orphans, |one| one.submission),

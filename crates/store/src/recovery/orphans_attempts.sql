@@ -8,8 +8,7 @@ with dead as materialized (
     select instance_id
     from instances
     where heartbeat_at between clock_timestamp() - {recently_dead_seconds} * interval '1 second'
-        and clock_timestamp() - {dead_after_seconds} * interval
-        '1 second'
+        and clock_timestamp() - {dead_after_seconds} * interval '1 second'
 )
 
 select a.judge_id, o.event_id, o.destination, a.stream_id

@@ -59,16 +59,13 @@ const RECORD_LOSS: &str = "
 /// prolonged, so that the events of the last `window` are compared with the stream.
 pub async fn note(pool: &Pool, history: &str, window: Duration) -> StoreResult<Seen> {
     let mut connection = pool.get().await?;
-    if sql!(
+    let still_current = sql!(
         "update stream_marks set history_seen_at = clock_timestamp()
          where destination = 'events' and history = {history}
              and (select set_config('synchronous_commit', 'off', true)) is not null",
         history
-    )
-    .execute(&mut connection)
-    .await?
-        > 0
-    {
+    );
+    if still_current.execute(&mut connection).await? > 0 {
         return Ok(Seen::Current);
     }
     connection

@@ -33,8 +33,8 @@ continued as (
 
 insert into data_losses as l (id, after_number, lost_from, lost_until, is_confirmed)
 select
-    {loss_id}, coalesce((table continued), kept.number, 0), kept.written_at, greatest(clock_timestamp(),
-    lost.written_at), true
+    {loss_id}, coalesce((table continued), kept.number, 0), kept.written_at,
+    greatest(clock_timestamp(), lost.written_at), true
 from lost
 left join lateral (
     select w.number, w.written_at
