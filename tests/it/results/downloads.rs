@@ -93,6 +93,7 @@ async fn a_hand_in_without_a_grade_is_named() {
     ];
     check(pattern_in_manual("Moodle"), "Ann_1_assignsubmission_file_/a.py", &namesakes);
     check(pattern_in_manual("Canvas"), "ann_1_7_a.py", &["bob_2_8_a.zip", "cy_3_text.html", "dee_4_9_a.pdf"]);
+    check(r"(?<user>[a-z]+)_.+", "ann_2030_1_hw/a.py", &["lee_2030_2_hw/a.py", "lee_2030_3_hw/a.py"]);
     check(r"all/(?<user>\w+)/a\.py", "all/Jörg/a.py", &["all/Jörgen/b.py", "all/cy/.a.py"]);
     check(r"\w+/(?<user>.+)\.py", "one/ann.py", &["one/ann.lee.pdf", "one/bob.py", "two/bob.py"]);
 }

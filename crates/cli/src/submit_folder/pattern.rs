@@ -41,7 +41,7 @@ impl Pattern {
         }
         let name = groups.name("name").map(|name| name.as_str().to_owned()).filter(|name| !name.is_empty());
         let program = Program { user: user.as_str().to_owned(), name, file: file.to_owned() };
-        Ok(Match { program, hand_in: HandIn::of(&path, user.end()) })
+        Ok(Match { program, hand_in: HandIn::of(&path, user) })
     }
 }
 
@@ -59,9 +59,12 @@ struct HandIn {
 }
 
 impl HandIn {
-    /// The user's id ends at the byte `user_end` of `path`.
-    fn of(path: &str, user_end: usize) -> HandIn {
-        if let Some(known) = platforms::recognise(path).filter(|known| known.prefix.len() >= user_end) {
+    /// `user` is the user's id in `path`. An ambiguous layout joins folders only if the pattern captures its id.
+    fn of(path: &str, user: regex::Match<'_>) -> HandIn {
+        let user_end = user.end();
+        if let Some(known) = platforms::recognise(path).filter(|known| known.prefix.len() >= user_end)
+            && (!known.platform.is_ambiguous || !path.contains('/') || known.student == user.as_str())
+        {
             return HandIn { origin: known.student.to_owned(), prefix: Some(known.prefix.to_owned()) };
         }
         let own_folder = path[user_end..].find('/').map(|slash| &path[..=user_end + slash]);

@@ -10,6 +10,8 @@ pub(super) struct Platform {
     layout: &'static str,
     /// The value of `--pattern` that takes every file.
     pub pattern: &'static str,
+    /// Whether other names, such as `lee_2030_17_homework`, can fit the layout by chance.
+    pub is_ambiguous: bool,
 }
 
 /// Canvas comes last, because its names are the least distinctive.
@@ -19,16 +21,19 @@ static PLATFORMS: [Platform; 3] = [
         layout: r"^(?<prefix>(?<student>[^/]+?_\d+)_assignsubmission_)",
         // Moodle's number differs in each assignment, so it cannot be the user.
         pattern: r"(?<user>[^/]+?)_\d+_assignsubmission_.+",
+        is_ambiguous: false,
     },
     Platform {
         name: "Blackboard",
         layout: r"^(?<prefix>(?<student>[^/]+?_[^/]+?)_attempt_)\d{4}-",
         pattern: r"[^/]+?_(?<user>[^_/]+)_attempt_\d{4}-.+",
+        is_ambiguous: false,
     },
     Platform {
         name: "Canvas",
         layout: r"^(?<prefix>[^/]+?_(?<student>\d+)_)\d+_",
         pattern: r"(?<name>[^/]+?)_(LATE_)?(?<user>\d+)_\d+_.+",
+        is_ambiguous: true,
     },
 ];
 
