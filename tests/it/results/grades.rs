@@ -77,6 +77,18 @@ async fn feedback_has_the_best_try_and_no_secret_case() {
 }
 
 #[actix::test]
+async fn feedback_hides_cases_that_are_no_longer_open() {
+    let site = Site::start("python").await;
+    upload_echo(&site.service.stores.database_url, json!({"policy": "all", "open": true})).await;
+    judge(&site, "ann", "python", "int(input())").await;
+    assert!(feedback(&site, "ann").contains(SECRET));
+
+    upload_echo(&site.service.stores.database_url, json!({"policy": "all"})).await;
+    let text = feedback(&site, "ann");
+    assert!(text.contains("hello hello") && !text.contains(SECRET), "{text}");
+}
+
+#[actix::test]
 async fn feedback_quotes_no_secret_driver() {
     let site = Site::start("python,c").await;
     let zip = zip_of(&[

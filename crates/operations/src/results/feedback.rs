@@ -34,8 +34,16 @@ pub async fn read(session: Session<'_>, cell: &ResultCell) -> Outcome<Option<Fee
 
     let mut details = Details::of(&report.unwrap_or_default());
     details.name_cases(&journey);
+    // A later upload without `--open` has made all cases but the samples secret.
+    let is_closed = current.as_ref().is_some_and(|version| !version.details.is_open);
+    let is_public = |index: usize| match &judged_with {
+        Some(version) if is_closed => version.details.samples.contains(&index),
+        Some(version) => version.details.is_public(index),
+        None => false,
+    };
+    details.explanations.retain(|explanation| explanation.case.checked_sub(1).is_some_and(is_public));
     for (index, case) in details.cases.iter_mut().enumerate() {
-        if !judged_with.as_ref().is_some_and(|version| version.details.is_public(index)) {
+        if !is_public(index) {
             *case = secret_case(index, case.verdict);
         }
     }
