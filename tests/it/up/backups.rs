@@ -120,11 +120,11 @@ fn a_restore_says_when_the_backup_began() {
 fn the_nightly_script_keeps_the_last_seven() {
     let installation = Installation::stopped();
     let nightly = concat!("BACKUPS='my backups' sh '", env!("CARGO_MANIFEST_DIR"), "/docs/examples/nightly-backup'");
-    installation.shell("mkdir 'my backups' && touch 'my backups'/{nightly-200{1..8}.tar,other.tar}");
+    installation.shell("mkdir 'my backups' && touch 'my backups'/nightly-{200{1..8}-01-01T000000Z,site}.tar");
 
     installation.shell(&format!("! JUDGE_RELAY_DATA=nowhere {nightly}"));
     assert_eq!(installation.shell("ls 'my backups' | wc -l"), "9", "a failed backup deletes nothing");
 
     let kept = installation.shell(&format!("{nightly}; ls 'my backups'"));
-    assert!(kept.starts_with("nightly-2003.tar") && kept.ends_with("Z.tar\nother.tar"), "{kept}");
+    assert!(kept.starts_with("nightly-2003-") && kept.ends_with("Z.tar\nnightly-site.tar"), "{kept}");
 }
