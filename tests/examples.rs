@@ -273,7 +273,8 @@ fn unknown_word(line: &str) -> Option<&str> {
     let is_of_cluster = line.contains("helm ") || line.contains("kubectl ");
     let line = if is_of_cluster { line.split_once(" -- ")?.1 } else { line };
     let mut words = line.split_whitespace().take_while(|word| !word.starts_with(['#', '|', '>', '&']));
-    let name = words.find(|word| *word == "scripts/demo" || word.rsplit(['/', '(']).next() == Some("judge-relay"))?;
+    let is_binary = |word: &str| word.rsplit(['/', '(']).next() == Some("judge-relay") && !word.starts_with("/var/");
+    let name = words.find(|word| *word == "scripts/demo" || is_binary(word))?;
     let mut command = if name == "scripts/demo" { program.find_subcommand("demo").unwrap() } else { program };
     while let Some(word) = words.next() {
         if let Some(option) = word.strip_prefix("--") {
@@ -301,6 +302,7 @@ fn commands_that_are_not_run_have_existing_names_and_options() {
     assert_eq!(unknown_word("target/release/judge-relay lanes stop default"), Some("stop"));
     assert_eq!(unknown_word("judge-relay bench --curves --everything"), Some("--everything"));
     assert_eq!(unknown_word("scripts/demo --release --stay"), Some("--stay"));
+    assert_eq!(unknown_word("mv /var/lib/judge-relay old"), None);
     assert_eq!(unknown_word("helm test judge-relay --logs"), None);
     assert_eq!(unknown_word("kubectl exec deployment/judge-relay -- judge-relay inspect"), Some("inspect"));
 
