@@ -95,7 +95,7 @@ fn a_killed_backup_leaves_no_file() {
         exec 9> >(psql "$DATABASE_URL" >&2) && echo 'begin; lock held;' >&9
         locks() { sql "select count(*) from pg_locks where relation = 'held'::regclass"; }
         until [ "$(locks)" = 1 ]; do sleep 0.05; done
-        judge-relay backup out/b.tar &
+        judge-relay backup out/b.tar 9>&- &
         until [ "$(locks)" = 2 ]; do sleep 0.05; done
         kill -KILL $!; wait $! || ls -A out"#,
     );
