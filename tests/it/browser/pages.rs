@@ -105,8 +105,8 @@ fn every_page_is_accessible_and_translated_and_a_viewer_has_no_button() {
             let buttons = browser
                 .run("return [...document.querySelectorAll('main button:not(.copy)')].map((one) => one.innerText)")
                 .await;
-            let is_search = |button: &Value| button == "Search";
-            assert!(buttons.as_array().unwrap().iter().all(is_search), "{name} has {buttons} for a viewer");
+            let only_reads = |button: &Value| button == "Search" || button == "Show all notices";
+            assert!(buttons.as_array().unwrap().iter().all(only_reads), "{name} has {buttons} for a viewer");
             browser.until("!document.body.innerText.includes('int main')").await;
         }
 
