@@ -88,17 +88,27 @@ fn further_rejections_are_quick() {
     rig.expect(&with(interactive(reads_on, rejects), CPU, 60_000), "WrongAnswer WrongAnswer WrongAnswer");
 }
 
+/// Several of these programs wait out their wall limit, which grows with their CPU limit and with the host's load.
+/// They are in C, so that a small CPU limit is enough.
 fn the_record_overflows(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python", &[]);
+    let rig = Rig::new(sandbox, "c,python", &[]);
     let records = jury("testlib", "import sys; open(sys.argv[2], 'w').write(input())");
+    let records = with(records, "/program/limits/output_bytes", 64 << 10);
+    let fills_memory = "volatile char *table = malloc(200 << 20); for (int i = 0; i < 200 << 20; i++) table[i] = 1;";
     for (then, cpu_ms, kind) in [
-        ("while True: pass", 400, "TimeLimitExceeded"),
-        ("table = b'x' * (200 << 20)", 10_000, "MemoryLimitExceeded"),
-        ("import time; time.sleep(999)", 400, "SystemOutpuLimitExceeded"),
-        ("import os\nwhile not os.read(0, 1): pass", 2000, "SystemOutpuLimitExceeded"),
-        ("input()", 10_000, "SystemOutpuLimitExceeded"),
+        ("for (;;);", 100, "TimeLimitExceeded"),
+        (fills_memory, 10_000, "MemoryLimitExceeded"),
+        ("pause();", 100, "SystemOutpuLimitExceeded"),
+        ("while (getchar() == EOF);", 200, "SystemOutpuLimitExceeded"),
+        ("if (getchar() == EOF) return 1;", 100, "SystemOutpuLimitExceeded"),
     ] {
-        let talks = three(&format!("print('3' * (5 << 20), flush=True)\n{then}"));
+        let source = format!(
+            r#"#include <stdio.h>
+            #include <stdlib.h>
+            #include <unistd.h>
+            int main() {{ printf("%0100000d\n", 3); fflush(stdout); {then} }}"#
+        );
+        let talks = job("c", &source, &[("", "3")]);
         rig.expect(&with(with(talks, CPU, cpu_ms), "/interactor", records.clone()), kind);
     }
 }
