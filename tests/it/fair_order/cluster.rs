@@ -71,8 +71,16 @@ impl Cluster {
     }
 
     /// Returns when the service has noticed that its jobs are lost.
+    ///
+    /// The lane is paused meanwhile. A job that reaches the judger in the moment of its start may count as lost too. It
+    /// would then run twice, and the sandbox could not tell the two runs apart.
     pub async fn restart_judger(&mut self) {
+        self.post("lanes/default:pause", &json!({})).await;
         self.judger.kill().unwrap();
+        let is_quiet =
+            "select state = 'unreachable' and not exists (select from judge_attempts where state = 'sending')
+                        from controller_state";
+        until(&self.database.client, is_quiet, "t").await;
         let killed_at = self.database.row("select clock_timestamp()").await;
         self.judger.start_again().unwrap();
         self.judger.until_ready().await.unwrap();
@@ -80,6 +88,7 @@ impl Cluster {
             format!("select count(*) from judge_attempts where finished_at is null and started_at < '{killed_at}'");
         until(&self.database.client, &lost, "0").await;
         self.until_judger_is_known().await;
+        self.post("lanes/default:resume", &json!({})).await;
     }
 
     /// Submits jobs in one transaction. A job's name is its user, a hyphen and a number; it is also its key.
