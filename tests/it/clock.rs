@@ -58,7 +58,8 @@ fn a_clock_that_is_hours_off_changes_nothing_but_the_log() {
                 wait.pause(format!("the controller's clock is {shown} s ahead of ours")).await;
             }
             let delays = metric(&http, &world, "judge_relay_stream_delay_seconds_sum").await.unwrap();
-            assert!((0.0..f64::from(3600)).contains(&delays), "{delays}");
+            // A single delay that was measured with the wrong clock would reach this sum.
+            assert!((0.0..HOURS as f64 * 3600.0).contains(&delays), "{delays}");
         });
     }
 }

@@ -6,13 +6,16 @@ use judge_relay_lab::ports::free_port;
 use judge_relay_store::migrations;
 
 use crate::harness::installation::{JUDGED, Replica, STANDSTILL, World, assert_exactly_once, number, until};
+use crate::harness::process::GENEROUS_TIMEOUTS;
 use crate::harness::stores::connect_redis;
 
 const COUNT: usize = 240;
 const ALL: i64 = 240;
 /// Nobody may have to wait for a lease, nor for an entry to idle, to continue: either would look like a standstill.
-const PATIENT: [(&str, &str); 4] = [
+const PATIENT: [(&str, &str); 5] = [
     ("JUDGE_RELAY_LEASE_MS", "300000"),
+    // Rows whose claim or publication times out stay leased.
+    GENEROUS_TIMEOUTS,
     // Every replica has POSTs in progress.
     ("JUDGE_RELAY_RESERVE_MIN", "512"),
     ("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "60000"),
@@ -102,11 +105,12 @@ async fn let_judging_begin(world: &World, database: &tokio_postgres::Client) {
     world.controller.restart(Restart::default()).await;
 }
 
-/// Jobs that the controller created, and requests that reached it.
+/// Jobs that the controller created, and requests that it answered, without the check requests.
 fn posts(world: &World) -> (u64, u64) {
     let counters = world.controller.journal().counters;
-    // Each of the three replicas sends one check request at start.
-    (counters.created, counters.requests - 3)
+    // A replica sends a check request at its start and whenever it is idle. A job that got this answer would be parked.
+    let checks = counters.answers[&400];
+    (counters.created, counters.answers.values().sum::<u64>() - checks)
 }
 
 #[test]

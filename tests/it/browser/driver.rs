@@ -63,7 +63,9 @@ impl Browser {
         // As root Chromium runs without its sandbox only; containers have little shared memory.
         let arguments =
             ["--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu", "--remote-debugging-pipe"];
-        let options = json!({ "browserName": "chrome", "goog:chromeOptions": { "args": arguments } });
+        let timeouts = json!({ "script": PATIENCE.as_millis() });
+        let options =
+            json!({ "browserName": "chrome", "timeouts": timeouts, "goog:chromeOptions": { "args": arguments } });
         let made = browser.ask("", &json!({ "capabilities": { "alwaysMatch": options } })).await;
         browser.session = format!("{}/{}", browser.session, made["sessionId"].as_str().unwrap());
         browser

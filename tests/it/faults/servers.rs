@@ -49,7 +49,7 @@ async fn a_server_that_still_reads_its_data_is_unavailable_and_nothing_of_it_is_
         response_limit: Duration::from_secs(10),
     };
     let streams = Streams::new(&server.url(), &options).unwrap();
-    streams.create(&Destination::of_lane("default")).await.unwrap();
+    until_ok(async || streams.create(&Destination::of_lane("default")).await).await;
     let mut commands = redis::pipe();
     for number in 0..10_000 {
         commands.set(number, "").ignore();

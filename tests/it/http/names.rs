@@ -18,6 +18,8 @@ async fn with_three_parked() -> (Scene, [String; 3]) {
         ids[2]
     );
     rows(&scene.database().await, &named).await;
+    // A list waits only briefly for the index.
+    while judge_relay_store::search::index::step(&scene.pool).await.unwrap() {}
     (scene, ids)
 }
 
