@@ -14,12 +14,13 @@ use crate::judging::{Step, StepError};
 use crate::scheduling::{Capacity, Continuation, Demands, JobNumber, Neighbours};
 
 impl JobScheduler {
-    /// Has the slots distributed anew: at once, or when the pause after the last plan ends.
+    /// Has the slots distributed anew: at once, or when the pause after the last plan ends. A drain has no
+    /// pauses, because it ends as soon as no job holds a slot.
     pub(super) fn request_plan(&mut self, ctx: &mut Context<Self>) {
         let wait = self.pause_end.saturating_duration_since(Instant::now());
         match self.plan_timer {
             Some(_) => {}
-            None if wait.is_zero() => self.dispatch_all(),
+            None if wait.is_zero() || self.is_draining => self.dispatch_all(),
             None => self.plan_timer = Some(ctx.run_later(wait, |scheduler, _| scheduler.dispatch_all())),
         }
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use actix::fut::wrap_future;
-use actix::{Context, Handler, Message, MessageResult, ResponseActFuture};
+use actix::{AsyncContext, Context, Handler, Message, MessageResult, ResponseActFuture};
 use futures_util::future::join_all;
 use judge_relay_protocol::judger_status::JudgerStatus;
 use uuid::Uuid;
@@ -190,8 +190,12 @@ pub struct Drain;
 impl Handler<Drain> for JobScheduler {
     type Result = ();
 
-    fn handle(&mut self, _: Drain, _: &mut Context<Self>) {
+    fn handle(&mut self, _: Drain, ctx: &mut Context<Self>) {
         self.is_draining = true;
+        if let Some(timer) = self.plan_timer.take() {
+            ctx.cancel_future(timer);
+            self.dispatch_all();
+        }
     }
 }
 
