@@ -156,6 +156,8 @@ fn interactors(sandbox: Sandbox) {
             if (guess == secret) return fputs("ok", stderr), 0;
         }
         return fputs("not found", stderr), 1;"#);
+    // On a busy host, a program that waits may get a multiple of this time.
+    let interactor = with(interactor, CPU, 200);
     let game = |user| {
         let request = with(request(user, &[("700", "")]), "/judge/type", "interactive");
         with(request, "/judge/interactor", interactor.clone())
