@@ -73,7 +73,7 @@ query! {
         /// True: judged or queued with an older version of an uploaded problem. False: with its current version.
         outdated: Option<bool> = boolean(),
         /// A complete external id, the last 12 digits of a submission's id, or the first six or more digits of a
-        /// submission, attempt or event id.
+        /// submission, attempt or event id. The first digits are a time, so they match many submissions.
         q: Option<String> = text(),
         /// `next` of the previous page.
         #[param(value_type = Option<String>)]

@@ -50,7 +50,7 @@ enum Verb {
     /// Count submissions. Counts above 10,000 are estimates and are marked as such.
     Count(Box<Conditions>),
     /// Find submissions by a complete external id, the last 12 digits of their id, or the first six or more digits of
-    /// a submission, attempt or event id.
+    /// a submission, attempt or event id. The first digits are a time, so they match many submissions.
     Find {
         /// The id, or that part of it.
         text: String,

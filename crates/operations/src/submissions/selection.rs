@@ -54,7 +54,7 @@ command! {
         /// True: judged or queued with an older version of an uploaded problem. False: with its current version.
         pub outdated: Option<bool>,
         /// A complete external id, the last 12 digits of a submission's id, or the first six or more digits of a
-        /// submission, attempt or event id.
+        /// submission, attempt or event id. The first digits are a time, so they match many submissions.
         pub q: Option<String>,
         /// Instead of `q`: the same, or words that are each part of the external id or of the id or name of the user, problem or
         /// contest. Double quotes keep a phrase together.
