@@ -1,6 +1,7 @@
 //! What a case costs the judger with 256 slots, and with 8. The sandboxes are stand-ins that run no programs.
 
 use std::net::TcpListener;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use actix_web::http::KeepAlive;
@@ -27,6 +28,9 @@ const RUN_TIME: Duration = Duration::from_millis(100);
 /// The judger's self-tests expect this too.
 const OUTPUT: &str = "ok\n";
 const LOOK_EVERY: Duration = Duration::from_millis(500);
+
+/// How many commands the stand-ins have answered in this round.
+static ANSWERED: AtomicUsize = AtomicUsize::new(0);
 
 /// One value for each round.
 #[derive(Default)]
@@ -96,11 +100,15 @@ async fn judge_in(
     let mut measured = Measured::default();
     for round in 0..options.rounds {
         progress(&format!("slots: round {} with {} slots", round + 1, sandboxes.len() * SLOTS));
+        ANSWERED.store(0, Ordering::Relaxed);
         let began = just_before();
         let used_before_ms = processor_time::of_process(judger_id)?;
         for first in (round * count..(round + 1) * count).step_by(per_sandbox) {
             clients.submit_batch(first..first + per_sandbox).await?;
         }
+        // The jobs advance together, so on a busy host the wait for the first verdict would look like a standstill.
+        let answered = async || Ok(i64::try_from(ANSWERED.load(Ordering::Relaxed).min(count * CASES))?);
+        here.until("cases", i64::try_from(count * CASES)?, answered).await?;
         let judged = async || {
             tokio::time::sleep(LOOK_EVERY).await;
             Ok(baseline::judged(&here.pool, TENANT, began).await?.judged)
@@ -133,6 +141,7 @@ async fn answer(request: HttpRequest, body: web::Bytes) -> HttpResponse {
         ("POST", "/file") => json!(Uuid::new_v4().to_string()),
         ("POST", "/run") => {
             tokio::time::sleep(RUN_TIME).await;
+            ANSWERED.fetch_add(1, Ordering::Relaxed);
             let run: Value = serde_json::from_slice(&body).unwrap_or_default();
             json!([result_of(&run["cmd"][0])])
         }
