@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use judge_relay::actors::recovery::reconciler;
+use judge_relay_base::jitter;
 use judge_relay_protocol::controller::Availability;
 
 use super::super::result_applier::raise;
@@ -23,6 +24,8 @@ fn an_overdue_attempt_of_a_controller_that_is_heard_is_closed_and_its_submission
         hold_judging(relay);
         let id = relay.send("// verdict: ac, never").await;
         relay.deadlines_pass(true).await;
+        // The back-off is random and can be zero. With this seed it is not.
+        jitter::seed(1);
         relay.reconcile().await;
         assert_eq!(relay.standing(id).await, "pending 1 ∅");
         assert_eq!(relay.database.rows(ATTEMPTS).await, ["closed deadline f"]);
