@@ -21,8 +21,9 @@ use crate::tcp_proxy::TcpProxy;
 
 /// How long a replica that was started again may take until it is ready.
 const READY_LIMIT: Duration = Duration::from_secs(60);
-/// The time within which a replica must reach its kill point.
-const REACH_LIMIT: Duration = Duration::from_secs(90);
+/// The time within which a replica must reach its kill point. That can take several verdicts, which are rare on a busy
+/// host while the other replicas die too.
+const REACH_LIMIT: Duration = Duration::from_secs(240);
 /// How long PostgreSQL is cut off so that finishes are buffered in Redis, and how long they are then awaited.
 const BUFFER: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(5));
 /// Commands in progress at once.
