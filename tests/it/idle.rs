@@ -1,5 +1,7 @@
 //! A process with nothing to do: how often it asks the stores, counted by the stores themselves.
 
+use std::time::Instant;
+
 use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_lab::stores::StoreOptions;
 use redis::aio::MultiplexedConnection;
@@ -11,10 +13,10 @@ use crate::harness::stack::{Stack, StackOptions};
 use crate::harness::stores::connect_redis;
 use crate::harness::wait::Wait;
 
-/// Heartbeats during which queries are counted; a busy machine slows both alike. They span the longest idle wait.
-const BEATS: u64 = 24;
-/// Queries of both stores per heartbeat, which comes every 1.5 s on average. About 32 are usual, and over 100 without idle waits.
-const PER_BEAT_MAX: u64 = 40;
+/// Heartbeats during which queries are counted: about a minute, so that late counts weigh little.
+const BEATS: u64 = 40;
+/// Queries of both stores per second. About 24 are usual, and over 60 without idle waits. A busy machine asks less often.
+const PER_SECOND_MAX: f64 = 27.0;
 
 /// What the stores have been asked since they were started.
 async fn questions(postgres: &Client, redis: &mut MultiplexedConnection) -> u64 {
@@ -51,11 +53,13 @@ fn a_process_with_nothing_to_do_asks_the_stores_rarely_and_wakes_for_what_others
         let mut redis = connect_redis(&stack.redis.url()).await.unwrap();
         // The idle waits grow for half a minute, and PostgreSQL may count a query ten seconds late.
         beats(&postgres, 28).await;
+        let began = Instant::now();
         let before = questions(&postgres, &mut redis).await;
         let own = beats(&postgres, BEATS).await;
         let asked = questions(&postgres, &mut redis).await.saturating_sub(before + own);
-        println!("{asked} questions in {BEATS} heartbeats");
-        assert!(asked <= BEATS * PER_BEAT_MAX, "{asked} questions in {BEATS} heartbeats");
+        let per_second = asked as f64 / began.elapsed().as_secs_f64();
+        println!("{per_second:.1} questions a second");
+        assert!(per_second <= PER_SECOND_MAX, "{per_second:.1} questions a second");
 
         // Nobody wakes it for this.
         let source = request_text(1).replace("int main(){}", "// verdict: ac");
