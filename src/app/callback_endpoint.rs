@@ -118,7 +118,7 @@ async fn receive(
     };
     let Some(body) = read_body(payload).await else { return ask_to_retry(kind, "body_incomplete") };
     let received_at = Instant::now();
-    let limit = callback_verifier::answer_limit(&endpoint.config.callbacks, body.len());
+    let limit = callback_verifier::answer_limit(&endpoint.config, body.len());
     let message = VerifyCallback { callback, body, received_at };
     let stored = endpoint.verifier.send(message).timeout(limit).await;
     METRICS.callback_seconds.observe(received_at.elapsed().as_secs_f64());

@@ -17,7 +17,7 @@ use std::time::Duration;
 use actix::{Actor, Addr, Context, Handler, ResponseActFuture, Supervised, WrapFuture};
 use bytes::Bytes;
 use judge_relay_base::kill_point::KillPoint;
-use judge_relay_config::CallbackConfig;
+use judge_relay_config::Config;
 use judge_relay_protocol::callback_url::AuthenticCallback;
 use judge_relay_protocol::controller::limit::News;
 use judge_relay_protocol::heng::result::{UpdateState, parse_finish, parse_update};
@@ -36,7 +36,7 @@ use crate::actors::{ApplyResult, CallbackNews, Effect, Engine, NotStored, Stored
 
 /// The actor's name.
 pub const NAME: &str = "CallbackVerifier";
-/// The time that each MiB of a body adds to the limits of [`CallbackConfig`]. Otherwise a large result might never be
+/// The time that each MiB of a body adds to the configured time limits. Otherwise a large result might never be
 /// stored while the stores are slow. For 10 MiB, three of the judge's ten seconds remain for the transfer.
 const APPLY_TIME_PER_MIB: Duration = Duration::from_millis(300);
 const BUFFER_TIME_PER_MIB: Duration = Duration::from_millis(200);
@@ -55,16 +55,17 @@ pub fn supervised() -> Result<CheckedPolicy, PolicyError> {
 }
 
 /// The longest time from the last byte of a callback of this length to its answer.
-pub fn answer_limit(config: &CallbackConfig, bytes: usize) -> Duration {
+pub fn answer_limit(config: &Config, bytes: usize) -> Duration {
     apply_limit(config, bytes) + buffer_limit(config, bytes) + Duration::from_millis(200)
 }
 
-fn apply_limit(config: &CallbackConfig, bytes: usize) -> Duration {
-    config.apply_limit + APPLY_TIME_PER_MIB.mul_f64(mebibytes(bytes))
+/// The store timeout factor leaves this limit alone: nothing fails when it runs out, since the finish is then buffered.
+fn apply_limit(config: &Config, bytes: usize) -> Duration {
+    config.callbacks.apply_limit + APPLY_TIME_PER_MIB.mul_f64(mebibytes(bytes))
 }
 
-fn buffer_limit(config: &CallbackConfig, bytes: usize) -> Duration {
-    config.buffer_limit + BUFFER_TIME_PER_MIB.mul_f64(mebibytes(bytes))
+fn buffer_limit(config: &Config, bytes: usize) -> Duration {
+    config.callbacks.buffer_limit * config.store_timeout_factor + BUFFER_TIME_PER_MIB.mul_f64(mebibytes(bytes))
 }
 
 /// The actor.
@@ -214,7 +215,7 @@ impl VerifierState {
             judge_id: incoming.judge_id,
             body: incoming.body.clone(),
         };
-        let limit = apply_limit(&self.engine.config.callbacks, buffered.body.len());
+        let limit = apply_limit(&self.engine.config, buffered.body.len());
         let apply = ApplyResult { incoming, limit };
         KillPoint::Verified.pass();
         let why = match self.applier.send(apply).timeout(limit).await {
@@ -240,8 +241,8 @@ impl VerifierState {
     }
 
     async fn buffer_finish(&self, finish: &BufferedFinish, why: &str) -> Result<Stored, NotStored> {
-        let config = &self.engine.config.callbacks;
-        let buffer_finish = self.engine.streams.buffer_finish(finish, config.buffered_max);
+        let config = &self.engine.config;
+        let buffer_finish = self.engine.streams.buffer_finish(finish, config.callbacks.buffered_max);
         let buffered = tokio::time::timeout(buffer_limit(config, finish.body.len()), buffer_finish)
             .await
             .unwrap_or_else(|_| Err(StreamError::Unavailable("no answer".to_owned())));

@@ -7,7 +7,7 @@ use judge_relay_protocol::{CallbackKind, Destination};
 
 use super::{accepted, at_controller, deliver, post};
 use crate::harness::engine::{Options, on_relay, on_relay_with_outages, on_relay_with_short};
-use crate::harness::process::Timer;
+use crate::harness::process::{GENEROUS_TIMEOUTS, Timer};
 
 #[test]
 fn while_the_submission_is_locked_nothing_is_answered_as_applied() {
@@ -73,6 +73,16 @@ fn with_redis_silent_a_finish_is_applied_as_soon_as_it_comes() {
 }
 
 #[test]
+fn the_timeout_factor_gives_a_finish_longer() {
+    let options = Options { variables: vec![GENEROUS_TIMEOUTS], ..Options::default() };
+    on_relay_with_short(&[Timer::Apply, Timer::Buffer], options, async |relay| {
+        let limit = answer_limit(&relay.engine().config, 0);
+        assert!(limit > Duration::from_secs(7), "{limit:?} is less than ten times Redis's 700 ms");
+        assert!(limit < Duration::from_secs(10), "the controller gives up after ten seconds, not {limit:?}");
+    });
+}
+
+#[test]
 fn with_both_stores_away_the_controller_is_asked_to_retry() {
     on_relay_with_outages(Options::default(), async |relay| {
         let (id, url) = at_controller(relay).await;
@@ -80,7 +90,7 @@ fn with_both_stores_away_the_controller_is_asked_to_retry() {
         relay.redis.hang();
         let (status, _) = post(&url, accepted()).await;
         assert_eq!(status, 503);
-        let limit = answer_limit(&relay.engine().config.callbacks, accepted().len());
+        let limit = answer_limit(&relay.engine().config, accepted().len());
         assert!(limit < Duration::from_secs(10), "the controller gives up after ten seconds, not {limit:?}");
         relay.postgresql.restore();
         relay.redis.restore();
