@@ -442,7 +442,7 @@ pub const VARIABLES: &[Variable] = &[
     optional(
         "JUDGE_RELAY_STORE_TIMEOUT_FACTOR",
         "1",
-        "multiplies the timeouts for PostgreSQL and Redis (1..20); for tests on a busy machine only",
+        "multiplies the main timeouts for PostgreSQL and Redis (1..20); for tests on a busy machine only",
     ),
     optional(
         "JUDGE_RELAY_HANG_AFTER_MS",

@@ -61,6 +61,10 @@ impl Connections {
         })))
     }
 
+    pub(super) fn response_limit(&self) -> Duration {
+        self.0.response_limit
+    }
+
     /// Why the pool had no connection.
     pub(super) fn failure(&self) -> String {
         let unknown = "no answer in time; if Redis runs, check host, port and TLS (redis:// or rediss://) in REDIS_URL";

@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-pub use entry::{BufferedFinish, Entry, EventOut, JudgeRequested, Undecodable};
+pub use entry::{BufferedFinish, Entry, EventOut, JudgeRequested, SCHEMA_VERSION, Undecodable};
 pub use error::{StreamError, StreamResult};
 use judge_relay_base::per_thread::PerThread;
 use judge_relay_protocol::Destination;
@@ -86,9 +86,9 @@ impl Streams {
         address::Address::parse(url).err().map(|problem| format!("{problem:#}"))
     }
 
-    /// The same streams with a longer response timeout, for large bodies.
+    /// The same streams with a response timeout that is long enough for large bodies.
     pub fn patient(&self) -> Streams {
-        Streams { patience: Some(PATIENCE), ..self.clone() }
+        Streams { patience: Some(PATIENCE.max(self.connections.response_limit())), ..self.clone() }
     }
 
     async fn connection(&self) -> StreamResult<Connection<'_>> {
@@ -363,5 +363,19 @@ impl Streams {
             .invoke_async(&mut **connection)
             .await
             .map_err(|error| classify(error, &key))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patience_never_shortens_a_timeout() {
+        for (response_limit, expected) in [(PATIENCE / 2, PATIENCE), (PATIENCE * 2, PATIENCE * 2)] {
+            let options = StreamOptions { prefix: String::new(), size: 1, connect_limit: PATIENCE, response_limit };
+            let streams = Streams::new("redis://never-connected.invalid", &options).unwrap();
+            assert_eq!(streams.patient().patience, Some(expected));
+        }
     }
 }
