@@ -5,7 +5,12 @@ use std::collections::BTreeMap;
 use std::process::{Command, Output};
 
 use judge_relay_lab::bench::{BenchReport, target_ids};
+use judge_relay_lab::sql::baseline;
+use judge_relay_store::quarantine;
 use serde_json::Value;
+use uuid::Uuid;
+
+use crate::harness::database::TestDatabase;
 
 /// Sizes so small that each part finishes quickly.
 const SMALL: [&str; 17] = [
@@ -193,4 +198,13 @@ fn a_file_that_cannot_be_compared_with_is_refused_before_anything_is_measured() 
     let output = bench(&["relay", "--compare", concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")]);
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success() && errors.contains("not the output of bench --json"), "{errors}");
+}
+
+#[actix::test]
+async fn the_baseline_is_not_quarantined() {
+    let database = TestDatabase::fresh().await;
+    baseline::seed_events(&database.pool, baseline::DESTINATION, 3).await.unwrap();
+    quarantine::sweep(&database.pool).await.unwrap();
+    let claimed = baseline::claim(&database.pool, Uuid::new_v4(), baseline::DESTINATION, 10).await.unwrap();
+    assert_eq!(claimed.len(), 3);
 }

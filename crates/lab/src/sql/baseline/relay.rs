@@ -4,16 +4,26 @@ use diesel_async::RunQueryDsl;
 use judge_relay_store::outbox::{Leased, LeasedRow};
 use judge_relay_store::sql::{sql, sql_file};
 use judge_relay_store::{Pool, StoreResult};
+use judge_relay_stream::SCHEMA_VERSION;
 use uuid::Uuid;
 
-use super::TENANT;
+use super::{DESTINATION, TENANT};
 
 /// Commits `count` judged submissions and the event of each, unpublished, in one transaction. Returns an id that is not after
 /// any of the events.
 pub async fn seed_events(pool: &Pool, destination: &str, count: usize) -> StoreResult<Uuid> {
     let first = Uuid::now_v7();
     let ids = || (0..count).map(|_| Uuid::now_v7()).collect::<Vec<_>>();
-    let statement = sql_file!("seed_events.sql", tenant = TENANT, destination, submissions = ids(), event_ids = ids());
+    // The service quarantines rows of a destination that it does not know, unless they have a newer schema version.
+    let schema_version = i32::from(if destination == DESTINATION { SCHEMA_VERSION + 1 } else { SCHEMA_VERSION });
+    let statement = sql_file!(
+        "seed_events.sql",
+        tenant = TENANT,
+        destination,
+        schema_version,
+        submissions = ids(),
+        event_ids = ids()
+    );
     statement.execute(&mut pool.get().await?).await?;
     Ok(first)
 }

@@ -18,10 +18,10 @@ added as (
 )
 
 insert into outbox_events (
-    event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, payload
+    event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, schema_version, cause, payload
 )
 select
-    event_id, id, 2, 1, {destination}, 'SubmissionJudged', 'verdict',
+    event_id, id, 2, 1, {destination}, 'SubmissionJudged', {schema_version}, 'verdict',
     jsonb_build_object(
         'tenant', {tenant},
         'submission_id', id,
