@@ -8,6 +8,7 @@ use tokio::time::Instant;
 
 use super::callback_client::{CallbackClient, Orders};
 use super::clock::seconds;
+use super::config::Timing;
 use super::journal::{CallbackOutcome, CallbackRecord};
 use super::world::{Job, Shared, World, sleep_until};
 
@@ -49,6 +50,14 @@ pub(super) struct Backup {
     callback: Callback,
     /// Its worker still waits for the answer.
     is_in_flight: bool,
+}
+
+impl Backup {
+    /// When the callback is queued again. In flight it ages on the real clock, as a fast clock does not speed up its receiver.
+    fn due_at(&self, timing: &Timing) -> Instant {
+        let timing = if self.is_in_flight { &Timing::real() } else { timing };
+        self.began + timing.retry_expire + timing.retry_block
+    }
 }
 
 /// What a worker does next.
@@ -197,12 +206,10 @@ impl World {
         }
     }
 
-    /// Moves every callback that failed long enough ago back to the tail of the queue, in arbitrary order.
+    /// Moves every undelivered callback that is old enough back to the tail of the queue, in arbitrary order.
     fn requeue_due(&mut self) {
-        let timing = &self.config.timing;
-        let age = timing.retry_expire + timing.retry_block;
         let now = Instant::now();
-        let due = self.backups.extract_if(|_, backup| backup.began + age <= now);
+        let due = self.backups.extract_if(|_, backup| backup.due_at(&self.config.timing) <= now);
         let mut due: Vec<(u64, Backup)> = due.collect();
         // Randomness must come from the seed alone, not from the order of a hash map.
         due.sort_by_key(|(number, _)| *number);

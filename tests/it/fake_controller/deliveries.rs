@@ -201,6 +201,18 @@ async fn one_silent_receiver_holds_up_every_other_unless_there_are_more_workers(
 }
 
 #[actix_web::test]
+async fn the_fast_clock_spares_a_callback_in_flight() {
+    let (controller, [mut silent, _quick]) = silent_then_quick(2, Some(0.0)).await;
+    silent.next().await;
+
+    // Two retries of a later callback show that the silent receiver's callback is past the retry age.
+    let refusing = Sink::new(|before, _| Act::status(if before < 2 { 503 } else { 200 }));
+    assert_eq!(status(controller.address(), job(&refusing, "b", "")).await, Some(201));
+    controller.wait_until(PATIENCE, |journal| journal.counters.finishes_delivered == 2).await.unwrap();
+    assert_eq!(silent.rest(), []);
+}
+
+#[actix_web::test]
 async fn what_can_never_be_sent_is_tried_for_ever() {
     let controller = start(accepting());
     let sink = Sink::agreeing();

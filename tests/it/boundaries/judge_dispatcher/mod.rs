@@ -8,7 +8,7 @@ mod outages;
 
 use std::time::Duration;
 
-use judge_relay_fake_controller::{Config as FakeConfig, DuplicateFinish, LoseAnswer, Restart, Timing, When};
+use judge_relay_fake_controller::{DuplicateFinish, LoseAnswer, Restart, When};
 use judge_relay_protocol::{Destination, SubmissionId};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -173,9 +173,7 @@ fn a_callback_before_the_201_counts_and_the_201_changes_nothing_any_more() {
 
 #[test]
 fn a_finish_that_comes_twice_and_another_one_that_differs_have_one_effect() {
-    // With its fast retry clock, the controller would resend a finish whose answer is slow, and change the counts.
-    let controller = FakeConfig { timing: Timing::real(), ..FakeConfig::default() };
-    on_relay(Options { controller, ..Options::default() }, async |relay| {
+    on_relay(Options::default(), async |relay| {
         relay.fake.set(|s| s.cb_dup_finish = When::Next(1).into());
         let same = relay.send("// verdict: ac").await;
         settles_as(relay, same, "judged 1 accepted").await;
