@@ -53,10 +53,11 @@ pub(super) struct Backup {
 }
 
 impl Backup {
-    /// When the callback is queued again. In flight it ages on the real clock, as a fast clock does not speed up its receiver.
+    /// When the callback is queued again.
     fn due_at(&self, timing: &Timing) -> Instant {
-        let timing = if self.is_in_flight { &Timing::real() } else { timing };
-        self.began + timing.retry_expire + timing.retry_block
+        let due_on = |timing: &Timing| self.began + timing.retry_expire + timing.retry_block;
+        // A fast clock does not make the receiver answer sooner.
+        if self.is_in_flight { due_on(timing).max(due_on(&Timing::real())) } else { due_on(timing) }
     }
 }
 

@@ -60,7 +60,7 @@ pub struct Timing {
     pub callback_timeout: Duration,
     /// How often failed callbacks are looked for; the first look is at a random moment within one such span.
     pub retry_scan: Duration,
-    /// How old a failed callback must be, not counting `retry_block`.
+    /// How old a failed callback must be, not counting `retry_block`. One in flight must also have the real age.
     pub retry_expire: Duration,
     /// How long a worker waits for the next callback before its entry's clock starts again.
     pub retry_block: Duration,
