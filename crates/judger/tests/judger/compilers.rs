@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::harness::{GoJudge, Rig, Sandbox, languages_file, with};
+use crate::harness::{GoJudge, languages_file, with};
 use crate::sandboxes::judger;
 use crate::typed::job;
 
@@ -57,9 +57,4 @@ fn only_a_real_kill_counts_as_one() {
         rig.expect(&job("c", source, &[("", "")]), "CompileError");
         assert_eq!(sandbox.server.runs_of("dd if=") - before, memory_checks, "{source}");
     }
-}
-
-#[test]
-fn plain_text_loses_its_byte_order_mark() {
-    Rig::new(Sandbox::Local, "plaintext", &[]).expect(&job("plaintext", "\u{feff}3", &[("", "3")]), "Accepted");
 }

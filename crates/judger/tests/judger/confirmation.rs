@@ -4,10 +4,11 @@ use judge_relay_judger::stand_in::Impairment;
 use judge_relay_protocol::judger_status::JobState;
 use serde_json::json;
 
+use crate::cases::run_cases;
 use crate::harness::{GoJudge, Rig, Sandbox, kinds_of, languages_file, until, with};
 use crate::sandboxes::{judger, until_fault, until_working};
 use crate::scheduling::{state, withdraw};
-use crate::typed::{CPU, SPIN_LIMIT_MS, job, jury, obeying, three};
+use crate::typed::{CPU, SLEEP, SPIN, SPIN_LIMIT_MS, job, jury, obeying, three};
 
 fn count(rig: &Rig, metric: &str, sandbox: &GoJudge) -> u32 {
     let series = format!("judge_relay_judger_{metric}_total{{sandbox=\"{}\"}} ", sandbox.address);
@@ -17,7 +18,7 @@ fn count(rig: &Rig, metric: &str, sandbox: &GoJudge) -> u32 {
 #[test]
 fn a_passing_fault_is_no_verdict() {
     let sandbox = GoJudge::start();
-    let rig = judger(&[&sandbox], "python", &[]).ready();
+    let rig = judger(&[&sandbox], "shell", &[]).ready();
     // The alert sees no increase in a series that begins at 1.
     assert!(
         rig.get("/metrics").body.contains(&format!("unconfirmed_failures_total{{sandbox=\"{}\"}} 0", sandbox.address))
@@ -25,14 +26,14 @@ fn a_passing_fault_is_no_verdict() {
     // Only the kill is more than a program could do by chance. A stall counts if this host is slow, so it comes last.
     for (fault, number) in [(Impairment::ColdCacheOnce, 0), (Impairment::CutOutputOnce, 0), (Impairment::KillOnce, 1)] {
         sandbox.server.impair(Some(fault));
-        rig.expect(&three("print(3)"), "Accepted");
+        rig.expect(&three("echo 3"), "Accepted");
         assert_eq!(count(&rig, "unconfirmed_failures", &sandbox), number, "{fault:?}");
     }
     sandbox.server.impair(Some(Impairment::StallOnce));
-    rig.expect(&three("print(3)"), "Accepted");
+    rig.expect(&three("echo 3"), "Accepted");
     sandbox.server.impair(Some(Impairment::CutOutputOnce));
-    let checker = jury("testlib", "exit(int(input()) != 3)");
-    rig.expect(&with(three("print(3)"), "/check", json!({"checker": checker})), "Accepted");
+    let checker = jury("testlib", "shell", r#"read output; [ "$output" = 3 ]"#);
+    rig.expect(&with(three("echo 3"), "/check", json!({"checker": checker})), "Accepted");
     assert_eq!(count(&rig, "repeats", &sandbox), 0);
 }
 
@@ -41,10 +42,10 @@ fn a_run_is_repeated_elsewhere() {
     let mut sandboxes = [GoJudge::start(), GoJudge::start()];
     // Of two idle sandboxes, the first by name gets the job.
     sandboxes.sort_by_key(GoJudge::url);
-    let rig = judger(&sandboxes.each_ref(), "python", &[]);
+    let rig = judger(&sandboxes.each_ref(), "shell", &[]);
     until_working(&rig, 2);
     sandboxes[0].server.impair(Some(Impairment::KillOnce));
-    assert_eq!(rig.expect(&three("print(3)"), "Accepted")["sandbox"], sandboxes[1].address.to_string());
+    assert_eq!(rig.expect(&three("echo 3"), "Accepted")["sandbox"], sandboxes[1].address.to_string());
     assert_eq!(count(&rig, "unconfirmed_failures", &sandboxes[0]), 1);
 }
 
@@ -52,11 +53,11 @@ fn a_run_is_repeated_elsewhere() {
 fn a_job_waits_for_a_sandbox_with_memory() {
     let mut sandboxes = [GoJudge::start(), GoJudge::start()];
     sandboxes.sort_by_key(GoJudge::url);
-    let rig = judger(&sandboxes.each_ref(), "python", &[]);
+    let rig = judger(&sandboxes.each_ref(), "shell", &[]);
     until_working(&rig, 2);
     sandboxes[1].server.impair(Some(Impairment::LowMemory));
-    let in_healthy = rig.submit(&with(obeying(&[("time.sleep(999)", "")]), CPU, 60_000));
-    let waiting = rig.submit(&three("print(3)"));
+    let in_healthy = rig.submit(&with(obeying(&[(SLEEP, "")]), CPU, 60_000));
+    let waiting = rig.submit(&three("echo 3"));
     until(|| state(&rig, waiting), |seen| *seen == Some(JobState::Yielded));
     withdraw(&rig, in_healthy);
     assert_eq!(kinds_of(&rig.result(waiting)), "Accepted");
@@ -67,22 +68,22 @@ fn a_busy_host_keeps_judging() {
     let sandbox = GoJudge::start();
     let rig = judger(&[&sandbox], "python", &[]).ready();
     sandbox.server.impair(Some(Impairment::Overloaded));
-    let computes = obeying(&[("while time.process_time() < 0.3: pass", ""); 2]);
-    rig.expect(&with(computes, CPU, 1000), "Accepted Accepted");
+    let computes = job("python", "import time\nwhile time.process_time() < 0.15: pass", &[("", ""); 2]);
+    rig.expect(&with(computes, CPU, 500), "Accepted Accepted");
     assert_eq!(count(&rig, "unconfirmed_failures", &sandbox), 1);
 }
 
 #[test]
 fn jobs_wait_for_a_broken_toolchain() {
     let sandbox = GoJudge::start();
-    let rig = judger(&[&sandbox], "c,python", &[]).ready();
+    let rig = judger(&[&sandbox], "c,shell", &[]).ready();
     sandbox.server.impair(Some(Impairment::BrokenToolchains));
-    let interpreted = rig.submit(&three("print(3)"));
+    let interpreted = rig.submit(&three("echo 3"));
     let compiled = rig.submit(&job("c", "int main() {}", &[("", "")]));
     until(|| rig.status().sandboxes.remove(0).failed_languages, |all| all.len() == 2);
-    let later = rig.submit(&three("print(3)"));
+    let later = rig.submit(&three("echo 3"));
     assert_eq!(state(&rig, later), Some(JobState::Blocked));
-    assert_eq!(json!(rig.status().waiting_languages), json!({"c": 1, "python": 2}));
+    assert_eq!(json!(rig.status().waiting_languages), json!({"c": 1, "shell": 2}));
 
     sandbox.server.impair(None);
     assert_eq!([interpreted, compiled, later].map(|job| kinds_of(&rig.result(job))), ["Accepted"; 3]);
@@ -91,9 +92,9 @@ fn jobs_wait_for_a_broken_toolchain() {
 #[test]
 fn jobs_wait_for_a_full_store() {
     let sandbox = GoJudge::start();
-    let rig = judger(&[&sandbox], "python", &[]).ready();
+    let rig = judger(&[&sandbox], "shell", &[]).ready();
     sandbox.server.impair(Some(Impairment::FullStore));
-    let waiting = rig.submit(&three("print(3)"));
+    let waiting = rig.submit(&three("echo 3"));
     until_fault(&rig, "file store is full");
     sandbox.server.impair(None);
     assert_eq!(kinds_of(&rig.result(waiting)), "Accepted");
@@ -102,8 +103,8 @@ fn jobs_wait_for_a_full_store() {
 #[test]
 fn a_case_that_does_not_fit_fails_only_its_job() {
     let sandbox = GoJudge::start();
-    let rig = judger(&[&sandbox], "python", &[]).ready();
-    let checked = with(three("print(3)"), "/check", json!({"checker": jury("testlib", "")}));
+    let rig = judger(&[&sandbox], "shell", &[]).ready();
+    let checked = with(three("echo 3"), "/check", json!({"checker": jury("testlib", "shell", "")}));
     for (fault, cause) in [(Impairment::LowMemory, "more memory"), (Impairment::SmallWorkingFolder, "working folder")] {
         sandbox.server.impair(Some(fault));
         rig.expect_message(&checked, "SystemError", cause);
@@ -114,62 +115,66 @@ fn a_case_that_does_not_fit_fails_only_its_job() {
 #[test]
 fn real_failures_count_at_a_bounded_cost() {
     let sandbox = GoJudge::start();
-    let rig = judger(&[&sandbox], "python", &[]).ready();
+    let rig = judger(&[&sandbox], "shell", &[]).ready();
     // The last number counts the repetitions, the runs of the known good program, and one syntax check if the first
     // case exits with an error.
     for (code, kind, further_runs) in [
-        ("print(3)", "Accepted", 0),
-        ("print(4)", "WrongAnswer", 0),
-        ("1 / 0", "RuntimeError", 2),
-        ("os.kill(os.getpid(), 9)", "RuntimeError", 2),
-        ("sys.exit(137)", "RuntimeError", 4),
+        ("echo 3", "Accepted", 0),
+        ("echo 4", "WrongAnswer", 0),
+        ("exit 1", "RuntimeError", 2),
+        ("kill -9 $$", "RuntimeError", 2),
+        ("exit 137", "RuntimeError", 4),
         ("", "WrongAnswer", 3),
     ] {
-        let before = sandbox.server.runs_of("src.py");
+        let before = sandbox.server.runs_of("src.sh");
         rig.expect(&obeying(&[(code, "3"); 4]), &[kind; 4].join(" "));
-        assert_eq!(sandbox.server.runs_of("src.py") - before, 4 + further_runs, "{code}");
+        assert_eq!(sandbox.server.runs_of("src.sh") - before, 4 + further_runs, "{code}");
     }
-    let result = rig.expect(&with(obeying(&[("time.sleep(999)", "")]), CPU, 200), "TimeLimitExceeded");
+    let result = rig.expect(&with(obeying(&[(SLEEP, "")]), CPU, 200), "TimeLimitExceeded");
     assert_eq!(result["cases"][0]["limit"], "wall_time");
     assert_eq!(count(&rig, "unconfirmed_failures", &sandbox) + count(&rig, "repeats", &sandbox), 0);
-    let result = rig.expect(&with(three("while True: pass"), CPU, SPIN_LIMIT_MS), "TimeLimitExceeded");
+    let result = rig.expect(&with(three(SPIN), CPU, SPIN_LIMIT_MS), "TimeLimitExceeded");
     assert_eq!(result["cases"][0]["limit"], "cpu_time");
 }
 
 #[test]
-fn a_file_that_cannot_be_executed() {
-    let languages = tempfile::NamedTempFile::new().unwrap();
-    // Like Go for a package that is not `main`, this compiler makes an object file of a source without `main`.
-    let compiler = "gcc {source} -o {program} || gcc -c {source} -o {program}";
-    std::fs::write(&languages, format!("c.compile = ['sh', '-c', '{compiler}']")).unwrap();
-    for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
-        let rig = Rig::new(sandbox, "c", &["--languages", languages.path().to_str().unwrap()]);
-        rig.expect(&job("c", "int solution;", &[("", ""); 2]), "RuntimeError RuntimeError");
-        assert_eq!(rig.status().sandboxes[0].fault, None);
-    }
+fn local() {
+    check_own_failures(Sandbox::Local);
 }
 
 #[test]
-fn own_pipes_keep_a_programs_end() {
-    for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
-        let rig = Rig::new(sandbox, "python", &[]);
-        for (end, message) in [
-            ("exit(137)", "exited with code 137"),
-            ("os.kill(os.getpid(), 9)", "signal 9"),
-            ("os.kill(os.getpid(), 11)", "signal 11"),
-        ] {
-            rig.expect_message(&three(&format!("import os; open('/dev/stdout', 'w'); {end}")), "RuntimeError", message);
-        }
+fn go_judge() {
+    check_own_failures(Sandbox::GoJudge);
+}
+
+fn check_own_failures(sandbox: Sandbox) {
+    // Like Go for a package that is not `main`, this compiler makes an object file of a source without `main`.
+    let compiler = "gcc {source} -o {program} || gcc -c {source} -o {program}";
+    let languages = languages_file(&format!("c.compile = ['sh', '-c', '{compiler}']"));
+    let rig = Rig::new(sandbox, "c,shell", &["--languages", languages.to_str().unwrap()]);
+    run_cases(&rig, &[&a_file_that_cannot_be_executed, &own_pipes_keep_a_programs_end]);
+}
+
+fn a_file_that_cannot_be_executed(rig: &Rig) {
+    rig.expect(&job("c", "int solution;", &[("", ""); 2]), "RuntimeError RuntimeError");
+    assert_eq!(rig.status().sandboxes[0].fault, None);
+}
+
+fn own_pipes_keep_a_programs_end(rig: &Rig) {
+    for (end, message) in
+        [("exit 137", "exited with code 137"), ("kill -9 $$", "signal 9"), ("kill -11 $$", "signal 11")]
+    {
+        rig.expect_message(&three(&format!("true >/dev/stdout && {end}")), "RuntimeError", message);
     }
 }
 
 #[test]
 fn a_lost_message_accepts_nobody() {
     let sandbox = GoJudge::start();
-    let rig = judger(&[&sandbox], "python", &[]).ready();
-    let checker = jury("testlib", "import sys; sys.stderr.write('partially correct (0) ')");
+    let rig = judger(&[&sandbox], "shell", &[]).ready();
+    let checker = jury("testlib", "shell", "printf 'partially correct (0) ' >&2");
     sandbox.server.impair(Some(Impairment::FullStore));
-    let job = rig.submit(&with(three("print(4)"), "/check", json!({"checker": checker})));
+    let job = rig.submit(&with(three("echo 4"), "/check", json!({"checker": checker})));
     until_fault(&rig, "full");
     sandbox.server.impair(None);
     assert_eq!(kinds_of(&rig.result(job)), "WrongAnswer");

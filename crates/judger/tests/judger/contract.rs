@@ -6,9 +6,8 @@ use judge_relay_judger::Isolation;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::harness::{Rig, Sandbox, kinds_of, with};
-use crate::isolation::rigs;
-use crate::skips::has_command;
+use crate::harness::{BUILT_IN_LANGUAGES, Rig, Sandbox, kinds_of, with};
+use crate::skips::{has_command, isolated_judger};
 use crate::typed::{CPU, job, jury};
 
 const TABLE: &str = include_str!("../../../../scripts/programs.toml");
@@ -45,7 +44,7 @@ impl Row {
             job["named_files"] = json!({"input": format!("{name}.in"), "output": format!("{name}.out")});
         }
         if let Some(source) = &self.interactor {
-            job["interactor"] = jury(self.convention.as_ref().unwrap(), source);
+            job["interactor"] = jury(self.convention.as_ref().unwrap(), "python", source);
             job["check"] = json!("none");
         }
         if let Some(files) = &self.included {
@@ -115,9 +114,19 @@ pub fn check_local(rig: &Rig, languages: &str) {
     check(rig, languages, &status.protections);
 }
 
+#[expect(clippy::print_stdout, reason = "the output of a failed test must name the isolation")]
+fn check_each(isolations: &[Isolation], languages: &str) {
+    for &isolation in isolations {
+        println!("isolation: {isolation}");
+        if let Some(rig) = isolated_judger(isolation, languages, &BUILT_IN_LANGUAGES) {
+            check_local(&rig, languages);
+        }
+    }
+}
+
 #[test]
 fn holds_in_the_default_sandbox() {
-    check_local(&Rig::new(Sandbox::Local, QUICK, &[]), QUICK);
+    check_local(&Rig::new(Sandbox::Local, QUICK, &BUILT_IN_LANGUAGES), QUICK);
 }
 
 #[test]
@@ -125,11 +134,11 @@ fn holds_in_the_default_sandbox() {
 fn holds_in_each_isolation() {
     // A Rust in root's home folder can change the programs' user.
     for languages in [&format!("{QUICK},{OTHERS}"), "rust"] {
-        rigs(Isolation::ANY, languages).for_each(|rig| check_local(&rig, languages));
+        check_each(Isolation::ANY, languages);
     }
     for (language, command) in ON_REQUEST {
         if has_command(command) {
-            rigs(Isolation::DEFAULT, language).for_each(|rig| check_local(&rig, language));
+            check_each(Isolation::DEFAULT, language);
         }
     }
 }
@@ -140,5 +149,9 @@ fn holds_in_go_judge() {
     let languages = format!("{QUICK},{OTHERS}");
     // The stand-in has the exceptions of the isolation below it too.
     let isolation = judge_relay_judger::check_local_sandbox(Isolation::ANY).unwrap();
-    check(&Rig::new(Sandbox::GoJudge, &languages, &[]), &languages, &["go-judge".to_owned(), isolation.to_string()]);
+    check(
+        &Rig::new(Sandbox::GoJudge, &languages, &BUILT_IN_LANGUAGES),
+        &languages,
+        &["go-judge".to_owned(), isolation.to_string()],
+    );
 }

@@ -6,12 +6,35 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
+use crate::cases::run_cases;
 use crate::harness::{JUDGES, Rig, Sandbox, by_url, kinds_of, plain, with};
 use crate::typed;
 use crate::web::{Web, answer};
 
 fn judger(flags: &[&str]) -> Rig {
     Rig::new(Sandbox::Local, "plaintext", &[&["--download-allow", "127.0.0.1"], flags].concat())
+}
+
+#[test]
+fn from_allowed_addresses() {
+    run_cases(
+        &judger(&[]),
+        &[
+            &cases_name_paths_in_a_zip_and_dynamic_files_win,
+            &a_file_without_a_hash_is_revalidated,
+            &each_hop_must_lead_to_an_allowed_address,
+            &a_hash_opens_no_cache_of_others,
+            &a_cached_file_of_the_service_needs_a_ticket,
+        ],
+    );
+}
+
+#[test]
+fn from_other_addresses() {
+    run_cases(
+        &Rig::new(Sandbox::Local, "plaintext", &[]),
+        &[&loopback_is_refused, &of_the_service_only_the_files_of_problems_are_exempt_from_the_address_rules],
+    );
 }
 
 fn zip<'a>(files: impl IntoIterator<Item = (&'a str, &'a [u8])>) -> Vec<u8> {
@@ -45,16 +68,14 @@ fn hashed(url: &str, bytes: impl AsRef<[u8]>) -> Value {
     with(by_url(url), "/hashsum", hex::encode(Sha256::digest(bytes)))
 }
 
-#[test]
-fn cases_name_paths_in_a_zip_and_dynamic_files_win() {
-    let rig = judger(&[]);
+fn cases_name_paths_in_a_zip_and_dynamic_files_win(rig: &Rig) {
+    let web = Web::start();
     let bytes = zip([("a/b/1.in", &b""[..]), ("a/b/1.out", b"3"), ("0.out", b"4")]);
     let cases = json!([{"input": "./a/b/1.in", "output": "a/b/1.out"}, {"input": "0.in", "output": "0.out"}]);
-    let request =
-        with(with(plain(), "/test/cases", cases), "/data", hashed(&rig.web.file("/zip", bytes.clone()), bytes));
+    let request = with(with(plain(), "/test/cases", cases), "/data", hashed(&web.file("/zip", bytes.clone()), bytes));
     let jobs = [(); 3].map(|()| rig.submit(&request));
-    assert_eq!(jobs.map(|job| crate::harness::kinds_of(&rig.result(job))), ["Accepted Accepted"; 3]);
-    assert_eq!(rig.web.requests("/zip").len(), 1);
+    assert_eq!(jobs.map(|job| kinds_of(&rig.result(job))), ["Accepted Accepted"; 3]);
+    assert_eq!(web.requests("/zip").len(), 1);
 }
 
 #[test]
@@ -71,11 +92,10 @@ fn the_names_in_a_zip_are_never_used_as_paths() {
     assert_eq!(folder.path().read_dir().unwrap().count(), 1);
 }
 
-#[test]
-fn a_file_without_a_hash_is_revalidated() {
-    let rig = judger(&[]);
+fn a_file_without_a_hash_is_revalidated(rig: &Rig) {
+    let web = Web::start();
     let serve = |tag: &'static str, body: &'static [u8]| {
-        rig.web.on("/file", move |request| match request.header("if-none-match") {
+        web.on("/file", move |request| match request.header("if-none-match") {
             Some(known) if known == tag => answer(304, "", b""),
             _ => answer(200, &format!("etag: {tag}\r\n"), body),
         })
@@ -83,10 +103,10 @@ fn a_file_without_a_hash_is_revalidated() {
     let request = expecting(by_url(&serve("\"1\"", b"3")));
     rig.expect(&request, "Accepted");
     rig.expect(&request, "Accepted");
-    assert_eq!(rig.web.requests("/file")[1].header("if-none-match"), Some("\"1\""));
+    assert_eq!(web.requests("/file")[1].header("if-none-match"), Some("\"1\""));
     serve("\"2\"", b"4");
     rig.expect(&request, "WrongAnswer");
-    rig.web.file("/file", "3");
+    web.file("/file", "3");
     rig.expect(&request, "Accepted");
 }
 
@@ -102,24 +122,23 @@ fn the_cache_drops_what_was_used_least_recently() {
     assert_eq!([0, 1, 2].map(|number| rig.web.requests(&format!("/file/{number}")).len()), [1, 2, 1]);
 }
 
-#[test]
-fn each_hop_must_lead_to_an_allowed_address() {
-    let rig = judger(&[]);
-    let file = rig.web.file("/file", "3");
-    let redirect = |path, to: String| rig.web.on(path, move |_| answer(302, &format!("location: {to}\r\n"), b""));
+fn each_hop_must_lead_to_an_allowed_address(rig: &Rig) {
+    let web = Web::start();
+    let file = web.file("/file", "3");
+    let redirect = |path, to: String| web.on(path, move |_| answer(302, &format!("location: {to}\r\n"), b""));
     rig.expect(&expecting(by_url(&redirect("/moved", "/file".to_owned()))), "Accepted");
     rig.expect_message(&expecting(by_url(&redirect("/loop", "/loop".to_owned()))), "SystemError", "5 redirects");
     let elsewhere = redirect("/elsewhere", file.replace("127.0.0.1", "127.0.0.2"));
     rig.expect_message(&expecting(by_url(&elsewhere)), "SystemError", "--download-allow");
-
-    let strict = Rig::new(Sandbox::Local, "plaintext", &[]);
-    strict.expect_message(&expecting(by_url(&strict.web.file("/file", "3"))), "SystemError", "--download-allow");
-    assert!(strict.web.requests("/file").is_empty());
 }
 
-#[test]
-fn of_the_service_only_the_files_of_problems_are_exempt_from_the_address_rules() {
-    let (rig, other) = (Rig::new(Sandbox::Local, "plaintext", &[]), Web::start());
+fn loopback_is_refused(rig: &Rig) {
+    rig.expect_message(&expecting(by_url(&rig.web.file("/file", "3"))), "SystemError", "--download-allow");
+    assert!(rig.web.requests("/file").is_empty());
+}
+
+fn of_the_service_only_the_files_of_problems_are_exempt_from_the_address_rules(rig: &Rig) {
+    let other = Web::start();
     let kinds = |job: &str, url: String| {
         let finish = format!("/relay/heng/finish/{job}");
         let urls = json!({"update": rig.web.url("/update"), "finish": rig.web.url(&finish)});
@@ -187,12 +206,11 @@ fn a_server_that_hangs_frees_the_slot() {
     rig.expect_message(&expecting(by_url(&url)), "SystemError", "--download-ms");
 }
 
-#[test]
-fn a_hash_opens_no_cache_of_others() {
-    let rig = judger(&[]);
+fn a_hash_opens_no_cache_of_others(rig: &Rig) {
+    let web = Web::start();
     let hash = hex::encode(Sha256::digest("3"));
-    let found = rig.web.file("/found", "3");
-    let missing = rig.web.on("/missing", |_| answer(404, "", b""));
+    let found = web.file("/found", "3");
+    let missing = web.on("/missing", |_| answer(404, "", b""));
     let job = |tenant: &str, kind: &str, url: &str| {
         let job = with(typed::job("plaintext", "3", &[("", "")]), "/origin/tenant", tenant);
         with(job, "/files/1.out", json!({kind: {"url": url, "sha256": hash}}))
@@ -208,9 +226,7 @@ fn a_hash_opens_no_cache_of_others() {
     rig.expect(&expecting(hashed(&missing, "3")), "SystemError");
 }
 
-#[test]
-fn a_cached_file_of_the_service_needs_a_ticket() {
-    let rig = judger(&[]);
+fn a_cached_file_of_the_service_needs_a_ticket(rig: &Rig) {
     for (ticket, status, kind) in [("a", 200, "Accepted"), ("b", 403, "SystemError"), ("c", 200, "Accepted")] {
         let url = rig.web.on(&format!("/heng/file/0/ab?ticket={ticket}"), move |_| answer(status, "", b"3"));
         let finish = format!("/heng/finish/{ticket}");

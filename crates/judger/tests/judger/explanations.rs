@@ -3,10 +3,38 @@
 use judge_relay_protocol::job::result::{DIFFERENCE_BYTES, EXCERPT_BYTES, Explanation, RUN_EXCERPT_BYTES};
 use serde_json::{Value, json};
 
-use crate::harness::{Rig, Sandbox, in_both_sandboxes, kinds_of, program, sum, with};
-use crate::typed::{job, obeying};
+use crate::cases::run_cases;
+use crate::harness::{Rig, Sandbox, kinds_of, program, sum, with};
+use crate::typed::{CPU, job};
 
-in_both_sandboxes!(crashes, any_bytes, runs, syntax_errors, prints_before_a_limit);
+#[test]
+fn of_wrong_answers() {
+    run_cases(
+        &Rig::new(Sandbox::Local, "plaintext", &[]),
+        &[&only_failures, &each_failed_group_is_explained, &a_late_sample_is_explained, &the_first_difference],
+    );
+}
+
+#[test]
+fn local() {
+    check(Sandbox::Local);
+}
+
+#[test]
+fn go_judge() {
+    check(Sandbox::GoJudge);
+}
+
+/// With one slot, a case knows the results of those before it.
+fn check(sandbox: Sandbox) {
+    let rig = Rig::new(sandbox, "python", &["--slots", "1"]);
+    run_cases(&rig, &[&crashes, &any_bytes, &runs, &syntax_errors, &prints_before_a_limit]);
+}
+
+/// A Python program that executes the input of each case.
+fn obeying(texts: &[(&str, &str)]) -> Value {
+    job("python", "import os, sys\nexec(sys.stdin.read())", texts)
+}
 
 #[track_caller]
 fn explained(rig: &Rig, job: &Value, kinds: &str) -> Vec<Explanation> {
@@ -15,43 +43,35 @@ fn explained(rig: &Rig, job: &Value, kinds: &str) -> Vec<Explanation> {
     serde_json::from_value(finish["explanations"].take()).unwrap_or_default()
 }
 
-#[test]
-fn only_failures() {
-    let rig = Rig::new(Sandbox::Local, "plaintext", &[]);
+fn only_failures(rig: &Rig) {
     let job = job("plaintext", "3", &["3", "4", "5", "6"].map(|answer| ("", answer)));
     let job = with(with(job, "/cases/3/is_sample", true), "/cases/3/is_public", true);
-    let all = explained(&rig, &job, "Accepted WrongAnswer WrongAnswer WrongAnswer");
+    let all = explained(rig, &job, "Accepted WrongAnswer WrongAnswer WrongAnswer");
     assert_eq!(all.iter().map(|one| (one.case, one.public)).collect::<Vec<_>>(), [(2, false), (3, false), (4, true)]);
     // An older service would not hide them.
-    assert_eq!(explained(&rig, &sum(program("plaintext", "4")), "WrongAnswer"), []);
+    assert_eq!(explained(rig, &sum(program("plaintext", "4")), "WrongAnswer"), []);
 }
 
-#[test]
-fn each_failed_group_is_explained() {
-    let rig = Rig::new(Sandbox::Local, "plaintext", &[]);
+fn each_failed_group_is_explained(rig: &Rig) {
     let group =
         |name, cases: Vec<usize>| json!({"name": name, "points": 1, "rule": "each", "cases": cases, "requires": []});
     let groups = json!([group("many", (0..13).collect()), group("late", vec![13, 14])]);
     let job = with(with(job("plaintext", "3", &[("", "4"); 15]), "/groups", groups), "/cases/11/is_sample", true);
-    let all = explained(&rig, &job, &["WrongAnswer"; 15].join(" "));
+    let all = explained(rig, &job, &["WrongAnswer"; 15].join(" "));
     assert_eq!(all.iter().map(|one| one.case).collect::<Vec<_>>(), [1, 2, 3, 4, 5, 6, 7, 8, 12, 14]);
 }
 
-#[test]
-fn a_late_sample_is_explained() {
-    let rig = Rig::new(Sandbox::Local, "plaintext", &[]);
+fn a_late_sample_is_explained(rig: &Rig) {
     let group = |first: usize| {
         let name = first.to_string();
         json!({"name": name, "points": 1, "rule": "each", "cases": [first, 10], "requires": []})
     };
     let job = with(job("plaintext", "3", &[("", "4"); 11]), "/groups", Value::from_iter((0..10).map(group)));
-    let all = explained(&rig, &with(job, "/cases/10/is_sample", true), &["WrongAnswer"; 11].join(" "));
+    let all = explained(rig, &with(job, "/cases/10/is_sample", true), &["WrongAnswer"; 11].join(" "));
     assert_eq!(all.iter().map(|one| one.case).collect::<Vec<_>>(), [1, 2, 3, 4, 5, 6, 7, 8, 9, 11]);
 }
 
-#[test]
-fn the_first_difference() {
-    let rig = Rig::new(Sandbox::Local, "plaintext", &[]);
+fn the_first_difference(rig: &Rig) {
     let difference = |check: &Value, output: &str, answer: &str| {
         let job = with(job("plaintext", output, &[("", answer)]), "/check", check.clone());
         rig.finish(rig.submit(&job))["explanations"][0]["difference"].take()
@@ -82,63 +102,57 @@ fn the_first_difference() {
     assert!(received.len() <= DIFFERENCE_BYTES);
 }
 
-fn crashes(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python", &[]);
-    let noisy = "for _ in range(20_000): print('noise' * 200, file=sys.stderr)\nprint(3)";
+fn crashes(rig: &Rig) {
+    let noisy = "for _ in range(200): print('noise' * 20_000, file=sys.stderr)\nprint(3)";
     let job = obeying(&[(noisy, "3"), (&format!("{noisy}\n1 / 0"), "3")]);
-    let explanation = explained(&rig, &job, "Accepted RuntimeError").remove(0);
+    let explanation = explained(rig, &job, "Accepted RuntimeError").remove(0);
     assert!(explanation.error_output.text.ends_with("ZeroDivisionError: division by zero\n"), "{explanation:?}");
     assert!(explanation.error_output.truncated);
     assert_eq!(explanation.error_output.text.len(), EXCERPT_BYTES);
     assert_eq!(explanation.exit_code, Some(1));
     assert_eq!(explanation.output.unwrap().text, "3\n");
 
-    let explanation = explained(&rig, &obeying(&[("os.abort()", "")]), "RuntimeError").remove(0);
+    let explanation = explained(rig, &obeying(&[("os.abort()", "")]), "RuntimeError").remove(0);
     assert_eq!(explanation.signal.as_deref(), Some("SIGABRT"));
     assert_eq!(explanation.input.text, "os.abort()");
 }
 
-fn any_bytes(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python", &[]);
+fn any_bytes(rig: &Rig) {
     let job = obeying(&[(r"for stream in 1, 2: os.write(stream, b'a\0\xff' * 999)", "3")]);
-    let explanation = explained(&rig, &job, "WrongAnswer").remove(0);
+    let explanation = explained(rig, &job, "WrongAnswer").remove(0);
     for excerpt in [explanation.output.unwrap(), explanation.error_output] {
         assert!(excerpt.text.contains("a\u{fffd}\u{fffd}a") && excerpt.truncated, "{excerpt:?}");
         assert!(excerpt.text.len() <= EXCERPT_BYTES);
     }
 }
 
-fn runs(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python", &[]);
+fn runs(rig: &Rig) {
     let job = with(obeying(&[("print('x' * 2_000_000)", "")]), "/cases/0/answer", Value::Null);
-    let explanation = explained(&rig, &with(job, "/explain", "every"), "Accepted").remove(0);
+    let explanation = explained(rig, &with(job, "/explain", "every"), "Accepted").remove(0);
     assert_eq!(explanation.output.unwrap().text, "x".repeat(RUN_EXCERPT_BYTES));
     assert_eq!(explanation.expected, None);
 }
 
-fn syntax_errors(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python,javascript", &[]);
-    let message = |language, source| {
-        rig.expect(&job(language, source, &[("a secret", "3")]), "RuntimeError")["extra"]["user"]["compileMessage"]
-            .clone()
-    };
-    for (language, source) in
-        [("python", "if answer\n    pass"), ("javascript", "if (answer {"), ("javascript", "import answer from;")]
-    {
-        let text = message(language, source).to_string();
-        assert!(text.contains("SyntaxError") && text.contains("answer"), "{text}");
-    }
-    assert_eq!(message("javascript", "import fs from 'fs';\nfs.missing();"), Value::Null);
-    // This error would quote the input.
-    assert_eq!(message("python", "eval(input())"), Value::Null);
+/// The compiler's message for a script that fails.
+#[track_caller]
+pub fn syntax_message(rig: &Rig, language: &str, source: &str) -> Option<String> {
+    let result = rig.expect(&job(language, source, &[("a secret", "3")]), "RuntimeError");
+    result["extra"]["user"]["compileMessage"].as_str().map(str::to_owned)
 }
 
-fn prints_before_a_limit(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python", &["--slots", "1"]);
-    let job = with(job("python", "print('here')\nwhile True: pass", &[("", ""); 2]), "/program/limits/cpu_ms", 300);
+fn syntax_errors(rig: &Rig) {
+    let text = syntax_message(rig, "python", "if answer\n    pass").unwrap_or_default();
+    assert!(text.contains("SyntaxError") && text.contains("answer"), "{text}");
+    // This error would quote the input.
+    assert_eq!(syntax_message(rig, "python", "eval(input())"), None);
+}
+
+fn prints_before_a_limit(rig: &Rig) {
     // Only the first such case of a run is repeated.
-    for (explain, printed) in [("every", ["here\n", ""]), ("failures", ["", ""])] {
-        let all = explained(&rig, &with(job.clone(), "/explain", explain), "TimeLimitExceeded TimeLimitExceeded");
+    for (explain, printed) in [("every", &["here\n", ""][..]), ("failures", &[""])] {
+        let spins = job("python", "print('here')\nwhile True: pass", &vec![("", ""); printed.len()]);
+        let kinds = vec!["TimeLimitExceeded"; printed.len()].join(" ");
+        let all = explained(rig, &with(with(spins, CPU, 200), "/explain", explain), &kinds);
         assert_eq!(Vec::from_iter(all.into_iter().map(|one| one.output.unwrap().text)), printed);
     }
 }

@@ -23,7 +23,11 @@ pub const TOKEN: &str = "sandbox-token";
 pub const JUDGES: &str = "/c/v1/judges";
 pub const JOBS: &str = "/c/v1/jobs";
 /// Only ends a test that has failed.
-const LIMIT: Duration = Duration::from_secs(120);
+pub const LIMIT: Duration = Duration::from_secs(120);
+/// A judger gets this file unless its flags name another.
+const LANGUAGES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/judger/languages.toml");
+/// The flags for the languages exactly as users get them.
+pub const BUILT_IN_LANGUAGES: [&str; 2] = ["--languages", "/dev/null"];
 
 /// Returns the first value for which the condition holds. A failure shows the last value.
 #[track_caller]
@@ -35,13 +39,15 @@ pub fn until<T: Debug>(mut look: impl FnMut() -> T, holds: impl Fn(&T) -> bool) 
             return value;
         }
         assert!(began.elapsed() < LIMIT, "the condition never held; the last value was {value:#?}");
-        thread::sleep(Duration::from_millis(40));
+        // A long wait looks less often.
+        thread::sleep((began.elapsed() / 4).clamp(Duration::from_millis(20), Duration::from_millis(250)));
     }
 }
 
-pub fn languages_file(text: &str) -> TempPath {
+/// [`LANGUAGES`] with further changes.
+pub fn languages_file(changes: &str) -> TempPath {
     let path = NamedTempFile::new().unwrap().into_temp_path();
-    std::fs::write(&path, text).unwrap();
+    std::fs::write(&path, std::fs::read_to_string(LANGUAGES).unwrap() + changes).unwrap();
     path
 }
 
@@ -84,18 +90,6 @@ pub enum Sandbox {
     GoJudge,
 }
 
-macro_rules! in_both_sandboxes {
-    ($($test:ident),+ $(,)?) => {
-        mod local {
-            $(#[test] fn $test() { super::$test(super::Sandbox::Local) })+
-        }
-        mod go_judge {
-            $(#[test] fn $test() { super::$test(super::Sandbox::GoJudge) })+
-        }
-    };
-}
-pub(crate) use in_both_sandboxes;
-
 pub struct Rig {
     pub address: SocketAddr,
     pub web: Web,
@@ -130,7 +124,8 @@ impl Rig {
         let listen = if flags.contains(&"--listen") { &[][..] } else { &["--listen", "127.0.0.1:0"] };
         let has_isolation = flags.contains(&"--isolation") || std::env::var_os("JUDGER_ISOLATION").is_some();
         let isolation = if has_isolation { &[][..] } else { &["--isolation", "bubblewrap,landlock,none"] };
-        let options = Options::try_parse_from([&["judger"], listen, isolation, flags].concat())
+        let languages = if flags.contains(&"--languages") { &[][..] } else { &["--languages", LANGUAGES] };
+        let options = Options::try_parse_from([&["judger"], listen, isolation, languages, flags].concat())
             .map_err(|error| error.to_string())?;
         let token = token.to_owned();
         let environment =
@@ -200,6 +195,11 @@ impl Rig {
     pub fn submit(&self, request: &Value) -> u32 {
         let answer = self.post(request);
         assert_eq!(answer.word(), "201", "{answer:?}");
+        self.jobs.get()
+    }
+
+    /// The number of the newest request.
+    pub fn last_job(&self) -> u32 {
         self.jobs.get()
     }
 

@@ -5,11 +5,12 @@ use serde_json::{Value, json};
 use tempfile::TempPath;
 
 use crate::harness::{GoJudge, Rig, Sandbox, languages_file, until, with};
+use crate::isolation::is_running;
 use crate::sandboxes::judger;
 use crate::typed::{CPU, job};
 
 const INCLUDE: &str = "#include <bits/stdc++.h>\n";
-const MAIN: &str = "int main() { assert(std::puts(\"3\")); }";
+const MAIN: &str = "int main() { assert(puts(\"3\")); }";
 
 /// The oldest standard has the smallest header.
 fn cpp(source: &str) -> Value {
@@ -17,10 +18,10 @@ fn cpp(source: &str) -> Value {
 }
 
 #[test]
-#[ignore = "slow"]
 fn only_a_source_that_begins_with_it_gets_it() {
+    let languages = with_small_header("true");
     let sandbox = GoJudge::start();
-    let rig = judger(&[&sandbox], "cpp", &[]).ready();
+    let rig = judger(&[&sandbox], "cpp", &["--languages", languages.to_str().unwrap()]).ready();
     until_used(&rig, &sandbox);
     for (source, kind, uses) in [
         (format!("{INCLUDE}{MAIN}"), "Accepted", 1),
@@ -44,37 +45,48 @@ fn only_a_source_that_begins_with_it_gets_it() {
 
 #[test]
 fn the_compiler_takes_it() {
+    let marker = format!("-DHEADER_TEST_{}", std::process::id());
     let languages = tempfile::NamedTempFile::new().unwrap();
     // With -H, g++ lists its headers, and marks a precompiled one that it uses with "!".
-    std::fs::write(&languages, "cpp.options.lm.on = '-H'").unwrap();
+    std::fs::write(&languages, format!("cpp.options = {{ lm.on = '-H', static.on = '{marker}' }}")).unwrap();
     for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
         let rig = Rig::new(sandbox, "cpp", &["--languages", languages.path().to_str().unwrap()]);
         let judge = || rig.expect(&cpp(&format!("{INCLUDE}{MAIN}")), "Accepted");
+        judge();
+        // A further compilation during the build would only take time from it.
+        until(|| is_running(&marker), |is_building| !is_building);
         until(judge, |result| result["extra"]["user"]["compileMessage"].as_str().unwrap().starts_with("! "));
     }
 }
 
 #[test]
 fn no_job_waits_for_it() {
-    let languages = with_wrapper(r#"case "$*" in *output-pch*) sleep 999;; esac"#);
+    let languages = with_small_header(r#"case "$*" in *output-pch*) sleep 999;; esac"#);
     let rig = Rig::new(Sandbox::Local, "cpp", &["--slots", "1", "--languages", languages.to_str().unwrap()]);
     rig.expect(&cpp(&format!("{INCLUDE}{MAIN}")), "Accepted");
     // A time-out beside the build does not count, so the build must end.
-    let spins = cpp(&format!("{INCLUDE}int main() {{ for (;;) std::rand(); }}"));
+    let spins = cpp(&format!("{INCLUDE}int main() {{ for (;;) rand(); }}"));
     rig.expect(&with(spins, CPU, 200), "TimeLimitExceeded");
 }
 
 #[test]
 fn a_damaged_one_is_no_compile_error() {
-    let languages = with_wrapper(r#"case "$*" in *output-pch*) "$@"; exec truncate -s 1M {program};; esac"#);
+    let languages = with_small_header(r#"case "$*" in *output-pch*) "$@"; exec truncate -s 100K {program};; esac"#);
     let sandbox = GoJudge::start();
     until_used(&judger(&[&sandbox], "cpp", &["--languages", languages.to_str().unwrap()]), &sandbox);
 }
 
-/// A languages file by which g++ runs this script before each of its passes.
-fn with_wrapper(script: &str) -> TempPath {
-    let wrapper = format!(r#"'-wrapper', 'sh,-c,{script}; exec "$@",sh'"#);
-    languages_file(&format!("cpp.compile = ['g++', '--std=c++98', {wrapper}, '-o', '{{program}}', '{{source}}']"))
+/// A languages file by which g++ runs this script before each of its passes. A few headers of C stand in for the real
+/// `bits/stdc++.h`, which takes seconds.
+fn with_small_header(script: &str) -> TempPath {
+    languages_file(&format!(
+        r##"cpp.compile = ['g++', '--std={{version}}', '-nostdinc++', '-idirafter', 'small', '-wrapper', '''sh,-c,
+        mkdir -p small/bits
+        printf '#include <%s.h>\n' assert stdio stdlib >small/bits/stdc++.h
+        {script}
+        exec "$@",sh''', '-o', '{{program}}', '{{source}}']
+        cpp.test = 'extern "C" int puts(const char *); int main() {{ puts("ok"); }}'"##
+    ))
 }
 
 fn until_used(rig: &Rig, sandbox: &GoJudge) {

@@ -2,12 +2,28 @@
 
 use serde_json::{Value, json};
 
-use crate::harness::{Rig, Sandbox, in_both_sandboxes, with};
+use crate::cases::run_cases;
+use crate::harness::{Rig, Sandbox, with};
 use crate::typed::job;
 
-in_both_sandboxes!(a_script_with_a_driver, a_function_in_c, a_broken_driver, a_leftover_main, warnings_quote_no_driver);
-
 const SOURCE: &str = "/program/source/text";
+
+#[test]
+fn local() {
+    run_cases(
+        &Rig::new(Sandbox::Local, "c,python", &[]),
+        &[&a_script_with_a_driver, &a_function_in_c, &a_broken_driver, &a_leftover_main, &warnings_quote_no_driver],
+    );
+}
+
+/// These cases have all that a sandbox does with included files.
+#[test]
+fn go_judge() {
+    run_cases(
+        &Rig::new(Sandbox::GoJudge, "c,python", &[]),
+        &[&a_script_with_a_driver, &a_function_in_c, &a_broken_driver],
+    );
+}
 
 /// A job that must triple 2, twice. Its first file is the driver.
 fn exercise(language: &str, submission: &str, source: &str, files: &[(&str, &str)]) -> Value {
@@ -21,8 +37,7 @@ fn exercise(language: &str, submission: &str, source: &str, files: &[(&str, &str
     with(job(language, source, &[("2", "6"); 2]), "/program/included", included)
 }
 
-fn a_script_with_a_driver(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python", &[]);
+fn a_script_with_a_driver(rig: &Rig) {
     let driver = "import solution\nprint(solution.triple(int(input())))\nopen('data/factor', 'a').write('0')";
     let source = "def triple(n):\n    return n * int(open('data/factor').read())";
     let job = exercise("python", "solution.py", source, &[("start/main.py", driver), ("data/factor", "3")]);
@@ -39,8 +54,7 @@ fn a_script_with_a_driver(sandbox: Sandbox) {
     rig.expect_refusal(&with(job, "/program/included/submission", "../a.py"), "the name of the source");
 }
 
-fn a_function_in_c(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "c", &[]);
+fn a_function_in_c(rig: &Rig) {
     let driver = r#"#include <stdio.h>
         #include <triple.h>
         int main(void) { printf("%d", EVAL * triple(2)); return fopen("driver.c", "r") != NULL; }"#;
@@ -56,8 +70,7 @@ fn a_function_in_c(sandbox: Sandbox) {
     rig.expect(&pasting, "Accepted Accepted");
 }
 
-fn a_broken_driver(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python", &[]);
+fn a_broken_driver(rig: &Rig) {
     let job = |driver| exercise("python", "solution.py", "1 / 0", &[("main.py", driver), ("tools.py", "marzipan(")]);
     for (driver, broken) in [("import solution\nmarzipan(", "main.py"), ("import tools, solution", "tools.py")] {
         let result = rig.expect(&job(driver), "SystemRuntimeError SystemRuntimeError").to_string();
@@ -78,8 +91,7 @@ fn exercises_in_c(source: &str) -> [Value; 2] {
     })
 }
 
-fn a_leftover_main(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "c", &[]);
+fn a_leftover_main(rig: &Rig) {
     for (function, kind, message) in [
         ("int triple(int n) { return __LINE__ * n; }", "Accepted", "renamed to unused_main"),
         ("int triple(int n) { return n; }", "WrongAnswer", "renamed to unused_main"),
@@ -96,8 +108,7 @@ fn a_leftover_main(sandbox: Sandbox) {
     }
 }
 
-fn warnings_quote_no_driver(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "c", &[]);
+fn warnings_quote_no_driver(rig: &Rig) {
     for job in exercises_in_c("#warning nougat\nint triple(int n) { return 3 * n; }") {
         let result = rig.expect(&job, "Accepted Accepted").to_string();
         assert!(result.contains("| #warning nougat") && !result.contains("marzipan"), "{result}");

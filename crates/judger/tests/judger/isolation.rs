@@ -9,18 +9,41 @@ use judge_relay_judger::{Isolation, check_local_sandbox};
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
 use serde_json::json;
 
+use crate::cases::run_cases;
 use crate::harness::{Rig, Sandbox, TOKEN, kinds_of, until, with};
 use crate::scheduling::withdraw;
-use crate::skips::has_isolation;
+use crate::skips::isolated_judger;
 use crate::typed::{CPU, job, jury, obeying, three};
 
-#[expect(clippy::print_stdout, reason = "the output of a failed test must name the isolation")]
-pub fn rigs(isolations: &[Isolation], languages: &str) -> impl Iterator<Item = Rig> {
-    let offered = isolations.iter().filter(|isolation| has_isolation(**isolation));
-    offered.map(|isolation| {
-        println!("isolation: {isolation}");
-        Rig::new(Sandbox::Local, languages, &["--isolation", &isolation.to_string()])
-    })
+/// A judger for each isolation that this machine offers.
+struct Judgers(Vec<(Isolation, Rig)>);
+
+impl Judgers {
+    #[expect(clippy::print_stdout, reason = "the output of a failed test must name the isolation")]
+    fn with(&self, isolations: &[Isolation]) -> impl Iterator<Item = &Rig> {
+        self.0.iter().filter(|(isolation, _)| isolations.contains(isolation)).map(|(isolation, rig)| {
+            println!("isolation: {isolation}");
+            rig
+        })
+    }
+}
+
+#[test]
+fn each_contains_programs() {
+    let start = |&isolation| Some((isolation, isolated_judger(isolation, "c,python,shell", &[])?));
+    run_cases(
+        &Judgers(Isolation::ANY.iter().filter_map(start).collect()),
+        &[
+            &a_validator_writes_its_message,
+            &a_checker_without_tmp_rejects_nobody,
+            &listed_protections_are_in_place,
+            &mapped_input_is_not_memory,
+            &own_files_cannot_fail_the_sandbox,
+            &the_machine_is_out_of_reach,
+            &no_process_stays_behind,
+            &parallel_starts_share_no_file,
+        ],
+    );
 }
 
 pub fn is_running(marker: &str) -> bool {
@@ -28,19 +51,17 @@ pub fn is_running(marker: &str) -> bool {
     processes.any(|process| fs::read_to_string(process.path().join("cmdline")).is_ok_and(|line| line.contains(marker)))
 }
 
-#[test]
-fn a_validator_writes_its_message() {
-    let validator = jury("icpc", "import sys; open(sys.argv[3] + 'judgemessage.txt', 'x').write('odd'); exit(43)");
-    for rig in rigs(Isolation::ANY, "python") {
-        rig.expect_message(&with(three("print(3)"), "/check", json!({"checker": validator})), "WrongAnswer", "odd");
+fn a_validator_writes_its_message(judgers: &Judgers) {
+    let validator = jury("icpc", "shell", "set -eC; echo odd >$3judgemessage.txt; exit 43");
+    for rig in judgers.with(Isolation::ANY) {
+        rig.expect_message(&with(three("echo 3"), "/check", json!({"checker": validator})), "WrongAnswer", "odd");
     }
 }
 
-#[test]
-fn a_checker_without_tmp_rejects_nobody() {
-    let checker = jury("testlib", "open('/tmp/judge-relay-notes', 'w')");
-    for rig in rigs(&[Isolation::Landlock], "python") {
-        rig.expect(&with(three("print(3)"), "/check", json!({"checker": checker})), "SystemRuntimeError");
+fn a_checker_without_tmp_rejects_nobody(judgers: &Judgers) {
+    let checker = jury("testlib", "python", "open('/tmp/judge-relay-notes', 'w')");
+    for rig in judgers.with(&[Isolation::Landlock]) {
+        rig.expect(&with(three("echo 3"), "/check", json!({"checker": checker})), "SystemRuntimeError");
     }
 }
 
@@ -59,13 +80,12 @@ fn evidence(protection: &str) -> &'static str {
     }
 }
 
-#[test]
-fn listed_protections_are_in_place() {
+fn listed_protections_are_in_place(judgers: &Judgers) {
     let source = "import os, resource, shutil\n\
                   status = open('/proc/self/status').read()\n\
                   in_cgroup = 'judge-relay-programs' in open('/proc/self/cgroup').read()\n\
                   print(bool(eval(input())))";
-    for rig in rigs(Isolation::DEFAULT, "python") {
+    for rig in judgers.with(Isolation::DEFAULT) {
         let status = rig.status().sandboxes.remove(0);
         let cases: Vec<_> = status.protections.iter().map(|name| (evidence(name), "True")).collect();
         rig.expect(&job("python", source, &cases), &vec!["Accepted"; cases.len()].join(" "));
@@ -89,29 +109,26 @@ fn a_private_toolchain_is_kept() {
     assert_eq!(rig.status().languages[0].versions, [rustix::process::geteuid().as_raw().to_string()]);
 }
 
-#[test]
-fn mapped_input_is_not_memory() {
+fn mapped_input_is_not_memory(judgers: &Judgers) {
     let source = "#include <stdio.h>\n#include <sys/mman.h>\n#include <unistd.h>\n\
                   int main() { mmap(0, lseek(0, 0, SEEK_END), PROT_READ, MAP_SHARED | MAP_POPULATE, 0, 0);\n\
                   usleep(50000); }";
     let maps = with(job("c", source, &[(&"1".repeat(7 << 20), "")]), "/program/limits/memory_bytes", 6 << 20);
-    Rig::new(Sandbox::Local, "c", &[]).expect(&maps, "Accepted");
+    judgers.with(Isolation::ANY).next().unwrap().expect(&maps, "Accepted");
 }
 
-#[test]
-fn own_files_cannot_fail_the_sandbox() {
+fn own_files_cannot_fail_the_sandbox(judgers: &Judgers) {
     let mistakes = [
-        ("os.write(os.open('out', os.O_WRONLY | os.O_CREAT, 0), b'3')", "3"),
-        ("open('out', 'w').write('3'); os.chmod('.', 0)", "3"),
-        ("os.mkdir('out', 0o300); open('out/a', 'w'); print(3)", "3"),
+        ("umask 777; echo 3 >out", "3"),
+        ("echo 3 >out; chmod 0 .", "3"),
+        ("umask 477; mkdir out && true >out/a && echo 3", "3"),
     ];
-    for rig in rigs(Isolation::ANY, "python") {
+    for rig in judgers.with(Isolation::ANY) {
         rig.expect(&with(obeying(&mistakes), "/named_files/output", "out"), "Accepted Accepted Accepted");
     }
 }
 
-#[test]
-fn the_machine_is_out_of_reach() {
+fn the_machine_is_out_of_reach(judgers: &Judgers) {
     let folder = tempfile::tempdir().unwrap();
     let notes = folder.path().join("notes");
     fs::write(&notes, "private").unwrap();
@@ -133,36 +150,33 @@ fn the_machine_is_out_of_reach() {
     ];
     let source = "import os\ntry: exec(input())\nexcept OSError: print('refused')";
     let cases = mistakes.each_ref().map(|mistake| (mistake.as_str(), "refused"));
-    for rig in rigs(Isolation::DEFAULT, "python") {
+    for rig in judgers.with(Isolation::DEFAULT) {
         rig.expect(&job("python", source, &cases), &cases.map(|_| "Accepted").join(" "));
         assert_eq!(notes.metadata().unwrap().permissions().mode() & 0o777, 0o600);
     }
 }
 
-#[test]
-fn no_process_stays_behind() {
+fn no_process_stays_behind(judgers: &Judgers) {
     let seconds = format!("999.{}", std::process::id());
     let forgets_child = format!("import subprocess; subprocess.Popen(['sleep', '{seconds}'], start_new_session=True)");
-    for rig in rigs(Isolation::ANY, "python") {
-        rig.expect(&obeying(&[(&forgets_child, "")]), "Accepted");
+    for rig in judgers.with(Isolation::ANY) {
+        rig.expect(&job("python", &forgets_child, &[("", "")]), "Accepted");
         assert!(!is_running(&seconds));
 
-        let waiting = rig.submit(&with(obeying(&[(&format!("{forgets_child}.wait()"), "")]), CPU, 60_000));
+        let waiting = rig.submit(&with(job("python", &format!("{forgets_child}.wait()"), &[("", "")]), CPU, 60_000));
         until(|| is_running(&seconds), |runs| *runs);
-        withdraw(&rig, waiting);
+        withdraw(rig, waiting);
         until(|| is_running(&seconds), |runs| !runs);
     }
 }
 
-#[test]
-fn parallel_starts_share_no_file() {
+fn parallel_starts_share_no_file(judgers: &Judgers) {
     let source = "#include <fcntl.h>\n\
                   int main() { for (int n = 3; n < 4096; n++) if (fcntl(n, F_GETFD) >= 0) return 1; }";
     let finds_no_file = &job("c", source, &[("", ""); 100]);
     // Each judger starts its programs from its own thread of this process.
-    let judgers: Vec<Rig> = rigs(Isolation::ANY, "c").collect();
-    let jobs: Vec<u32> = judgers.iter().map(|rig| rig.submit(finds_no_file)).collect();
-    for (rig, job) in judgers.iter().zip(jobs) {
+    let jobs: Vec<u32> = judgers.with(Isolation::ANY).map(|rig| rig.submit(finds_no_file)).collect();
+    for (rig, job) in judgers.with(Isolation::ANY).zip(jobs) {
         assert_eq!(kinds_of(&rig.result(job)), ["Accepted"; 100].join(" "));
     }
 }

@@ -3,16 +3,35 @@
 use judge_relay_protocol::job::{FEATURES_HEADER, Features, SOURCE_BYTES_MAX};
 use serde_json::{Value, json};
 
-use crate::harness::{JOBS, Rig, Sandbox, in_both_sandboxes, job_id, with};
+use crate::cases::run_cases;
+use crate::harness::{JOBS, Rig, Sandbox, job_id, with};
 use crate::typed::{job, jury, obeying, three};
 use crate::web;
 
-in_both_sandboxes!(scratch_files, named_files);
+#[test]
+fn local() {
+    run_cases(
+        &Rig::new(Sandbox::Local, "c,plaintext,shell", &[]),
+        &[
+            &wrong_jobs_are_refused,
+            &groups_earn_points,
+            &a_failing_checker_costs_no_points,
+            &plain_text_loses_its_byte_order_mark,
+            &scratch_files,
+            &named_files,
+        ],
+    );
+}
+
+#[test]
+fn go_judge() {
+    run_cases(&Rig::new(Sandbox::GoJudge, "shell", &[]), &[&scratch_files, &named_files]);
+}
 
 #[test]
 fn a_job_is_judged_once() {
-    let rig = Rig::new(Sandbox::Local, "python", &["--slots", "1"]);
-    let large = three(&format!("print(3)#{}", "\"".repeat(SOURCE_BYTES_MAX - 9)));
+    let rig = Rig::new(Sandbox::Local, "shell", &["--slots", "1"]);
+    let large = three(&format!("echo 3 ##{}", "\"".repeat(SOURCE_BYTES_MAX - 9)));
     let result = rig.expect(&large, "Accepted");
     assert_eq!(result["sandbox"], "local");
     assert_eq!(result["cases"][0]["name"], "secret/1");
@@ -25,9 +44,7 @@ fn a_job_is_judged_once() {
     assert_eq!(rig.web.requests("/job/1/finish").len(), 1);
 }
 
-#[test]
-fn wrong_jobs_are_refused() {
-    let rig = Rig::new(Sandbox::Local, "python", &[]);
+fn wrong_jobs_are_refused(rig: &Rig) {
     rig.expect_refusal(&with(three(""), "/passes", 2), "unknown field `passes`");
     rig.expect_refusal(&with(three(""), "/check", "none"), "without an interactor");
     rig.expect_refusal(&with(three(""), "/named_files/output", "a/b"), "the file name a/b");
@@ -47,9 +64,7 @@ fn scored(job: Value) -> Value {
     with(with(job, "/groups", groups), "/policy", "fuse")
 }
 
-#[test]
-fn groups_earn_points() {
-    let rig = Rig::new(Sandbox::Local, "c,plaintext", &[]);
+fn groups_earn_points(rig: &Rig) {
     let cases = ["4", "3", "3", "4", "3"].map(|answer| ("", answer));
     let result =
         rig.expect(&scored(job("plaintext", "3", &cases)), "WrongAnswer Unjudged Unjudged WrongAnswer Accepted");
@@ -60,28 +75,28 @@ fn groups_earn_points() {
     assert_eq!(result["score"]["score"], 0.0);
 }
 
-#[test]
-fn a_failing_checker_costs_no_points() {
-    let rig = Rig::new(Sandbox::Local, "python,plaintext", &[]);
-    let checker = jury("testlib", "import sys; sys.exit(int(open(sys.argv[1]).read()))");
+fn a_failing_checker_costs_no_points(rig: &Rig) {
+    let checker = jury("testlib", "shell", "read code <$1; exit $code");
     let codes = scored(job("plaintext", "3", &["1", "0", "0", "3", "0"].map(|code| (code, ""))));
     let result = rig.expect(&with(codes, "/check", json!({"checker": checker})), &["SystemRuntimeError"; 5].join(" "));
     assert_eq!(result.get("score"), None);
     assert!(result["cases"][0]["extraMessage"].as_str().unwrap().contains("secret/4"), "{result}");
 }
 
-fn scratch_files(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python", &[]);
-    let writes =
-        "import tempfile; open('log', 'x').write('a'); open(tempfile.gettempdir() + '/log', 'x').write('a'); print(3)";
+fn plain_text_loses_its_byte_order_mark(rig: &Rig) {
+    rig.expect(&job("plaintext", "\u{feff}3", &[("", "3")]), "Accepted");
+}
+
+fn scratch_files(rig: &Rig) {
+    // With -C, the files must be new.
+    let writes = r#"set -eC; echo a >log; echo a >"${TMPDIR:-/tmp}/log"; echo 3"#;
     rig.expect(&obeying(&[(writes, "3"); 2]), "Accepted Accepted");
 }
 
-fn named_files(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python", &[]);
-    let copies = "print('noise'); open('a.out', 'w').write(open('a.in', 'r+').read(5)); open('a.in', 'w')";
-    let too_much = "open('a.out', 'w').write('x' * (5 << 20))";
-    let job = obeying(&[(copies, "print"), (copies, "print"), ("print(3)", "3"), ("", "3"), (too_much, "")]);
+fn named_files(rig: &Rig) {
+    let copies = "set -e; echo noise; head -c 3 <>a.in >a.out; true >a.in";
+    let too_much = "head -c 5M /dev/zero >a.out";
+    let job = obeying(&[(copies, "set"), (copies, "set"), ("echo 3", "3"), ("", "3"), (too_much, "")]);
     let job = with(job, "/named_files", json!({"input": "a.in", "output": "a.out"}));
     rig.expect(&job, "Accepted Accepted Accepted WrongAnswer OutpuLimitExceeded");
 }

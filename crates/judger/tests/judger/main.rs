@@ -1,6 +1,7 @@
 //! The judger in-process, with real compilers and programs.
 #![allow(clippy::panic, clippy::expect_used, clippy::unwrap_used, reason = "all of it is tests")]
 
+mod cases;
 mod compilers;
 mod confirmation;
 mod contract;
@@ -12,6 +13,7 @@ mod header;
 mod icpc;
 mod included;
 mod isolation;
+mod javascript;
 mod jobs;
 mod manual;
 mod parallel;

@@ -2,17 +2,23 @@
 
 use serde_json::{Value, json};
 
-use crate::harness::{Rig, Sandbox, in_both_sandboxes, until, with};
+use crate::harness::{Rig, Sandbox, until, with};
 use crate::isolation::is_running;
 use crate::scheduling::withdraw;
-use crate::typed::{CPU, SPIN_LIMIT_MS, obeying};
+use crate::typed::{CPU, SLEEP, SPIN, SPIN_LIMIT_MS, obeying};
 
-in_both_sandboxes!(the_first_failing_case_decides);
+#[test]
+fn local() {
+    the_first_failing_case_decides(&two_slots(Sandbox::Local, &[]));
+}
 
-const SPIN: &str = "while True: pass";
+#[test]
+fn go_judge() {
+    the_first_failing_case_decides(&two_slots(Sandbox::GoJudge, &[]));
+}
 
 fn two_slots(sandbox: Sandbox, flags: &[&str]) -> Rig {
-    Rig::new(sandbox, "python", &[&["--slots", "2", "--drain-ms", "0", "--download-allow", "loopback"], flags].concat())
+    Rig::new(sandbox, "shell", &[&["--slots", "2", "--drain-ms", "0", "--download-allow", "loopback"], flags].concat())
 }
 
 /// Judges cases that all time out, and returns how often each was started.
@@ -35,16 +41,15 @@ fn stopping_at_failure(cases: &[(&str, &str)]) -> Value {
     with(with(obeying(cases), "/policy", "fuse"), CPU, 60_000)
 }
 
-fn the_first_failing_case_decides(sandbox: Sandbox) {
-    let rig = two_slots(sandbox, &[]);
-    let slow_and_wrong = ("time.sleep(0.5); print(4)", "3");
-    for second in ["1 / 0", "print(3)", "time.sleep(999)"] {
+fn the_first_failing_case_decides(rig: &Rig) {
+    let slow_and_wrong = ("sleep 0.5; echo 4", "3");
+    for second in ["exit 1", "echo 3", SLEEP] {
         rig.expect(&stopping_at_failure(&[slow_and_wrong, (second, "3")]), "WrongAnswer Unjudged");
     }
     let lacks_file = with(stopping_at_failure(&[slow_and_wrong; 2]), "/cases/1/input", "missing");
     rig.expect(&lacks_file, "WrongAnswer Unjudged");
 
-    let finish = rig.finish(rig.submit(&obeying(&[slow_and_wrong, ("1 / 0", "3")])));
+    let finish = rig.finish(rig.submit(&obeying(&[slow_and_wrong, ("exit 1", "3")])));
     let explained: Vec<_> = finish["explanations"].as_array().unwrap().iter().map(|one| &one["case"]).collect();
     assert_eq!(explained, [1, 2]);
 }
@@ -60,7 +65,7 @@ fn a_time_out_is_repeated_alone() {
 fn other_failures_get_no_second_chance() {
     let rig = two_slots(Sandbox::Local, &[]);
     let job = obeying(&[("", ""); 3]);
-    assert_eq!(starts(&rig, job, ["print(4)", "1 / 0", "pass"], "WrongAnswer RuntimeError Accepted"), [1; 3]);
+    assert_eq!(starts(&rig, job, ["echo 4", "exit 1", "true"], "WrongAnswer RuntimeError Accepted"), [1; 3]);
 }
 
 #[test]
@@ -68,7 +73,7 @@ fn empty_outputs_get_two_second_chances() {
     let rig = two_slots(Sandbox::Local, &["--parallel-cases", "false"]);
     let group = json!({"name": "all", "points": 100, "rule": "each", "cases": [0, 1, 2, 3], "requires": []});
     let scored = with(obeying(&[("", "3"); 4]), "/groups", json!([group]));
-    assert_eq!(starts(&rig, scored, ["pass"; 4], &["WrongAnswer"; 4].join(" ")), [2, 2, 1, 1]);
+    assert_eq!(starts(&rig, scored, ["true"; 4], &["WrongAnswer"; 4].join(" ")), [2, 2, 1, 1]);
 }
 
 #[test]
@@ -81,7 +86,7 @@ fn a_setting_turns_it_off() {
 fn a_new_job_gets_the_borrowed_slot() {
     let rig = two_slots(Sandbox::Local, &[]);
     let markers = [996, 997, 998].map(|seconds| format!("{seconds}.{}", std::process::id()));
-    let [first, second, other] = markers.each_ref().map(|seconds| format!("os.execlp('sleep', 'sleep', '{seconds}')"));
+    let [first, second, other] = markers.each_ref().map(|seconds| format!("exec sleep {seconds}"));
     let until_running =
         |wanted: [bool; 3]| until(|| markers.each_ref().map(|marker| is_running(marker)), |seen| *seen == wanted);
 
@@ -96,10 +101,9 @@ fn a_new_job_gets_the_borrowed_slot() {
 #[test]
 fn another_job_borrows_nothing_beside_a_repetition() {
     let flags = ["--slots", "3", "--drain-ms", "0", "--download-allow", "loopback"];
-    let rig = Rig::new(Sandbox::Local, "python", &flags);
-    let sleep = "time.sleep(999)";
-    let by_url = json!({"remote": {"url": rig.web.file("/borrowing", sleep)}});
-    rig.submit(&with(stopping_at_failure(&[(sleep, ""); 2]), "/files/2.in", by_url));
+    let rig = Rig::new(Sandbox::Local, "shell", &flags);
+    let by_url = json!({"remote": {"url": rig.web.file("/borrowing", SLEEP)}});
+    rig.submit(&with(stopping_at_failure(&[(SLEEP, ""); 2]), "/files/2.in", by_url));
     rig.web.until_request("/borrowing");
 
     assert_eq!(starts_of_spinning::<1>(&rig), [2]);

@@ -10,7 +10,7 @@ use tempfile::NamedTempFile;
 use crate::harness::{
     GoJudge, Rig, Sandbox, TOKEN, kinds_of, languages_file, plain, program, request, special, sum, until, with,
 };
-use crate::typed::{CPU, job, three};
+use crate::typed::{CPU, SLEEP, job, three};
 
 pub fn judger(sandboxes: &[&GoJudge], languages: &str, flags: &[&str]) -> Rig {
     let urls = sandboxes.iter().map(|sandbox| sandbox.url()).collect::<Vec<_>>().join(",");
@@ -26,13 +26,13 @@ pub fn until_fault(rig: &Rig, text: &str) {
 }
 
 fn slow() -> Value {
-    sum(program("python", "import time; time.sleep(1); print(3)"))
+    sum(program("shell", "sleep 1; echo 3"))
 }
 
 #[test]
 fn the_jobs_of_a_dead_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
     let (dying, other) = (GoJudge::start(), GoJudge::start());
-    let rig = judger(&[&dying, &other], "python", &[]);
+    let rig = judger(&[&dying, &other], "shell", &[]);
     until_working(&rig, 2);
     dying.server.hang(true);
     let jobs = [rig.submit(&slow()), rig.submit(&slow())];
@@ -54,7 +54,7 @@ fn the_jobs_of_a_dead_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
 #[test]
 fn the_jobs_of_a_hung_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
     let (hanging, other) = (GoJudge::start(), GoJudge::start());
-    let rig = judger(&[&hanging, &other], "python", &[]);
+    let rig = judger(&[&hanging, &other], "shell", &[]);
     until_working(&rig, 2);
     let jobs = [rig.submit(&slow()), rig.submit(&slow())];
     hanging.server.hang(true);
@@ -67,12 +67,12 @@ fn the_jobs_of_a_hung_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
 #[test]
 fn a_sandbox_that_answers_runs_is_not_silent() {
     let sandbox = GoJudge::start();
-    let rig = judger(&[&sandbox], "plaintext", &[]).ready();
+    let rig = judger(&[&sandbox], "shell", &[]).ready();
     sandbox.server.impair(Some(Impairment::SlowChecks));
     let address = sandbox.address;
     let slow_check = thread::spawn(move || crate::web::call(address, "GET", "/config", &[], ""));
     while !slow_check.is_finished() {
-        rig.submit(&plain());
+        rig.submit(&three("sleep 0.5; echo 3"));
         let status = until(|| rig.status(), |status| status.running == 0);
         assert_eq!(status.sandboxes[0].fault, None);
     }
@@ -107,12 +107,11 @@ fn a_host_name_stands_for_its_addresses() {
 
 #[test]
 fn a_language_that_fails_its_self_test_everywhere_is_refused_with_the_reason() {
-    let file = NamedTempFile::new().unwrap();
     let broken = "c.compile = ['no-such-compiler', '{program}']\ncpp.compile = ['sh', '-c', 'echo no {program}; exit 1']\n\
                   python.test = 'print(1)'";
-    fs::write(&file, broken).unwrap();
+    let file = languages_file(broken);
     for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
-        let rig = Rig::new(sandbox, "c,cpp,python,plaintext", &["--languages", file.path().to_str().unwrap()]);
+        let rig = Rig::new(sandbox, "c,cpp,python,plaintext", &["--languages", file.to_str().unwrap()]);
         rig.expect_refusal(&sum(program("c", "")), "no-such-compiler");
         rig.expect_refusal(&sum(program("cpp", "")), "the compiler exited with code 1");
         rig.expect_refusal(&special(plain(), program("python", "")), "judge.spj.environment.language python failed");
@@ -187,11 +186,11 @@ fn nothing_stays_in_a_file_cache_without_a_bound() {
 fn local_stands_beside_go_judge() {
     let remote = GoJudge::start();
     let both = format!("local, {}=2", remote.url());
-    let flags = ["--sandbox", &both, "--slots", "1", "--only-languages", "python", "--drain-ms", "0"];
+    let flags = ["--sandbox", &both, "--slots", "1", "--only-languages", "shell", "--drain-ms", "0"];
     let rig = Rig::start(&flags, TOKEN).unwrap();
     until_working(&rig, 2);
     for _ in 0..4 {
-        rig.submit(&with(three("import time; time.sleep(999)"), CPU, 60_000));
+        rig.submit(&with(three(SLEEP), CPU, 60_000));
     }
     let status = rig.status();
     let is_warned = |one: &SandboxStatus| one.warnings.concat().contains("beside its data");
@@ -214,16 +213,16 @@ fn a_slow_self_test_delays_no_other_language() {
 #[test]
 fn a_host_with_an_old_env_judges() {
     let sandbox = GoJudge::start();
-    let rig = judger(&[&sandbox], "python", &[]).ready();
+    let rig = judger(&[&sandbox], "shell", &[]).ready();
     let is_warned = |rig: &Rig| rig.status().sandboxes[0].warnings.concat().contains("coreutils");
-    rig.expect(&three("exit(125)"), "RuntimeError");
-    assert!(sandbox.server.runs_of("--default-signal python3") > 0 && !is_warned(&rig));
+    rig.expect(&three("exit 125"), "RuntimeError");
+    assert!(sandbox.server.runs_of("--default-signal sh src.sh") > 0 && !is_warned(&rig));
 
     sandbox.server.impair(Some(Impairment::OldEnv));
-    rig.expect(&three("print(3)"), "Accepted");
+    rig.expect(&three("echo 3"), "Accepted");
     assert!(is_warned(&rig));
     drop(rig);
-    judger(&[&sandbox], "python", &[]).ready().expect(&three("print(3)"), "Accepted");
+    judger(&[&sandbox], "shell", &[]).ready().expect(&three("echo 3"), "Accepted");
 }
 
 #[test]
@@ -259,9 +258,9 @@ fn a_busy_program_is_started_again() {
 #[test]
 fn a_failed_start_is_no_exit_code() {
     let languages = languages_file("plaintext.run = ['no-such-command']");
-    let rig = Rig::new(Sandbox::GoJudge, "plaintext,python", &["--languages", languages.to_str().unwrap()]);
+    let rig = Rig::new(Sandbox::GoJudge, "plaintext,shell", &["--languages", languages.to_str().unwrap()]);
     rig.expect_refusal(&plain(), "cannot be started");
     for code in [2, 126, 127] {
-        rig.expect_message(&three(&format!("exit({code})")), "RuntimeError", &format!("exited with code {code}"));
+        rig.expect_message(&three(&format!("exit {code}")), "RuntimeError", &format!("exited with code {code}"));
     }
 }

@@ -3,15 +3,21 @@
 use judge_relay_protocol::judger_status::JobState;
 use serde_json::{Value, json};
 
-use crate::harness::{JOBS, JUDGES, Rig, Sandbox, in_both_sandboxes, job_id, kinds_of, program, request, until, with};
-use crate::typed::{CPU, job, obeying, three};
+use crate::harness::{JOBS, JUDGES, Rig, Sandbox, job_id, kinds_of, program, request, until, with};
+use crate::typed::{CPU, SLEEP, job, obeying, three};
 
-in_both_sandboxes!(a_withdrawn_job_frees_its_slot);
+#[test]
+fn local() {
+    a_withdrawn_job_frees_its_slot(&one_slot(Sandbox::Local));
+}
 
-const SLEEP: &str = "import time; time.sleep(999)";
+#[test]
+fn go_judge() {
+    a_withdrawn_job_frees_its_slot(&one_slot(Sandbox::GoJudge));
+}
 
 fn one_slot(sandbox: Sandbox) -> Rig {
-    Rig::new(sandbox, "python", &["--slots", "1", "--drain-ms", "0", "--download-allow", "loopback"])
+    Rig::new(sandbox, "shell", &["--slots", "1", "--drain-ms", "0", "--download-allow", "loopback"])
 }
 
 fn in_lane(job: Value, lane: &str, weight: u32) -> Value {
@@ -37,15 +43,14 @@ fn reports(rig: &Rig, job: u32) -> usize {
     rig.web.requests(&format!("/job/{job}/update")).iter().filter(|update| update.json() == progress).count()
 }
 
-fn a_withdrawn_job_frees_its_slot(sandbox: Sandbox) {
-    let rig = one_slot(sandbox);
-    let [running, waiting, last] = [endless(), endless(), three("print(3)")].map(|job| rig.submit(&job));
-    until(|| reports(&rig, running), |seen| *seen > 0);
-    assert_eq!(state(&rig, waiting), Some(JobState::Queued));
-    withdraw(&rig, waiting);
-    withdraw(&rig, running);
+fn a_withdrawn_job_frees_its_slot(rig: &Rig) {
+    let [running, waiting, last] = [endless(), endless(), three("echo 3")].map(|job| rig.submit(&job));
+    until(|| reports(rig, running), |seen| *seen > 0);
+    assert_eq!(state(rig, waiting), Some(JobState::Queued));
+    withdraw(rig, waiting);
+    withdraw(rig, running);
     assert_eq!(kinds_of(&rig.result(last)), "Accepted");
-    assert_eq!(state(&rig, running), None);
+    assert_eq!(state(rig, running), None);
     assert!(rig.web.requests(&format!("/job/{running}/finish")).is_empty());
 }
 
@@ -57,7 +62,7 @@ fn the_long_form_has_its_attempts_id() {
     rig.signed(
         "POST",
         JUDGES,
-        &with(request(program("python", SLEEP), &[("", ""); 9]), "/callbackUrls", urls).to_string(),
+        &with(request(program("shell", SLEEP), &[("", ""); 9]), "/callbackUrls", urls).to_string(),
     );
     assert_eq!(state(&rig, 7), Some(JobState::Running));
 }
@@ -67,7 +72,7 @@ fn a_long_job_yields_to_another_lane() {
     let rig = one_slot(Sandbox::Local);
     // Each run of a case asks for its input again.
     let by_url = json!({"remote": {"url": rig.web.file("/first", "")}});
-    let practice = rig.submit(&with(obeying(&[("time.sleep(0.5)", ""); 500]), "/files/1.in", by_url));
+    let practice = rig.submit(&with(obeying(&[("sleep 0.5", ""); 500]), "/files/1.in", by_url));
     rig.web.until_request("/first");
     let contest = rig.submit(&in_lane(with(three(SLEEP), CPU, 60_000), "contest", 8));
     until(|| rig.updates(contest), |all| all.len() == 2);
@@ -89,23 +94,23 @@ fn a_long_job_yields_to_another_lane() {
 fn a_hanging_job_yields_to_another_user() {
     let rig = one_slot(Sandbox::Local);
     let hanging = rig.submit(&with(with(obeying(&[(SLEEP, ""); 500]), CPU, 200), "/origin/user", "bob"));
-    rig.expect(&with(three("print(3)"), "/origin/user", "ann"), "Accepted");
+    rig.expect(&with(three("echo 3"), "/origin/user", "ann"), "Accepted");
     assert_eq!(state(&rig, hanging), Some(JobState::Running));
 }
 
 #[test]
 fn own_failures_empty_no_slot() {
-    let rig = Rig::new(Sandbox::Local, "python", &["--slots", "2", "--drain-ms", "0"]);
+    let rig = Rig::new(Sandbox::Local, "shell", &["--slots", "2", "--drain-ms", "0"]);
     let neighbour = rig.submit(&with(three(SLEEP), CPU, 60_000));
-    rig.expect(&three("exit(137)"), "RuntimeError");
-    rig.expect(&three("table = b'x' * (100 << 20)"), "MemoryLimitExceeded");
+    rig.expect(&three("exit 137"), "RuntimeError");
+    rig.expect(&three("exec dd if=/dev/zero of=/dev/null bs=100M count=1"), "MemoryLimitExceeded");
     assert_eq!(state(&rig, neighbour), Some(JobState::Running));
 }
 
 #[test]
 fn many_jobs_run_each_case_once() {
     let flags = ["--slots", "4", "--parallel-cases", "false", "--download-allow", "loopback"];
-    let rig = Rig::new(Sandbox::Local, "python,plaintext", &flags);
+    let rig = Rig::new(Sandbox::Local, "plaintext,shell", &flags);
     // Behind these, so many jobs gather that plans are delayed.
     let blockers = [(); 4].map(|()| rig.submit(&endless()));
     let by_url = json!({"remote": {"url": rig.web.file("/second", "")}});

@@ -4,14 +4,22 @@ use std::fs::File;
 use std::io::Write;
 use std::path::Path;
 
-use judge_relay_judger::{Isolation, check_local_sandbox};
+use judge_relay_judger::Isolation;
 
-pub fn has_isolation(isolation: Isolation) -> bool {
-    let works = check_local_sandbox(&[isolation]).is_ok();
-    if !works {
-        report(&format!("the isolation {isolation}"));
+use crate::harness::{Rig, TOKEN};
+
+/// A ready judger whose local sandbox has this isolation.
+pub fn isolated_judger(isolation: Isolation, languages: &str, flags: &[&str]) -> Option<Rig> {
+    let name = isolation.to_string();
+    let own = ["--sandbox", "local", "--isolation", &name, "--only-languages", languages];
+    match Rig::start(&[&own, flags].concat(), TOKEN) {
+        Ok(rig) => Some(rig.ready()),
+        Err(error) => {
+            assert!(error.contains("programs cannot be isolated on this machine"), "{error}");
+            report(&format!("the isolation {isolation}"));
+            None
+        }
     }
-    works
 }
 
 /// Looks where the sandbox does.

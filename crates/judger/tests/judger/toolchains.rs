@@ -2,7 +2,6 @@
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt, symlink};
-use std::path::Path;
 use std::process::Command;
 
 use judge_relay_judger::Isolation;
@@ -10,21 +9,18 @@ use judge_relay_judger::stand_in::Impairment;
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 
-use crate::harness::{GoJudge, Rig, TOKEN, kinds_of, languages_file, until, with};
+use crate::harness::{GoJudge, Rig, Sandbox, TOKEN, kinds_of, languages_file, until, with};
 use crate::sandboxes::{judger, until_working};
-use crate::skips::has_isolation;
-use crate::typed::{CPU, job, three};
+use crate::skips::isolated_judger;
+use crate::typed::{CPU, job};
 
 const RECIPE: &str = include_str!("../../../../docs/examples/numpy.toml");
 const MANUAL: &str = include_str!("../../../../docs/languages.md");
 /// `TMPDIR` may be below /dev, where every path of a language is refused.
 const PARENT: &str = "/tmp";
 
-fn start(folder: &Path, changes: &str, flags: &[&str]) -> Result<Rig, String> {
-    let file = folder.join("languages.toml");
-    fs::write(&file, changes).unwrap();
-    let own = ["--sandbox", "local", "--only-languages", "plaintext,python", "--languages", file.to_str().unwrap()];
-    Rig::start(&[&own, flags].concat(), TOKEN).map(Rig::ready)
+fn python(source: &str) -> Value {
+    job("python", source, &[("", "3")])
 }
 
 #[test]
@@ -35,12 +31,16 @@ fn a_virtual_environment_is_readable() {
         cd real/lib/*/site-packages; echo 'THREE = 3' >numpy.py; chmod 666 numpy.py";
     assert!(Command::new("sh").args(["-ec", install]).current_dir(&folder).status().unwrap().success());
     let changes = RECIPE.replace("/opt/numpy", folder.path().join("linked").to_str().unwrap());
-    for isolation in Isolation::ANY.iter().filter(|isolation| has_isolation(**isolation)) {
-        let rig = start(folder.path(), &changes, &["--isolation", &isolation.to_string()]).unwrap();
-        rig.expect(&three("import numpy; print(numpy.THREE)"), "Accepted");
-        if *isolation != Isolation::None {
-            rig.expect(&three("import numpy; open(numpy.__file__, 'a')"), "RuntimeError");
-            rig.expect(&three(&format!("open('{}/languages.toml')", folder.path().display())), "RuntimeError");
+    let file = folder.path().join("languages.toml");
+    fs::write(&file, changes).unwrap();
+    for &isolation in Isolation::ANY {
+        let Some(rig) = isolated_judger(isolation, "python", &["--languages", file.to_str().unwrap()]) else {
+            continue;
+        };
+        rig.expect(&python("import numpy; print(numpy.THREE)"), "Accepted");
+        if isolation != Isolation::None {
+            rig.expect(&python("import numpy; open(numpy.__file__, 'a')"), "RuntimeError");
+            rig.expect(&python(&format!("open('{}/languages.toml')", folder.path().display())), "RuntimeError");
         }
     }
 }
@@ -51,6 +51,17 @@ fn bad_paths_and_extensions_are_refused() {
     let work = folder.path().join("work");
     fs::create_dir(&work).unwrap();
     symlink(&work, folder.path().join("link")).unwrap();
+    let file = folder.path().join("languages.toml");
+    let flags = [
+        "--sandbox",
+        "local",
+        "--only-languages",
+        "plaintext,python",
+        "--languages",
+        file.to_str().unwrap(),
+        "--work-dir",
+        work.to_str().unwrap(),
+    ];
     for (line, rule) in [
         ("paths = ['HERE']", "would show programs the data"),
         ("paths = ['HERE/link']", "would show programs the data"),
@@ -61,16 +72,17 @@ fn bad_paths_and_extensions_are_refused() {
         ("extensions = ['x']\n[c]\nextensions = ['.X']", "the extension x in common"),
     ] {
         let changes = format!("[python]\n{}", line.replace("HERE", folder.path().to_str().unwrap()));
-        let error = start(folder.path(), &changes, &["--work-dir", work.to_str().unwrap()]).err().unwrap();
+        fs::write(&file, changes).unwrap();
+        let error = Rig::start(&flags, TOKEN).err().unwrap();
         assert!(error.contains(rule) && error.contains("python"), "{line}: {error}");
     }
 }
 
 #[test]
 fn the_status_shows_advice_on_the_setup() {
-    let folder = tempfile::tempdir().unwrap();
-    let changes = "plaintext.setup_check = ['echo', 'prepare it']\npython.setup_check = ['true']";
-    let warnings = start(folder.path(), changes, &[]).unwrap().status().sandboxes.remove(0).warnings;
+    let languages = languages_file("plaintext.setup_check = ['echo', 'prepare it']\nshell.setup_check = ['true']");
+    let rig = Rig::new(Sandbox::Local, "plaintext,shell", &["--languages", languages.to_str().unwrap()]);
+    let warnings = rig.status().sandboxes.remove(0).warnings;
     assert!(warnings.contains(&"prepare it".to_owned()) && !warnings.contains(&String::new()), "{warnings:?}");
 }
 
@@ -97,13 +109,11 @@ struct UnequalCompilers {
 impl UnequalCompilers {
     /// `None` without bubblewrap, which hides the header from the go-judge.
     fn start() -> Option<UnequalCompilers> {
-        if !has_isolation(Isolation::Bubblewrap) {
-            return None;
-        }
         let header = tempfile::Builder::new().permissions(Permissions::from_mode(0o644)).tempfile_in(PARENT).unwrap();
         let languages = languages_file(&format!("c.paths = ['{}']", header.path().display()));
         let go_judge = GoJudge::start();
-        let rig = judger(&[&go_judge], "c", &["--sandbox", "local", "--languages", languages.to_str().unwrap()]);
+        let flags = ["--sandbox", &go_judge.url(), "--slots", "1", "--languages", languages.to_str().unwrap()];
+        let rig = isolated_judger(Isolation::Bubblewrap, "c", &flags)?;
         until_working(&rig, 2);
         Some(UnequalCompilers { rig, go_judge, header })
     }
@@ -138,12 +148,10 @@ fn a_job_that_loses_its_compiler_is_a_system_error() {
 
 #[test]
 fn programs_of_32_bits_get_no_filter() {
-    if !has_isolation(Isolation::Bubblewrap) {
-        return;
-    }
-    let folder = tempfile::tempdir().unwrap();
-    let changes = "python.compile = ['gcc', '-m32', '{source}', '-o', '{program}']";
-    let status = start(folder.path(), changes, &["--isolation", "bubblewrap"]).unwrap().status().sandboxes.remove(0);
+    let languages = languages_file("shell.compile = ['gcc', '-m32', '{source}', '-o', '{program}']");
+    let flags = ["--languages", languages.to_str().unwrap()];
+    let Some(rig) = isolated_judger(Isolation::Bubblewrap, "plaintext,shell", &flags) else { return };
+    let status = rig.status().sandboxes.remove(0);
     assert!(!status.protections.contains(&"system_call_filter".to_owned()), "{status:?}");
     assert!(status.warnings.iter().any(|warning| warning.contains("64-bit toolchains")), "{status:?}");
 }

@@ -5,6 +5,9 @@ use serde_json::{Map, Value, json};
 pub const CPU: &str = "/program/limits/cpu_ms";
 /// A program that spins reaches this CPU limit before its wall limit, even with a hundredth of a core.
 pub const SPIN_LIMIT_MS: u64 = 10;
+/// Commands of the shell that run until a limit ends them.
+pub const SPIN: &str = "while :; do :; done";
+pub const SLEEP: &str = "exec sleep 999";
 
 pub fn program(language: &str, source: &str) -> Value {
     json!({
@@ -18,9 +21,9 @@ pub fn program(language: &str, source: &str) -> Value {
     })
 }
 
-/// A checker or interactor in Python.
-pub fn jury(convention: &str, source: &str) -> Value {
-    json!({"convention": convention, "program": program("python", source), "arguments": []})
+/// A checker or interactor.
+pub fn jury(convention: &str, language: &str, source: &str) -> Value {
+    json!({"convention": convention, "program": program(language, source), "arguments": []})
 }
 
 /// A job with these inputs and expected outputs, in the files `1.in`, `1.out` and so on.
@@ -51,12 +54,12 @@ pub fn job(language: &str, source: &str, texts: &[(&str, &str)]) -> Value {
     })
 }
 
-/// A Python program that must print 3.
+/// A shell script that must print 3.
 pub fn three(source: &str) -> Value {
-    job("python", source, &[("", "3")])
+    job("shell", source, &[("", "3")])
 }
 
-/// A Python program that executes the input of each case.
+/// A shell script that executes the input of each case, which is one line.
 pub fn obeying(texts: &[(&str, &str)]) -> Value {
-    job("python", "import os, sys, time\nexec(sys.stdin.read())", texts)
+    job("shell", r#"read -r line; eval "$line""#, texts)
 }

@@ -2,19 +2,38 @@
 
 use serde_json::{Value, json};
 
-use crate::harness::{Rig, Sandbox, in_both_sandboxes, plain, program, request, special, sum, with};
-
-in_both_sandboxes!(
-    the_ends_of_c_programs,
-    the_ends_of_python_programs,
-    compilers_with_their_options_and_limits,
-    comparison_and_policies,
-    checkers,
-    interactors,
-);
+use crate::cases::run_cases;
+use crate::harness::{BUILT_IN_LANGUAGES, Rig, Sandbox, plain, program, request, special, sum, with};
 
 const CPU: &str = "/limit/runtime/cpuTime";
 const OPTIONS: &str = "/environment/options";
+
+#[test]
+fn local() {
+    check(Sandbox::Local);
+}
+
+#[test]
+fn go_judge() {
+    check(Sandbox::GoJudge);
+}
+
+fn check(sandbox: Sandbox) {
+    let testlib = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&testlib, "#define FROM_TESTLIB 3").unwrap();
+    let flags = [BUILT_IN_LANGUAGES, ["--testlib", testlib.path().to_str().unwrap()]].concat();
+    run_cases(
+        &Rig::new(sandbox, "c,cpp,python,plaintext", &flags),
+        &[
+            &the_ends_of_c_programs,
+            &the_ends_of_python_programs,
+            &compilers_with_their_options_and_limits,
+            &comparison_and_policies,
+            &checkers,
+            &interactors,
+        ],
+    );
+}
 
 fn c(main: &str) -> Value {
     program("c", &format!("#include <stdio.h>\n#include <stdlib.h>\nint main(int argc, char **argv) {{ {main} }}"))
@@ -24,8 +43,7 @@ fn python(source: &str) -> Value {
     program("Python3", source)
 }
 
-fn the_ends_of_c_programs(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "c", &[]);
+fn the_ends_of_c_programs(rig: &Rig) {
     let mistakes = c(r#"
         int what, mib = 0;
         scanf("%d %d", &what, &mib);
@@ -48,14 +66,13 @@ fn the_ends_of_c_programs(sandbox: Sandbox) {
     assert!((40 << 20..50 << 20).contains(&result["cases"][0]["memory"].as_u64().unwrap()), "{result}");
     let crash = result["cases"][2]["extraMessage"].as_str().unwrap();
     assert!(crash.starts_with("the program was ended by signal 11: invalid memory access"), "{crash}");
-    assert_eq!(rig.updates(1), ["preparing", "judging"]);
+    assert_eq!(rig.updates(rig.last_job()), ["preparing", "judging"]);
 
     let result = rig.expect(&sum(with(c("for (;;);"), CPU, 200)), "TimeLimitExceeded");
     assert!(result["cases"][0]["time"].as_u64().unwrap() > 0, "{result}");
 }
 
-fn the_ends_of_python_programs(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python", &[]);
+fn the_ends_of_python_programs(rig: &Rig) {
     let result = rig.expect(&sum(python("print(sum(map(int, input().split())))")), "Accepted");
     assert_eq!(result.get("extra"), None);
     rig.expect(&sum(python("print(3")), "RuntimeError");
@@ -68,10 +85,7 @@ fn the_ends_of_python_programs(sandbox: Sandbox) {
     rig.expect(&sum(python("print(open('0.out').read())")), "RuntimeError");
 }
 
-fn compilers_with_their_options_and_limits(sandbox: Sandbox) {
-    let testlib = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&testlib, "#define FROM_TESTLIB 3").unwrap();
-    let rig = Rig::new(sandbox, "c,cpp", &["--testlib", testlib.path().to_str().unwrap()]);
+fn compilers_with_their_options_and_limits(rig: &Rig) {
     let source = "#include <cstdio>\n#include \"testlib.h\"\n#ifdef __OPTIMIZE__\n#error\n#endif\n\
                   consteval int three() { return FROM_TESTLIB; }\nint main() { std::printf(\"%d\", *new int(three())); }";
     let options = json!({"version": "c++20", "o2": false, "testlib": true, "other": [1]});
@@ -82,7 +96,7 @@ fn compilers_with_their_options_and_limits(sandbox: Sandbox) {
     let result = rig.expect(&request(broken, &[("", ""); 2]), "CompileError CompileError");
     let message = result["extra"]["user"]["compileMessage"].as_str().unwrap();
     assert!(message.contains("error") && (990..=1000).contains(&message.len()), "{message}");
-    assert_eq!(rig.updates(2), ["preparing"]);
+    assert_eq!(rig.updates(rig.last_job()), ["preparing"]);
 
     let warned = c("\n#warning careful\nputs(\"3\");");
     let result = rig.expect(&sum(warned.clone()), "Accepted");
@@ -95,8 +109,7 @@ fn compilers_with_their_options_and_limits(sandbox: Sandbox) {
     rig.expect(&sum(with(program("cpp", slow), "/limit/compiler/cpuTime", 200)), "CompileTimeLimitExceeded");
 }
 
-fn comparison_and_policies(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "python,plaintext", &[]);
+fn comparison_and_policies(rig: &Rig) {
     let table = [
         ("1 2 \r\n\n\n", "1 2", "Accepted"),
         ("1\t\n2\u{c}", "1\r\n2\n", "Accepted"),
@@ -108,7 +121,7 @@ fn comparison_and_policies(sandbox: Sandbox) {
         ("1\u{b}", "1", "WrongAnswer"),
         ("yes", "YES", "WrongAnswer"),
     ];
-    let echo = python("import os; os.write(1, os.read(0, 99))");
+    let echo = c("for (int byte; (byte = getchar()) != EOF;) putchar(byte);");
     rig.expect(
         &request(echo, &table.map(|(output, expected, _)| (output, expected))),
         &table.map(|row| row.2).join(" "),
@@ -121,8 +134,7 @@ fn comparison_and_policies(sandbox: Sandbox) {
     rig.expect_message(&with(plain(), "/test/cases/0/output", "nothing"), "SystemError", "the file nothing");
 }
 
-fn checkers(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "c,python,plaintext", &[]);
+fn checkers(rig: &Rig) {
     let reads_all = python("import sys\nprint('ok', [open(file).read() for file in [0, 3, 4, *sys.argv[1:]]])");
     let result = rig.expect(&special(request(program("plaintext", "u"), &[("i", "a")]), reads_all), "Accepted");
     assert_eq!(result["cases"][0]["extraMessage"], "ok ['u', 'i', 'a', 'i', 'u', 'a']");
@@ -145,8 +157,7 @@ fn checkers(sandbox: Sandbox) {
     rig.expect(&special(sum(python("1 / 0")), python("print('ok')")), "RuntimeError");
 }
 
-fn interactors(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "c,python", &[]);
+fn interactors(rig: &Rig) {
     let interactor = c(r#"
         int secret, guess;
         fscanf(fopen(argv[1], "r"), "%d", &secret);

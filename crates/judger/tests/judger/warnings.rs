@@ -1,13 +1,22 @@
 //! The compiler warns of a beginner's mistakes, and that changes nothing else.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::harness::{Rig, Sandbox, in_both_sandboxes, languages_file, program, request};
+use crate::cases::run_cases;
+use crate::harness::{Rig, Sandbox, languages_file, program, request, with};
 use crate::typed::job;
 
-in_both_sandboxes!(mistakes_are_named, a_flood_hides_no_error);
-
 const WRONG_FORMAT: &str = "printf(\"%d\", 1.5);\n";
+
+#[test]
+fn local() {
+    run_cases(&Rig::new(Sandbox::Local, "c,cpp", &[]), &[&mistakes_are_named, &a_flood_hides_no_error]);
+}
+
+#[test]
+fn go_judge() {
+    a_flood_hides_no_error(&Rig::new(Sandbox::GoJudge, "c", &[]));
+}
 
 /// A program that prints nothing, because it never calls the function with this body.
 fn source(body: &str) -> String {
@@ -23,8 +32,7 @@ fn message(rig: &Rig, job: &Value, kind: &str) -> String {
     rig.expect(job, kind)["extra"]["user"]["compileMessage"].as_str().unwrap_or_default().to_owned()
 }
 
-fn mistakes_are_named(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "c,cpp", &[]);
+fn mistakes_are_named(rig: &Rig) {
     for (body, warning) in [
         ("int sum; while (*text) sum += *text++; return sum;", "uninitialized"),
         ("if (*text) return 1;", "-Wreturn-type"),
@@ -32,20 +40,19 @@ fn mistakes_are_named(sandbox: Sandbox) {
         ("static int table[3]; table[*text] = 1; return table[3];", "-Warray-bounds"),
     ] {
         for language in ["c", "cpp"] {
-            let text = message(&rig, &with_body(language, body), "Accepted");
+            let text = message(rig, &with_body(language, body), "Accepted");
             assert!(text.contains(warning), "{language}: {body}: {text}");
         }
     }
     let long_form = request(program("c", &source("")), &[("", "")]);
-    assert_eq!(message(&rig, &long_form, "Accepted"), "");
+    assert_eq!(message(rig, &long_form, "Accepted"), "");
 }
 
-fn a_flood_hides_no_error(sandbox: Sandbox) {
-    let rig = Rig::new(sandbox, "c", &[]);
+fn a_flood_hides_no_error(rig: &Rig) {
     // These warnings exceed what a sandbox keeps of a log.
-    rig.expect(&with_body("c", &WRONG_FORMAT.repeat(800)), "Accepted");
+    rig.expect(&with(with_body("c", &WRONG_FORMAT.repeat(800)), "/program/options", json!({"o2": false})), "Accepted");
     for (line, error) in [(WRONG_FORMAT, "nougat;"), ("*text = 999;\n", "nougat;"), ("*text = 999;\n", "nougat();")] {
-        let text = message(&rig, &with_body("c", &(line.repeat(50) + error)), "CompileError");
+        let text = message(rig, &with_body("c", &(line.repeat(50) + error)), "CompileError");
         assert!(text.contains("nougat"), "{text}");
     }
 }

@@ -3,12 +3,12 @@
 use std::collections::{BTreeSet, HashMap};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Condvar, Mutex};
 use std::thread;
 
 use serde_json::Value;
 
-use crate::harness::until;
+use crate::harness::LIMIT;
 
 /// A request or an answer.
 #[derive(Clone, Debug)]
@@ -66,12 +66,18 @@ pub struct Web {
     address: SocketAddr,
     handlers: Arc<Mutex<HashMap<String, Handler>>>,
     requests: Arc<Mutex<Vec<Message>>>,
+    arrival: Arc<Condvar>,
 }
 
 impl Web {
     pub fn start() -> Web {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let web = Web { address: listener.local_addr().unwrap(), handlers: Arc::default(), requests: Arc::default() };
+        let web = Web {
+            address: listener.local_addr().unwrap(),
+            handlers: Arc::default(),
+            requests: Arc::default(),
+            arrival: Arc::default(),
+        };
         let server = web.clone();
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
@@ -86,6 +92,7 @@ impl Web {
         let Some(request) = Message::read(&stream) else { return };
         let handler = self.handlers.lock().unwrap().get(request.word()).cloned();
         self.requests.lock().unwrap().push(request.clone());
+        self.arrival.notify_all();
         stream.write_all(&handler.map_or_else(|| answer(200, "", b""), |handler| handler(&request))).ok();
     }
 
@@ -107,9 +114,13 @@ impl Web {
     /// Waits for a request whose path begins so, and returns the last one. A failure shows the paths that came.
     #[track_caller]
     pub fn until_request(&self, path: &str) -> Message {
-        let paths = || self.requests.lock().unwrap().iter().map(|request| request.word().to_owned()).collect();
-        until(paths, |paths: &BTreeSet<String>| paths.iter().any(|seen| seen.starts_with(path)));
-        self.requests(path).pop().unwrap()
+        let is_missing = |all: &mut Vec<Message>| !all.iter().any(|request| request.word().starts_with(path));
+        drop(self.arrival.wait_timeout_while(self.requests.lock().unwrap(), LIMIT, is_missing));
+        let Some(request) = self.requests(path).pop() else {
+            let all = self.requests("");
+            panic!("no request for {path} came, only {:#?}", BTreeSet::from_iter(all.iter().map(Message::word)));
+        };
+        request
     }
 
     /// The requests whose path begins so, in order.
