@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use regex_lite::Regex;
 
-/// The lines by which gcc, its linker, rustc and go report a kill.
+/// The lines by which gcc, its linker, rustc and go report a kill. Each has the word `signal`.
 const KILLS: [&str; 4] = [
     r"\S+: fatal error: Killed signal terminated program \S+$",
     r"( += note:)? *collect2: fatal error: ld terminated with signal 9 \[Killed\]$",
@@ -30,8 +30,10 @@ fn any_line(patterns: &[&str]) -> Option<Regex> {
 }
 
 pub fn is_reported(message: &str) -> bool {
-    let has = |lines: &Option<Regex>| lines.as_ref().is_some_and(|lines| lines.is_match(message));
-    has(&KILL) && !has(&SOURCE_ERROR)
+    let has = |text: &str, lines: &Option<Regex>| lines.as_ref().is_some_and(|lines| lines.is_match(text));
+    // The patterns are slow on a long message, and most messages have no such line.
+    let mut candidates = message.split('\n').filter(|line| line.contains("signal"));
+    candidates.any(|line| has(line, &KILL)) && !has(message, &SOURCE_ERROR)
 }
 
 #[cfg(test)]
