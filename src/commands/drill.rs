@@ -53,7 +53,7 @@ pub(super) struct RunOptions {
     /// Run only this variant; `drill list` shows the drills that have variants.
     #[arg(long, value_name = "NAME", conflicts_with = "all")]
     variant: Option<String>,
-    /// For a debug build or a busy machine: report times, and fail only on lost, doubled, wrong or stuck work.
+    /// For a debug build or a busy machine: use smaller replicas, report times, and fail only on lost, doubled, wrong or stuck work.
     #[arg(long)]
     short: bool,
     /// Print the result as JSON.
@@ -69,7 +69,7 @@ pub(super) const HELP: &str = "Each drill of `drill run` starts a private Postgr
 
 The fake judge repeats failed callbacks after 2 to 3.5 s, not after 40 to 70 s as heng-controller does. Retry delays and deadlines are also shorter than in production, so recovery is faster here.
 
-PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server. Use a release build for meaningful timings.
+PostgreSQL and Redis must be installed, not running: apt-get install postgresql redis-server. Use a release build for meaningful timings. A drill or variant that misses only limits of speed while the host steals processor time is repeated, and the report says so.
 
 Exit codes: 0 every drill's oracle is clean, 1 one is not or software is missing (the output says why), 130 Ctrl-C.";
 

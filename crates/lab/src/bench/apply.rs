@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 use tokio::sync::Notify;
 
 use super::callbacks::at_controller;
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::FINISH;
 use super::report::Figure;
 use super::rounds::{Rounds, observed, timed};
@@ -32,7 +32,7 @@ const RULES: ResultRules = ResultRules {
 
 /// Measures the transaction.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let here = Installation::without_service(Plan::default()).await?;
+    let here = BenchEnvironment::without_service(Plan::of(options)).await?;
     let count = options.submissions;
     let service = async |round| {
         let prepare = at_controller(&here.pool, TENANT, round * count, count, BATCH);

@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 use super::apply::{self, by_service};
 use super::callbacks::at_controller;
-use super::installation::{Installation, Plan, pool, wrong_counts};
+use super::environment::{BenchEnvironment, Plan, pool, wrong_counts};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds, timed};
 use super::{BenchSettings, ProgressSink, TENANT};
@@ -37,15 +37,15 @@ pub(super) struct Tables {
     pub(super) full: Pool,
     pub(super) empty: Pool,
     /// Owns the server.
-    here: Installation,
+    here: BenchEnvironment,
     /// The number of pending submissions created in each set.
     made: usize,
 }
 
 impl Tables {
     /// Two sets of empty tables.
-    pub(super) async fn start() -> anyhow::Result<Tables> {
-        let here = Installation::without_service(Plan::default()).await?;
+    pub(super) async fn start(options: &BenchSettings) -> anyhow::Result<Tables> {
+        let here = BenchEnvironment::without_service(Plan::of(options)).await?;
         baseline::create_database(&here.pool, "empty").await?;
         let url = here.postgres.url();
         let url = format!("{}/empty", url.rsplit_once('/').context("PostgreSQL's address has no database")?.0);
@@ -100,7 +100,7 @@ impl Tables {
 
 /// Measures claims and effects.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let mut tables = Tables::start().await?;
+    let mut tables = Tables::start(options).await?;
     progress("backlog: filling the tables");
     tables.fill(options.pending, options.finished, progress).await?;
     let count = options.submissions;

@@ -7,24 +7,25 @@ use anyhow::ensure;
 use uuid::Uuid;
 
 use super::end_to_end::verify;
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{Clients, Job};
 use super::report::Figure;
 use super::{BenchSettings, ProgressSink};
 use crate::sql::baseline::HeldOpen;
 
-/// The number of measuring windows at the end of the long transaction.
-const WINDOWS: usize = 20;
+/// The number of measuring windows at the end of the long transaction, if so many fit into it.
+const WINDOWS_MAX: u32 = 20;
 /// Each is a hundredth of that time, within these.
 const WINDOW: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(6));
-/// Maximum number of open submissions, so that the load does not outrun the service.
-const AHEAD: u64 = 2_000;
+/// Maximum number of open submissions, so that the load does not outrun the service. A smaller `--count` lowers it.
+const AHEAD_MAX: usize = 2_000;
 /// The longest wait for recovery.
 const PATIENCE: Duration = Duration::from_secs(300);
 
 /// A continuous load at the rate that the service can judge.
 struct Load<'a> {
-    here: &'a Installation,
+    here: &'a BenchEnvironment,
+    ahead_max: usize,
     submitted: Cell<usize>,
     is_over: Cell<bool>,
 }
@@ -37,7 +38,7 @@ impl Load<'_> {
     async fn client(&self, clients: &Clients) -> anyhow::Result<()> {
         while !self.is_over.get() {
             let number = self.submitted.get();
-            if number as u64 >= self.judged() + AHEAD {
+            if number as u64 >= self.judged() + self.ahead_max as u64 {
                 tokio::time::sleep(Duration::from_millis(5)).await;
                 continue;
             }
@@ -62,9 +63,9 @@ impl Load<'_> {
 struct Speeds(Vec<f64>);
 
 impl Speeds {
-    async fn measure(load: &Load<'_>, window: Duration) -> anyhow::Result<Speeds> {
-        let mut speeds = Vec::with_capacity(WINDOWS);
-        for _ in 0..WINDOWS {
+    async fn measure(load: &Load<'_>, window: Duration, windows: u32) -> anyhow::Result<Speeds> {
+        let mut speeds = Vec::new();
+        for _ in 0..windows {
             speeds.push(load.speed(window).await?);
         }
         Ok(Speeds(speeds))
@@ -87,9 +88,10 @@ async fn under_load<T>(
     options: &BenchSettings,
     course: impl AsyncFnOnce(&Load<'_>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let here = Installation::start(Plan::default()).await?;
+    let here = BenchEnvironment::start(Plan::of(options)).await?;
     let clients = Clients::new(&here.urls, options.clients, Job::default());
-    let load = Load { here: &here, submitted: Cell::new(0), is_over: Cell::new(false) };
+    let ahead_max = options.submissions.min(AHEAD_MAX);
+    let load = Load { here: &here, ahead_max, submitted: Cell::new(0), is_over: Cell::new(false) };
     let busy = futures_util::future::try_join_all((0..options.clients).map(|_| load.client(&clients)));
     let course = async {
         let done = course(&load).await;
@@ -108,13 +110,14 @@ async fn under_load<T>(
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
     let held = Duration::from_secs(options.held_seconds);
     let window = (held / 100).clamp(WINDOW.0, WINDOW.1);
-    let until_the_end = held.saturating_sub(window * u32::try_from(WINDOWS)?);
+    let windows = (held.div_duration_f64(window) as u32).clamp(1, WINDOWS_MAX);
+    let until_the_end = held.saturating_sub(window * windows);
     progress(&format!("bloat: the load alone for {} s", held.as_secs()));
     let usual = under_load(options, async |load| {
         // Warm up.
         load.speed(window).await?;
         tokio::time::sleep(until_the_end).await;
-        Speeds::measure(load, window).await
+        Speeds::measure(load, window, windows).await
     });
     let usual = usual.await?;
     progress(&format!("bloat: {:.0} verdicts/s at its end; now with a transaction that is held open", usual.mean()));
@@ -122,7 +125,7 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
         load.speed(window).await?;
         let forgotten = HeldOpen::begin(&load.here.postgres.url()).await?;
         tokio::time::sleep(until_the_end).await;
-        let while_held = Speeds::measure(load, window).await?.mean();
+        let while_held = Speeds::measure(load, window, windows).await?.mean();
         forgotten.end().await?;
         let (recovery, speed) = recovery(load, window, usual.lowest()).await?;
         progress(&format!("bloat: {while_held:.0} verdicts/s at its end, {speed:.0} after {recovery:.0} s"));

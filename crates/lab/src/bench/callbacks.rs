@@ -6,7 +6,7 @@ use judge_relay_protocol::{CallbackKind, Generation};
 use judge_relay_store::Pool;
 use uuid::Uuid;
 
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{self, Clients, FINISH, Job, paced};
 use super::plain::beside_server;
 use super::report::{Figure, ratio};
@@ -46,7 +46,7 @@ pub(super) async fn at_controller(
 }
 
 /// Where the finish of each attempt goes.
-fn addresses(here: &Installation, lives: &[SubmissionSet]) -> anyhow::Result<Vec<String>> {
+fn addresses(here: &BenchEnvironment, lives: &[SubmissionSet]) -> anyhow::Result<Vec<String>> {
     let config = here.config()?;
     let callbacks = &config.callbacks;
     let url = |(submission, judge_id)| {
@@ -57,8 +57,8 @@ fn addresses(here: &Installation, lives: &[SubmissionSet]) -> anyhow::Result<Vec
 
 /// Measures callbacks.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let plan = Plan { connections: u32::try_from(BASELINE_CONNECTIONS)? + 1, ..Plan::default() };
-    let here = Installation::start(plan).await?;
+    let plan = Plan { connections: u32::try_from(BASELINE_CONNECTIONS)? + 1, ..Plan::of(options) };
+    let here = BenchEnvironment::start(plan).await?;
     let clients = Clients::new(&[], CONCURRENCY, Job::default());
     let count = options.submissions;
     let service = async |round| service_round(&here, &clients, round * count, count, CONCURRENCY).await;
@@ -96,7 +96,7 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
 }
 
 async fn service_round(
-    here: &Installation,
+    here: &BenchEnvironment,
     clients: &Clients,
     from: usize,
     count: usize,
@@ -114,7 +114,7 @@ async fn service_round(
 }
 
 /// The same effects, 100 per statement, from a few connections. The related records are also written, outside the measured time.
-async fn baseline_round(here: &Installation, from: usize, count: usize) -> anyhow::Result<Effort> {
+async fn baseline_round(here: &BenchEnvironment, from: usize, count: usize) -> anyhow::Result<Effort> {
     let prepare = at_controller(&here.pool, baseline::TENANT, from, count, BASELINE_ROWS);
     observed(here, prepare, async |lives| {
         let one_connection = async |part: usize| {
@@ -135,7 +135,12 @@ async fn baseline_round(here: &Installation, from: usize, count: usize) -> anyho
 }
 
 /// The same clients and bodies against a server that answers a constant: what HTTP alone allows.
-async fn beside_constant(here: &Installation, clients: &Clients, count: usize, ours: f64) -> anyhow::Result<Figure> {
+async fn beside_constant(
+    here: &BenchEnvironment,
+    clients: &Clients,
+    count: usize,
+    ours: f64,
+) -> anyhow::Result<Figure> {
     let effort = beside_server(&here.postgres.url(), "", async |url| {
         let url = format!("{url}/constant");
         let answered = load::all(0, count, CONCURRENCY, async |_| clients.call_back(&url, FINISH).await);
@@ -153,7 +158,7 @@ async fn beside_constant(here: &Installation, clients: &Clients, count: usize, o
 
 /// Milliseconds of each callback at the real controller's pace, and of each set of effects alone at the same pace.
 async fn at_pace(
-    here: &Installation,
+    here: &BenchEnvironment,
     clients: &Clients,
     options: &BenchSettings,
     from: usize,

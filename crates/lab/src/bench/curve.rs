@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::backlog::{Tables, claim};
 use super::end_to_end::{journey, verify};
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{Clients, Job};
 use super::report::{print, ratio};
 use super::{BenchSettings, ProgressSink, median, percentile};
@@ -155,7 +155,7 @@ async fn journeys(
     options: &BenchSettings,
     progress: ProgressSink<'_>,
 ) -> anyhow::Result<Vec<Vec<Measured>>> {
-    let mut here = Installation::without_service(Plan::default()).await?;
+    let mut here = BenchEnvironment::without_service(Plan::of(options)).await?;
     baseline::add_lanes(&here.pool, i32::try_from(LANES)?).await?;
     let (each, mut submitted) = (options.of_a_point(), 0);
     let mut measured = vec![Vec::new(); sizes.len()];
@@ -186,7 +186,7 @@ async fn beside_backlogs(
     options: &BenchSettings,
     progress: ProgressSink<'_>,
 ) -> anyhow::Result<Vec<Vec<Measured>>> {
-    let mut tables = Tables::start().await?;
+    let mut tables = Tables::start(options).await?;
     let mut measured = Vec::new();
     for size in sizes {
         tables.fill(*size, 0, progress).await?;

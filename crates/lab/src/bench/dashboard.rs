@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{Clients, Job};
 use super::report::{Figure, print};
 use super::{BenchSettings, ProgressSink, TENANT, median};
@@ -33,7 +33,7 @@ const PAGES: [&str; 14] = [
 
 /// Opens every page some times, one after another.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let mut here = Installation::without_service(Plan::default()).await?;
+    let mut here = BenchEnvironment::without_service(Plan::of(options)).await?;
     let count = options.pending;
     progress("desk: filling the tables");
     for from in (0..count).step_by(FILL) {

@@ -10,7 +10,7 @@ use judge_relay_fake_controller::{Switches, When};
 use judge_relay_protocol::controller::answer::Answer;
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{self, Job};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds, nothing, observed, timed};
@@ -32,8 +32,8 @@ pub(super) fn unlimited() -> [(&'static str, String); 2] {
 
 /// Measures the dispatcher. What is at the controller at once is limited, so a round has at most this many.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let plan = Plan::default();
-    let mut here = Installation::without_service(Plan { switches: holding(&plan.switches), ..plan }).await?;
+    let plan = Plan::of(options);
+    let mut here = BenchEnvironment::without_service(Plan { switches: holding(&plan.switches), ..plan }).await?;
     here.serve(1, &unlimited()).await?;
     let count = options.submissions.min(100_000);
     let tls = Arc::new(judge_relay_base::tls::client_config(None)?);
@@ -47,7 +47,7 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
     Ok(rounds.figures())
 }
 
-async fn service_round(here: &Installation, count: usize, round: usize) -> anyhow::Result<Effort> {
+async fn service_round(here: &BenchEnvironment, count: usize, round: usize) -> anyhow::Result<Effort> {
     let request = Job::default().request;
     let prepare = async {
         baseline::pending(&here.pool, TENANT, round * count, count, &request, Duration::ZERO).await?;
@@ -69,7 +69,7 @@ async fn service_round(here: &Installation, count: usize, round: usize) -> anyho
 }
 
 /// The service's own client posts the same job again and again; nothing is read or written beside it.
-async fn baseline_round(here: &Installation, controller: &Controller, count: usize) -> anyhow::Result<Effort> {
+async fn baseline_round(here: &BenchEnvironment, controller: &Controller, count: usize) -> anyhow::Result<Effort> {
     let request = Job::default().request;
     let post = async |_| {
         let (submission, judge_id) = (SubmissionId(uuid::Uuid::now_v7()), JudgeId(uuid::Uuid::new_v4()));

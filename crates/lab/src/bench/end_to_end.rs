@@ -6,7 +6,7 @@ use anyhow::ensure;
 use futures_util::future::try_join_all;
 use uuid::{NoContext, Timestamp, Uuid};
 
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{self, Clients, FINISH, Job};
 use super::report::{Figure, count, ratio};
 use super::rounds::{Effort, Rounds, nothing, observed};
@@ -30,8 +30,8 @@ const STEPS: [(&str, f64); 4] = [
 
 /// Measures the journey under load.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let plan = Plan { connections: u32::try_from(BASELINE_CONNECTIONS)? + 1, ..Plan::default() };
-    let here = Installation::start(plan).await?;
+    let plan = Plan { connections: u32::try_from(BASELINE_CONNECTIONS)? + 1, ..Plan::of(options) };
+    let here = BenchEnvironment::start(plan).await?;
     let clients = Clients::new(&here.urls, options.clients, Job::default());
     let each = options.submissions;
     let mut journeys: Vec<Judged> = Vec::new();
@@ -78,7 +78,7 @@ pub(super) fn add_best(figures: &mut Vec<Figure>) {
 
 /// Submits `count` from the number `from` on and waits until each has its verdict and its event is out.
 pub(super) async fn journey(
-    here: &Installation,
+    here: &BenchEnvironment,
     clients: &Clients,
     from: usize,
     count: usize,
@@ -102,7 +102,7 @@ pub(super) fn just_before() -> Uuid {
 }
 
 /// Errors: something of this many journeys is missing, or was done twice.
-pub(super) async fn verify(here: &Installation, submissions: usize) -> anyhow::Result<()> {
+pub(super) async fn verify(here: &BenchEnvironment, submissions: usize) -> anyhow::Result<()> {
     here.verify(TENANT, SeedStage::Judged, submissions).await?;
     let created = here.controller.with_journal(|journal| journal.counters.created);
     ensure!(
@@ -113,7 +113,7 @@ pub(super) async fn verify(here: &Installation, submissions: usize) -> anyhow::R
 }
 
 /// Runs only the SQL of as many submissions, 100 per statement, from a few connections.
-async fn baseline_round(here: &Installation, first: usize, submissions: usize) -> anyhow::Result<Effort> {
+async fn baseline_round(here: &BenchEnvironment, first: usize, submissions: usize) -> anyhow::Result<Effort> {
     let request = Job::default().request;
     let one_connection = async |part: usize| {
         let mut connection = here.pool.get().await?;

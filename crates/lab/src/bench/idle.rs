@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Context;
 
 use super::end_to_end::{journey, verify};
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{Clients, Job};
 use super::report::Figure;
 use super::{BenchSettings, ProgressSink};
@@ -21,7 +21,7 @@ const BEFORE: usize = 20;
 
 /// Measures a replica that has worked and has nothing left to do.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let here = Installation::start(Plan { postgres: LOG.to_vec(), ..Plan::default() }).await?;
+    let here = BenchEnvironment::start(Plan { postgres: LOG.to_vec(), ..Plan::of(options) }).await?;
     journey(&here, &Clients::new(&here.urls, 4, Job::default()), 0, BEFORE, 4).await?;
     tokio::time::sleep(SETTLES).await;
     let seconds = options.idle_seconds;
@@ -45,7 +45,7 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
 }
 
 /// Statements that the service has sent up to now, the begins and ends of transactions among them.
-fn statements(here: &Installation) -> anyhow::Result<f64> {
+fn statements(here: &BenchEnvironment) -> anyhow::Result<f64> {
     let log = std::fs::read(here.postgres.directory().join("server.log")).context("PostgreSQL's log cannot be read")?;
     let is_statement = |line: &&str| {
         line.starts_with(SERVICE) && (line.contains("LOG:  execute ") || line.contains("LOG:  statement: "))
@@ -54,7 +54,7 @@ fn statements(here: &Installation) -> anyhow::Result<f64> {
 }
 
 /// Commands that Redis has executed up to now, for anyone.
-fn commands(here: &Installation) -> anyhow::Result<f64> {
+fn commands(here: &BenchEnvironment) -> anyhow::Result<f64> {
     let statistics = here.redis.tell("INFO stats")?;
     let count = statistics.lines().find_map(|line| line.strip_prefix("total_commands_processed:")?.trim().parse().ok());
     count.context("Redis does not say how many commands it has carried out")

@@ -8,7 +8,7 @@ use judge_relay_fake_controller::{CallbackRecord, Journal, JournalDetail};
 use judge_relay_protocol::CallbackKind;
 use uuid::Uuid;
 
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{Clients, FINISH, Job};
 use super::report::Figure;
 use super::rounds::latency;
@@ -40,7 +40,7 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
     // Room for callbacks that had to come again.
     let all = options.rounds * options.single;
     let journal = JournalDetail::Records { max: 10 * all.max(1) };
-    let here = Installation::start(Plan { journal, ..Plan::default() }).await?;
+    let here = BenchEnvironment::start(Plan { journal, ..Plan::of(options) }).await?;
     let (mut service, mut baseline) = (Taken::default(), Taken::default());
     for round in 0..options.rounds {
         progress(&format!("idle-latency: one submission at a time, round {}", round + 1));
@@ -64,7 +64,7 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
 }
 
 /// The clocks are all this machine's.
-async fn journeys(here: &Installation, numbers: Range<usize>) -> anyhow::Result<Vec<(f64, f64)>> {
+async fn journeys(here: &BenchEnvironment, numbers: Range<usize>) -> anyhow::Result<Vec<(f64, f64)>> {
     let clients = Clients::new(&here.urls, 1, Job::default());
     let controller = &here.controller;
     let mut sent_at = Vec::with_capacity(numbers.len());
@@ -94,7 +94,7 @@ async fn journeys(here: &Installation, numbers: Range<usize>) -> anyhow::Result<
 }
 
 /// The SQL of one submission at a time and nothing else: no HTTP, no Redis, no controller.
-async fn bare(here: &Installation, numbers: Range<usize>) -> anyhow::Result<Vec<(f64, f64)>> {
+async fn bare(here: &BenchEnvironment, numbers: Range<usize>) -> anyhow::Result<Vec<(f64, f64)>> {
     let request = Job::default().request;
     let mut connection = here.pool.get().await?;
     let mut taken = Vec::with_capacity(numbers.len());

@@ -10,7 +10,7 @@ use anyhow::ensure;
 use chrono::DateTime;
 use judge_relay_operations::import::BATCH_ROWS;
 
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::processor_time::resident_bytes;
 use super::report::Figure;
 use super::rounds::count_note;
@@ -30,7 +30,7 @@ fn line(number: usize) -> String {
 
 /// Measures the baseline, a dry run, the import and its repetition.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let (here, count) = (Installation::without_service(Plan::default()).await?, options.imported);
+    let (here, count) = (BenchEnvironment::without_service(Plan::of(options)).await?, options.imported);
     let directory = tempfile::tempdir()?;
     let path = directory.path().join("submissions.csv");
     let mut file = BufWriter::new(File::create(&path)?);

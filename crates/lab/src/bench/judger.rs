@@ -9,7 +9,7 @@ use judge_relay_judger::{Options, judge_directly};
 use serde_json::json;
 
 use super::end_to_end::just_before;
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{Clients, Job};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds};
@@ -35,7 +35,7 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
     let direct = Options::try_parse_from([&["judger"], &arguments[..]].concat())?;
     let mut judger = PrivateJudger::start(std::env::current_exe()?, &arguments, None)?;
     judger.until_ready().await?;
-    let mut here = Installation::without_service(Plan::default()).await?;
+    let mut here = BenchEnvironment::without_service(Plan::of(options)).await?;
     here.serve(1, &[("HENG_BASE_URL", judger.base_url())]).await?;
     let request = TRIVIAL.request(CASES).to_string();
     let clients = Clients::new(&here.urls, 1, Job { request: request.clone(), lanes: Vec::new() });

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::dispatch::{holding, unlimited};
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::Job;
 use super::processor_time::resident_bytes;
 use super::report::{Figure, ratio};
@@ -17,8 +17,8 @@ const MADE: usize = 20_000;
 
 /// Measures one replica before and after it has sent this many jobs, none of which has ended.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let plan = Plan::default();
-    let mut here = Installation::without_service(Plan { switches: holding(&plan.switches), ..plan }).await?;
+    let plan = Plan::of(options);
+    let mut here = BenchEnvironment::without_service(Plan { switches: holding(&plan.switches), ..plan }).await?;
     here.serve(1, &unlimited()).await?;
     let service = here.process_ids()[0];
     let (idle, _) = resident_bytes(service)?;

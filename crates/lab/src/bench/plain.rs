@@ -28,7 +28,7 @@ pub(super) async fn beside_server<T>(
     request: &str,
     work: impl AsyncFnOnce(&str) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let pool = super::installation::pool(database_url, CONNECTIONS)?;
+    let pool = super::environment::pool(database_url, CONNECTIONS)?;
     let state = web::Data::from(Arc::new(ServerState { pool, request: request.to_owned(), next: AtomicUsize::new(0) }));
     let app = move || {
         App::new()

@@ -2,7 +2,7 @@
 
 use futures_util::future::try_join_all;
 
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::report::Figure;
 use super::rounds::{Rounds, nothing, observed, timed};
 use super::{BenchSettings, ProgressSink};
@@ -13,8 +13,8 @@ const AGGREGATES: usize = 1_000;
 
 /// Measures both sides.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let plan = Plan { connections: u32::try_from(CONNECTIONS)? + 1, ..Plan::default() };
-    let (here, count) = (Installation::without_service(plan).await?, options.submissions);
+    let plan = Plan { connections: u32::try_from(CONNECTIONS)? + 1, ..Plan::of(options) };
+    let (here, count) = (BenchEnvironment::without_service(plan).await?, options.submissions);
     publish::prepare(&here.pool).await?;
     let round = async |method: Method| {
         let share = async |first: usize| {

@@ -8,7 +8,7 @@ use judge_relay_store::outbox::{self, Leased, Published};
 use judge_relay_stream::{Appended, EventOut};
 use uuid::Uuid;
 
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds, observed};
 use super::{BenchSettings, ProgressSink};
@@ -20,7 +20,7 @@ const DEDUP_TTL: Duration = Duration::from_secs(600);
 
 /// Measures the relay.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let here = Installation::start(Plan::default()).await?;
+    let here = BenchEnvironment::start(Plan::of(options)).await?;
     here.streams.create(&Destination::named(baseline::DESTINATION)).await?;
     let service = async |_| service_round(&here, options.events).await;
     let baseline = async |_| baseline_round(&here, options.events).await;
@@ -29,7 +29,7 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
     Ok(rounds.figures())
 }
 
-async fn verify(here: &Installation, events: usize) -> anyhow::Result<()> {
+async fn verify(here: &BenchEnvironment, events: usize) -> anyhow::Result<()> {
     let published = i64::try_from(events)?;
     for destination in [Destination::EVENTS.as_str(), baseline::DESTINATION] {
         let all = baseline::relayed(&here.pool, destination, Uuid::nil()).await?;
@@ -51,7 +51,7 @@ async fn verify(here: &Installation, events: usize) -> anyhow::Result<()> {
 }
 
 /// The service's own actors drain what is there at once; they find it at their next poll.
-async fn service_round(here: &Installation, events: usize) -> anyhow::Result<Effort> {
+async fn service_round(here: &BenchEnvironment, events: usize) -> anyhow::Result<Effort> {
     let prepare = async { Ok(baseline::seed_events(&here.pool, Destination::EVENTS.as_str(), events).await?) };
     observed(here, prepare, async |first| {
         here.until_published(Destination::EVENTS.as_str()).await?;
@@ -60,7 +60,7 @@ async fn service_round(here: &Installation, events: usize) -> anyhow::Result<Eff
     .await
 }
 
-async fn baseline_round(here: &Installation, events: usize) -> anyhow::Result<Effort> {
+async fn baseline_round(here: &BenchEnvironment, events: usize) -> anyhow::Result<Effort> {
     let prepare = async { Ok(baseline::seed_events(&here.pool, baseline::DESTINATION, events).await?) };
     observed(here, prepare, async |first| {
         plain_loop(here, baseline::DESTINATION).await?;
@@ -70,7 +70,7 @@ async fn baseline_round(here: &Installation, events: usize) -> anyhow::Result<Ef
 }
 
 /// One loop that empties a destination: claim, append, mark.
-pub(super) async fn plain_loop(here: &Installation, destination: &str) -> anyhow::Result<()> {
+pub(super) async fn plain_loop(here: &BenchEnvironment, destination: &str) -> anyhow::Result<()> {
     let owner = Uuid::new_v4();
     loop {
         let rows = baseline::claim(&here.pool, owner, destination, BATCH).await?;

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use super::installation::Installation;
+use super::environment::BenchEnvironment;
 use super::processor_time::ProcessorTime;
 use super::report::{Figure, count, print, ratio};
 use super::{BenchSettings, ProgressSink, median, percentile};
@@ -26,7 +26,7 @@ impl Effort {
 /// Measures resource use while `work` runs; `work` returns the seconds that count. `prepare` runs first, while the
 /// service is suspended.
 pub(super) async fn observed<T>(
-    here: &Installation,
+    here: &BenchEnvironment,
     prepare: impl Future<Output = anyhow::Result<T>>,
     work: impl AsyncFnOnce(T) -> anyhow::Result<f64>,
 ) -> anyhow::Result<Effort> {

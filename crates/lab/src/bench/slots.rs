@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::end_to_end::just_before;
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{Clients, Job};
 use super::report::Figure;
 use super::{BenchSettings, ProgressSink, TENANT, median, processor_time};
@@ -22,7 +22,8 @@ use crate::sql::{baseline, totals};
 const SANDBOXES: usize = 32;
 /// Of each sandbox. The baseline has one sandbox.
 const SLOTS: usize = 8;
-const CASES: usize = 20;
+/// Of each submission. A smaller `--count` lowers it.
+const CASES_MAX: usize = 20;
 /// Every command takes this long, and prints [`OUTPUT`].
 const RUN_TIME: Duration = Duration::from_millis(100);
 /// The judger's self-tests expect this too.
@@ -69,11 +70,12 @@ async fn compare(
     let few = judge_in(&sandboxes[..1], options, progress).await?;
     let many = judge_in(sandboxes, options, progress).await?;
     let slots = SANDBOXES * SLOTS;
+    let cases = cases_each(options);
     let fed = 1e3 / median(&many.case_ms);
     let allowed = slots as f64 / RUN_TIME.as_secs_f64();
     Ok(vec![
         Figure::in_rounds("slots/case_ms", "the judger's CPU time for a case, ms", many.case_ms, few.case_ms)
-            .note(format!("{slots} stand-in slots beside {SLOTS}; a submission has {CASES} cases of {RUN_TIME:?}")),
+            .note(format!("{slots} stand-in slots beside {SLOTS}; a submission has {cases} cases of {RUN_TIME:?}")),
         Figure::alone("slots/fed_per_second", "  cases/s that would take a whole core", fed),
         Figure::alone("slots/per_second", "  cases/s that were judged", median(&many.cases_per_second))
             .note(format!("the slots allow at most {allowed:.0}")),
@@ -90,13 +92,14 @@ async fn judge_in(
     let mut judger = PrivateJudger::start(std::env::current_exe()?, &arguments, None)?;
     judger.until_ready().await?;
     let judger_id = judger.process_id().context("the judger has ended")?;
-    let mut here = Installation::without_service(Plan::default()).await?;
+    let mut here = BenchEnvironment::without_service(Plan::of(options)).await?;
     here.serve(1, &[("HENG_BASE_URL", judger.base_url())]).await?;
-    let clients = Clients::new(&here.urls, 1, Job { request: request()?.to_string(), lanes: Vec::new() });
+    let clients =
+        Clients::new(&here.urls, 1, Job { request: request(cases_each(options))?.to_string(), lanes: Vec::new() });
 
     let per_sandbox = options.programs.min(4 * SLOTS);
     let count = per_sandbox * sandboxes.len();
-    let cases = (count * CASES) as f64;
+    let cases = count * cases_each(options);
     let mut measured = Measured::default();
     for round in 0..options.rounds {
         progress(&format!("slots: round {} with {} slots", round + 1, sandboxes.len() * SLOTS));
@@ -107,15 +110,15 @@ async fn judge_in(
             clients.submit_batch(first..first + per_sandbox).await?;
         }
         // The jobs advance together, so on a busy host the wait for the first verdict would look like a standstill.
-        let answered = async || Ok(i64::try_from(ANSWERED.load(Ordering::Relaxed).min(count * CASES))?);
-        here.until("cases", i64::try_from(count * CASES)?, answered).await?;
+        let answered = async || Ok(i64::try_from(ANSWERED.load(Ordering::Relaxed).min(cases))?);
+        here.until("cases", i64::try_from(cases)?, answered).await?;
         let judged = async || {
             tokio::time::sleep(LOOK_EVERY).await;
             Ok(baseline::judged(&here.pool, TENANT, began).await?.judged)
         };
         here.until("verdicts", i64::try_from(count)?, judged).await?;
-        measured.case_ms.push((processor_time::of_process(judger_id)? - used_before_ms) / cases);
-        measured.cases_per_second.push(cases / baseline::judged(&here.pool, TENANT, began).await?.seconds);
+        measured.case_ms.push((processor_time::of_process(judger_id)? - used_before_ms) / cases as f64);
+        measured.cases_per_second.push(cases as f64 / baseline::judged(&here.pool, TENANT, began).await?.seconds);
     }
     let accepted = totals::read(&here.pool).await?.verdicts.get("accepted").copied().unwrap_or(0);
     let submitted = i64::try_from(count * options.rounds)?;
@@ -123,9 +126,13 @@ async fn judge_in(
     Ok(measured)
 }
 
+fn cases_each(options: &BenchSettings) -> usize {
+    options.programs.min(CASES_MAX)
+}
+
 /// A judge request all of whose cases expect [`OUTPUT`].
-fn request() -> anyhow::Result<Value> {
-    let mut request = ONE_LINE.request(CASES);
+fn request(cases: usize) -> anyhow::Result<Value> {
+    let mut request = ONE_LINE.request(cases);
     let Value::Array(files) = &mut request["dynamicFiles"] else { bail!("the request has no files") };
     for file in files.iter_mut().filter(|file| file["name"].as_str().is_some_and(|name| name.ends_with(".out"))) {
         file["file"]["content"] = OUTPUT.into();

@@ -3,7 +3,7 @@
 use futures_util::future::try_join_all;
 use judge_relay_store::lanes::{self, LaneChange};
 
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{self, Clients, FINISH, Job};
 use super::plain::beside_server;
 use super::report::{Figure, ratio};
@@ -18,8 +18,8 @@ const BATCH_CLIENTS: usize = 4;
 
 /// Measures intake.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let plan = Plan { connections: u32::try_from(BATCH_CLIENTS)? + 1, ..Plan::default() };
-    let mut here = Installation::without_service(plan).await?;
+    let plan = Plan { connections: u32::try_from(BATCH_CLIENTS)? + 1, ..Plan::of(options) };
+    let mut here = BenchEnvironment::without_service(plan).await?;
     for lane in lanes::list(&here.pool).await? {
         lanes::change(&here.pool, &lane.name, LaneChange::paused(true), "bench").await?;
     }
@@ -41,7 +41,7 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
 
 /// The baseline is a server that inserts a row a request and checks nothing.
 async fn singles(
-    here: &Installation,
+    here: &BenchEnvironment,
     clients: &Clients,
     plain: &str,
     options: &BenchSettings,
@@ -62,7 +62,7 @@ async fn singles(
 }
 
 async fn beside_constant(
-    here: &Installation,
+    here: &BenchEnvironment,
     clients: &Clients,
     plain: &str,
     options: &BenchSettings,
@@ -77,7 +77,7 @@ async fn beside_constant(
 
 /// The baseline is as many rows per statement from as many connections, without HTTP.
 async fn batches(
-    here: &Installation,
+    here: &BenchEnvironment,
     options: &BenchSettings,
     progress: ProgressSink<'_>,
 ) -> anyhow::Result<Vec<Figure>> {
@@ -96,7 +96,7 @@ async fn batches(
     Ok(Rounds::run(what, options, progress, service, baseline).await?.figures())
 }
 
-async fn baseline_round(here: &Installation, from: usize, count: usize) -> anyhow::Result<Effort> {
+async fn baseline_round(here: &BenchEnvironment, from: usize, count: usize) -> anyhow::Result<Effort> {
     let request = Job::default().request;
     let one_connection = async |part: usize| {
         let mut connection = here.pool.get().await?;

@@ -9,7 +9,7 @@ use judge_relay_store::search::index;
 use judge_relay_store::selection::{self, Selection};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-use super::installation::{Installation, Plan};
+use super::environment::{BenchEnvironment, Plan};
 use super::load::{self, Clients, Job};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds, timed};
@@ -22,7 +22,7 @@ const SECONDS: usize = 30;
 
 /// Measures intake with and without open waits.
 pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>) -> anyhow::Result<Vec<Figure>> {
-    let mut here = Installation::without_service(Plan::default()).await?;
+    let mut here = BenchEnvironment::without_service(Plan::of(options)).await?;
     for lane in lanes::list(&here.pool).await? {
         lanes::change(&here.pool, &lane.name, LaneChange::paused(true), "bench").await?;
     }

@@ -7,6 +7,7 @@
 use super::meter::Sample;
 use super::oracle::CONNECTIONS_MAX;
 use super::report::{DrillFigure, DrillReport};
+use super::speed::MissedLimit;
 
 const MIB: f64 = 1024.0 * 1024.0;
 /// The minimum number of samples needed to detect growth.
@@ -21,6 +22,8 @@ struct Level {
     of: fn(&Sample) -> f64,
     factor: f64,
     slack: f64,
+    /// Whether it also grows on a machine that is too slow for the load.
+    depends_on_speed: bool,
 }
 
 const LEVELS: [Level; 5] = [
@@ -30,6 +33,7 @@ const LEVELS: [Level; 5] = [
         of: |sample| sample.memory_bytes as f64 / MIB,
         factor: 1.1,
         slack: 24.0,
+        depends_on_speed: false,
     },
     Level {
         name: "submissions that wait for their verdict",
@@ -37,6 +41,7 @@ const LEVELS: [Level; 5] = [
         of: |sample| sample.held.open as f64,
         factor: 1.25,
         slack: 100.0,
+        depends_on_speed: true,
     },
     Level {
         name: "entries in the work streams",
@@ -44,6 +49,7 @@ const LEVELS: [Level; 5] = [
         of: |sample| sample.held.entries as f64,
         factor: 1.25,
         slack: 100.0,
+        depends_on_speed: false,
     },
     Level {
         name: "tables whose rows are not kept",
@@ -51,6 +57,7 @@ const LEVELS: [Level; 5] = [
         of: |sample| sample.held.other_bytes as f64 / MIB,
         factor: 1.25,
         slack: 4.0,
+        depends_on_speed: false,
     },
     Level {
         name: "tables whose rows are kept, for each submission",
@@ -58,6 +65,7 @@ const LEVELS: [Level; 5] = [
         of: |sample| sample.held.kept_bytes as f64 / 1024.0 / (sample.held.submitted.max(1) as f64),
         factor: 1.1,
         slack: 0.5,
+        depends_on_speed: false,
     },
 ];
 
@@ -69,13 +77,18 @@ pub(super) fn growth(samples: &[Sample], replicas: usize, report: &mut DrillRepo
         return;
     }
     let (middle, last) = (&samples[third..2 * third], &samples[2 * third..]);
-    for Level { name, unit, of, factor, slack } in &LEVELS {
+    for Level { name, unit, of, factor, slack, depends_on_speed } in &LEVELS {
         let (before, after) = (median(middle, *of), median(last, *of));
         report.figures.push(DrillFigure::new(format!("{name}, after warm-up"), before, unit));
         report.figures.push(DrillFigure::new(format!("{name}, at the end"), after, unit));
         if after > before * factor + slack {
             let said = format!("{name}: from {before:.1} to {after:.1} {unit}").trim_end().to_owned();
-            report.violations.push(format!("{said} while the load stayed the same"));
+            let sentence = format!("{said} while the load stayed the same");
+            if *depends_on_speed {
+                report.missed_limits.push(MissedLimit(sentence));
+            } else {
+                report.violations.push(sentence);
+            }
         }
     }
     connections(samples, replicas, report);
@@ -92,10 +105,10 @@ pub(super) fn backlog(samples: &[Sample], after: f64, replicas: usize, report: &
     report.figures.push(DrillFigure::new("submissions that waited at once", height as f64, ""));
     let drained = samples[top..].iter().position(|sample| open(sample) <= 2 * usual + 50);
     let Some(length) = drained.filter(|_| height > 4 * usual + 100) else {
-        report.violations.push(format!(
+        report.missed_limits.push(MissedLimit(format!(
             "of a backlog of {height} (usual: {usual}), {} still waited when the last submission came",
             samples.last().map(open).unwrap_or_default()
-        ));
+        )));
         return;
     };
     let drain = &samples[top..=top + length];
@@ -158,7 +171,8 @@ mod tests {
     fn found(judge: impl Fn(&mut DrillReport)) -> Vec<String> {
         let mut report = DrillReport::default();
         judge(&mut report);
-        report.violations
+        let missed = report.missed_limits.iter().map(|missed| format!("too slow: {}", missed.0));
+        report.violations.into_iter().chain(missed).collect()
     }
 
     #[test]
@@ -171,7 +185,7 @@ mod tests {
             assert!(found.len() == 1 && found[0].starts_with(what), "{what}: {found:?}");
         };
         expect(|second, sample| sample.memory_bytes += second << 22, "memory of all replicas: from ");
-        expect(|second, sample| sample.held.open += 40 * second, "submissions that wait");
+        expect(|second, sample| sample.held.open += 40 * second, "too slow: submissions that wait");
         expect(|second, sample| sample.held.entries += 40 * second, "entries in the work streams");
         expect(|second, sample| sample.held.other_bytes += second << 20, "tables whose rows are not kept");
         expect(|second, sample| sample.held.kept_bytes *= 1 + second / 10, "tables whose rows are kept");
@@ -196,7 +210,7 @@ mod tests {
             .collect();
         assert_eq!(found(|report| backlog(&drained, 10.0, 2, report)), Vec::<String>::new());
         let stays = found(|report| backlog(&drained[..21], 10.0, 2, report));
-        assert!(stays.len() == 1 && stays[0].starts_with("of a backlog of 1100"), "{stays:?}");
+        assert!(stays.len() == 1 && stays[0].starts_with("too slow: of a backlog of 1100"), "{stays:?}");
         let mut dear = drained.clone();
         dear[20..].iter_mut().for_each(|sample| sample.processor_ms *= 2.0);
         let dear = found(|report| backlog(&dear, 10.0, 2, report));

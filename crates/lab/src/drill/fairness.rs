@@ -14,7 +14,7 @@ use super::environment::DrillEnvironment;
 use super::fault::Plan;
 use super::oracle;
 use super::report::{DrillFigure, DrillReport};
-use super::run::{Course, note, note_deadlocks, note_replay, summary};
+use super::run::Course;
 use super::watch::Watcher;
 
 /// Single submissions of each measurement.
@@ -24,8 +24,8 @@ const BATCH: usize = 100;
 /// The largest share of the backlog that may be sent while a single submission waits for its POST.
 const OVERTAKEN_MAX: f64 = 0.1;
 
-/// One measurement.
-struct Scene {
+/// The lanes of one measurement.
+struct Case {
     name: &'static str,
     /// The lane of the single submissions.
     lane: &'static str,
@@ -33,29 +33,29 @@ struct Scene {
     mass: Option<&'static str>,
 }
 
-const SCENES: [Scene; 4] = [
-    Scene { name: "contest lane, idle", lane: "contest", mass: None },
-    Scene { name: "contest lane, a mass in the rejudge lane", lane: "contest", mass: Some("rejudge") },
-    Scene { name: "default lane, idle", lane: "default", mass: None },
-    Scene { name: "default lane, another user's mass in it", lane: "default", mass: Some("default") },
+const CASES: [Case; 4] = [
+    Case { name: "contest lane, idle", lane: "contest", mass: None },
+    Case { name: "contest lane, a mass in the rejudge lane", lane: "contest", mass: Some("rejudge") },
+    Case { name: "default lane, idle", lane: "default", mass: None },
+    Case { name: "default lane, another user's mass in it", lane: "default", mass: Some("default") },
 ];
 
 /// A single submission: its id and when it was sent.
 type Sent = (String, SystemTime);
 
-/// Runs all scenes in one environment.
+/// Runs all cases in one environment.
 pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     // So few judgers that the backlog lasts for as long as the singles are measured.
     let calm = Switches { judge_parallel: 64, ..calm() };
     let plan = Plan { calm, ..Plan::default() };
-    let environment = DrillEnvironment::start(&plan, course.size.replicas, course.seed, course.logs).await?;
-    let client = Client::new(environment.urls());
-    let watcher = Watcher::new(&environment, course.say)?;
+    let environment = DrillEnvironment::start(&plan, course).await?;
+    let client = Client::new(environment.replicas.urls());
+    let watcher = Watcher::new(&environment, course)?;
     let (began, mut total) = (SystemTime::now(), 0);
     let (mut figures, mut violations) = (Vec::new(), Vec::new());
-    for (number, scene) in SCENES.iter().enumerate() {
-        (course.say)(scene.name);
-        let script = Script::of(scene, number, course);
+    for (number, case) in CASES.iter().enumerate() {
+        (course.say)(case.name);
+        let script = Script::of(case, number, course);
         total += script.mass.len() + script.singles.len();
         let sent = match watcher.during(Box::pin(script.play(&client))).await? {
             Ok(sent) => sent,
@@ -65,21 +65,15 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
             }
         };
         violations.extend(watcher.until_settled(total as u64).await);
-        measure(scene, &script, &sent, &environment.controller, &mut figures, &mut violations);
+        measure(case, &script, &sent, &environment.controller, &mut figures, &mut violations);
     }
-    let findings = watcher.verdict(&client, false).await?;
-    violations.extend(watcher.anomalies());
-    let heard = client.heard();
-    violations.extend(heard.anomalies.iter().cloned());
-    let mut report = DrillReport { figures, violations, ..summary(began, None, &findings) };
-    note_deadlocks(&mut report, environment.keep_logs(course.logs).await?);
-    environment.controller.with_journal(|journal| note(&mut report, &plan, &heard, journal));
-    report.violations.extend(findings.violations);
-    note_replay(&mut report, watcher.replay().await?);
+    let mut report = watcher.report(&plan, &client, began, None).await?;
+    report.figures.splice(..0, figures);
+    report.violations.splice(..0, violations);
     Ok(report)
 }
 
-/// What is submitted in one scene.
+/// What is submitted in one case.
 struct Script {
     mass: Vec<Submission>,
     singles: Vec<Submission>,
@@ -88,7 +82,7 @@ struct Script {
 }
 
 impl Script {
-    fn of(scene: &Scene, number: usize, course: &Course<'_>) -> Script {
+    fn of(case: &Case, number: usize, course: &Course<'_>) -> Script {
         let user = |submission: Submission, kind: &str, lane: &str| {
             let Submission { key, mut body } = submission;
             if let Some(fields) = body.as_object_mut() {
@@ -103,8 +97,8 @@ impl Script {
             submissions.into_iter().map(|submission| user(submission, kind, lane)).collect()
         };
         Script {
-            mass: scene.mass.map_or(Vec::new(), |lane| made(course.size.count, "mass", lane)),
-            singles: made(SINGLES, "single", scene.lane),
+            mass: case.mass.map_or(Vec::new(), |lane| made(course.size.count, "mass", lane)),
+            singles: made(SINGLES, "single", case.lane),
             gap: Duration::from_secs_f64(course.size.seconds / SINGLES as f64),
         }
     }
@@ -124,7 +118,7 @@ impl Script {
 }
 
 fn measure(
-    scene: &Scene,
+    case: &Case,
     script: &Script,
     sent: &[Sent],
     controller: &FakeThread,
@@ -143,23 +137,23 @@ fn measure(
     for (name, share) in [("p50", 0.5), ("p99", 0.99), ("longest", 1.0)] {
         let rank = (share * waits.len() as f64).ceil() as usize;
         let value = waits.get(rank.saturating_sub(1)).copied().unwrap_or_default();
-        figures.push(DrillFigure::new(format!("{}: submit to POST, {name}", scene.name), value, "ms"));
+        figures.push(DrillFigure::new(format!("{}: submit to POST, {name}", case.name), value, "ms"));
     }
-    if scene.mass.is_none() {
+    if case.mass.is_none() {
         return;
     }
     let last = sent.last().and_then(|(id, _)| posted.get(&**id));
     let behind = last.map_or(0, |last| mass.iter().filter(|other| *other > last).count());
-    figures.push(DrillFigure::new(format!("{}: of the mass behind the last single", scene.name), behind as f64, ""));
+    figures.push(DrillFigure::new(format!("{}: of the mass behind the last single", case.name), behind as f64, ""));
     figures.push(DrillFigure::new(
-        format!("{}: of the mass in front of one single, at most", scene.name),
+        format!("{}: of the mass in front of one single, at most", case.name),
         overtaken_most as f64,
         "",
     ));
     let most = (script.mass.len() as f64 * OVERTAKEN_MAX) as usize;
     if overtaken_most > most {
         violations
-            .push(format!("{}: a single submission waited for {overtaken_most} others, more than {most}", scene.name));
+            .push(format!("{}: a single submission waited for {overtaken_most} others, more than {most}", case.name));
     }
 }
 

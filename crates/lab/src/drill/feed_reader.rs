@@ -5,11 +5,10 @@ use std::time::{Duration, Instant};
 
 use super::client::Client;
 use super::oracle::event_log::feed_violations;
+use super::waiting::PATIENCE;
 
 /// Between two requests, unless more events wait.
-const PAUSE: Duration = Duration::from_millis(100);
-/// How long the last events may take to arrive.
-const CATCH_UP_LIMIT: Duration = Duration::from_secs(60);
+const PAUSE: Duration = Duration::from_millis(250);
 
 pub(super) struct FeedReader {
     replicas: Vec<Client>,
@@ -47,7 +46,7 @@ impl FeedReader {
             self.catch_up(0).await;
             let received = self.received.borrow().clone();
             let violations = feed_violations(database_url, &received).await?;
-            if violations.is_empty() || began.elapsed() > CATCH_UP_LIMIT {
+            if violations.is_empty() || began.elapsed() > PATIENCE {
                 return Ok(violations);
             }
         }

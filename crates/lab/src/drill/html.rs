@@ -96,6 +96,9 @@ fn section(page: &mut String, drill: &DrillReport) {
         let items: String = drill.violations.iter().map(|text| format!("<li>{}</li>\n", escaped(text))).collect();
         write!(page, "<h3>What is wrong</h3>\n<ul>\n{items}</ul>\n").ok();
     }
+    for run in &drill.repeated_runs {
+        writeln!(page, "<p>Repeated: {}</p>", escaped(&run.to_string())).ok();
+    }
     if let Some(logs) = &drill.logs {
         writeln!(page, "<p>Logs of the replicas: <code>{}</code></p>", escaped(logs)).ok();
     }

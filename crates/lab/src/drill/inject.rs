@@ -9,18 +9,15 @@ use futures_util::stream::{self, StreamExt, TryStreamExt};
 use judge_relay_base::kill_point::{self, KillPoint};
 use judge_relay_store::Pool;
 use serde::Serialize;
-use tokio::sync::{Mutex, watch};
+use tokio::sync::watch;
 
 use super::callbacks;
 use super::client::Client;
 use super::environment::{DrillEnvironment, PREFIX};
 use super::fault::{Act, Disturbance, DrillFault, Line, Plan, Trigger, WriteRefusal};
 use super::watch::Seen;
-use crate::replica::Replica;
 use crate::tcp_proxy::TcpProxy;
 
-/// How long a replica that was started again may take until it is ready.
-const READY_LIMIT: Duration = Duration::from_secs(60);
 /// The time within which a replica must reach its kill point. That can take several verdicts, which are rare on a busy
 /// host while the other replicas die too.
 const REACH_LIMIT: Duration = Duration::from_secs(240);
@@ -28,7 +25,6 @@ const REACH_LIMIT: Duration = Duration::from_secs(240);
 const BUFFER: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(5));
 /// Commands in progress at once.
 const REJUDGES: usize = 16;
-const LOOK_EVERY: Duration = Duration::from_millis(20);
 const CLOCK: &str = "JUDGE_RELAY_CLOCK_OFFSET_MS";
 
 /// One fault that was injected.
@@ -70,10 +66,7 @@ impl<'a> Injector<'a> {
     /// Injects everything; returns when the last fault is over and every replica runs. Errors: a store or a replica cannot be started again.
     pub(super) async fn run(&self) -> anyhow::Result<()> {
         try_join_all(self.plan.tracks.iter().map(|track| self.track(track))).await?;
-        for replica in &self.environment.replicas {
-            replica.lock().await.start_if_dead()?;
-        }
-        Ok(())
+        self.environment.replicas.start_dead().await
     }
 
     /// The faults that did not go as planned.
@@ -153,12 +146,8 @@ impl<'a> Injector<'a> {
         }
     }
 
-    fn replica(&self, number: usize) -> anyhow::Result<&Mutex<Replica>> {
-        self.environment.replicas.get(number).context("no such replica")
-    }
-
     async fn kill(&self, number: usize, down: f64) -> anyhow::Result<()> {
-        let mut replica = self.replica(number)?.lock().await;
+        let mut replica = self.environment.replicas.lock(number).await?;
         replica.kill()?;
         tokio::time::sleep(Duration::from_secs_f64(down)).await;
         replica.start()
@@ -167,7 +156,7 @@ impl<'a> Injector<'a> {
     /// Ends a replica gracefully and starts it again, with a variable changed.
     async fn restart(&self, number: usize, variable: Option<(&str, i64)>) -> anyhow::Result<()> {
         {
-            let mut replica = self.replica(number)?.lock().await;
+            let mut replica = self.environment.replicas.lock(number).await?;
             replica.terminate().await?;
             if let Some((name, value)) = variable {
                 replica.set(name, Some(value.to_string()));
@@ -175,22 +164,13 @@ impl<'a> Injector<'a> {
             replica.start()?;
         }
         // As a Deployment does: the next one is only asked to end when this one is back.
-        self.until_ready(number).await
-    }
-
-    async fn until_ready(&self, number: usize) -> anyhow::Result<()> {
-        let deadline = Instant::now() + READY_LIMIT;
-        while !self.environment.load_balancer.is_ready(number) {
-            ensure!(Instant::now() < deadline, "replica {} is not ready again", number + 1);
-            tokio::time::sleep(LOOK_EVERY).await;
-        }
-        Ok(())
+        self.environment.replicas.until_ready(number).await
     }
 
     /// Starts a replica with a kill point and waits for its death. If it never gets there, it is killed and reported.
     async fn die_at(&self, number: usize, point: KillPoint, passing: u64) -> anyhow::Result<()> {
         let (name, place) = point.names();
-        let mut replica = self.replica(number)?.lock().await;
+        let mut replica = self.environment.replicas.lock(number).await?;
         replica.terminate().await?;
         replica.set(kill_point::VARIABLE, Some(format!("{name}:{passing}")));
         replica.start()?;
@@ -216,7 +196,7 @@ impl<'a> Injector<'a> {
     async fn buffer_finish(&self, number: usize) -> anyhow::Result<()> {
         let tcp_proxy = self.tcp_proxy(Line::Postgres)?;
         loop {
-            self.until_ready(number).await?;
+            self.environment.replicas.until_ready(number).await?;
             tcp_proxy.hang();
             tokio::time::sleep(BUFFER.0).await;
             tcp_proxy.restore();

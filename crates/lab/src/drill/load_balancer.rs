@@ -13,6 +13,7 @@ use tokio::task::JoinSet;
 
 use crate::replica::is_ready;
 
+/// For a replica that is not ready.
 const PROBE_EVERY: Duration = Duration::from_millis(100);
 const PROBE_LIMIT: Duration = Duration::from_secs(1);
 
@@ -31,14 +32,14 @@ pub(super) struct LoadBalancer {
 
 impl LoadBalancer {
     /// Listens, and keeps polling the replicas' readiness.
-    pub(super) async fn before(replicas: &[SocketAddr]) -> io::Result<LoadBalancer> {
+    pub(super) async fn before(replicas: &[SocketAddr], probe_ready_every: Duration) -> io::Result<LoadBalancer> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
         let backend = |address: &SocketAddr| Backend { address: *address, is_ready: AtomicBool::new(false) };
         let backends: Arc<[Backend]> = replicas.iter().map(backend).collect();
         let mut tasks = JoinSet::new();
         for number in 0..backends.len() {
-            tasks.spawn(watch(Arc::clone(&backends), number));
+            tasks.spawn(watch(Arc::clone(&backends), number, probe_ready_every));
         }
         tasks.spawn(accept(listener, Arc::clone(&backends)));
         Ok(LoadBalancer { address, backends, _tasks: tasks })
@@ -60,12 +61,13 @@ impl LoadBalancer {
     }
 }
 
-async fn watch(backends: Arc<[Backend]>, number: usize) {
+async fn watch(backends: Arc<[Backend]>, number: usize, probe_ready_every: Duration) {
     let Some(backend) = backends.get(number) else { return };
     loop {
         let says = tokio::time::timeout(PROBE_LIMIT, is_ready(backend.address)).await;
-        backend.is_ready.store(matches!(says, Ok(Ok(true))), Ordering::Relaxed);
-        tokio::time::sleep(PROBE_EVERY).await;
+        let is_ready = matches!(says, Ok(Ok(true)));
+        backend.is_ready.store(is_ready, Ordering::Relaxed);
+        tokio::time::sleep(if is_ready { probe_ready_every } else { PROBE_EVERY }).await;
     }
 }
 

@@ -52,7 +52,7 @@ impl<'a> Meter<'a> {
     async fn look(&self) -> anyhow::Result<Infallible> {
         let began = Instant::now();
         let mut measures =
-            Measures::connect(&self.environment.database_url, (&self.environment.redis_url, PREFIX)).await?;
+            Measures::connect(self.environment.database.url(), (&self.environment.redis_url, PREFIX)).await?;
         // A connection that has ended keeps what it had used.
         let mut used: HashMap<u32, f64> = HashMap::new();
         loop {
@@ -63,18 +63,18 @@ impl<'a> Meter<'a> {
                 }
             }
             let (at_seconds, processor_ms) = (began.elapsed().as_secs_f64(), used.values().sum());
-            let memory_bytes = self.memory().await;
+            let memory_bytes = self.memory().await?;
             self.samples.borrow_mut().push(Sample { at_seconds, held, memory_bytes, processor_ms });
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }
 
-    async fn memory(&self) -> u64 {
+    async fn memory(&self) -> anyhow::Result<u64> {
         let mut bytes = 0;
-        for replica in &self.environment.replicas {
-            bytes += replica.lock().await.process_id().map_or(0, resident_bytes);
+        for number in 0..self.environment.replicas.count() {
+            bytes += self.environment.replicas.lock(number).await?.process_id().map_or(0, resident_bytes);
         }
-        bytes
+        Ok(bytes)
     }
 }
 

@@ -12,7 +12,6 @@ mod environment;
 mod failover;
 mod fairness;
 mod fault;
-mod fault_log;
 mod feed_reader;
 mod html;
 mod inject;
@@ -22,11 +21,14 @@ pub mod oracle;
 mod own_events;
 mod plans;
 mod real_programs;
+mod recorder;
+mod replica_set;
 mod report;
 mod requirements;
 mod restart;
 mod run;
 mod scenarios;
+mod speed;
 pub mod trace;
 mod waiting;
 mod watch;
@@ -41,6 +43,7 @@ use judge_relay_fake_controller::Random;
 pub use real_programs::serve_sandbox;
 pub use report::{DrillFigure, DrillReport, DrillRunReport, Injected};
 pub use restart::Recovery;
+pub use speed::{MissedLimit, RepeatedRun};
 use tempfile::TempDir;
 pub use watch::jobs_of;
 
@@ -62,7 +65,7 @@ pub struct DrillSettings {
     pub seconds: Option<f64>,
     /// Only this variant of a drill that has variants.
     pub variant: Option<String>,
-    /// The short form: it has shorter deadlines for jobs, and reports its times without limiting them.
+    /// The short form: it has shorter deadlines for jobs and smaller replicas, and no limits of speed.
     pub is_short: bool,
     /// Where reports and logs are kept.
     pub directory: Option<PathBuf>,
@@ -115,27 +118,29 @@ async fn one(drill: &'static Drill, options: &DrillSettings, say: &dyn Fn(&str, 
         variant: options.variant.as_deref(),
         is_short: options.is_short,
     };
-    let ran = match drill.kind {
-        Kind::Faults(plan) => run::run(&plan(&size, &mut Random::new(options.seed)), &course).await,
-        Kind::Fairness => fairness::run(&course).await,
-        Kind::Webhooks => Box::pin(webhooks::run(&course)).await,
-        Kind::Cutover => Box::pin(cutover::run(&course)).await,
-        Kind::RealPrograms => Box::pin(real_programs::run(&course)).await,
-        Kind::OwnEvents => own_events::run(&course).await,
-        Kind::Scenarios(variants) => scenarios::run(variants, &course).await,
-        Kind::Failover(store) => failover::run(store, &course).await,
-        Kind::Restart => restart::run(&course).await,
-    };
-    let mut report = ran.unwrap_or_else(|error| DrillReport {
-        violations: vec![format!("the drill broke off: {error:#}")],
-        ..DrillReport::default()
-    });
+    let mut report = speed::measure(&course, async |course| run_kind(drill.kind, course).await).await;
     report.ok = report.violations.is_empty();
     (report.drill, report.boundary, report.what) = (drill.name, drill.boundary, drill.what);
     (report.seed, report.replicas) = (options.seed, size.replicas);
     report.logs = logs.keep(report.ok);
     say(&report.violations.first().map_or_else(|| "clean".to_owned(), |first| format!("FAILED: {first}")));
     Ok(report)
+}
+
+fn run_kind<'a>(kind: Kind, course: &'a Course<'a>) -> LocalBoxFuture<'a, anyhow::Result<DrillReport>> {
+    match kind {
+        Kind::Faults(plan) => {
+            Box::pin(async move { run::run(&plan(&course.size, &mut Random::new(course.seed)), course).await })
+        }
+        Kind::Fairness => Box::pin(fairness::run(course)),
+        Kind::Webhooks => Box::pin(webhooks::run(course)),
+        Kind::Cutover => Box::pin(cutover::run(course)),
+        Kind::RealPrograms => Box::pin(real_programs::run(course)),
+        Kind::OwnEvents => Box::pin(own_events::run(course)),
+        Kind::Scenarios(variants) => Box::pin(scenarios::run(variants, course)),
+        Kind::Failover(store) => Box::pin(failover::run(store, course)),
+        Kind::Restart => Box::pin(restart::run(course)),
+    }
 }
 
 fn write(directory: &Path, name: &str, text: &str) -> anyhow::Result<()> {

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 pub use super::inject::Injected;
 use super::restart::{self, Recovery};
+use super::speed::{MissedLimit, RepeatedRun};
 
 /// Violations that the table repeats; the report has all of them.
 const SHOWN: usize = 10;
@@ -74,6 +75,11 @@ pub struct DrillReport {
     pub figures: Vec<DrillFigure>,
     /// The violations, one sentence each.
     pub violations: Vec<String>,
+    /// The limits of speed that a run has missed. A finished report has them as violations or with its repeated runs.
+    #[serde(skip)]
+    pub missed_limits: Vec<MissedLimit>,
+    /// The runs that were too slow while the host stole processor time.
+    pub repeated_runs: Vec<RepeatedRun>,
     /// Where the replicas' logs are, if they are kept.
     pub logs: Option<String>,
 }
@@ -103,7 +109,7 @@ type Column = (&'static str, fn(&DrillReport) -> String);
 /// The columns.
 pub(super) const COLUMNS: [Column; 11] = [
     ("drill", |drill| drill.drill.to_owned()),
-    ("result", |drill| if drill.ok { "clean" } else { "FAILED" }.to_owned()),
+    ("result", |drill| drill.result().to_owned()),
     ("submissions", |drill| drill.submissions.to_string()),
     // A drill that broke off has no record of its faults.
     ("faults", |drill| if drill.ok || !drill.faults.is_empty() { drill.faults.len().to_string() } else { "?".into() }),
@@ -141,12 +147,49 @@ impl DrillRunReport {
 }
 
 impl DrillReport {
+    pub(super) fn broken_off(error: &anyhow::Error) -> DrillReport {
+        DrillReport { violations: vec![format!("the drill broke off: {error:#}")], ..DrillReport::default() }
+    }
+
+    /// Adds the report of a variant to that of its drill.
+    pub(super) fn add_variant(&mut self, name: &str, report: DrillReport) {
+        self.submissions += report.submissions;
+        self.judged += report.judged;
+        self.generations += report.generations;
+        self.lost += report.lost;
+        self.doubled += report.doubled;
+        self.parked += report.parked;
+        self.duplicates_of_judging += report.duplicates_of_judging;
+        self.seconds += report.seconds;
+        let named = |figure: DrillFigure| DrillFigure { name: format!("{name}: {}", figure.name), ..figure };
+        self.figures.extend(report.figures.into_iter().map(named));
+        let named = |fault: Injected| Injected { what: format!("{name}: {}", fault.what), ..fault };
+        self.faults.extend(report.faults.into_iter().map(named));
+        let named = |run: RepeatedRun| RepeatedRun { variant: Some(name.to_owned()), ..run };
+        self.repeated_runs.extend(report.repeated_runs.into_iter().map(named));
+        self.violations.extend(report.violations.iter().map(|text| format!("{name}: {text}")));
+    }
+
+    fn result(&self) -> &'static str {
+        if !self.ok {
+            "FAILED"
+        } else if self.repeated_runs.is_empty() {
+            "clean"
+        } else {
+            "clean, repeated"
+        }
+    }
+
     fn details(&self, text: &mut String) {
         let mut line = |words: String| {
             // Writing into a string cannot fail.
             writeln!(text, "{words}").ok();
         };
-        if self.figures.is_empty() && self.violations.is_empty() && self.recoveries.is_empty() {
+        if self.figures.is_empty()
+            && self.violations.is_empty()
+            && self.recoveries.is_empty()
+            && self.repeated_runs.is_empty()
+        {
             return;
         }
         line(format!("\n{} (seed {}, {} replicas)", self.drill, self.seed, self.replicas));
@@ -158,6 +201,9 @@ impl DrillReport {
         }
         for DrillFigure { name, value, unit } in &self.figures {
             line(format!("  {name}: {value} {unit}").trim_end().to_owned());
+        }
+        for run in &self.repeated_runs {
+            line(format!("  repeated: {run}"));
         }
         for violation in self.violations.iter().take(SHOWN) {
             line(format!("  WRONG: {violation}"));
@@ -187,5 +233,22 @@ mod tests {
         assert!(has_line(&["storm ", " clean ", " 10000 "]) && has_line(&["kill ", " FAILED "]), "{table}");
         assert!(table.contains("\nnot run: kill-points: cannot\n"), "{table}");
         assert!(table.contains("WRONG: row 9 is lost\n  … and 2 more"), "{table}");
+    }
+
+    #[test]
+    fn every_format_shows_a_repeated_run() {
+        let missed_limits = vec![MissedLimit("idle: 9.0".to_owned())];
+        let repeated_runs = vec![RepeatedRun { variant: None, missed_limits, steal_percent: 41.0 }];
+        let mut drill = DrillReport { drill: "priority", ok: true, ..DrillReport::default() };
+        drill.add_variant("2-judgers", DrillReport { repeated_runs, ..DrillReport::default() });
+        let report = DrillRunReport::of(vec![drill], Vec::new());
+        for text in [report.table(), crate::drill::html::page(&report)] {
+            assert!(text.contains("clean, repeated"), "{text}");
+            assert!(text.contains("2-judgers: idle: 9.0 (the host stole 41 % of the processor time)"), "{text}");
+        }
+        assert_eq!(
+            serde_json::to_value(&report).unwrap()["drills"][0]["repeated_runs"],
+            serde_json::json!([{ "variant": "2-judgers", "missed_limits": ["idle: 9.0"], "steal_percent": 41.0 }])
+        );
     }
 }

@@ -23,17 +23,17 @@ use super::catalogue::calm;
 use super::client::{self, Client};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
+use super::replica_set::ReplicaSet;
 use super::report::{DrillReport, Injected};
-use super::run::{Course, note, note_deadlocks, note_replay, summary};
+use super::run::Course;
+use super::waiting::PATIENCE;
 use super::watch::{Seen, Watcher};
 
 /// Shorter than in production, where a drill would wait for a minute each time; it is part of what is measured.
 const HANG_AFTER: Duration = Duration::from_secs(6);
 /// With less load than this, each actor fails in one way only, and one of them hangs.
 const WHOLE_SECONDS: f64 = 20.0;
-/// An actor that does not work again within this is lost.
-const RECOVERY_LIMIT: Duration = Duration::from_secs(60);
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const LOOK_EVERY: Duration = Duration::from_millis(100);
 const DEEDS: [ActorAction; 3] = [ActorAction::Panic, ActorAction::Stop, ActorAction::Hang];
 
 /// How long an actor took to work again.
@@ -67,9 +67,9 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let variables = [("JUDGE_RELAY_DRILLS", "true"), ("JUDGE_RELAY_HANG_AFTER_MS", &hang_after)];
     let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
     let plan = Plan { calm: calm(), variables, ..Plan::default() };
-    let environment = DrillEnvironment::start(&plan, course.size.replicas, course.seed, course.logs).await?;
-    let client = Client::new(environment.urls());
-    let watcher = Watcher::new(&environment, course.say)?;
+    let environment = DrillEnvironment::start(&plan, course).await?;
+    let client = Client::new(environment.replicas.urls());
+    let watcher = Watcher::new(&environment, course)?;
     let submissions = client::submissions(course.size.count, course.seed);
     let (began, saboteur) = (SystemTime::now(), Saboteur::new(&environment, &watcher, course.say));
     // Every failure comes under load.
@@ -81,17 +81,10 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
         Ok(Err(standstill)) => Some(standstill),
         Err(error) => Some(format!("the drill broke off: {error:#}")),
     };
-    let findings = watcher.verdict(&client, false).await?;
-    let mut violations: Vec<String> = standstill.into_iter().chain(watcher.anomalies()).collect();
-    let heard = client.heard();
-    violations.extend(heard.anomalies.iter().cloned());
-    let Saboteur { faults, recoveries, last, .. } = saboteur;
-    let (faults, recoveries) = (faults.into_inner(), recoveries.into_inner());
-    let mut report = DrillReport { faults, recoveries, violations, ..summary(began, last.into_inner(), &findings) };
-    note_deadlocks(&mut report, environment.keep_logs(course.logs).await?);
-    environment.controller.with_journal(|journal| note(&mut report, &plan, &heard, journal));
-    report.violations.extend(findings.violations);
-    note_replay(&mut report, watcher.replay().await?);
+    let mut report = watcher.report(&plan, &client, began, saboteur.last.take()).await?;
+    report.violations.splice(..0, standstill);
+    report.faults = saboteur.faults.take();
+    report.recoveries = saboteur.recoveries.take();
     Ok(report)
 }
 
@@ -142,14 +135,14 @@ impl<'a> Saboteur<'a> {
 
     /// The process of each replica, in their order, and the names of the actors that every one of them has.
     async fn instances_and_actors(&self) -> anyhow::Result<(Vec<Uuid>, Vec<String>)> {
-        let deadline = Instant::now() + RECOVERY_LIMIT;
+        let deadline = Instant::now() + PATIENCE;
         loop {
             let live = store::list(self.pool).await?;
             let of_replica = |number: usize| {
-                let name = DrillEnvironment::hostname(number);
+                let name = ReplicaSet::hostname(number);
                 live.iter().find(|process| process.hostname == name && !process.actors.is_empty())
             };
-            let processes: Option<Vec<_>> = (0..self.environment.addresses.len()).map(of_replica).collect();
+            let processes: Option<Vec<_>> = (0..self.environment.replicas.count()).map(of_replica).collect();
             if let Some(processes) = processes
                 && let Some(first) = processes.first()
             {
@@ -173,7 +166,7 @@ impl<'a> Saboteur<'a> {
     }
 
     async fn recovery(&self, replica: usize, instance: Uuid, actor: &str, action: ActorAction) -> anyhow::Result<f64> {
-        let address = self.environment.addresses.get(replica).context("no such replica")?;
+        let address = self.environment.replicas.addresses.get(replica).context("no such replica")?;
         let before = look(*address, actor).await?.restarts;
         let instance = instance.to_string();
         let command = CommandRequest { actor, instance: Some(&instance), action, by: "drill" };
@@ -181,7 +174,7 @@ impl<'a> Saboteur<'a> {
             IssueOutcome::Issued(_) => {}
             other => bail!("it was not ordered: {other:?}"),
         }
-        let deadline = Instant::now() + RECOVERY_LIMIT;
+        let deadline = Instant::now() + PATIENCE;
         loop {
             // A busy process may not answer. One that has exited is reported separately, which ends the drill.
             if let Ok(status) = look(*address, actor).await
@@ -248,7 +241,7 @@ async fn look(address: SocketAddr, actor: &str) -> anyhow::Result<Status> {
     let mut stream = TcpStream::connect(address).await?;
     stream.write_all(b"GET /readyz HTTP/1.1\r\nHost: drill\r\nConnection: close\r\n\r\n").await?;
     let mut answer = Vec::new();
-    tokio::time::timeout(RECOVERY_LIMIT, stream.read_to_end(&mut answer)).await??;
+    tokio::time::timeout(PATIENCE, stream.read_to_end(&mut answer)).await??;
     let body = answer.windows(4).position(|window| window == b"\r\n\r\n").context("no answer")? + 4;
     let readiness: Readiness = serde_json::from_slice(&answer[body..])?;
     readiness.actors.into_iter().find(|status| status.name == actor).context("the replica has no such actor")

@@ -36,13 +36,6 @@ pub(super) struct Course<'a> {
     pub(super) is_short: bool,
 }
 
-impl Course<'_> {
-    /// The limit for a figure that depends on the machine's speed. A short drill only reports such a figure.
-    pub(super) fn speed_limit(&self, limit: f64) -> f64 {
-        if self.is_short { f64::INFINITY } else { limit }
-    }
-}
-
 /// Runs a plan, preceded by a run without faults if the plan requests one.
 pub(super) async fn run(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let calm = match plan.compares {
@@ -69,12 +62,12 @@ pub(super) async fn run(plan: &Plan, course: &Course<'_>) -> anyhow::Result<Dril
 }
 
 async fn once(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
-    let Course { size, seed, logs, say, .. } = *course;
+    let Course { size, seed, say, .. } = *course;
     let templates = client::submissions(size.count.min(TEMPLATES_MAX), seed);
-    let environment = DrillEnvironment::start(plan, size.replicas, seed, logs).await?;
-    let client = Client::new(environment.urls());
-    let feed = FeedReader::new(&environment.urls());
-    let watcher = Watcher::new(&environment, say)?;
+    let environment = DrillEnvironment::start(plan, course).await?;
+    let client = Client::new(environment.replicas.urls());
+    let feed = FeedReader::new(&environment.replicas.urls());
+    let watcher = Watcher::new(&environment, course)?;
     let injector = Injector::new((&environment, plan), (&client, watcher.pool()), watcher.subscribe(), say);
     let (began, is_over) = (SystemTime::now(), Cell::new(false));
     let goes_on = || plan.submits_to_the_end && !is_over.get();
@@ -89,23 +82,17 @@ async fn once(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
         Measured::Nothing => Box::pin(try_join(load, faults)),
         Measured::Growth | Measured::Backlog => Box::pin(meter.beside(try_join(load, faults))),
     };
-    let mut violations = Vec::new();
     let standstill = match watcher.during(feed.during(work)).await {
         Ok(Ok((count, ()))) => watcher.until_settled(count as u64).await,
         Ok(Err(standstill)) => Some(standstill),
         Err(error) => Some(format!("the drill broke off: {error:#}")),
     };
-    violations.extend(standstill);
-    let findings = watcher.verdict(&client, plan.forgets_events()).await?;
-    violations.extend(feed.violations(&environment.database_url).await?);
-    violations.extend(watcher.anomalies());
-    let heard = client.heard();
-    violations.extend(heard.anomalies.iter().cloned());
-    violations.extend(injector.wrong());
     let (faults, last_fault) = injector.done();
-    let mut report = DrillReport { faults, violations, ..summary(began, last_fault, &findings) };
+    let mut report = DrillReport { faults, ..watcher.report(plan, &client, began, last_fault).await? };
+    report.violations.splice(..0, standstill.into_iter().chain(injector.wrong()));
+    report.violations.extend(feed.violations(environment.database.url()).await?);
     if plan.measured != Measured::Nothing {
-        note_pace(&mut report, &heard, watcher.pool()).await?;
+        note_pace(&mut report, &client.heard(), watcher.pool()).await?;
     }
     match plan.measured {
         Measured::Nothing => {}
@@ -115,10 +102,6 @@ async fn once(plan: &Plan, course: &Course<'_>) -> anyhow::Result<DrillReport> {
             bounds::backlog(&meter.samples(), after, size.replicas, &mut report);
         }
     }
-    note_deadlocks(&mut report, environment.keep_logs(logs).await?);
-    environment.controller.with_journal(|journal| note(&mut report, plan, &heard, journal));
-    report.violations.extend(findings.violations);
-    note_replay(&mut report, watcher.replay().await?);
     Ok(report)
 }
 

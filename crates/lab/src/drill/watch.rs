@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::HashMap;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use judge_relay_fake_controller::{CallbackOutcome, JobRecord, Journal};
 use judge_relay_protocol::CallbackKind;
@@ -12,15 +12,16 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::client::Client;
-use super::environment::{DrillEnvironment, PREFIX};
+use super::environment::DrillEnvironment;
+use super::fault::Plan;
 use super::oracle::{self, Findings, Job, Observations};
-use super::trace::{self, Replayed};
+use super::report::DrillReport;
+use super::run::{Course, note, note_deadlocks, note_replay, summary};
+use super::trace;
 use crate::sql::totals::{self, RunProgress};
 
 /// A drill fails if nothing changes for this long. It exceeds the time after which a job counts as lost in any drill.
 const STANDSTILL: Duration = Duration::from_secs(300);
-/// More than twice the minute after which the service clears them away.
-const CONSUMERS_GO_AFTER: Duration = Duration::from_secs(150);
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// Between two lines of progress.
 const SAY_EVERY: Duration = Duration::from_secs(5);
@@ -41,7 +42,7 @@ pub(super) struct Watcher<'a> {
     pool: Pool,
     seen: watch::Sender<Seen>,
     state: RefCell<State>,
-    say: &'a dyn Fn(&str),
+    course: &'a Course<'a>,
 }
 
 struct State {
@@ -53,7 +54,7 @@ struct State {
 }
 
 impl<'a> Watcher<'a> {
-    pub(super) fn new(environment: &'a DrillEnvironment, say: &'a dyn Fn(&str)) -> anyhow::Result<Watcher<'a>> {
+    pub(super) fn new(environment: &'a DrillEnvironment, course: &'a Course<'a>) -> anyhow::Result<Watcher<'a>> {
         let options = PoolOptions {
             application_name: oracle::APPLICATION_NAME,
             size: 2,
@@ -63,8 +64,8 @@ impl<'a> Watcher<'a> {
         let now = Instant::now();
         let state =
             State { began: now, progress: RunProgress::default(), moved_at: now, said_at: now, anomalies: Vec::new() };
-        let pool = Pool::new(&environment.database_url, &options)?;
-        Ok(Watcher { environment, pool, seen: watch::Sender::new(Seen::default()), state: RefCell::new(state), say })
+        let pool = Pool::new(environment.database.url(), &options)?;
+        Ok(Watcher { environment, pool, seen: watch::Sender::new(Seen::default()), state: RefCell::new(state), course })
     }
 
     /// The drill's own connection pool.
@@ -117,32 +118,34 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    /// What the oracle finds in the end.
-    pub(super) async fn verdict(&self, client: &Client, events_may_be_lost: bool) -> anyhow::Result<Findings> {
-        final_findings(async || {
-            let evidence = Observations {
-                answered: client.heard().answered,
-                jobs: Some(self.environment.controller.with_journal(jobs_of)),
-                running_since: self.environment.running_since().await,
-                consumers_go_after: CONSUMERS_GO_AFTER,
-                events_may_be_lost,
-            };
-            oracle::examine(&self.environment.database_url, (&self.environment.redis_url, PREFIX), &evidence).await
-        })
-        .await
-    }
-
-    /// After the run, checks that the protocol allows every recorded step.
-    pub(super) async fn replay(&self) -> anyhow::Result<Replayed> {
-        let jobs = self.environment.controller.with_journal(jobs_of);
-        Ok(trace::check(&self.pool, &jobs, &self.environment.rules).await?)
+    /// The report of a run that has ended: what the oracle finds, and whether the protocol allows every recorded step.
+    pub(super) async fn report(
+        &self,
+        plan: &Plan,
+        client: &Client,
+        began: SystemTime,
+        last_fault: Option<SystemTime>,
+    ) -> anyhow::Result<DrillReport> {
+        let DrillEnvironment { replicas, controller, rules, .. } = self.environment;
+        let heard = client.heard();
+        let observe = async || Observations {
+            events_may_be_lost: plan.forgets_events(),
+            ..replicas.observations(heard.answered.clone(), Some(controller.with_journal(jobs_of))).await
+        };
+        let findings = self.environment.examine(observe).await?;
+        let mut report = summary(began, last_fault, &findings);
+        report.violations = [self.anomalies(), heard.anomalies.clone(), findings.violations].concat();
+        note_deadlocks(&mut report, self.environment.keep_logs(self.course.logs).await?);
+        controller.with_journal(|journal| note(&mut report, plan, &heard, journal));
+        note_replay(&mut report, trace::check(&self.pool, &controller.with_journal(jobs_of), rules).await?);
+        Ok(report)
     }
 
     async fn look(&self) -> Option<String> {
-        let anomalies = self.environment.anomalies().await;
+        let anomalies = self.environment.replicas.anomalies();
         let progress = totals::progress(&self.pool).await;
         let mut state = self.state.borrow_mut();
-        anomalies.iter().for_each(|anomaly| (self.say)(anomaly));
+        anomalies.iter().for_each(|anomaly| (self.course.say)(anomaly));
         state.anomalies.extend(anomalies);
         if let Ok(progress) = progress
             && progress != state.progress
@@ -158,7 +161,7 @@ impl<'a> Watcher<'a> {
         }
         if state.said_at.elapsed() > SAY_EVERY {
             state.said_at = Instant::now();
-            (self.say)(&self.line(&state));
+            (self.course.say)(&self.line(&state));
         }
         (state.moved_at.elapsed() > STANDSTILL).then(|| {
             let pending = self.environment.controller.with_journal(|journal| journal.pending);
@@ -175,15 +178,17 @@ impl<'a> Watcher<'a> {
         format!(
             "{:.0} s: {submitted} submitted, {judged} judged, {parked} parked, {attempts} attempts, {unpublished} to be published, {} of {} replicas ready",
             state.began.elapsed().as_secs_f64(),
-            self.environment.load_balancer.ready(),
-            self.environment.replicas.len(),
+            self.environment.replicas.load_balancer.ready(),
+            self.environment.replicas.count(),
         )
     }
 }
 
 /// Repeats a check while its violations become fewer: the last entries of dead replicas are taken over after everything is
 /// judged. Only their number counts, because their order differs from check to check.
-async fn final_findings(mut examine: impl AsyncFnMut() -> anyhow::Result<Findings>) -> anyhow::Result<Findings> {
+pub(super) async fn final_findings(
+    mut examine: impl AsyncFnMut() -> anyhow::Result<Findings>,
+) -> anyhow::Result<Findings> {
     let (mut fewest, mut improved_at) = (usize::MAX, Instant::now());
     loop {
         let findings = examine().await?;

@@ -10,14 +10,14 @@ use super::bare::Bare;
 use super::catalogue::{CLASS, Workload};
 use super::{submission, upload, write_cases};
 use crate::bench::BenchSettings;
-use crate::bench::installation::Installation;
+use crate::bench::environment::BenchEnvironment;
 use crate::bench::load::{self, Clients, Job};
 use crate::bench::report::Figure;
 use crate::bench::rounds::timed;
 
 pub const TITLE: &str = "a class in C and Python, at once";
 
-pub(super) async fn measure(here: &Installation, options: &BenchSettings) -> anyhow::Result<Figure> {
+pub(super) async fn measure(here: &BenchEnvironment, options: &BenchSettings) -> anyhow::Result<Figure> {
     let students = CLASS.len() * options.programs;
     let cores = thread::available_parallelism()?.get();
     let problem = tempfile::tempdir()?;

@@ -13,7 +13,7 @@ use bare::Bare;
 use catalogue::{Check, WORKLOADS, Workload};
 use serde_json::{Value, json};
 
-use super::installation::Installation;
+use super::environment::BenchEnvironment;
 use super::load::Clients;
 use super::report::Figure;
 use super::rounds::timed;
@@ -30,7 +30,7 @@ pub(super) fn languages() -> impl Iterator<Item = &'static str> {
 }
 
 pub(super) async fn measure(
-    here: &Installation,
+    here: &BenchEnvironment,
     clients: &Clients,
     options: &BenchSettings,
     progress: ProgressSink<'_>,
@@ -50,7 +50,7 @@ pub(super) async fn measure(
 }
 
 async fn measure_one(
-    here: &Installation,
+    here: &BenchEnvironment,
     clients: &Clients,
     options: &BenchSettings,
     workload: &Workload,
@@ -104,7 +104,7 @@ fn write_cases(workload: &Workload, cases: usize, folder: &Path) -> anyhow::Resu
     Ok(inputs)
 }
 
-fn upload(here: &Installation, workload: &Workload, folder: &Path) -> anyhow::Result<()> {
+fn upload(here: &BenchEnvironment, workload: &Workload, folder: &Path) -> anyhow::Result<()> {
     let mut upload = Command::new(std::env::current_exe()?);
     upload.env_clear().env("DATABASE_URL", here.postgres.url()).env("TMPDIR", std::env::temp_dir());
     upload.args(["problems", "upload", workload.id]).arg(folder).args(["--time-limit-ms", "10000"]);

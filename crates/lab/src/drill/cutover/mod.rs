@@ -16,11 +16,11 @@ use self::judge::{CONTEST, Judge, Row, problem, verdict};
 use super::catalogue::{Drill, Kind, Size};
 use super::environment::{DrillEnvironment, PREFIX};
 use super::fault::Plan;
-use super::fault_log::FaultLog;
 use super::oracle;
+use super::recorder::Recorder;
 use super::report::{DrillFigure, DrillReport};
 use super::run::{Course, note_deadlocks};
-use super::waiting::eventually;
+use super::waiting::{eventually, until, until_true};
 
 pub(super) const DRILL: Drill = Drill {
     name: "cutover",
@@ -41,28 +41,28 @@ struct Migration<'a> {
     course: &'a Course<'a>,
     environment: &'a DrillEnvironment,
     judge: Judge<'a>,
-    faults: FaultLog<'a>,
+    record: Recorder<'a>,
 }
 
 pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     ensure!(course.size.count >= COUNT_MIN, "it needs a --count of at least {COUNT_MIN}");
     let variables = course.is_short.then(|| ("JUDGE_RELAY_LOST_AFTER_MS".to_owned(), "10000".to_owned()));
     let plan = Plan { variables: variables.into_iter().collect(), ..Plan::default() };
-    let environment = DrillEnvironment::start(&plan, course.size.replicas, course.seed, course.logs).await?;
+    let environment = DrillEnvironment::start(&plan, course).await?;
     let migration = Migration {
         course,
         environment: &environment,
-        judge: Judge::new(course, environment.urls()),
-        faults: FaultLog::start(course, &environment.database_url),
+        judge: Judge::new(course, environment.replicas.urls()),
+        record: Recorder::start(course, &environment.database),
     };
     let began = Instant::now();
     let mut report = tokio::select! {
         report = Box::pin(migration.run()) => report?,
         () = bull::run(&environment.redis_url, &migration.judge) => bail!("the old pipeline has stopped"),
     };
-    report.faults = migration.faults.take();
+    migration.record.add_to(&mut report);
     report.seconds = began.elapsed().as_secs_f64();
-    report.violations.extend([environment.anomalies().await, migration.judge.client.heard().anomalies].concat());
+    report.violations.extend([environment.replicas.anomalies(), migration.judge.client.heard().anomalies].concat());
     note_deadlocks(&mut report, environment.keep_logs(course.logs).await?);
     Ok(report)
 }
@@ -118,33 +118,25 @@ impl Migration<'_> {
         (self.course.say)(&format!("judge-relay {}", arguments.join(" ")));
         let mut command = Command::new(std::env::current_exe()?);
         command.args(arguments).arg("--json").current_dir(self.course.logs);
-        command.env_clear().env("DATABASE_URL", &self.environment.database_url);
+        command.env_clear().env("DATABASE_URL", self.environment.database.url());
         let output = tokio::task::spawn_blocking(move || command.output()).await??;
         ensure!(output.status.success(), "{arguments:?} failed: {output:?}");
         Ok(serde_json::from_slice(&output.stdout)?)
     }
 
     async fn kill_replica(&self, number: usize) -> anyhow::Result<()> {
-        let mut replica = self.environment.replicas[number % self.environment.replicas.len()].lock().await;
-        replica.kill()?;
-        replica.start()?;
-        self.faults.note("SIGKILL of a replica").await
+        let replicas = &self.environment.replicas;
+        replicas.kill_and_start(number % replicas.count()).await?;
+        self.record.fault("SIGKILL of a replica").await
     }
 
     async fn kill_redis(&self) -> anyhow::Result<()> {
-        self.environment.with_redis(|redis| Ok(redis.kill().and_then(|()| redis.start_again())?)).await?;
-        self.faults.note("SIGKILL of Redis").await
+        self.environment.kill_and_start_redis().await?;
+        self.record.fault("SIGKILL of Redis").await
     }
 
     async fn until_none(&self, sql: &str) -> anyhow::Result<()> {
-        eventually(self.course, async || {
-            ensure!(
-                oracle::ask(&self.environment.database_url, sql).await?.is_empty(),
-                "there are still rows of: {sql}"
-            );
-            Ok(())
-        })
-        .await
+        until_true(self.course, &self.environment.database, &format!("not exists ({sql})")).await
     }
 
     /// Attaches the old verdicts of these shadows, and checks that the report has exactly their differences.
@@ -195,10 +187,11 @@ impl Migration<'_> {
         }
         self.until_none("select id::text from submissions where state in ('pending', 'judging')").await?;
         self.until_none("select 'queued' from event_log_queue").await?;
+        until("the old pipeline's last verdict", async || judge.open_in_old_pipeline().is_empty().then_some(()))
+            .await?;
         eventually(self.course, async || {
-            let found = oracle::settled(&environment.database_url, Some((&environment.redis_url, PREFIX))).await?;
+            let found = oracle::settled_in(&environment.database, Some((&environment.redis_url, PREFIX))).await?;
             ensure!(found.is_empty(), "{}", found.join("; "));
-            ensure!(judge.open_in_old_pipeline().is_empty(), "the old pipeline has open submissions");
             judge.read_feed().await
         })
         .await?;
@@ -230,7 +223,7 @@ impl Migration<'_> {
     /// Compares the service's counters, of all tenants, with the live verdicts that the judge has received.
     async fn recount(&self) -> anyhow::Result<Option<String>> {
         let sql = "select concat_ws(' ', problem_id, submits, accepts) from problem_stats_now order by problem_id";
-        let counted = oracle::ask(&self.environment.database_url, sql).await?;
+        let counted = self.environment.database.ask(sql).await?;
         let mut recounted: BTreeMap<String, (usize, usize)> = BTreeMap::new();
         for number in self.judge.numbers(|_, row| !row.live_verdicts.is_empty()) {
             let (submits, accepts) = recounted.entry(problem(number)).or_default();

@@ -1,15 +1,15 @@
 //! Failover drills: real standbys and Sentinels, steady load, and a server that dies, hangs or comes back by mistake.
 
+mod environment;
 mod postgres;
 mod redis_sentinel;
-mod service;
 
 use anyhow::ensure;
 
 use super::catalogue::{Drill, Kind, Size};
 use super::report::DrillReport;
 use super::run::Course;
-use super::scenarios::add;
+use super::speed;
 
 /// Which store fails.
 #[derive(Clone, Copy, Debug)]
@@ -115,15 +115,12 @@ pub(super) async fn run(store: Store, course: &Course<'_>) -> anyhow::Result<Dri
     let mut total = DrillReport::default();
     for (name, failure) in requested {
         (course.say)(name);
-        let logs = course.logs.join(name);
-        std::fs::create_dir_all(&logs)?;
-        let course = Course { logs: &logs, ..*course };
-        let report = match store {
-            Store::Postgres => Box::pin(postgres::run(failure, &course)).await,
-            Store::Redis => Box::pin(redis_sentinel::run(failure, &course)).await,
-        };
-        let broke_off = |error| DrillReport { violations: vec![format!("{error:#}")], ..DrillReport::default() };
-        add(&mut total, name, report.unwrap_or_else(broke_off));
+        let course = Course { logs: &course.logs.join(name), ..*course };
+        let report = speed::measure(&course, async |course| match store {
+            Store::Postgres => Box::pin(postgres::run(failure, course)).await,
+            Store::Redis => Box::pin(redis_sentinel::run(failure, course)).await,
+        });
+        total.add_variant(name, report.await);
     }
     Ok(total)
 }

@@ -8,10 +8,11 @@ use tokio::time::sleep;
 use url::{Position, Url};
 
 use super::Failure;
-use super::service::{LAG, Service, until};
-use crate::drill::oracle::ask;
+use super::environment::{FailoverEnvironment, LAG};
+use crate::drill::oracle::{Database, ask};
 use crate::drill::report::DrillReport;
 use crate::drill::run::Course;
+use crate::drill::waiting::until;
 use crate::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
 use crate::tcp_proxy::TcpProxy;
 
@@ -36,14 +37,14 @@ pub(super) async fn run(failure: Failure, course: &Course<'_>) -> anyhow::Result
     let (direct, through_proxy) = (cluster.url(false)?, cluster.url(true)?);
     let has_proxy = |replica| failure == Failure::Silent || failure == Failure::Split && replica == 0;
     let url = |replica| if has_proxy(replica) { through_proxy.clone() } else { direct.clone() };
-    let service = Service::start(course, url, &redis.url()).await?;
-    let primary = service.under_load(failure, cluster.play(failure, &service, &redis.url())).await?;
+    let environment = FailoverEnvironment::start(course, url, &redis.url()).await?;
+    let primary = environment.under_load(failure, cluster.play(failure, &environment, &redis.url())).await?;
     if is_synchronous || matches!(failure, Failure::Returns | Failure::PromotedStandby | Failure::ForgottenStandby) {
-        service.reports_no_loss().await?;
+        environment.reports_no_loss().await?;
     } else {
-        service.repeat_lost_requests().await?;
+        environment.repeat_lost_requests().await?;
     }
-    service.finish(&cluster.servers[primary].url(), &redis.url()).await
+    environment.finish(&cluster.servers[primary].url(), &redis.url()).await
 }
 
 impl Cluster {
@@ -71,7 +72,12 @@ impl Cluster {
     }
 
     /// Returns which server is the primary in the end.
-    async fn play(&mut self, failure: Failure, service: &Service<'_>, redis_url: &str) -> anyhow::Result<usize> {
+    async fn play(
+        &mut self,
+        failure: Failure,
+        environment: &FailoverEnvironment<'_>,
+        redis_url: &str,
+    ) -> anyhow::Result<usize> {
         match failure {
             Failure::Killed => self.servers[0].kill()?,
             Failure::Hanging => self.servers[0].freeze()?,
@@ -85,19 +91,19 @@ impl Cluster {
                 self.servers[0].kill()?;
             }
             Failure::Restored | Failure::RestoredOlderTimeline => {
-                return self.restore(failure, service, redis_url).await;
+                return self.restore(failure, environment, redis_url).await;
             }
-            Failure::PromotedStandby => return self.try_out_standby(service).await,
-            Failure::ForgottenStandby => return self.restart_beside_copy(service).await,
+            Failure::PromotedStandby => return self.try_out_standby(environment).await,
+            Failure::ForgottenStandby => return self.restart_beside_copy(environment).await,
         }
         sleep(NOTICE_AFTER).await;
         if failure == Failure::Silent {
-            service.reports("postgres_unreachable").await?;
+            environment.reports("postgres_unreachable").await?;
         }
         let primary = self.promote(&[1, 2]).await?;
-        service.recovers(&self.servers[primary].url()).await?;
+        environment.recovers(&self.servers[primary].url()).await?;
         if failure == Failure::Returns {
-            self.old_primary_returns(primary, service).await?;
+            self.old_primary_returns(primary, environment).await?;
         }
         Ok(primary)
     }
@@ -108,7 +114,8 @@ impl Cluster {
         for &number in standbys {
             self.servers[number].follow(None)?;
             let sql = "select pg_last_wal_receive_lsn() - '0/0' where not exists (select from pg_stat_wal_receiver)";
-            let look = async || ask(&self.servers[number].url(), sql).await.ok()?.pop()?.parse::<u64>().ok();
+            let standby = Database::new(&self.servers[number].url());
+            let look = async || standby.ask(sql).await.ok()?.pop()?.parse::<u64>().ok();
             positions.push((until("a standby to stop receiving", look).await?, number));
         }
         let (_, chosen) = positions.into_iter().max().context("there is no standby")?;
@@ -121,13 +128,17 @@ impl Cluster {
     }
 
     /// New processes meet it first, and then it is the only primary for a while.
-    async fn old_primary_returns(&mut self, primary: usize, service: &Service<'_>) -> anyhow::Result<()> {
+    async fn old_primary_returns(
+        &mut self,
+        primary: usize,
+        environment: &FailoverEnvironment<'_>,
+    ) -> anyhow::Result<()> {
         self.servers[0].start_again()?;
         let old = self.servers[0].url();
         let before = ask(&old, CONTENTS).await?;
-        service.restart_replicas().await?;
+        environment.restart_replicas().await?;
         self.servers[primary].stop()?;
-        service.reports("outdated_server").await?;
+        environment.reports("outdated_server").await?;
         self.servers[primary].start_again()?;
         let after = ask(&old, CONTENTS).await?;
         ensure!(before == after, "the old primary was written to: {before:?} became {after:?}");
@@ -135,53 +146,58 @@ impl Cluster {
     }
 
     /// Running and new processes must report the promoted standby, and stay with the primary.
-    async fn try_out_standby(&self, service: &Service<'_>) -> anyhow::Result<usize> {
+    async fn try_out_standby(&self, environment: &FailoverEnvironment<'_>) -> anyhow::Result<usize> {
         let promoted = self.servers[self.promote(&[1]).await?].url();
         let before = ask(&promoted, CONTENTS).await?;
-        service.reports("several_primaries").await?;
-        service.restart_replicas().await?;
-        service.recovers(&self.servers[0].url()).await?;
+        environment.reports("several_primaries").await?;
+        environment.restart_replicas().await?;
+        environment.recovers(&self.servers[0].url()).await?;
         let after = ask(&promoted, CONTENTS).await?;
         ensure!(before == after, "the promoted standby was written to: {before:?} became {after:?}");
         Ok(0)
     }
 
     /// The replicas must wait for the primary, also those that know of the bar only from Redis.
-    async fn restart_beside_copy(&mut self, service: &Service<'_>) -> anyhow::Result<usize> {
+    async fn restart_beside_copy(&mut self, environment: &FailoverEnvironment<'_>) -> anyhow::Result<usize> {
         let promoted = self.servers[self.promote(&[1]).await?].url();
         let before = ask(&promoted, CONTENTS).await?;
-        service.reports("server_barred").await?;
-        service.restart_replicas().await?;
+        environment.reports("server_barred").await?;
+        environment.restart_replicas().await?;
         self.servers[0].stop()?;
-        service.reports("postgres_unreachable").await?;
+        environment.reports("postgres_unreachable").await?;
         sleep(NOTICE_AFTER).await;
         self.servers[0].start_again()?;
         let after = ask(&promoted, CONTENTS).await?;
         ensure!(before == after, "the promoted standby was written to: {before:?} became {after:?}");
-        service.recovers(&self.servers[0].url()).await?;
+        environment.recovers(&self.servers[0].url()).await?;
         Ok(0)
     }
 
-    async fn restore(&mut self, failure: Failure, service: &Service<'_>, redis_url: &str) -> anyhow::Result<usize> {
+    async fn restore(
+        &mut self,
+        failure: Failure,
+        environment: &FailoverEnvironment<'_>,
+        redis_url: &str,
+    ) -> anyhow::Result<usize> {
         self.servers[BACKUP].stop()?;
         sleep(LAG).await;
         self.servers[0].stop()?;
         if failure == Failure::RestoredOlderTimeline {
             self.promote(&[1]).await?;
-            service.recovers(&self.servers[1].url()).await?;
+            environment.recovers(&self.servers[1].url()).await?;
             sleep(LAG).await;
         }
         self.servers[1].kill()?;
         self.servers[BACKUP].start_as_primary()?;
         if failure == Failure::RestoredOlderTimeline {
-            service.reports("outdated_server").await?;
+            environment.reports("outdated_server").await?;
             let mut accept = Command::new(std::env::current_exe()?);
             accept.args(["data-loss", "accept-server", "--reason", "drill"]);
             accept.env_clear().env("DATABASE_URL", self.url(false)?).env("REDIS_URL", redis_url);
             let output = tokio::task::spawn_blocking(move || accept.output()).await??;
             ensure!(output.status.success(), "the server was not accepted: {output:?}");
         }
-        service.recovers(&self.servers[BACKUP].url()).await?;
+        environment.recovers(&self.servers[BACKUP].url()).await?;
         Ok(BACKUP)
     }
 }

@@ -5,9 +5,10 @@ use tokio::time::sleep;
 use url::{Position, Url};
 
 use super::Failure;
-use super::service::{LAG, Service, until};
+use super::environment::{FailoverEnvironment, LAG};
 use crate::drill::report::DrillReport;
 use crate::drill::run::Course;
+use crate::drill::waiting::until;
 use crate::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
 
 const NAME: &str = "main";
@@ -23,10 +24,10 @@ pub(super) async fn run(failure: Failure, course: &Course<'_>) -> anyhow::Result
     let postgres = PrivatePostgres::start(&StoreOptions::disposable())?;
     // These two need a master that takes writes without a replica.
     let mut group = Group::start(!matches!(failure, Failure::Lagging | Failure::Split)).await?;
-    let service = Service::start(course, |_| postgres.url(), &group.url()?).await?;
-    let master = service.under_load(failure, group.play(failure, &service, &postgres.url())).await?;
-    service.reports_no_loss().await?;
-    service.finish(&postgres.url(), &group.servers[master].url()).await
+    let environment = FailoverEnvironment::start(course, |_| postgres.url(), &group.url()?).await?;
+    let master = environment.under_load(failure, group.play(failure, &environment, &postgres.url())).await?;
+    environment.reports_no_loss().await?;
+    environment.finish(&postgres.url(), &group.servers[master].url()).await
 }
 
 impl Group {
@@ -58,7 +59,12 @@ impl Group {
     }
 
     /// Returns which server is the master in the end.
-    async fn play(&mut self, failure: Failure, service: &Service<'_>, database_url: &str) -> anyhow::Result<usize> {
+    async fn play(
+        &mut self,
+        failure: Failure,
+        environment: &FailoverEnvironment<'_>,
+        database_url: &str,
+    ) -> anyhow::Result<usize> {
         let mut candidates = 1..3;
         match failure {
             Failure::Killed | Failure::Returns => self.servers[0].kill()?,
@@ -85,7 +91,7 @@ impl Group {
         }
         let is_master = |number: &usize| says(&self.servers[*number], "INFO replication", "role:master").is_some();
         let master = until("a promotion", async || candidates.clone().find(is_master)).await?;
-        service.recovers(database_url).await?;
+        environment.recovers(database_url).await?;
         if matches!(failure, Failure::Returns | Failure::Split) {
             self.servers[0].start_again()?;
             until("the old master's demotion", async || says(&self.servers[0], "INFO replication", "role:slave"))

@@ -37,9 +37,10 @@ pub struct Measures {
 }
 
 impl Measures {
-    /// Connects to both stores. Errors: one does not answer.
+    /// Connects to Redis, and at the first reading to PostgreSQL. Errors: Redis does not answer.
     pub async fn connect(database_url: &str, (redis_url, prefix): (&str, &str)) -> anyhow::Result<Measures> {
-        let (database, redis) = (Database::connect(database_url).await?, streams::connect(redis_url).await?);
+        let database = Database::new(database_url);
+        let redis = streams::connect(redis_url).await?;
         Ok(Measures { database, redis, prefix: prefix.to_owned() })
     }
 
@@ -57,7 +58,11 @@ impl Measures {
             size("in"),
             size("not in"),
         );
-        let row = table(&self.database.client, &sql).await?.into_iter().next().context("no row of sizes")?;
+        let row = table(&self.database.connection().await?.client, &sql)
+            .await?
+            .into_iter()
+            .next()
+            .context("no row of sizes")?;
         let text = |at: usize| row.get(at).and_then(Option::as_deref).unwrap_or_default();
         let number = |at: usize| text(at).parse::<u64>().with_context(|| format!("column {at} is no number"));
         Ok(Held {

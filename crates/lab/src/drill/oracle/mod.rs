@@ -4,6 +4,7 @@
 //! no code of the store, the actors or the protocol, so it cannot repeat their bugs.
 
 mod controller;
+mod database;
 pub mod event_log;
 mod measures;
 mod streams;
@@ -15,8 +16,10 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use anyhow::Context;
 pub use controller::{Job, whose};
 pub use measures::{Held, Measures};
-use tokio::task::JoinSet;
-use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
+use tokio_postgres::Client;
+
+pub(crate) use self::database::Database;
+use self::database::{sentences, table};
 
 /// What the drill calls its own connections.
 pub const APPLICATION_NAME: &str = "judge-relay drill";
@@ -38,8 +41,12 @@ const LEEWAY: Duration = Duration::from_secs(1);
 /// # Errors
 /// A store does not answer.
 pub async fn settled(database_url: &str, redis: Option<(&str, &str)>) -> anyhow::Result<Vec<String>> {
-    let database = Database::connect(database_url).await?;
-    let mut violations = violations(&database.client).await?;
+    settled_in(&Database::new(database_url), redis).await
+}
+
+/// [`settled`] on a kept connection.
+pub(super) async fn settled_in(database: &Database, redis: Option<(&str, &str)>) -> anyhow::Result<Vec<String>> {
+    let mut violations = violations(&database.connection().await?.client).await?;
     if let Some((url, prefix)) = redis {
         violations.extend(streams::undelivered(&mut streams::connect(url).await?, prefix).await?);
     }
@@ -63,7 +70,7 @@ pub async fn violations(client: &Client) -> anyhow::Result<Vec<String>> {
 
 /// The first column of a query, on a connection of its own.
 pub(crate) async fn ask(database_url: &str, sql: &str) -> anyhow::Result<Vec<String>> {
-    sentences(&Database::connect(database_url).await?.client, sql).await
+    Database::new(database_url).ask(sql).await
 }
 
 /// What a drill knows from outside of the service.
@@ -111,15 +118,24 @@ pub struct Findings {
 /// # Errors
 /// A store does not answer.
 pub async fn examine(database_url: &str, redis: (&str, &str), evidence: &Observations) -> anyhow::Result<Findings> {
-    let database = Database::connect(database_url).await?;
-    let client = &database.client;
+    examine_in(&Database::new(database_url), redis, evidence, CONNECTIONS_MAX).await
+}
+
+/// [`examine`] on a kept connection, for processes that may each hold `connections_max` connections.
+pub(super) async fn examine_in(
+    database: &Database,
+    redis: (&str, &str),
+    evidence: &Observations,
+    connections_max: usize,
+) -> anyhow::Result<Findings> {
+    let client = &database.connection().await?.client;
     let mut findings = counts(client).await?;
     let mut found = violations(client).await?;
     for rule in event_log::RULES {
         found.extend(sentences(client, rule).await?);
     }
     found.extend(sentences(client, tables::AS_ASKED).await?);
-    found.extend(sentences(client, &leaked_connections(&evidence.running_since)).await?);
+    found.extend(sentences(client, &leaked_connections(&evidence.running_since, connections_max)).await?);
     let rows = table(client, controller::ROWS).await?;
     let rows: Vec<controller::Row> = rows.into_iter().filter_map(row).collect();
     let kept: HashSet<&str> = rows.iter().map(|row| &*row.submission).collect();
@@ -174,11 +190,12 @@ fn row(columns: Vec<Option<String>>) -> Option<controller::Row> {
 }
 
 /// Finds connections of processes that are dead, and transactions that nobody will end.
-fn leaked_connections(running_since: &[SystemTime]) -> String {
+fn leaked_connections(running_since: &[SystemTime], connections_max: usize) -> String {
     let oldest = running_since.iter().min().copied().unwrap_or_else(SystemTime::now);
     let oldest =
         oldest.checked_sub(LEEWAY).and_then(|instant| instant.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
-    let (seconds, most) = (oldest.as_secs_f64(), CONNECTIONS_MAX * running_since.len());
+    let seconds = oldest.as_secs_f64();
+    let most = connections_max * running_since.len();
     format!(
         "select format('connection %s of %s is a dead process''s: it began %s', pid, application_name, backend_start)
          from pg_stat_activity where {OWN_CONNECTIONS} and backend_start < to_timestamp({seconds})
@@ -190,37 +207,4 @@ fn leaked_connections(running_since: &[SystemTime]) -> String {
          where datname = current_database() and application_name like 'judge-relay%' and state like 'idle in transaction%'
            and state_change < clock_timestamp() - interval '10 seconds'"
     )
-}
-
-/// A connection outside every pool.
-struct Database {
-    client: Client,
-    // Drives the connection; its error shows in the next statement.
-    _driver: JoinSet<()>,
-}
-
-impl Database {
-    async fn connect(url: &str) -> anyhow::Result<Database> {
-        let mut config: tokio_postgres::Config = url.parse().context("the database's URL cannot be read")?;
-        let (client, connection) =
-            config.application_name(APPLICATION_NAME).connect(NoTls).await.context("PostgreSQL does not answer")?;
-        let mut driver = JoinSet::new();
-        driver.spawn(async move { drop(connection.await) });
-        Ok(Database { client, _driver: driver })
-    }
-}
-
-/// The rows of a query, every value as text.
-async fn table(client: &Client, sql: &str) -> anyhow::Result<Vec<Vec<Option<String>>>> {
-    let messages = client.simple_query(sql).await.with_context(|| format!("the oracle's question failed: {sql}"))?;
-    let row = |message| match message {
-        SimpleQueryMessage::Row(row) => Some((0..row.len()).map(|at| row.get(at).map(str::to_owned)).collect()),
-        _ => None,
-    };
-    Ok(messages.into_iter().filter_map(row).collect())
-}
-
-/// The first column of a query.
-async fn sentences(client: &Client, sql: &str) -> anyhow::Result<Vec<String>> {
-    Ok(table(client, sql).await?.into_iter().filter_map(|row| row.into_iter().next().flatten()).collect())
 }

@@ -2,25 +2,22 @@
 
 pub(super) mod order_service;
 
-use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use anyhow::{Context, ensure};
 use judge_relay_base::kill_point::{self, KillPoint};
-use judge_relay_fake_controller::FakeController;
 
 use self::order_service::{Counts, OrderService};
 use super::catalogue::{Drill, Kind, Size};
-use super::environment::{self, PREFIX};
+use super::environment::{PREFIX, start_controller};
 use super::fault::Plan;
-use super::oracle;
-use super::report::{DrillFigure, DrillReport, Injected};
+use super::oracle::Database;
+use super::recorder::Recorder;
+use super::replica_set::{ReplicaSet, Urls};
+use super::report::{DrillFigure, DrillReport};
 use super::run::Course;
-use crate::ports::free_port;
-use crate::replica::Replica;
-use crate::spawning::SpawningThread;
+use super::waiting::{PATIENCE, eventually, until_true};
 use crate::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
-use crate::variables::variables_for;
 
 pub(super) const DRILL: Drill = Drill {
     name: "own-events",
@@ -35,31 +32,27 @@ pub(super) const DRILL: Drill = Drill {
 const SHORT_BACKLOG: usize = 1_000;
 /// Transactions before each fault.
 const STEP: usize = 44;
-const PATIENCE: Duration = Duration::from_secs(180);
 
 struct Run<'a> {
     course: &'a Course<'a>,
     shop: OrderService<'a>,
-    replicas: Vec<Replica>,
+    replicas: ReplicaSet,
+    database: Database,
     redis: PrivateRedis,
     transactions: usize,
     began: Instant,
-    report: DrillReport,
+    record: Recorder<'a>,
 }
 
 pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let postgres = PrivatePostgres::start(&StoreOptions::disposable())?;
     let redis = PrivateRedis::start(&StoreOptions::disposable())?;
-    let controller = FakeController::spawn_thread(environment::controller(&Plan::default(), course.seed))?;
-    let spawner = Arc::new(SpawningThread::start("replicas")?);
     let files = tempfile::tempdir()?;
-    let mut replicas = Vec::new();
-    for number in 0..course.size.replicas {
-        let mut variables = variables_for(&postgres.url(), &redis.url(), &controller.base_url(), free_port()?);
-        variables.push(("JUDGE_RELAY_ARCHIVE_DIRECTORY".to_owned(), files.path().display().to_string()));
-        let log = course.logs.join(format!("replica-{}.log", number + 1));
-        replicas.push(Replica::new(number, variables, Arc::clone(&spawner), log));
-    }
+    let variables = vec![("JUDGE_RELAY_ARCHIVE_DIRECTORY".to_owned(), files.path().display().to_string())];
+    let plan = Plan { variables, ..Plan::default() };
+    let controller = start_controller(&plan, course.seed)?;
+    let urls = Urls { database: postgres.url(), redis: redis.url(), controller: controller.base_url() };
+    let replicas = ReplicaSet::new(&plan, course, |_| urls.clone()).await?;
     let shop = OrderService {
         database_url: postgres.url(),
         redis_url: redis.url(),
@@ -68,32 +61,34 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     };
     shop.operate("migrate").await?;
     shop.run("setup").await?;
-    let mut run =
-        Run { course, shop, replicas, redis, transactions: 0, began: Instant::now(), report: DrillReport::default() };
+    let database = Database::new(&postgres.url());
+    let record = Recorder::start(course, &database);
+    let mut run = Run { course, shop, replicas, database, redis, transactions: 0, began: Instant::now(), record };
     run.kill_producer().await?;
     run.kill_replicas().await?;
     run.damage_an_event().await?;
     run.kill_consumer().await?;
-    run.drain_backlog().await?;
+    let recovery_seconds = run.drain_backlog().await?;
     let delivered = run.shop.consume().await?;
     run.replay_from_archive().await?;
     let replayed = run.shop.consume().await?;
-    Ok(run.finish(delivered, replayed))
+    Ok(DrillReport { recovery_seconds: Some(recovery_seconds), ..run.finish(delivered, replayed) })
 }
 
 impl Run<'_> {
-    fn note(&mut self, what: String) {
-        (self.course.say)(&what);
-        let at_seconds = self.began.elapsed().as_secs_f64();
-        self.report.faults.push(Injected { at_seconds, judged: 0, what });
-    }
-
     async fn sql(&self, sql: &str) -> anyhow::Result<Option<String>> {
-        Ok(oracle::ask(&self.shop.database_url, sql).await?.pop())
+        Ok(self.database.ask(sql).await?.pop())
     }
 
     async fn until(&self, condition: &str) -> anyhow::Result<()> {
-        wait(condition, async || Ok(self.sql(&format!("select 'yes' where {condition}")).await?.is_some())).await
+        until_true(self.course, &self.database, condition).await
+    }
+
+    async fn kill_all_replicas(&self) -> anyhow::Result<()> {
+        for number in 0..self.replicas.count() {
+            self.replicas.lock(number).await?.kill()?;
+        }
+        Ok(())
     }
 
     async fn produce(&mut self, count: usize, options: &str) -> anyhow::Result<()> {
@@ -103,27 +98,29 @@ impl Run<'_> {
     }
 
     /// Starts all replicas, and waits until the stream has everything that may leave.
-    async fn publish_all(&mut self) -> anyhow::Result<()> {
-        self.replicas.iter_mut().try_for_each(Replica::start_if_dead)?;
+    async fn publish_all(&self) -> anyhow::Result<()> {
+        self.replicas.start_dead().await?;
         self.until(
             "not exists (select from own_events where state = 'pending') and not exists (select from event_log_queue)
              and not exists (select from event_replays where finished_at is null)",
         )
         .await?;
         let logged: u64 = self.sql("select count(*) from event_log").await?.unwrap_or_default().parse()?;
-        let is_complete = async || {
+        eventually(self.course, async || {
             let reply = self.redis.tell(&format!("XLEN {PREFIX}:own-events"))?;
-            Ok(reply.lines().find_map(|line| line.strip_prefix(':')?.parse().ok()) >= Some(logged))
-        };
-        wait("the stream", is_complete).await
+            let length = reply.lines().find_map(|line| line.strip_prefix(':')?.parse().ok());
+            ensure!(length >= Some(logged), "the stream has {length:?} of {logged} events");
+            Ok(())
+        })
+        .await
     }
 
     async fn kill_producer(&mut self) -> anyhow::Result<()> {
         self.produce(STEP, "--version 1").await?;
-        self.note("events of schema version 1 wait while the producer moves to version 2".to_owned());
+        self.record.fault("events of schema version 1 wait while the producer moves to version 2").await?;
         for boundary in ["before-commit", "after-commit"] {
             self.shop.run(&format!("produce --first {} --die {boundary}", self.transactions)).await?;
-            self.note(format!("the producer dies {boundary} and repeats its command"));
+            self.record.fault(&format!("the producer dies {boundary} and repeats its command")).await?;
             self.produce(STEP, "").await?;
         }
         Ok(())
@@ -136,12 +133,12 @@ impl Run<'_> {
              create trigger hold after update on own_events execute function shop.hold()",
         )
         .await?;
-        self.replicas[0].start()?;
+        self.replicas.lock(0).await?.start()?;
         self.until("exists (select from pg_stat_activity where wait_event = 'PgSleep')").await?;
-        self.replicas[0].kill()?;
+        self.replicas.lock(0).await?.kill()?;
         self.sql("select pg_terminate_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'").await?;
         self.sql("drop function shop.hold cascade").await?;
-        self.note("a replica dies while it takes events".to_owned());
+        self.record.fault("a replica dies while it takes events").await?;
         for point in [KillPoint::OwnForwarded, KillPoint::OwnRead, KillPoint::OwnAppended] {
             self.produce(STEP, "").await?;
             self.kill_at(point, "not exists (select from own_events where state = 'pending')").await?;
@@ -150,18 +147,21 @@ impl Run<'_> {
     }
 
     /// Runs one replica until `point`. A build without kill points kills it from outside once `reached` holds.
-    async fn kill_at(&mut self, point: KillPoint, reached: &str) -> anyhow::Result<()> {
+    async fn kill_at(&self, point: KillPoint, reached: &str) -> anyhow::Result<()> {
         let (name, place) = point.names();
-        self.replicas[0].set(kill_point::VARIABLE, KillPoint::ARE_BUILT.then(|| format!("{name}:1")));
-        self.replicas[0].start()?;
-        self.replicas[0].set(kill_point::VARIABLE, None);
+        let mut replica = self.replicas.lock(0).await?;
+        replica.set(kill_point::VARIABLE, KillPoint::ARE_BUILT.then(|| format!("{name}:1")));
+        replica.start()?;
+        replica.set(kill_point::VARIABLE, None);
         if KillPoint::ARE_BUILT {
-            ensure!(self.replicas[0].until_killed(PATIENCE).await?, "no replica came to the point {place}");
-            self.note(format!("a replica dies {place}"));
+            ensure!(replica.until_killed(PATIENCE).await?, "no replica came to the point {place}");
+            self.record.fault(&format!("a replica dies {place}")).await?;
         } else {
             self.until(reached).await?;
-            self.replicas[0].kill()?;
-            self.note(format!("a replica dies near the point {name}; build with --features kill-points to hit it"));
+            replica.kill()?;
+            self.record
+                .fault(&format!("a replica dies near the point {name}; build with --features kill-points to hit it"))
+                .await?;
         }
         Ok(())
     }
@@ -179,39 +179,39 @@ impl Run<'_> {
         self.produce(STEP, "").await?;
         std::fs::write(self.shop.directory.join("payload.json"), payload)?;
         self.shop.operate(&format!("quarantine repair {id} --payload payload.json")).await?;
-        self.note("an invalid event is quarantined and repaired".to_owned());
+        self.record.fault("an invalid event is quarantined and repaired").await?;
         self.publish_all().await
     }
 
     async fn kill_consumer(&mut self) -> anyhow::Result<()> {
         for boundary in ["before-commit", "after-commit"] {
             self.shop.run(&format!("consume --die {boundary}")).await?;
-            self.note(format!("the consumer dies {boundary}"));
+            self.record.fault(&format!("the consumer dies {boundary}")).await?;
         }
         self.shop.consume().await?;
         self.produce(STEP, "").await?;
         self.publish_all().await?;
         self.redis.kill()?;
         self.redis.start_again()?;
-        self.note("Redis dies and loses everything, also unread events".to_owned());
+        self.record.fault("Redis dies and loses everything, also unread events").await?;
         Ok(())
     }
 
-    async fn drain_backlog(&mut self) -> anyhow::Result<()> {
+    /// Returns the seconds that the replicas needed for the backlog.
+    async fn drain_backlog(&mut self) -> anyhow::Result<f64> {
         let count = self.course.size.count;
         let backlog = if self.course.is_short { count.min(SHORT_BACKLOG) } else { count };
-        self.replicas.iter_mut().try_for_each(Replica::kill)?;
-        self.note(format!("no replica runs while {backlog} events are committed"));
+        self.kill_all_replicas().await?;
+        self.record.fault(&format!("no replica runs while {backlog} events are committed")).await?;
         // One transaction in eleven rolls back.
         self.produce(backlog + backlog / 10, "").await?;
         let began = Instant::now();
         self.publish_all().await?;
-        self.report.recovery_seconds = Some(began.elapsed().as_secs_f64());
-        Ok(())
+        Ok(began.elapsed().as_secs_f64())
     }
 
-    async fn replay_from_archive(&mut self) -> anyhow::Result<()> {
-        self.replicas.iter_mut().try_for_each(Replica::kill)?;
+    async fn replay_from_archive(&self) -> anyhow::Result<()> {
+        self.kill_all_replicas().await?;
         self.sql("update own_events set changed_at = '2000-01-01' where schema_version = 1").await?;
         let is_deleted = "not exists (select from own_events where schema_version = 1)";
         self.kill_at(KillPoint::Archived, is_deleted).await?;
@@ -222,8 +222,9 @@ impl Run<'_> {
     }
 
     /// Publication is judged before the replay, which could hide a loss; effects are judged after it.
-    fn finish(mut self, before: Counts, after: Counts) -> DrillReport {
-        let report = &mut self.report;
+    fn finish(self, before: Counts, after: Counts) -> DrillReport {
+        let mut report = DrillReport::default();
+        self.record.add_to(&mut report);
         for (name, found, expected) in [
             ("committed changes", before.committed, None),
             ("1. committed changes with exactly one intent", before.with_one_intent, Some(before.committed)),
@@ -240,19 +241,10 @@ impl Run<'_> {
             let missed = expected.filter(|expected| *expected != found);
             report.violations.extend(missed.map(|expected| format!("{name}: {found} instead of {expected}")));
         }
-        report.violations.extend(self.replicas.iter_mut().filter_map(Replica::unexpected_exit));
+        report.violations.extend(self.replicas.anomalies());
         report.lost = before.committed.saturating_sub(before.published).into();
         report.doubled = after.applied_twice.into();
         report.seconds = self.began.elapsed().as_secs_f64();
-        self.report
+        report
     }
-}
-
-async fn wait(what: &str, holds: impl AsyncFn() -> anyhow::Result<bool>) -> anyhow::Result<()> {
-    let began = Instant::now();
-    while !holds().await? {
-        ensure!(began.elapsed() < PATIENCE, "waited {PATIENCE:?} for: {what}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    Ok(())
 }

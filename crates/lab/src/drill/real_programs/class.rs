@@ -7,7 +7,6 @@ use serde_json::json;
 
 use super::Stages;
 use crate::drill::client::Submission;
-use crate::drill::oracle;
 use crate::programs::{MISTAKES, ONE_LINE, Program, TRIVIAL};
 
 const PUPILS: usize = 30;
@@ -22,7 +21,7 @@ const PERCENTILES: [(&str, f64); 2] = [("median", 0.5), ("95th percentile", 0.95
 const OPEN: &str = "from submissions where state in ('pending', 'judging')";
 
 impl Stages<'_> {
-    pub(super) async fn judge_class(&mut self) -> anyhow::Result<()> {
+    pub(super) async fn judge_class(&self) -> anyhow::Result<()> {
         let alone = self.waits_of_class("alone").await?;
 
         let mistake = |number: usize| {
@@ -31,12 +30,17 @@ impl Stages<'_> {
         };
         self.client.submit_batch(&(0..CARELESS_USERS * MISTAKES_EACH).map(mistake).collect::<Vec<_>>()).await?;
         self.until("exists (select from judge_attempts where finished_at is null and cases_done > 0)").await?;
-        self.note("three users keep making mistakes").await?;
+        self.record.fault("three users keep making mistakes").await?;
         let beside = self.waits_of_class("beside").await?;
 
         for (((name, _), alone), beside) in PERCENTILES.into_iter().zip(alone).zip(beside) {
-            self.figure(&format!("wait of a class by itself, {name}"), alone, "s");
-            self.within(&format!("wait of a class beside mistakes, {name}"), beside, 2.0 * alone + CASE_SECONDS);
+            self.record.figure(&format!("wait of a class by itself, {name}"), alone, "s");
+            self.record.speed_at_most(
+                &format!("wait of a class beside mistakes, {name}"),
+                beside,
+                2.0 * alone + CASE_SECONDS,
+                "s",
+            );
         }
         self.cancel_mistakes().await
     }
@@ -59,7 +63,7 @@ impl Stages<'_> {
     }
 
     async fn cancel_mistakes(&self) -> anyhow::Result<()> {
-        let open = oracle::ask(&self.environment.database_url, &format!("select id {OPEN} order by id desc")).await?;
+        let open = self.environment.database.ask(&format!("select id {OPEN} order by id desc")).await?;
         ensure!(!open.is_empty(), "the class has waited for all mistakes");
         for id in open {
             let path = format!("/v1/admin/submissions/{id}:cancel");

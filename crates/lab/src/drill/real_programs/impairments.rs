@@ -22,11 +22,11 @@ const WRONG_VERDICTS: &str = "select count(*) from submissions s join judge_requ
                               where s.verdict <> substring(r.body from 'verdict: ([a-z_]+)')";
 
 impl Stages<'_> {
-    pub(super) async fn impair(&mut self, sandbox: &StandIn) -> anyhow::Result<()> {
+    pub(super) async fn impair(&self, sandbox: &StandIn) -> anyhow::Result<()> {
         let repeated = self.repeated().await?;
         for (impairment, what) in IMPAIRMENTS {
             sandbox.impair(Some(impairment));
-            self.note(what).await?;
+            self.record.fault(what).await?;
             let commands = sandbox.runs_of("");
             // The first two programs are correct, so each sandbox begins with one of those.
             let batch: Vec<Submission> = (0..QUICK.len()).map(|number| self.submission("default", number)).collect();
@@ -38,16 +38,16 @@ impl Stages<'_> {
         }
         let repeated = self.repeated().await? - repeated;
         if repeated > 0.0 {
-            self.report.violations.push(format!("an impaired sandbox made the service repeat {repeated} jobs"));
+            self.record.violation(format!("an impaired sandbox made the service repeat {repeated} jobs"));
         }
         Ok(())
     }
 
-    pub(super) async fn count_wrong_verdicts(&mut self) -> anyhow::Result<()> {
+    pub(super) async fn count_wrong_verdicts(&self) -> anyhow::Result<()> {
         let wrong = self.number(WRONG_VERDICTS).await?;
-        self.figure("wrong verdicts", wrong, "");
+        self.record.figure("wrong verdicts", wrong, "");
         if wrong > 0.0 {
-            self.report.violations.push(format!("{wrong} verdicts are wrong"));
+            self.record.violation(format!("{wrong} verdicts are wrong"));
         }
         Ok(())
     }

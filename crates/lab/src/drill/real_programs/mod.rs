@@ -8,19 +8,19 @@ mod sleepers;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Instant, SystemTime};
 
-use anyhow::{Context, anyhow, ensure};
+use anyhow::{anyhow, ensure};
 use serde_json::json;
 
 use super::catalogue::{Drill, Kind, Size};
 use super::client::{Client, Submission};
-use super::environment::{DrillEnvironment, PREFIX};
+use super::environment::DrillEnvironment;
 use super::fault::Plan;
-use super::oracle::{self, Observations};
-use super::report::{DrillFigure, DrillReport, Injected};
+use super::recorder::Recorder;
+use super::report::DrillReport;
 use super::run::{Course, note_deadlocks, summary};
-use super::waiting::{PATIENCE, eventually};
+use super::waiting::{eventually, until_true};
 use crate::judger::PrivateJudger;
 use crate::ports::free_port;
 use crate::programs::QUICK;
@@ -80,9 +80,10 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     let mut judger = PrivateJudger::start(std::env::current_exe()?, &options, Some(course.logs))?;
     judger.until_ready().await?;
     let plan = Plan { variables: vec![("HENG_BASE_URL".to_owned(), judger.base_url())], ..Plan::default() };
-    let environment = DrillEnvironment::start(&plan, course.size.replicas, course.seed, course.logs).await?;
-    let client = Client::new(environment.urls());
-    let mut stages = Stages { course, environment, client, began: SystemTime::now(), report: DrillReport::default() };
+    let environment = DrillEnvironment::start(&plan, course).await?;
+    let client = Client::new(environment.replicas.urls());
+    let record = Recorder::start(course, &environment.database);
+    let stages = Stages { course, environment, client, began: SystemTime::now(), record };
 
     stages.until_working_sandboxes(2).await?;
     stages.overtake().await?;
@@ -102,12 +103,11 @@ struct Stages<'a> {
     environment: DrillEnvironment,
     client: Client,
     began: SystemTime,
-    /// The faults, figures and violations so far.
-    report: DrillReport,
+    record: Recorder<'a>,
 }
 
 impl Stages<'_> {
-    async fn overtake(&mut self) -> anyhow::Result<()> {
+    async fn overtake(&self) -> anyhow::Result<()> {
         let backlog = self.fill("rejudge").await?;
         let id = self.client.submit(&self.submission("contest", 0)).await?;
         self.until(ALL_ENDED).await?;
@@ -116,33 +116,33 @@ impl Stages<'_> {
         };
         let waiting = self.number(&of_backlog("s.lane = 'rejudge' and s.judged_at > contest.created_at")).await?;
         let overtaken = self.number(&of_backlog("s.lane = 'rejudge' and s.judged_at > contest.judged_at")).await?;
-        self.figure("backlog when a contest submission arrived", waiting, "");
-        self.figure("verdicts before the contest submission's", waiting - overtaken, "");
+        self.record.figure("backlog when a contest submission arrived", waiting, "");
+        self.record.figure("verdicts before the contest submission's", waiting - overtaken, "");
         // Those that run, those in the judger's queue, and those that the other slot judges meanwhile.
         if waiting - overtaken > (backlog as f64 / 2.0).min(15.0) || overtaken == 0.0 {
-            self.report.violations.push(format!("a contest submission overtook only {overtaken} of {waiting}"));
+            self.record.violation(format!("a contest submission overtook only {overtaken} of {waiting}"));
         }
         Ok(())
     }
 
-    async fn kill_sandbox(&mut self, sandbox: &mut Replica) -> anyhow::Result<()> {
+    async fn kill_sandbox(&self, sandbox: &mut Replica) -> anyhow::Result<()> {
         self.fill("default").await?;
         sandbox.kill()?;
-        self.note("SIGKILL of a sandbox").await?;
+        self.record.fault("SIGKILL of a sandbox").await?;
         self.until_working_sandboxes(1).await?;
         self.until(ALL_ENDED).await?;
         let repeated = self.repeated().await?;
         if repeated > 0.0 {
-            self.report.violations.push(format!("the service had to repeat {repeated} jobs after a sandbox died"));
+            self.record.violation(format!("the service had to repeat {repeated} jobs after a sandbox died"));
         }
         sandbox.start()?;
         self.until_working_sandboxes(2).await
     }
 
-    async fn kill_judger(&mut self, judger: &mut PrivateJudger) -> anyhow::Result<()> {
+    async fn kill_judger(&self, judger: &mut PrivateJudger) -> anyhow::Result<()> {
         self.fill("default").await?;
         judger.kill()?;
-        self.note("SIGKILL of the judger").await?;
+        self.record.fault("SIGKILL of the judger").await?;
         self.until("(select state from controller_state) = 'unreachable'").await?;
         let started = Instant::now();
         let now = self.number("select extract(epoch from clock_timestamp())").await?;
@@ -154,58 +154,44 @@ impl Stages<'_> {
         ))
         .await?;
         let seconds = started.elapsed().as_secs_f64();
-        self.within("from the judger's start until its lost jobs were sent again", seconds, 10.0);
+        self.record.speed_at_most("from the judger's start until its lost jobs were sent again", seconds, 10.0, "s");
         self.until(ALL_ENDED).await?;
         let counted = self.number("select count(*) from submissions where attempts_used > 1").await?;
         if counted > 0.0 {
-            self.report.violations.push(format!("the judger's restart cost {counted} submissions an attempt"));
+            self.record.violation(format!("the judger's restart cost {counted} submissions an attempt"));
         }
         Ok(())
     }
 
-    async fn kill_replica(&mut self) -> anyhow::Result<()> {
+    async fn kill_replica(&self) -> anyhow::Result<()> {
         self.fill("default").await?;
-        let mut replica = self.environment.replicas.last().context("the drill has no replica")?.lock().await;
-        replica.kill()?;
-        replica.start()?;
-        drop(replica);
-        self.note("SIGKILL of a replica").await?;
+        self.environment.replicas.kill_and_start(self.environment.replicas.count() - 1).await?;
+        self.record.fault("SIGKILL of a replica").await?;
         self.until(ALL_ENDED).await
     }
 
     /// The oracle compares each verdict with the comment in its source.
     async fn examine(self) -> anyhow::Result<DrillReport> {
         let environment = &self.environment;
-        let findings = eventually(self.course, async || {
-            let evidence = Observations {
-                answered: self.client.heard().answered,
-                jobs: None,
-                running_since: environment.running_since().await,
-                consumers_go_after: PATIENCE,
-                events_may_be_lost: false,
-            };
-            let findings =
-                oracle::examine(&environment.database_url, (&environment.redis_url, PREFIX), &evidence).await?;
-            ensure!(findings.violations.is_empty(), "{}", findings.violations.join("; "));
-            Ok(findings)
-        })
-        .await?;
+        let observe = async || environment.replicas.observations(self.client.heard().answered, None).await;
+        let findings = environment.examine(observe).await?;
         let duplicates_of_judging = self.repeated().await? as u64;
         let cancelled = "select count(*) from submissions where state = 'cancelled' and user_id ~ 'sleeper|careless'";
         let cancelled = self.number(cancelled).await? as u64;
-        let DrillReport { faults, figures, mut violations, .. } = self.report;
-        violations.extend([environment.anomalies().await, self.client.heard().anomalies].concat());
         if findings.judged + cancelled != findings.submissions {
-            violations.push(format!("only {} of {} submissions have a verdict", findings.judged, findings.submissions));
+            self.record
+                .violation(format!("only {} of {} submissions have a verdict", findings.judged, findings.submissions));
         }
-        let mut report =
-            DrillReport { faults, figures, violations, duplicates_of_judging, ..summary(self.began, None, &findings) };
+        let mut report = DrillReport { duplicates_of_judging, ..summary(self.began, None, &findings) };
+        report.violations =
+            [environment.replicas.anomalies(), self.client.heard().anomalies, findings.violations].concat();
+        self.record.add_to(&mut report);
         note_deadlocks(&mut report, environment.keep_logs(self.course.logs).await?);
         Ok(report)
     }
 
     fn submission(&self, lane: &str, number: usize) -> Submission {
-        let key = format!("{lane}-{}-{number}", self.report.faults.len());
+        let key = format!("{lane}-{}-{number}", self.record.faults());
         let request = QUICK[number % QUICK.len()].request(3);
         Submission { key, body: json!({ "problem_id": "sum", "user_id": lane, "lane": lane, "request": request }) }
     }
@@ -243,37 +229,11 @@ impl Stages<'_> {
         self.number(sql).await
     }
 
-    async fn note(&mut self, what: &str) -> anyhow::Result<()> {
-        (self.course.say)(what);
-        let judged = self.number("select count(*) from submissions where state = 'judged'").await? as u64;
-        let at_seconds = self.began.elapsed()?.as_secs_f64();
-        self.report.faults.push(Injected { at_seconds, judged, what: what.to_owned() });
-        Ok(())
-    }
-
-    /// Notes a time, and a violation if it is above its limit.
-    fn within(&mut self, name: &str, seconds: f64, limit: f64) {
-        self.figure(name, seconds, "s");
-        if seconds > self.course.speed_limit(limit) {
-            self.report.violations.push(format!("{name}: {seconds:.1} s"));
-        }
-    }
-
-    fn figure(&mut self, name: &str, value: f64, unit: &'static str) {
-        self.report.figures.push(DrillFigure::new(name, value, unit));
-    }
-
     async fn number(&self, sql: &str) -> anyhow::Result<f64> {
-        Ok(oracle::ask(&self.environment.database_url, sql).await?.pop().context("no row")?.parse()?)
+        self.environment.database.number(sql).await
     }
 
-    /// Looks often, because a stage lasts only a few seconds.
     async fn until(&self, condition: &str) -> anyhow::Result<()> {
-        let deadline = Instant::now() + PATIENCE + Duration::from_secs_f64(self.course.size.seconds);
-        while self.number(&format!("select ({condition})::int")).await? == 0.0 {
-            ensure!(Instant::now() < deadline, "timed out waiting for {condition}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        Ok(())
+        until_true(self.course, &self.environment.database, condition).await
     }
 }

@@ -13,20 +13,20 @@ const COUNT: u64 = 6;
 const CASES: usize = 200;
 
 impl Stages<'_> {
-    pub(super) async fn pass_sleepers(&mut self) -> anyhow::Result<()> {
+    pub(super) async fn pass_sleepers(&self) -> anyhow::Result<()> {
         let ids = self.client.submit_batch(&(0..COUNT).map(sleeper).collect::<Vec<_>>()).await?;
         self.until(BOTH_SLOTS_BUSY).await?;
         self.until("exists (select from judge_attempts where finished_at is null and cases_done > 0)").await?;
-        self.note("practice jobs sleep in all slots").await?;
+        self.record.fault("practice jobs sleep in all slots").await?;
         let seconds = self.time_to_verdict("contest").await?;
-        self.within("verdict of a contest submission beside sleeping jobs", seconds, 10.0);
+        self.record.speed_at_most("verdict of a contest submission beside sleeping jobs", seconds, 10.0, "s");
 
         for id in ids {
             self.client.send(&format!("/v1/admin/submissions/{id}:cancel"), None, &json!({}), 200).await?;
         }
         let seconds = self.time_to_verdict("default").await?;
-        self.within("verdict of a practice submission after their cancel", seconds, 5.0);
-        self.note("the sleeping jobs are cancelled").await?;
+        self.record.speed_at_most("verdict of a practice submission after their cancel", seconds, 5.0, "s");
+        self.record.fault("the sleeping jobs are cancelled").await?;
         self.until("not exists (select from withdrawn_jobs)").await
     }
 

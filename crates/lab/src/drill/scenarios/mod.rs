@@ -1,7 +1,7 @@
 //! Scripted drills of the controller side. Each variant runs in an environment of its own, is judged from the fake controller's records, and ends
 //! with the oracle.
 
-mod environment;
+mod context;
 mod failures;
 mod held_jobs;
 mod priority;
@@ -11,15 +11,16 @@ use std::time::{Duration, SystemTime};
 use anyhow::{anyhow, ensure};
 use judge_relay_fake_controller::{Config, Switches};
 
-use self::environment::Environment;
-pub(super) use self::environment::body;
+use self::context::Context;
+pub(super) use self::context::body;
 use self::failures::{Delay, Loss, Outage};
 use self::priority::Backlog;
 use super::catalogue::{Drill, Kind, Size};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
-use super::report::{DrillFigure, DrillReport, Injected};
-use super::run::{Course, note, note_deadlocks, note_replay, summary};
+use super::report::DrillReport;
+use super::run::{Course, note_deadlocks};
+use super::speed;
 
 /// What happens in a variant.
 #[derive(Clone, Copy, Debug)]
@@ -187,56 +188,57 @@ pub(super) async fn run(variants: &[Variant], course: &Course<'_>) -> anyhow::Re
         // The short form does not limit the idle share, so it needs no baseline.
         let mut baseline = 0.0;
         if let Some((name, backlog)) = group[0].baseline().filter(|_| !course.is_short) {
-            let report = once(&name, &variant("", group[0].judgers, Scenario::Unlimited(backlog)), 0.0, course).await?;
+            let report =
+                measure(&name, &variant("", group[0].judgers, Scenario::Unlimited(backlog)), 0.0, course).await;
             let idle = report.figures.iter().find(|figure| figure.name == priority::IDLE);
             baseline = idle.map_or(0.0, |figure| figure.value);
-            add(&mut total, &name, report);
+            total.add_variant(&name, report);
         }
         for variant in group {
-            add(&mut total, variant.name, once(variant.name, variant, baseline, course).await?);
+            total.add_variant(variant.name, measure(variant.name, variant, baseline, course).await);
         }
     }
     Ok(total)
 }
 
-async fn once(name: &str, variant: &Variant, baseline: f64, course: &Course<'_>) -> anyhow::Result<DrillReport> {
+async fn measure(name: &str, variant: &Variant, baseline: f64, course: &Course<'_>) -> DrillReport {
     (course.say)(name);
-    let (plan, logs) = (plan(variant, course.is_short), course.logs.join(name));
-    std::fs::create_dir_all(&logs)?;
-    let environment =
-        DrillEnvironment::start(&plan, course.size.replicas.max(variant.replicas_min), course.seed, &logs).await?;
-    let (env, began) = (Environment::new(&environment, course)?, SystemTime::now());
-    let Environment { watcher, client, .. } = &env;
-    let played = watcher.during(Box::pin(play(variant.scenario, baseline, &env))).await;
-    let mut report = DrillReport::default();
-    match played.and_then(|played| played.map_err(|standstill| anyhow!(standstill))) {
-        Ok(()) => {
-            let findings = watcher.verdict(client, false).await?;
-            report = summary(began, None, &findings);
-            report.violations = findings.violations;
-            environment.controller.with_journal(|journal| note(&mut report, &plan, &client.heard(), journal));
-            note_replay(&mut report, watcher.replay().await?);
+    let size = Size { replicas: course.size.replicas.max(variant.replicas_min), ..course.size };
+    let course = Course { size, logs: &course.logs.join(name), ..*course };
+    speed::measure(&course, async |course| once(variant, baseline, course).await).await
+}
+
+async fn once(variant: &Variant, baseline: f64, course: &Course<'_>) -> anyhow::Result<DrillReport> {
+    let plan = plan(variant, course.is_short);
+    let environment = DrillEnvironment::start(&plan, course).await?;
+    let context = Context::new(&environment, course)?;
+    let began = SystemTime::now();
+    let Context { watcher, client, record, .. } = &context;
+    let played = watcher.during(Box::pin(play(variant.scenario, baseline, &context))).await;
+    let mut report = match played.and_then(|played| played.map_err(|standstill| anyhow!(standstill))) {
+        Ok(()) => watcher.report(&plan, client, began, None).await?,
+        Err(error) => {
+            let mut report = DrillReport::broken_off(&error);
+            report.violations.splice(..0, [watcher.anomalies(), client.heard().anomalies].concat());
+            note_deadlocks(&mut report, environment.keep_logs(course.logs).await?);
+            report
         }
-        Err(error) => report.violations.push(format!("{error:#}")),
-    }
-    report.faults = env.faults.take();
-    report.figures.splice(..0, env.figures.take());
-    report.violations.splice(..0, [env.violations.take(), watcher.anomalies(), client.heard().anomalies].concat());
-    note_deadlocks(&mut report, environment.keep_logs(&logs).await?);
+    };
+    record.add_to(&mut report);
     Ok(report)
 }
 
-async fn play(scenario: Scenario, baseline: f64, env: &Environment<'_>) -> anyhow::Result<()> {
+async fn play(scenario: Scenario, baseline: f64, context: &Context<'_>) -> anyhow::Result<()> {
     match scenario {
-        Scenario::Priority(Backlog::Lane) if env.course.is_short => held_jobs::contest_overtakes(env).await,
-        Scenario::Priority(backlog) => priority::limited(env, backlog, baseline).await,
-        Scenario::Unlimited(backlog) => priority::unlimited(env, backlog).await,
-        Scenario::BadRequests => failures::bad_requests(env).await,
-        Scenario::BrokenChecker { problems } => failures::broken_checker(env, problems).await,
-        Scenario::Slow(delay) => failures::slow_controller(env, delay).await,
-        Scenario::Lost(loss) => failures::lost_jobs(env, loss).await,
-        Scenario::BrokenJudgers { broken, problems } => failures::broken_judgers(env, broken, problems).await,
-        Scenario::Recovery(outage) => failures::recovery(env, outage).await,
+        Scenario::Priority(Backlog::Lane) if context.course.is_short => held_jobs::contest_overtakes(context).await,
+        Scenario::Priority(backlog) => priority::limited(context, backlog, baseline).await,
+        Scenario::Unlimited(backlog) => priority::unlimited(context, backlog).await,
+        Scenario::BadRequests => failures::bad_requests(context).await,
+        Scenario::BrokenChecker { problems } => failures::broken_checker(context, problems).await,
+        Scenario::Slow(delay) => failures::slow_controller(context, delay).await,
+        Scenario::Lost(loss) => failures::lost_jobs(context, loss).await,
+        Scenario::BrokenJudgers { broken, problems } => failures::broken_judgers(context, broken, problems).await,
+        Scenario::Recovery(outage) => failures::recovery(context, outage).await,
     }
 }
 
@@ -260,23 +262,6 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
     }
     let variables = variables.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     Plan { calm: Switches { judge_parallel: variant.judgers, ..Switches::default() }, variables, ..Plan::default() }
-}
-
-/// Adds the report of a variant to that of its drill.
-pub(super) fn add(total: &mut DrillReport, name: &str, report: DrillReport) {
-    total.submissions += report.submissions;
-    total.judged += report.judged;
-    total.generations += report.generations;
-    total.lost += report.lost;
-    total.doubled += report.doubled;
-    total.parked += report.parked;
-    total.duplicates_of_judging += report.duplicates_of_judging;
-    total.seconds += report.seconds;
-    let named = |figure: DrillFigure| DrillFigure { name: format!("{name}: {}", figure.name), ..figure };
-    total.figures.extend(report.figures.into_iter().map(named));
-    let named = |fault: Injected| Injected { what: format!("{name}: {}", fault.what), ..fault };
-    total.faults.extend(report.faults.into_iter().map(named));
-    total.violations.extend(report.violations.iter().map(|text| format!("{name}: {text}")));
 }
 
 /// Seconds between two times; zero if `to` comes first.

@@ -8,7 +8,7 @@ use anyhow::ensure;
 use judge_relay_fake_controller::{Random, RunRecord};
 use serde_json::json;
 
-use super::environment::{Environment, body};
+use super::context::{Context, body};
 use super::seconds;
 
 /// The name of the figure that is compared with the baseline.
@@ -31,47 +31,47 @@ pub(super) enum Backlog {
 }
 
 /// Sends single contest submissions, one after another, for as long as the backlog lasts or the drill's duration says.
-pub(super) async fn limited(env: &Environment<'_>, backlog: Backlog, baseline: f64) -> anyhow::Result<()> {
-    let window = Window::open(env, backlog).await?;
-    let mut random = Random::new(env.course.seed);
+pub(super) async fn limited(context: &Context<'_>, backlog: Backlog, baseline: f64) -> anyhow::Result<()> {
+    let window = Window::open(context, backlog).await?;
+    let mut random = Random::new(context.course.seed);
     let (mut ahead, mut longest) = (Vec::new(), 0.0_f64);
-    while window.is_open(env) {
+    while window.is_open(context) {
         // The submissions arrive at every phase of the judgers' cycle.
-        tokio::time::sleep(random.within(job_time(env, backlog))).await;
-        let (id, committed) = env.submit_single().await?;
-        let started = env.until_started(&id).await?;
+        tokio::time::sleep(random.within(job_time(context, backlog))).await;
+        let (id, committed) = context.submit_single().await?;
+        let started = context.until_started(&id).await?;
         let is_ahead = |run: &&RunRecord| (committed..started).contains(&run.started_at);
-        ahead.push(env.fake.with_journal(|journal| journal.runs().filter(is_ahead).count()) as f64);
+        ahead.push(context.fake.with_journal(|journal| journal.runs().filter(is_ahead).count()) as f64);
         longest = longest.max(seconds(committed, started));
     }
     let (singles, judgers) = (ahead.len(), window.judgers as f64);
-    env.figure("contest submissions", singles as f64, "");
+    context.record.figure("contest submissions", singles as f64, "");
     let has_downloads = backlog == Backlog::Downloads;
     let (most, most_allowed) =
         (ahead.iter().copied().fold(0.0, f64::max), if has_downloads { f64::MAX } else { judgers });
-    env.at_most("most jobs that started before one of them", most, env.course.speed_limit(most_allowed), "");
+    context.record.speed_at_most("most jobs that started before one of them", most, most_allowed, "");
     let mean = ahead.iter().sum::<f64>() / singles.max(1) as f64;
-    env.at_most("mean of these jobs", mean, env.course.speed_limit(judgers), "");
-    env.figure("longest time from commit to start", longest, "s");
+    context.record.speed_at_most("mean of these jobs", mean, judgers, "");
+    context.record.figure("longest time from commit to start", longest, "s");
     let idle_max = baseline + if has_downloads { 5.0 } else { 3.0 };
-    env.at_most(IDLE, window.idle(env), env.course.speed_limit(idle_max), "%");
-    window.drain(env, singles).await
+    context.record.speed_at_most(IDLE, window.idle(context), idle_max, "%");
+    window.drain(context, singles).await
 }
 
 /// Measures the idle share alone.
-pub(super) async fn unlimited(env: &Environment<'_>, backlog: Backlog) -> anyhow::Result<()> {
-    let window = Window::open(env, backlog).await?;
-    while window.is_open(env) {
-        tokio::time::sleep(job_time(env, backlog)).await;
+pub(super) async fn unlimited(context: &Context<'_>, backlog: Backlog) -> anyhow::Result<()> {
+    let window = Window::open(context, backlog).await?;
+    while window.is_open(context) {
+        tokio::time::sleep(job_time(context, backlog)).await;
     }
-    env.figure(IDLE, window.idle(env), "%");
-    window.drain(env, 0).await
+    context.record.figure(IDLE, window.idle(context), "%");
+    window.drain(context, 0).await
 }
 
-fn job_time(env: &Environment<'_>, backlog: Backlog) -> Duration {
-    let judgers = env.fake.switches().judge_parallel as f64;
+fn job_time(context: &Context<'_>, backlog: Backlog) -> Duration {
+    let judgers = context.fake.switches().judge_parallel as f64;
     let full = if backlog == Backlog::Downloads { 1000 } else { 500 };
-    Duration::from_millis(env.full_or_short(full, 1000)).max(Duration::from_secs_f64(judgers / JOBS_PER_SECOND_MAX))
+    Duration::from_millis(context.full_or_short(full, 1000)).max(Duration::from_secs_f64(judgers / JOBS_PER_SECOND_MAX))
 }
 
 /// The time that is measured: after the warm-up, while the backlog lasts.
@@ -85,53 +85,56 @@ struct Window {
 }
 
 impl Window {
-    async fn open(env: &Environment<'_>, backlog: Backlog) -> anyhow::Result<Window> {
-        let (count, judgers) = (env.course.size.count, env.fake.switches().judge_parallel);
+    async fn open(context: &Context<'_>, backlog: Backlog) -> anyhow::Result<Window> {
+        let (count, judgers) = (context.course.size.count, context.fake.switches().judge_parallel);
         let count = if backlog == Backlog::Downloads { count.min(DOWNLOADS_MAX) } else { count };
         if backlog == Backlog::Batch {
-            env.submit(repeat_n(body("old", "default", "accepted"), count)).await?;
-            env.settle(count, 0).await?;
+            context.submit(repeat_n(body("old", "default", "accepted"), count)).await?;
+            context.settle(count, 0).await?;
         }
-        let before = env.fake.with_journal(|journal| journal.runs().len());
-        let judge_seconds = job_time(env, backlog).as_secs_f64();
-        env.fake.set(|switches| switches.judge_seconds = judge_seconds);
+        let before = context.fake.with_journal(|journal| journal.runs().len());
+        let judge_seconds = job_time(context, backlog).as_secs_f64();
+        context.fake.set(|switches| switches.judge_seconds = judge_seconds);
         match backlog {
-            Backlog::Lane => drop(env.submit(repeat_n(body("old", "rejudge", "accepted"), count)).await?),
+            Backlog::Lane => drop(context.submit(repeat_n(body("old", "rejudge", "accepted"), count)).await?),
             Backlog::Downloads => {
-                let mut random = Random::new(env.course.seed);
+                let mut random = Random::new(context.course.seed);
                 let of = |problem: u64| {
                     body(&format!("old-{problem}"), "rejudge", &format!("accepted, download {}ms", problem * 3000 / 9))
                 };
-                env.submit((0..count).map(|_| of(random.below(10)))).await?;
+                context.submit((0..count).map(|_| of(random.below(10)))).await?;
             }
             Backlog::Batch => {
                 let batch = json!({ "selection": { "problem_id": "old" } });
-                env.client.send("/v1/admin/rejudge-batches", Some("rejudge"), &batch, 201).await?;
+                context.client.send("/v1/admin/rejudge-batches", Some("rejudge"), &batch, 201).await?;
             }
         }
-        let warm_up = judgers * env.full_or_short(6, 3);
+        let warm_up = judgers * context.full_or_short(6, 3);
         ensure!(count > warm_up + 5 * judgers, "{count} submissions are too few for {judgers} judgers");
-        env.until_recorded("the warm-up", |journal| journal.runs().len() >= before + warm_up).await?;
+        context.until_recorded("the warm-up", |journal| journal.runs().len() >= before + warm_up).await?;
         let window = Window { opened: SystemTime::now(), judgers, count, runs_at_end: before + count };
-        ensure!(window.is_open(env), "the backlog was judged before anything was measured");
+        ensure!(window.is_open(context), "the backlog was judged before anything was measured");
         Ok(window)
     }
 
     /// The window closes four rounds before the backlog ends, so that work still waits when the last contest submission starts.
-    fn is_open(&self, env: &Environment<'_>) -> bool {
-        seconds(self.opened, SystemTime::now()) < env.course.size.seconds
-            && env.fake.with_journal(|journal| journal.runs().len()) + 4 * self.judgers < self.runs_at_end
+    fn is_open(&self, context: &Context<'_>) -> bool {
+        seconds(self.opened, SystemTime::now()) < context.course.size.seconds
+            && context.fake.with_journal(|journal| journal.runs().len()) + 4 * self.judgers < self.runs_at_end
     }
 
-    fn idle(&self, env: &Environment<'_>) -> f64 {
-        env.fake.with_journal(|journal| idle_percent(journal.runs(), self.judgers, &(self.opened..SystemTime::now())))
+    fn idle(&self, context: &Context<'_>) -> f64 {
+        context
+            .fake
+            .with_journal(|journal| idle_percent(journal.runs(), self.judgers, &(self.opened..SystemTime::now())))
     }
 
-    async fn drain(&self, env: &Environment<'_>, singles: usize) -> anyhow::Result<()> {
-        env.fake.set(|switches| switches.judge_seconds = 0.0);
-        env.until_recorded("the end of the backlog", |journal| journal.runs().len() >= self.runs_at_end + singles)
+    async fn drain(&self, context: &Context<'_>, singles: usize) -> anyhow::Result<()> {
+        context.fake.set(|switches| switches.judge_seconds = 0.0);
+        context
+            .until_recorded("the end of the backlog", |journal| journal.runs().len() >= self.runs_at_end + singles)
             .await?;
-        env.settle(self.count + singles, 0).await
+        context.settle(self.count + singles, 0).await
     }
 }
 

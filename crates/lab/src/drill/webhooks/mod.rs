@@ -7,20 +7,19 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
 use std::time::SystemTime;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{bail, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::catalogue::{Drill, Kind, Size};
 use super::client::Client;
-use super::environment::{DrillEnvironment, PREFIX};
+use super::environment::DrillEnvironment;
 use super::fault::Plan;
-use super::fault_log::FaultLog;
-use super::oracle::{self, Observations};
+use super::recorder::Recorder;
 use super::report::{DrillFigure, DrillReport};
 use super::run::{Course, note_deadlocks, summary};
 use super::scenarios::body;
-use super::waiting::{PATIENCE, eventually};
+use super::waiting::{eventually, until_true};
 use super::watch::jobs_of;
 use crate::ports::free_port;
 use crate::stores::{PrivateMariaDb, ends_with_owner};
@@ -89,7 +88,8 @@ pub(super) fn python() -> anyhow::Result<PathBuf> {
 }
 
 pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
-    let (python, Size { count, replicas, seconds }) = (python()?, course.size);
+    let python = python()?;
+    let Size { count, replicas, seconds } = course.size;
     let mariadb = tokio::task::spawn_blocking(PrivateMariaDb::start).await??;
     let mut variables = vec![("JUDGE_RELAY_WEBHOOK_ALLOW", "127.0.0.1"), ("JUDGE_RELAY_WEBHOOK_ATTEMPTS_MAX", "20")];
     if course.is_short {
@@ -97,35 +97,29 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     }
     let variables = variables.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     let plan = Plan { variables, ..Plan::default() };
-    let environment = DrillEnvironment::start(&plan, replicas, course.seed, course.logs).await?;
-    let (client, port, began) = (Client::new(environment.urls()), free_port()?, SystemTime::now());
-    let ask = async |sql: &str| oracle::ask(&environment.database_url, sql).await;
-    let until = async |condition: &str| {
-        let sql = format!("select 'yes' where {condition}");
-        eventually(course, async || {
-            ask(&sql).await?.pop().with_context(|| format!("timed out waiting for {condition}"))
-        })
-        .await
-    };
+    let environment = DrillEnvironment::start(&plan, course).await?;
+    let (client, port, began) = (Client::new(environment.replicas.urls()), free_port()?, SystemTime::now());
+    let ask = async |sql: &str| environment.database.ask(sql).await;
+    let until = async |condition: &str| until_true(course, &environment.database, condition).await;
 
     let url = format!("http://127.0.0.1:{port}");
     let endpoint =
         client.send("/v1/admin/webhooks", None, &json!({ "name": "judge", "url": url, "details": true }), 201).await?;
     let mut settings = json!({
         "socket": mariadb.socket(), "port": port, "secret": endpoint["secret"], "token": ADMIN_TOKEN,
-        "replicas": environment.urls(), "count": count, "seconds": seconds, "failure_rate": 0.2,
+        "replicas": environment.replicas.urls(), "count": count, "seconds": seconds, "failure_rate": 0.2,
         "bodies": [body("a", "default", "accepted"), body("b", "default", "wrong_answer")],
     });
     let mut judge = Judge::start(&python, &settings, course.logs)?;
 
-    let faults = FaultLog::start(course, &environment.database_url);
+    let record = Recorder::start(course, &environment.database);
     let kills = if course.is_short { 3 } else { 12 };
     for kill in 0..kills {
         until(&format!("(select count(*) from submissions) >= {}", count * (kill + 1) / (kills + 1))).await?;
         match kill % 3 {
             0 => {
                 until("exists (select from webhook_deliveries where state = 'delivered')").await?;
-                faults.note("SIGKILL of the site; rejudges while it is down").await?;
+                record.fault("SIGKILL of the site; rejudges while it is down").await?;
                 drop(judge);
                 // Several verdicts of each of these submissions then wait at once, close together in the log.
                 until("not exists (select from submissions where state = 'pending')").await?;
@@ -142,16 +136,14 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
                 settings["secret"] = rotated["secret"].clone();
             }
             1 => {
-                faults.note("SIGKILL of every replica").await?;
-                for replica in &environment.replicas {
-                    let mut replica = replica.lock().await;
-                    replica.kill()?;
-                    replica.start()?;
+                record.fault("SIGKILL of every replica").await?;
+                for number in 0..replicas {
+                    environment.replicas.kill_and_start(number).await?;
                 }
             }
             _ => {
-                faults.note("SIGKILL of Redis").await?;
-                environment.with_redis(|redis| Ok(redis.kill().and_then(|()| redis.start_again())?)).await?;
+                record.fault("SIGKILL of Redis").await?;
+                environment.kill_and_start_redis().await?;
             }
         }
     }
@@ -165,23 +157,15 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     })
     .await?;
     drop(judge);
-    let findings = eventually(course, async || {
-        let evidence = Observations {
-            answered: tables.submitted.clone(),
-            jobs: Some(environment.controller.with_journal(jobs_of)),
-            running_since: environment.running_since().await,
-            consumers_go_after: PATIENCE,
-            events_may_be_lost: false,
-        };
-        let findings = oracle::examine(&environment.database_url, (&environment.redis_url, PREFIX), &evidence).await?;
-        ensure!(findings.violations.is_empty(), "{}", findings.violations.join("; "));
-        Ok(findings)
-    })
-    .await?;
+    let observe = async || {
+        let jobs = environment.controller.with_journal(jobs_of);
+        environment.replicas.observations(tables.submitted.clone(), Some(jobs)).await
+    };
+    let findings = environment.examine(observe).await?;
 
     let mut report = summary(began, None, &findings);
-    report.faults = faults.take();
-    report.violations = [environment.anomalies().await, client.heard().anomalies].concat();
+    report.violations = [environment.replicas.anomalies(), client.heard().anomalies, findings.violations].concat();
+    record.add_to(&mut report);
     report.figures.push(DrillFigure::new("kills", kills as f64, ""));
     compare(&mut report, &ask(VERDICTS).await?, &tables);
     note_deadlocks(&mut report, environment.keep_logs(course.logs).await?);

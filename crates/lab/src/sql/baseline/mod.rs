@@ -36,15 +36,17 @@ pub async fn vacuum(pool: &Pool) -> StoreResult<()> {
 /// Preallocates WAL segments, as a server has them after running for a while. Otherwise the commit that fills a segment
 /// creates the next one (16 MiB of zeros), and all others wait 15 to 140 ms. Later, segments are recycled. Forty cover
 /// more than one checkpoint interval.
-pub async fn grow_log(pool: &Pool) -> StoreResult<()> {
+pub async fn grow_log(pool: &Pool, files: usize) -> StoreResult<()> {
     let mut connection = pool.get().await?;
-    let sql = "do $$ begin
-                   for file in 1..40 loop
-                       perform pg_logical_emit_message(false, 'bench', '');
-                       perform pg_switch_wal();
-                   end loop;
-               end $$";
-    connection.batch_execute(sql).await?;
+    let sql = format!(
+        "do $$ begin
+             for file in 1..{files} loop
+                 perform pg_logical_emit_message(false, 'bench', '');
+                 perform pg_switch_wal();
+             end loop;
+         end $$"
+    );
+    connection.batch_execute(&sql).await?;
     connection.batch_execute("checkpoint").await?;
     Ok(())
 }

@@ -1,6 +1,5 @@
-//! What every scenario needs: submitting, waiting, reading the controller's records, and noting figures with their limits.
+//! What every scenario needs: submitting, waiting, reading the controller's records, and recording what it finds.
 
-use std::cell::RefCell;
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::bail;
@@ -10,9 +9,8 @@ use uuid::Uuid;
 
 use crate::drill::client::{Client, Submission};
 use crate::drill::environment::DrillEnvironment;
-use crate::drill::fault_log::FaultLog;
-use crate::drill::oracle;
-use crate::drill::report::DrillFigure;
+use crate::drill::oracle::Database;
+use crate::drill::recorder::Recorder;
 use crate::drill::run::Course;
 use crate::drill::watch::Watcher;
 use crate::sql::totals::{self, RunProgress};
@@ -21,33 +19,28 @@ use crate::sql::totals::{self, RunProgress};
 const BATCH: usize = 500;
 const PATIENCE: Duration = Duration::from_secs(240);
 const POLL_EVERY: Duration = Duration::from_millis(50);
+/// `/v1/status` costs many queries.
+const STATUS_EVERY: Duration = Duration::from_millis(500);
 
 /// A running service with its fake controller, and what a scenario has found so far.
-pub(super) struct Environment<'a> {
+pub(super) struct Context<'a> {
     pub(super) course: &'a Course<'a>,
     pub(super) fake: &'a FakeHandle,
-    database_url: &'a str,
+    database: &'a Database,
     pub(super) client: Client,
     pub(super) watcher: Watcher<'a>,
-    pub(super) faults: FaultLog<'a>,
-    pub(super) figures: RefCell<Vec<DrillFigure>>,
-    pub(super) violations: RefCell<Vec<String>>,
+    pub(super) record: Recorder<'a>,
 }
 
-impl<'a> Environment<'a> {
+impl<'a> Context<'a> {
     pub(super) fn new(environment: &'a DrillEnvironment, course: &'a Course<'a>) -> anyhow::Result<Self> {
-        let (client, watcher) = (Client::new(environment.urls()), Watcher::new(environment, course.say)?);
-        let (figures, violations) = Default::default();
-        let faults = FaultLog::start(course, &environment.database_url);
         Ok(Self {
             course,
             fake: &environment.controller,
-            database_url: &environment.database_url,
-            client,
-            watcher,
-            faults,
-            figures,
-            violations,
+            database: &environment.database,
+            client: Client::new(environment.replicas.urls()),
+            watcher: Watcher::new(environment, course)?,
+            record: Recorder::start(course, &environment.database),
         })
     }
 
@@ -97,26 +90,33 @@ impl<'a> Environment<'a> {
 
     /// Waits until `/v1/status` shows this state of the controller.
     pub(super) async fn until_state(&self, state: &str) -> anyhow::Result<()> {
-        let look = async || (self.controller().await["state"] == state).then_some(());
+        let look = async || {
+            tokio::time::sleep(STATUS_EVERY).await;
+            (self.controller().await["state"] == state).then_some(())
+        };
         self.until(&format!("the state {state}"), look).await
     }
 
     /// Makes judging instant and waits until `judged + parked` submissions have ended, which must be in these numbers.
     pub(super) async fn settle(&self, judged: usize, parked: usize) -> anyhow::Result<()> {
         self.fake.set(|switches| switches.judge_seconds = 0.0);
-        let is_over = |progress: &RunProgress| {
-            progress.judged + progress.parked == (judged + parked) as i64 && self.fake.with_journal(Journal::is_quiet)
+        let look = async || {
+            // The controller's records cost nothing, so PostgreSQL is asked second.
+            self.fake.with_journal(Journal::is_quiet).then_some(())?;
+            let progress = self.progress().await?;
+            let has_ended = progress.judged + progress.parked == (judged + parked) as i64;
+            (has_ended && self.fake.with_journal(Journal::is_quiet)).then_some(progress)
         };
-        let found = self.until("the end of all submissions", async || self.progress().await.filter(is_over)).await?;
+        let found = self.until("the end of all submissions", look).await?;
         if found.parked != parked as i64 {
-            self.violations.borrow_mut().push(format!("{} submissions are parked, not {parked}", found.parked));
+            self.record.violation(format!("{} submissions are parked, not {parked}", found.parked));
         }
         Ok(())
     }
 
     /// Runs a statement, and returns its first column.
     pub(super) async fn sql(&self, sql: &str) -> anyhow::Result<Vec<String>> {
-        oracle::ask(self.database_url, sql).await
+        self.database.ask(sql).await
     }
 
     pub(super) async fn progress(&self) -> Option<RunProgress> {
@@ -139,18 +139,6 @@ impl<'a> Environment<'a> {
     /// The largest number of judgings that one of these submissions has had.
     pub(super) fn most_judgings(&self, ids: &[String]) -> f64 {
         ids.iter().map(|id| self.starts(id).len()).max().unwrap_or(0) as f64
-    }
-
-    pub(super) fn figure(&self, name: &str, value: f64, unit: &'static str) {
-        self.figures.borrow_mut().push(DrillFigure::new(name, value, unit));
-    }
-
-    /// Notes a figure, and a violation if it is above its limit.
-    pub(super) fn at_most(&self, name: &str, value: f64, limit: f64, unit: &'static str) {
-        self.figure(name, value, unit);
-        if value > limit {
-            self.violations.borrow_mut().push(format!("{name}: {value:.1}, more than {limit:.1}"));
-        }
     }
 }
 

@@ -14,7 +14,7 @@ use tempfile::TempDir;
 use uuid::Uuid;
 
 use super::processor_time::ProcessorTime;
-use super::{TENANT, load};
+use super::{BenchSettings, TENANT, load};
 use crate::ports::free_port;
 use crate::replica::Replica;
 use crate::spawning::SpawningThread;
@@ -35,8 +35,11 @@ const CALLBACK_WORKERS: usize = 32;
 const RETRY_CLOCK: f64 = 0.1;
 /// Four replicas may ask for more than PostgreSQL's default of 100.
 const CONNECTIONS_MAX: &str = "250";
+/// A file of the write-ahead log has 16 MiB, so a small run needs few.
+const EVENTS_PER_LOG_FILE: usize = 100;
+const LOG_FILES_MAX: usize = 40;
 
-/// How an installation is made.
+/// How an environment is made.
 pub(super) struct Plan {
     /// Connections that the bench may use itself.
     pub(super) connections: u32,
@@ -45,18 +48,22 @@ pub(super) struct Plan {
     pub(super) switches: Switches,
     /// Settings of PostgreSQL beside the usual ones.
     pub(super) postgres: Vec<(&'static str, &'static str)>,
+    /// Files of the write-ahead log that are created beforehand.
+    pub(super) log_files: usize,
 }
 
-impl Default for Plan {
-    fn default() -> Plan {
+impl Plan {
+    /// The usual plan for a run of this size.
+    pub(super) fn of(options: &BenchSettings) -> Plan {
         let switches =
             Switches { judge_seconds: 0.0, judge_updates: false, cb_workers: CALLBACK_WORKERS, ..Switches::default() };
-        Plan { connections: 2, journal: JournalDetail::Counters, switches, postgres: Vec::new() }
+        let log_files = (options.events / EVENTS_PER_LOG_FILE).min(LOG_FILES_MAX);
+        Plan { connections: 2, journal: JournalDetail::Counters, switches, postgres: Vec::new(), log_files }
     }
 }
 
 /// A whole installation and the bench's access to it. The fields are dropped in this order: replicas first, stores last.
-pub(super) struct Installation {
+pub(super) struct BenchEnvironment {
     pub(super) pool: Pool,
     pub(super) streams: Streams,
     replicas: Vec<Replica>,
@@ -71,16 +78,16 @@ pub(super) struct Installation {
     logs: TempDir,
 }
 
-impl Installation {
+impl BenchEnvironment {
     /// Starts everything, with one replica.
-    pub(super) async fn start(plan: Plan) -> anyhow::Result<Installation> {
-        let mut here = Installation::without_service(plan).await?;
+    pub(super) async fn start(plan: Plan) -> anyhow::Result<BenchEnvironment> {
+        let mut here = BenchEnvironment::without_service(plan).await?;
         here.serve(1, &[]).await?;
         Ok(here)
     }
 
     /// Starts everything but the service; the tables are there.
-    pub(super) async fn without_service(plan: Plan) -> anyhow::Result<Installation> {
+    pub(super) async fn without_service(plan: Plan) -> anyhow::Result<BenchEnvironment> {
         let stores = StoreOptions::durable();
         let for_postgres = plan
             .postgres
@@ -95,11 +102,11 @@ impl Installation {
         let controller = FakeConfig { timing, journal: plan.journal, switches: plan.switches, ..FakeConfig::default() };
         let controller = FakeController::spawn_thread(controller).context("the fake controller cannot start")?;
         let pool = pool(&postgres.url(), plan.connections)?;
-        baseline::grow_log(&pool).await?;
+        baseline::grow_log(&pool, plan.log_files).await?;
         let streams = streams(&redis.url(), plan.connections)?;
         let (spawner, logs) = (Arc::new(SpawningThread::start("replicas")?), TempDir::new()?);
         let (replicas, urls, variables) = Default::default();
-        Ok(Installation { pool, streams, replicas, urls, variables, controller, redis, postgres, spawner, logs })
+        Ok(BenchEnvironment { pool, streams, replicas, urls, variables, controller, redis, postgres, spawner, logs })
     }
 
     /// Starts this many replicas with these variables beside the necessary ones, instead of those that run; returns when they are ready.
