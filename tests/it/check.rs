@@ -4,12 +4,12 @@ use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
 use serde_json::Value;
 
-use crate::faults::service::Service;
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::command::run_on;
 use crate::harness::database::{TestDatabase, connect, rows, until};
 
 /// The results with these changes of the service's environment, as `outcome check: message`.
-fn check(service: &Service, changes: &[(&str, &str)]) -> Vec<String> {
+fn check(service: &TestApp<Processes>, changes: &[(&str, &str)]) -> Vec<String> {
     let output = service.command(&["check", "--json"]).envs(changes.iter().copied()).output().unwrap();
     let result: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
     assert!(!result.to_string().contains("s3cret"), "{result}");
@@ -28,7 +28,7 @@ fn failures(lines: &[String]) -> Vec<&str> {
 }
 
 /// The only failure, which has this name and these words.
-fn fails(service: &Service, changes: &[(&str, &str)], name: &str, words: &str) -> String {
+fn fails(service: &TestApp<Processes>, changes: &[(&str, &str)], name: &str, words: &str) -> String {
     let lines = check(service, changes);
     let [failure] = failures(&lines)[..] else { panic!("{changes:?}: {lines:#?}") };
     assert!(failure.starts_with(name) && failure.contains(words), "{changes:?}: {failure}");
@@ -37,7 +37,7 @@ fn fails(service: &Service, changes: &[(&str, &str)], name: &str, words: &str) -
 
 #[actix::test]
 async fn a_working_configuration_passes_and_each_wrong_value_is_named() {
-    let service = Service::start(&[], "warn").await;
+    let service = TestApp::builder().serve().await;
     let directory = tempfile::tempdir().unwrap();
     let archive = ("JUDGE_RELAY_ARCHIVE_DIRECTORY", directory.path().to_str().unwrap());
     let lines = check(&service, &[archive, ("JUDGE_RELAY_BACH", "1")]);
@@ -66,18 +66,20 @@ async fn a_working_configuration_passes_and_each_wrong_value_is_named() {
     // One known mark would make the other known, if the check stored anything.
     assert_eq!(failures(&check(&service, &[("BASE_URL", &base)])), [""; 0]);
     fails(&service, &[("BASE_URL", &base), ("JUDGE_RELAY_CALLBACK_KEYS", &keys)], "tables", "may be a copy");
-    assert_eq!(service.controller.with_journal(|journal| journal.jobs().count()), 0);
+    assert_eq!(service.fake().with_journal(|journal| journal.jobs().count()), 0);
 }
 
 #[actix::test]
 async fn a_role_that_cannot_migrate_gets_a_command_that_helps() {
-    let service = Service::start(&[], "warn").await;
+    let service = TestApp::builder().serve().await;
     let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
     let owner = connect(&postgres.url()).await;
     rows(&owner, "create role relay login; revoke all on schema public from public").await;
     let url = postgres.url().replace("postgres@", "relay@");
-    let changes =
-        [("DATABASE_URL", &*url), ("JUDGE_RELAY_REDIS_PREFIX", &*format!("{}own", service.stores.redis_prefix))];
+    let changes = [
+        ("DATABASE_URL", &*url),
+        ("JUDGE_RELAY_REDIS_PREFIX", &*format!("{}own", service.database.stores.redis_prefix)),
+    ];
     fails(&service, &changes, "tables", "CREATE SCHEMA relay AUTHORIZATION relay;");
 
     rows(&owner, "grant usage on schema public to public").await;
@@ -95,7 +97,7 @@ async fn a_role_that_cannot_migrate_gets_a_command_that_helps() {
 #[actix::test]
 #[ignore = "slow"]
 async fn a_redis_that_is_unreachable_restricted_or_in_use_fails() {
-    let service = Service::start(&[], "warn").await;
+    let service = TestApp::builder().serve().await;
     fails(
         &service,
         &[("REDIS_URL", &format!("redis://:s3cret@127.0.0.1:{}", free_port().unwrap()))],
@@ -108,7 +110,7 @@ async fn a_redis_that_is_unreachable_restricted_or_in_use_fails() {
     let port = url::Url::parse(&redis.url()).unwrap().port().unwrap();
     fails(&service, &[("REDIS_URL", &format!("redis://relay:s3cret@127.0.0.1:{port}"))], "redis", "ACL");
 
-    until(&connect(&service.stores.database_url).await, "select max(number) > 2 from watermarks", "t").await;
+    until(&service.database.client, "select max(number) > 2 from watermarks", "t").await;
     let (migrated, empty) = (TestDatabase::fresh().await, PrivatePostgres::start(&StoreOptions::disposable()).unwrap());
     for url in [&migrated.stores.database_url, &empty.url()] {
         fails(&service, &[("DATABASE_URL", url)], "tables", "in use with another database");

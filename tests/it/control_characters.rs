@@ -1,6 +1,8 @@
 //! Foreign text can neither forge a line of the log or of a command's output, nor control the terminal.
 
-use crate::faults::service::Service;
+use judge_relay_lab::variables::ADMIN_TOKEN;
+
+use crate::harness::app::TestApp;
 use crate::harness::command::run;
 use crate::harness::database::{TestDatabase, connect};
 use crate::harness::seed::new_submission;
@@ -14,16 +16,16 @@ fn assert_visible(output: &str) {
 
 #[actix::test]
 async fn an_error_of_a_store_is_one_line_of_the_log() {
-    let service = Service::start(&[], "warn").await;
+    let service = TestApp::builder().serve().await;
     let sql = format!(
         "create function refuse() returns trigger language plpgsql as $$ begin raise '{TEXT}'; end $$;
          create trigger refuse before insert on operator_actions execute function refuse()"
     );
-    connect(&service.stores.database_url).await.batch_execute(&sql).await.unwrap();
-    let answer = service.call("POST", "/v1/admin/lanes/default:pause", &[], "").await.unwrap();
+    connect(service.database_url()).await.batch_execute(&sql).await.unwrap();
+    let answer = service.send("POST", "/v1/admin/lanes/default:pause", ADMIN_TOKEN, &[], "").await;
     assert!(answer.status >= 500 && !answer.text.contains("FORGED"), "{answer:?}");
     assert_visible(&service.log());
-    let output = crate::harness::command::run_on(&service.stores.database_url, &["lanes", "pause", "default"]);
+    let output = crate::harness::command::run_on(service.database_url(), &["lanes", "pause", "default"]);
     assert_visible(&String::from_utf8_lossy(&output.stderr));
 }
 

@@ -12,7 +12,7 @@ use judge_relay_lab::drill::{DRILLS, jobs_of};
 use serde_json::{Value, json};
 
 use crate::demo::{children_of, runs};
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::app::{ByHand, TestApp};
 use crate::harness::wait::eventually;
 
 fn drill(arguments: &[&str]) -> Command {
@@ -204,98 +204,96 @@ fn an_interrupted_drill_ends_at_once_and_leaves_no_process_running() {
 }
 
 /// A relay on which three submissions were judged, and what a drill would know of it.
-async fn judged(relay: &Relay, began: SystemTime) -> Observations {
+async fn judged(relay: &TestApp<ByHand>, began: SystemTime) -> Observations {
     let mut answered = HashMap::new();
     for (number, source) in ["accepted", "accepted", "wrong_answer"].into_iter().enumerate() {
         let id = relay.send(&format!("// verdict: {source}")).await;
         answered.insert(id.0.to_string(), format!("key-{number}"));
     }
     relay.run_until_settled().await;
-    relay.fake.wait_until(Duration::from_secs(60), |journal| journal.is_quiet()).await.unwrap();
-    let jobs = Some(relay.fake.with_journal(jobs_of));
+    relay.fake().wait_until(Duration::from_secs(60), |journal| journal.is_quiet()).await.unwrap();
+    let jobs = Some(relay.fake().with_journal(jobs_of));
     let consumers_go_after = Duration::from_secs(3600);
     Observations { answered, jobs, running_since: vec![began], consumers_go_after, events_may_be_lost: false }
 }
 
-async fn found(relay: &Relay, evidence: &Observations) -> Findings {
+async fn found(relay: &TestApp<ByHand>, evidence: &Observations) -> Findings {
     let stores = &relay.database.stores;
     let prefix = &relay.engine().config.redis_prefix;
     examine(&stores.database_url, (&stores.redis_url, prefix), evidence).await.unwrap()
 }
 
 /// The violations hold this sentence, and there were none before.
-async fn expect(relay: &Relay, evidence: &Observations, sentence: &str) -> Findings {
+async fn expect(relay: &TestApp<ByHand>, evidence: &Observations, sentence: &str) -> Findings {
     let findings = found(relay, evidence).await;
     let is_found = findings.violations.iter().any(|violation| violation.contains(sentence));
     assert!(is_found, "{sentence}\n{:#?}", findings.violations);
     findings
 }
 
-#[test]
-fn the_oracle_finds_a_doubled_effect_a_wrong_verdict_and_a_lost_row() {
+#[actix::test]
+async fn the_oracle_finds_a_doubled_effect_a_wrong_verdict_and_a_lost_row() {
     let began = SystemTime::now();
-    on_relay(Options::default(), async |relay| {
-        let evidence = judged(relay, began).await;
-        let clean = found(relay, &evidence).await;
-        assert_eq!(clean.violations, Vec::<String>::new());
-        assert_eq!((clean.submissions, clean.judged, clean.lost, clean.doubled), (3, 3, 0, 0));
-        assert!(clean.last_verdict.is_some_and(|instant| instant >= began));
+    let relay = &TestApp::builder().by_hand().await;
+    let evidence = judged(relay, began).await;
+    let clean = found(relay, &evidence).await;
+    assert_eq!(clean.violations, Vec::<String>::new());
+    assert_eq!((clean.submissions, clean.judged, clean.lost, clean.doubled), (3, 3, 0, 0));
+    assert!(clean.last_verdict.is_some_and(|instant| instant >= began));
 
-        relay.database.execute("update problem_stats set submits = submits + 1").await;
-        assert_eq!(expect(relay, &evidence, "3 standing verdicts, but problems count 4").await.doubled, 1);
-        relay.database.execute("update problem_stats set submits = submits - 1").await;
+    relay.database.execute("update problem_stats set submits = submits + 1").await;
+    assert_eq!(expect(relay, &evidence, "3 standing verdicts, but problems count 4").await.doubled, 1);
+    relay.database.execute("update problem_stats set submits = submits - 1").await;
 
-        let verdict = |from: &str, to: &str| {
-            format!("update submissions set verdict = '{to}', counted_verdict = '{to}' where verdict = '{from}'")
-        };
-        relay.database.execute(&verdict("wrong_answer", "runtime_error")).await;
-        expect(relay, &evidence, "stands as runtime_error, the judge said [Some(\"wrong_answer\")]").await;
-        expect(relay, &evidence, "stands as runtime_error, its source asks for wrong_answer").await;
-        relay.database.execute(&verdict("runtime_error", "wrong_answer")).await;
-        assert_eq!(found(relay, &evidence).await.violations, Vec::<String>::new());
+    let verdict = |from: &str, to: &str| {
+        format!("update submissions set verdict = '{to}', counted_verdict = '{to}' where verdict = '{from}'")
+    };
+    relay.database.execute(&verdict("wrong_answer", "runtime_error")).await;
+    expect(relay, &evidence, "stands as runtime_error, the judge said [Some(\"wrong_answer\")]").await;
+    expect(relay, &evidence, "stands as runtime_error, its source asks for wrong_answer").await;
+    relay.database.execute(&verdict("runtime_error", "wrong_answer")).await;
+    assert_eq!(found(relay, &evidence).await.violations, Vec::<String>::new());
 
-        relay.database.execute("delete from submissions where verdict = 'wrong_answer'").await;
-        assert_eq!(expect(relay, &evidence, "was answered 202 and is not there").await.lost, 1);
-        expect(relay, &evidence, "the judge has a job of submission").await;
-    });
+    relay.database.execute("delete from submissions where verdict = 'wrong_answer'").await;
+    assert_eq!(expect(relay, &evidence, "was answered 202 and is not there").await.lost, 1);
+    expect(relay, &evidence, "the judge has a job of submission").await;
 }
 
-#[test]
-fn the_oracle_finds_what_only_streams_connections_and_the_controller_show() {
+#[actix::test]
+async fn the_oracle_finds_what_only_streams_connections_and_the_controller_show() {
     let began = SystemTime::now();
-    on_relay(Options::default(), async |relay| {
-        let evidence = judged(relay, began).await;
-        assert_eq!(found(relay, &evidence).await.violations, Vec::<String>::new());
+    let relay = &TestApp::builder().by_hand().await;
+    let evidence = judged(relay, began).await;
+    assert_eq!(found(relay, &evidence).await.violations, Vec::<String>::new());
 
-        let without_jobs = Observations { jobs: Some(Vec::new()), ..evidence.clone() };
-        expect(relay, &without_jobs, "never reached the judge and has no dead letter").await;
+    let without_jobs = Observations { jobs: Some(Vec::new()), ..evidence.clone() };
+    expect(relay, &without_jobs, "never reached the judge and has no dead letter").await;
 
-        let from_now = SystemTime::now() + Duration::from_secs(60);
-        let reborn = Observations { running_since: vec![from_now], ..evidence.clone() };
-        expect(relay, &reborn, "of judge-relay engine is a dead process's").await;
+    let from_now = SystemTime::now() + Duration::from_secs(60);
+    let reborn = Observations { running_since: vec![from_now], ..evidence.clone() };
+    expect(relay, &reborn, "of judge-relay engine is a dead process's").await;
 
-        let untold = Observations { answered: HashMap::new(), ..evidence.clone() };
-        expect(relay, &untold, "is there, and no 202 named it").await;
+    let untold = Observations { answered: HashMap::new(), ..evidence.clone() };
+    expect(relay, &untold, "is there, and no 202 named it").await;
 
-        let events = format!("{}:events", relay.engine().config.redis_prefix);
-        let mut redis = relay.raw_redis().await;
-        let results = events.replace(":events", ":results");
-        let consumer = ["CREATECONSUMER", &results, "judge-relay", "somebody"];
-        let _: u64 = redis::cmd("XGROUP").arg(&consumer).query_async(&mut redis).await.unwrap();
-        let strict = Observations { consumers_go_after: Duration::ZERO, ..evidence.clone() };
-        tokio::time::sleep(Duration::from_millis(2)).await;
-        expect(relay, &strict, "keeps the dead consumer somebody").await;
-        let _: () = redis::cmd("XTRIM").arg(&events).arg("MAXLEN").arg(2).query_async(&mut redis).await.unwrap();
-        expect(relay, &evidence, "was published and is not in the events stream").await;
-        let forgetful = Observations { events_may_be_lost: true, ..evidence.clone() };
-        let findings = found(relay, &forgetful).await;
-        assert_eq!((findings.violations, findings.events_gone), (Vec::new(), 1));
+    let events = format!("{}:events", relay.engine().config.redis_prefix);
+    let mut redis = relay.raw_redis().await;
+    let results = events.replace(":events", ":results");
+    let consumer = ["CREATECONSUMER", &results, "judge-relay", "somebody"];
+    let _: u64 = redis::cmd("XGROUP").arg(&consumer).query_async(&mut redis).await.unwrap();
+    let strict = Observations { consumers_go_after: Duration::ZERO, ..evidence.clone() };
+    tokio::time::sleep(Duration::from_millis(2)).await;
+    expect(relay, &strict, "keeps the dead consumer somebody").await;
+    let _: () = redis::cmd("XTRIM").arg(&events).arg("MAXLEN").arg(2).query_async(&mut redis).await.unwrap();
+    expect(relay, &evidence, "was published and is not in the events stream").await;
+    let forgetful = Observations { events_may_be_lost: true, ..evidence.clone() };
+    let findings = found(relay, &forgetful).await;
+    assert_eq!((findings.violations, findings.events_gone), (Vec::new(), 1));
 
-        for (event, sequence) in [("later", "7"), ("earlier", "6")] {
-            let mut entry = redis::cmd("XADD");
-            entry.arg(&events).arg("*").arg("event_id").arg(event).arg("submission_id").arg("one");
-            let _: String = entry.arg("sequence").arg(sequence).query_async(&mut redis).await.unwrap();
-        }
-        expect(relay, &forgetful, "event 6 of submission one entered the events stream after event 7").await;
-    });
+    for (event, sequence) in [("later", "7"), ("earlier", "6")] {
+        let mut entry = redis::cmd("XADD");
+        entry.arg(&events).arg("*").arg("event_id").arg(event).arg("submission_id").arg("one");
+        let _: String = entry.arg("sequence").arg(sequence).query_async(&mut redis).await.unwrap();
+    }
+    expect(relay, &forgetful, "event 6 of submission one entered the events stream after event 7").await;
 }

@@ -4,8 +4,8 @@ use judge_relay_api::endpoints;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
+use crate::harness::course::{SECRET, course_site, judge_echo, upload_echo};
 use crate::harness::database::rows;
-use crate::harness::site::{SECRET, Site, upload_echo};
 use crate::webhooks::receiver::Receiver;
 
 const COPIES_INPUT: &str = "import sys\ntext = input()\nprint(text)\nprint(text, file=sys.stderr)";
@@ -29,57 +29,57 @@ fn reads_of(id: &str) -> Vec<String> {
 
 #[actix::test]
 async fn secret_cases_stay_secret() {
-    let site = Site::start("python").await;
+    let site = course_site("python").await;
     let receiver = Receiver::start().await;
     let endpoint = json!({"name": "site", "url": receiver.url(), "details": true});
-    site.post(ADMIN_TOKEN, "/v1/admin/webhooks", &endpoint, 201).await;
+    site.act(ADMIN_TOKEN, "/v1/admin/webhooks", &endpoint).await.json_with(201);
 
     for (comparison, ending, verdict) in [
         ("heng", "", "wrong_answer"),
         ("icpc", "", "wrong_answer"),
         ("heng", "\nraise ValueError(text)", "runtime_error"),
     ] {
-        upload_echo(&site.service.stores.database_url, json!({"comparison": comparison, "policy": "all"})).await;
-        let id = site.judge(&format!("{COPIES_INPUT}{ending}")).await;
+        upload_echo(&site.database, json!({"comparison": comparison, "policy": "all"})).await;
+        let id = judge_echo(&site, &format!("{COPIES_INPUT}{ending}")).await;
         let webhook = receiver.answer(200).await;
         assert!(!webhook.body.contains(SECRET), "{}", webhook.body);
         let details = &webhook.event["details"];
         assert_eq!(details["explanations"][0]["output"]["text"], "hello\n", "{details}");
         assert_eq!([&details["cases"][1]["name"], &details["cases"][1]["verdict"]], ["secret1", verdict]);
         let path = format!("/v1/submissions/{id}");
-        assert_eq!(site.read("client", &path).await["explanations"], details["explanations"]);
-        assert_eq!(site.read("viewer", &path).await["explanations"], Value::Null);
+        assert_eq!(site.read(&path, "client").await["explanations"], details["explanations"]);
+        assert_eq!(site.read(&path, "viewer").await["explanations"], Value::Null);
 
         // This one passes the sample, so the secret case is the first that fails.
         let passing = COPIES_INPUT.replace("print(text)", "print(text, 'hello')\nif text == 'hello': exit()");
-        let id = site.judge(&format!("{passing}{ending}")).await;
+        let id = judge_echo(&site, &format!("{passing}{ending}")).await;
         assert!(!receiver.answer(200).await.body.contains(SECRET));
-        let read = site.read("operator", &format!("/v1/submissions/{id}")).await;
+        let read = site.read(&format!("/v1/submissions/{id}"), "operator").await;
         for part in ["input", "expected", "output", "error_output"] {
             assert!(read["explanations"][0][part]["text"].as_str().unwrap().contains(SECRET), "{read}");
         }
         assert_eq!(read["sandbox"], "local");
-        assert!(site.get("operator", &format!("/dashboard/submissions/{id}")).await.text.contains(SECRET));
+        assert!(site.visit(&format!("/dashboard/submissions/{id}"), "operator").await.text.contains(SECRET));
         for path in reads_of(&id) {
             for token in ["client", "viewer"] {
-                assert!(!site.get(token, &path).await.text.contains(SECRET), "{path} shows it to a {token}");
+                assert!(!site.visit(&path, token).await.text.contains(SECRET), "{path} shows it to a {token}");
             }
         }
     }
-    assert!(!site.get("operator", "/v1/events?details=true").await.text.contains(SECRET));
+    assert!(!site.visit("/v1/events?details=true", "operator").await.text.contains(SECRET));
     let events =
-        rows(&site.database, "select payload from outbox_events union all select payload from event_log").await;
-    assert!(!events.concat().contains(SECRET) && !site.service.log().contains(SECRET));
+        rows(&site.database.client, "select payload from outbox_events union all select payload from event_log").await;
+    assert!(!events.concat().contains(SECRET) && !site.log().contains(SECRET));
 }
 
 #[actix::test]
 async fn open_problems_explain_all_cases() {
-    let site = Site::start("python").await;
-    upload_echo(&site.service.stores.database_url, json!({"open": true})).await;
-    let id = site.judge("print('hello hello')").await;
+    let site = course_site("python").await;
+    upload_echo(&site.database, json!({"open": true})).await;
+    let id = judge_echo(&site, "print('hello hello')").await;
     let difference = json!({"line": 1, "expected": format!("{SECRET} {SECRET}"), "received": "hello hello"});
     for path in [format!("/v1/submissions/{id}"), format!("/v1/submissions/{id}/results/1")] {
-        let read = site.read("client", &path).await;
+        let read = site.read(&path, "client").await;
         assert_eq!(read["explanations"][0]["difference"], difference, "{read}");
         assert!(read["cases"][0]["wallTime"].is_u64() && read["sandbox"].is_null(), "{read}");
     }
@@ -87,8 +87,8 @@ async fn open_problems_explain_all_cases() {
 
 #[actix::test]
 async fn the_command_line_explains() {
-    let site = Site::start("python").await;
-    let id = site.judge(r"print('hello\x1b[2J')").await;
+    let site = course_site("python").await;
+    let id = judge_echo(&site, r"print('hello\x1b[2J')").await;
     let shown = site.print(&["submissions", "show", &id]);
     for part in ["case sample1: wrong_answer", r#"expected "hello hello""#, "output:\n    hello\\u{1b}[2J"] {
         assert!(shown.contains(part), "{part} in {shown}");

@@ -10,28 +10,26 @@ use tokio_postgres::Client;
 use uuid::Uuid;
 
 use crate::event_log::event;
-use crate::faults::service::Service;
-use crate::harness::database::{connect, rows, until};
+use crate::harness::app::{Processes, TestApp};
+use crate::harness::database::{rows, until};
 use crate::harness::socket::{Socket, status_of};
 use crate::harness::wait::Wait;
-use crate::http::{CLIENT, STRANGER, Scene, with};
+use crate::http::{CLIENT, STRANGER, api, with};
 
 pub const KEYS: &str = "test:0123456789abcdef0123456789abcdef";
 const PAUSE: &str = "update lanes set paused = true";
 
-async fn start(variables: &[(&str, &str)]) -> (Service, Client) {
-    let service = Service::start(variables, "warn").await;
-    let database = connect(&service.stores.database_url).await;
-    (service, database)
+async fn start(variables: &[(&str, &str)]) -> TestApp<Processes> {
+    TestApp::builder().variables(variables).serve().await
 }
 
-async fn call(service: &Service, method: &str, path: &str, status: u16) -> Value {
-    let answer = service.call(method, path, &[], "").await.unwrap();
+async fn call(service: &TestApp<Processes>, method: &str, path: &str, status: u16) -> Value {
+    let answer = service.send(method, path, ADMIN_TOKEN, &[], "").await;
     assert_eq!(answer.status, status, "{path}: {answer:?}");
     serde_json::from_str(&answer.text).unwrap_or_default()
 }
 
-async fn get(service: &Service, path: &str) -> Value {
+async fn get(service: &TestApp<Processes>, path: &str) -> Value {
     call(service, "GET", path, 200).await
 }
 
@@ -43,20 +41,20 @@ fn each(page: &Value, pointer: &str) -> Value {
     page["items"].as_array().unwrap().iter().map(|item| item.pointer(pointer).cloned().unwrap_or_default()).collect()
 }
 
-pub async fn live_url(service: &Service, id: &str) -> String {
+pub async fn live_url(service: &TestApp<Processes>, id: &str) -> String {
     text(&get(service, &format!("/v1/submissions/{id}/live-url")).await["url"]).to_owned()
 }
 
-async fn open(service: &Service, path: &str, header: &str) -> Socket {
+async fn open(service: &TestApp<Processes>, path: &str, header: &str) -> Socket {
     Socket::open(&service.base, &format!("GET {path} HTTP/1.1\r\nHost: test\r\nConnection: close\r\n{header}\r\n\r\n"))
         .await
 }
 
-async fn long_poll(service: &Service, path: &str) -> Socket {
+async fn long_poll(service: &TestApp<Processes>, path: &str) -> Socket {
     open(service, path, &format!("Authorization: Bearer {ADMIN_TOKEN}")).await
 }
 
-async fn browse(service: &Service, path: &str) -> Socket {
+async fn browse(service: &TestApp<Processes>, path: &str) -> Socket {
     open(service, path, "Origin: https://judge.example").await
 }
 
@@ -73,11 +71,11 @@ fn body(answer: &str) -> Value {
 }
 
 /// Waits until a series has a value that `is_expected`, and returns it.
-async fn metric(service: &Service, series: &str, is_expected: impl Fn(f64) -> bool) -> f64 {
+async fn metric(service: &TestApp<Processes>, series: &str, is_expected: impl Fn(f64) -> bool) -> f64 {
     let prefix = format!("judge_relay_{series} ");
     let wait = Wait::new();
     loop {
-        let metrics = service.get("/metrics").await.unwrap().text;
+        let metrics = service.get("/metrics", ADMIN_TOKEN).await.text;
         match metrics.lines().find_map(|line| line.strip_prefix(&prefix)?.parse().ok()) {
             Some(value) if is_expected(value) => return value,
             value => wait.pause(format!("{series} is {value:?}")).await,
@@ -85,12 +83,12 @@ async fn metric(service: &Service, series: &str, is_expected: impl Fn(f64) -> bo
     }
 }
 
-async fn open_waits(service: &Service, count: usize) {
+async fn open_waits(service: &TestApp<Processes>, count: usize) {
     metric(service, "http_waits_open", |open| open == count as f64).await;
 }
 
 /// A restarted actor makes a pass at once.
-async fn run_now(service: &Service, database: &Client, actor: &str) {
+async fn run_now(service: &TestApp<Processes>, database: &Client, actor: &str) {
     until(database, "select count(*) from instance_actors", "1").await;
     call(service, "POST", &format!("/v1/admin/actors/{actor}:restart"), 202).await;
 }
@@ -99,12 +97,13 @@ async fn run_now(service: &Service, database: &Client, actor: &str) {
 async fn the_feed_waits_for_its_tenants_next_event_while_redis_is_down() {
     // Takes connections and never answers.
     let redis = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let (service, database) = start(&[("REDIS_URL", &format!("redis://{}", redis.local_addr().unwrap()))]).await;
+    let service = start(&[("REDIS_URL", &format!("redis://{}", redis.local_addr().unwrap()))]).await;
+    let database = &service.database.client;
     let id = service.submit("a", "").await;
     let waiting = long_poll(&service, "/v1/events?wait=60").await;
     open_waits(&service, 1).await;
-    rows(&database, &event("another", 1, 2)).await;
-    until(&database, "select count(*) from event_log", "1").await;
+    rows(database, &event("another", 1, 2)).await;
+    until(database, "select count(*) from event_log", "1").await;
     call(&service, "POST", &format!("/v1/submissions/{id}:cancel"), 200).await;
     let page = body(&woken(waiting).await);
     assert_eq!(each(&page, "/type"), json!(["SubmissionCancelled"]));
@@ -116,15 +115,16 @@ async fn the_feed_waits_for_its_tenants_next_event_while_redis_is_down() {
 
 #[actix::test]
 async fn verdicts_have_the_details_of_their_generation_or_a_link() {
-    let (service, database) = start(&[]).await;
+    let service = start(&[]).await;
+    let database = &service.database.client;
     get(&service, "/v1/events?judging=true").await;
     let id = service.submit("a", "// verdict: ac").await;
-    until(&database, "select count(*) from event_log", "2").await;
+    until(database, "select count(*) from event_log", "2").await;
     call(&service, "POST", &format!("/v1/admin/submissions/{id}:rejudge"), 202).await;
-    until(&database, "select count(*) from event_log", "4").await;
+    until(database, "select count(*) from event_log", "4").await;
     let messages = "update results set report = jsonb_set(report, '{result,extra}', jsonb_build_object('user',
                         jsonb_build_object('compileMessage', case generation when 1 then 'first' else repeat('x', 20000) end)))";
-    rows(&database, messages).await;
+    rows(database, messages).await;
 
     let all = get(&service, "/v1/events?judging=true").await;
     assert_eq!(each(&all, "/type"), json!(["SubmissionJudging", "SubmissionJudged"].repeat(2)));
@@ -138,7 +138,7 @@ async fn verdicts_have_the_details_of_their_generation_or_a_link() {
     assert_eq!(text(&get(&service, link).await["compile_message"]).len(), 20_000);
 
     rows(
-        &database,
+        database,
         "insert into api_tokens (token_hash, name, tenant, role) values (sha256('v'), 'v', 'default', 'viewer')",
     )
     .await;
@@ -146,37 +146,36 @@ async fn verdicts_have_the_details_of_their_generation_or_a_link() {
         let answer = open(&service, path, "Authorization: Bearer v").await.until_closed().await;
         assert!(answer.contains(r#""compile_message":null"#), "{answer}");
     }
-    rows(&database, "delete from results").await;
+    rows(database, "delete from results").await;
     assert_eq!(each(&get(&service, "/v1/events?details=true").await, "/details"), json!([null, null]));
     call(&service, "GET", link, 404).await;
 }
 
 #[actix::test]
 async fn lag_is_reported_before_retention_expires_a_cursor() {
-    let (service, database) = start(&[]).await;
+    let service = start(&[]).await;
+    let database = &service.database.client;
     let stale = get(&service, "/v1/events?reader=gone&judging=true").await;
     // The tenant is read as a range of an index, so the other one must sort after it here, and before it in the test above.
-    rows(&database, &(event("default", 1, 2) + &event("default", 1, 3) + &event("outside", 2, 2))).await;
-    until(&database, "select count(*) from event_log", "3").await;
-    rows(&database, "update event_log set logged_at = logged_at - interval '8 days'").await;
+    rows(database, &(event("default", 1, 2) + &event("default", 1, 3) + &event("outside", 2, 2))).await;
+    until(database, "select count(*) from event_log", "3").await;
+    rows(database, "update event_log set logged_at = logged_at - interval '8 days'").await;
     let page = get(&service, "/v1/events?reader=crashed").await;
     get(&service, &format!("/v1/events?reader=well&after={}", text(&page["next"]))).await;
     assert_eq!(each(&get(&service, "/v1/admin/readers").await, "/events"), json!([2, 2, 0]));
 
-    until(&database, "select count(published_at) from outbox_events", "3").await;
-    let key = format!("{{{}}}:events", service.stores.redis_prefix.trim_end_matches(':'));
-    let old = format!(
-        "{}-0",
-        rows(&database, "select 1000 * extract(epoch from now() - interval '4 days')::bigint").await[0]
-    );
+    until(database, "select count(published_at) from outbox_events", "3").await;
+    let key = format!("{{{}}}:events", service.database.stores.redis_prefix.trim_end_matches(':'));
+    let old =
+        format!("{}-0", rows(database, "select 1000 * extract(epoch from now() - interval '4 days')::bigint").await[0]);
     let mut commands = redis::pipe();
     commands.atomic().del(&key).xadd(&key, &old, &[("event_type", "old")]);
     for (group, from) in [("judge-relay", "0"), ("unread", "0"), ("unacknowledged", "0"), ("current", "$")] {
         commands.xgroup_create(&key, group, from);
     }
     commands.cmd("XREADGROUP").arg(&["GROUP", "unacknowledged", "one", "STREAMS", &key, ">"][..]);
-    commands.exec(&mut redis::Client::open(&*service.stores.redis_url).unwrap()).unwrap();
-    run_now(&service, &database, "GaugeCollector").await;
+    commands.exec(&mut redis::Client::open(&*service.database.stores.redis_url).unwrap()).unwrap();
+    run_now(&service, database, "GaugeCollector").await;
     for labels in [
         r#"kind="reader",name="crashed",tenant="default""#,
         r#"kind="group",name="events/unread",tenant="""#,
@@ -199,10 +198,10 @@ async fn lag_is_reported_before_retention_expires_a_cursor() {
     let age = "update event_log set logged_at = logged_at - interval '7 days' where position = 1;
                update feed_readers set seen_at = seen_at - (case name when 'gone' then 31 else 29 end) * interval '1 day';
                update judging_event_subscriptions set expires_at = expires_at - interval '32 days'";
-    rows(&database, age).await;
-    run_now(&service, &database, "RetentionSweeper").await;
-    until(&database, "select count(*) from event_log", "2").await;
-    until(&database, "select count(*) from judging_event_subscriptions", "0").await;
+    rows(database, age).await;
+    run_now(&service, database, "RetentionSweeper").await;
+    until(database, "select count(*) from event_log", "2").await;
+    until(database, "select count(*) from judging_event_subscriptions", "0").await;
     assert_eq!(each(&get(&service, "/v1/admin/readers").await, "/name"), json!(["crashed", "well"]));
     let gone = call(&service, "GET", &format!("/v1/events?after={}", text(&stale["next"])), 410).await;
     let rest = get(&service, &format!("/v1/events?after={}", text(&gone["oldest_cursor"]))).await;
@@ -211,9 +210,10 @@ async fn lag_is_reported_before_retention_expires_a_cursor() {
 
 #[actix::test]
 async fn a_long_poll_and_a_browser_follow_a_submission() {
-    let (service, database) = start(&[("JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS", "1000")]).await;
-    rows(&database, PAUSE).await;
-    service.controller.set(|switches| switches.judge_parallel = 0);
+    let service = start(&[("JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS", "1000")]).await;
+    let database = &service.database.client;
+    rows(database, PAUSE).await;
+    service.fake().set(|switches| switches.judge_parallel = 0);
     let id = service.submit("a", "// verdict: ac").await;
     let (path, url) = (format!("/v1/submissions/{id}?wait=60"), live_url(&service, &id).await);
     let (poll, mut browser) = (long_poll(&service, &path).await, browse(&service, &url).await);
@@ -224,12 +224,12 @@ async fn a_long_poll_and_a_browser_follow_a_submission() {
     let pending = get(&service, &path.replace("=60", "=3")).await;
     assert_eq!(pending["state"], "pending");
 
-    rows(&database, "update lanes set paused = false").await;
+    rows(database, "update lanes set paused = false").await;
     let answer = woken(poll).await;
     assert!(body(&answer)["state"] == "judging" && !answer.contains("access-control"), "{answer}");
     let outdated = long_poll(&service, &format!("{path}&version={}", text(&pending["version"]))).await;
     assert_eq!(body(&woken(outdated).await)["state"], "judging");
-    service.controller.set(|switches| switches.judge_parallel = 1);
+    service.fake().set(|switches| switches.judge_parallel = 1);
     let rest = woken(browser).await;
     assert!(rest.contains(r#""state":"judging""#) && rest.contains(r#""verdict":"accepted""#), "{rest}");
 
@@ -246,11 +246,11 @@ async fn a_long_poll_and_a_browser_follow_a_submission() {
 #[actix::test]
 async fn a_signed_url_opens_one_submission_until_it_expires_by_the_databases_clock() {
     let rotated = format!("new:{},{KEYS}", "n".repeat(32));
-    let (service, database) =
-        start(&[("JUDGE_RELAY_CALLBACK_KEYS", &rotated), ("JUDGE_RELAY_CLOCK_OFFSET_MS", "7200000")]).await;
-    rows(&database, PAUSE).await;
+    let service = start(&[("JUDGE_RELAY_CALLBACK_KEYS", &rotated), ("JUDGE_RELAY_CLOCK_OFFSET_MS", "7200000")]).await;
+    let database = &service.database.client;
+    rows(database, PAUSE).await;
     let (id, other) = (service.submit("a", "").await, service.submit("b", "").await);
-    let now: i64 = rows(&database, "select extract(epoch from now())::bigint").await[0].parse().unwrap();
+    let now: i64 = rows(database, "select extract(epoch from now())::bigint").await[0].parse().unwrap();
     let (keys, submission) = (CallbackKeys::parse(KEYS).unwrap(), SubmissionId(id.parse().unwrap()));
     let url = |seconds| format!("/v1/submissions/{id}/live?ticket={}", keys.ticket(submission, now + seconds));
     let expiring = browse(&service, &url(3)).await;
@@ -274,8 +274,9 @@ async fn a_signed_url_opens_one_submission_until_it_expires_by_the_databases_clo
 
 #[actix::test]
 async fn waits_are_limited_and_end_on_shutdown() {
-    let (mut service, database) = start(&[("JUDGE_RELAY_WAITS_MAX", "4")]).await;
-    rows(&database, PAUSE).await;
+    let service = start(&[("JUDGE_RELAY_WAITS_MAX", "4")]).await;
+    let database = &service.database.client;
+    rows(database, PAUSE).await;
     let id = service.submit("a", "").await;
     let (url, status) = (live_url(&service, &id).await, format!("/v1/submissions/{id}?wait=60"));
     let feed = |tenant| format!("/v1/events?wait=60&tenant={tenant}");
@@ -304,8 +305,9 @@ async fn waits_are_limited_and_end_on_shutdown() {
 
 #[actix::test]
 async fn a_wait_ends_when_its_client_leaves_and_other_requests_are_still_answered() {
-    let (service, database) = start(&[]).await;
-    rows(&database, PAUSE).await;
+    let service = start(&[]).await;
+    let database = &service.database.client;
+    rows(database, PAUSE).await;
     let id = service.submit("a", "").await;
     let status = format!("/v1/submissions/{id}?wait=60");
     let _stays = long_poll(&service, &status).await;
@@ -325,10 +327,11 @@ async fn a_wait_ends_when_its_client_leaves_and_other_requests_are_still_answere
 
 #[actix::test]
 async fn a_token_that_is_revoked_during_a_wait_gets_nothing() {
-    let (service, database) = start(&[]).await;
-    rows(&database, PAUSE).await;
+    let service = start(&[]).await;
+    let database = &service.database.client;
+    rows(database, PAUSE).await;
     rows(
-        &database,
+        database,
         "insert into api_tokens (token_hash, name, tenant, role) values (sha256('c'), 'c', 'default', 'client')",
     )
     .await;
@@ -348,12 +351,13 @@ async fn two_thousand_waits_share_one_query_and_leave_intake_its_connections() {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let files = getrlimit(Resource::Nofile).maximum;
     setrlimit(Resource::Nofile, Rlimit { current: files, maximum: files }).unwrap();
-    let (mut service, database) = start(&[]).await;
-    rows(&database, PAUSE).await;
+    let service = start(&[]).await;
+    let database = &service.database.client;
+    rows(database, PAUSE).await;
     let parked = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
                   select gen_random_uuid(), 'default', n, sha256(''), 'u', 'p', 'default', 'parked' from generate_series(1, 2000) n
                   returning id";
-    let (ids, mut sockets) = (rows(&database, parked).await, Vec::new());
+    let (ids, mut sockets) = (rows(database, parked).await, Vec::new());
     for chunk in ids.chunks(200) {
         for id in chunk {
             sockets.push(long_poll(&service, &format!("/v1/submissions/{id}?wait=60")).await);
@@ -369,7 +373,7 @@ async fn two_thousand_waits_share_one_query_and_leave_intake_its_connections() {
     let polls = metric(&service, "http_wait_polls_total", |polls| polls >= before + 3.0).await - before;
     assert!(polls <= 1.0 + 4.0 * began.elapsed().as_secs_f64(), "{polls} queries in {:?}", began.elapsed());
 
-    rows(&database, &format!("update submissions set state = 'cancelled' where id = '{}'", ids[1_999])).await;
+    rows(database, &format!("update submissions set state = 'cancelled' where id = '{}'", ids[1_999])).await;
     assert_eq!(body(&woken(sockets.pop().unwrap()).await)["state"], "cancelled");
     open_waits(&service, 1_999).await;
     service.terminate();
@@ -382,14 +386,14 @@ async fn two_thousand_waits_share_one_query_and_leave_intake_its_connections() {
 
 #[actix::test]
 async fn bad_parameters_and_too_many_readers_are_refused() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let answer = scene.get("/v1/events?cursor=1&after=1&wait=61&limit=0&reader=a%00&details=1&judging=", CLIENT).await;
     let names = ["cursor", "after", "wait", "limit", "reader", "details", "judging"];
     assert_eq!(answer.paths(), names.map(|name| format!("query {name}")));
     let path = format!("/v1/submissions/{}", Uuid::nil());
     assert_eq!(scene.get(&format!("{path}?wait=-1&unknown=1"), CLIENT).await.paths(), ["query wait"]);
     scene.get(&format!("{path}?wait=60"), CLIENT).await.problem(404);
-    rows(&scene.database().await, "insert into feed_readers select 'judge', n, 0 from generate_series(1, 100) n").await;
+    rows(&scene.database.client, "insert into feed_readers select 'judge', n, 0 from generate_series(1, 100) n").await;
     assert_eq!(scene.get("/v1/events?reader=101", CLIENT).await.paths(), ["query reader"]);
     assert_eq!(scene.get("/v1/events?reader=100", CLIENT).await.status, 200);
     assert_eq!(scene.get("/v1/events?reader=101", STRANGER).await.status, 200);
@@ -397,7 +401,7 @@ async fn bad_parameters_and_too_many_readers_are_refused() {
 
 #[actix::test]
 async fn lists_take_up_to_a_hundred_external_ids() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for (token, id) in [(CLIENT, "1"), (CLIENT, "100"), (CLIENT, "101"), (STRANGER, "2")] {
         scene.post("/v1/submissions", token, id, &with("/external_id", json!(id))).await;
     }

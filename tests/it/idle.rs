@@ -2,14 +2,13 @@
 
 use std::time::Instant;
 
-use judge_relay_fake_controller::Config as FakeConfig;
-use judge_relay_lab::stores::StoreOptions;
+use judge_relay_lab::stores::{PrivateRedis, StoreOptions};
 use redis::aio::MultiplexedConnection;
 use tokio_postgres::Client;
 
-use crate::harness::database::{connect, rows, until};
+use crate::harness::app::TestApp;
+use crate::harness::database::{rows, until};
 use crate::harness::seed::request_text;
-use crate::harness::stack::{Stack, StackOptions};
 use crate::harness::stores::connect_redis;
 use crate::harness::wait::Wait;
 
@@ -43,27 +42,26 @@ async fn beats(postgres: &Client, count: u64) -> u64 {
     asked
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn a_process_with_nothing_to_do_asks_the_stores_rarely_and_wakes_for_what_others_write() {
-    let (stores, controller) = (StoreOptions::disposable(), FakeConfig::default());
-    let stack = Stack::start(StackOptions { stores, controller, variables: Vec::new() }).unwrap();
-    actix::System::new().block_on(async {
-        let postgres = connect(&stack.postgres.url()).await;
-        let mut redis = connect_redis(&stack.redis.url()).await.unwrap();
-        // The idle waits grow for half a minute, and PostgreSQL may count a query ten seconds late.
-        beats(&postgres, 28).await;
-        let began = Instant::now();
-        let before = questions(&postgres, &mut redis).await;
-        let own = beats(&postgres, BEATS).await;
-        let asked = questions(&postgres, &mut redis).await.saturating_sub(before + own);
-        let per_second = asked as f64 / began.elapsed().as_secs_f64();
-        println!("{per_second:.1} questions a second");
-        assert!(per_second <= PER_SECOND_MAX, "{per_second:.1} questions a second");
+async fn a_process_with_nothing_to_do_asks_the_stores_rarely_and_wakes_for_what_others_write() {
+    // Redis counts the commands of all its clients.
+    let server = PrivateRedis::start(&StoreOptions::disposable()).unwrap();
+    let app = TestApp::builder().redis_url(&server.url()).in_process().await;
+    let postgres = &app.database.client;
+    let mut redis = connect_redis(&server.url()).await.unwrap();
+    // The idle waits grow for half a minute, and PostgreSQL may count a query ten seconds late.
+    beats(postgres, 28).await;
+    let began = Instant::now();
+    let before = questions(postgres, &mut redis).await;
+    let own = beats(postgres, BEATS).await;
+    let asked = questions(postgres, &mut redis).await.saturating_sub(before + own);
+    let per_second = asked as f64 / began.elapsed().as_secs_f64();
+    println!("{per_second:.1} questions a second");
+    assert!(per_second <= PER_SECOND_MAX, "{per_second:.1} questions a second");
 
-        // Nobody wakes it for this.
-        let source = request_text(1).replace("int main(){}", "// verdict: ac");
-        rows(&postgres, &format!("select enqueue($${source}$$, 'user', 'problem', 'key')")).await;
-        until(&postgres, "select state from submissions", "judged").await;
-    });
+    // Nobody wakes it for this.
+    let source = request_text(1).replace("int main(){}", "// verdict: ac");
+    rows(postgres, &format!("select enqueue($${source}$$, 'user', 'problem', 'key')")).await;
+    until(postgres, "select state from submissions", "judged").await;
 }

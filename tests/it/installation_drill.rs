@@ -3,25 +3,24 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
-use judge_relay_lab::ports::free_port;
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_supervision::FailureKind;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 
-use crate::faults::service::Service;
+use crate::harness::app::{InProcess, Processes, TestApp};
 use crate::harness::database::{connect, rows, until};
-use crate::harness::stack::ServiceThread;
 
 const LIVE_TOKENS: &str = "select count(*) from api_tokens where revoked_at is null";
 
-fn drill(service: &Service, options: &[&str]) -> Command {
+fn drill(service: &TestApp<Processes>, options: &[&str]) -> Command {
     let mut command = service.command(&["drill", "installation", "--json", "--url", &service.base]);
     command.args(options).stdout(Stdio::piped()).stderr(Stdio::piped());
     command
 }
 
 /// Returns when the load is running.
-fn running(service: &Service, options: &[&str]) -> Child {
+fn running(service: &TestApp<Processes>, options: &[&str]) -> Child {
     let mut child = drill(service, options).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines();
     assert!(progress.any(|line| line.unwrap() == "the load is running"), "{:?}", child.wait_with_output());
@@ -52,29 +51,28 @@ fn assert_problem(report: &Value, words: &str) {
 #[actix::test]
 #[ignore = "slow"]
 async fn each_actor_crashes_where_it_may_and_restarts_elsewhere() {
-    let service = Service::start(&[], "warn").await;
-    let own = [("JUDGE_RELAY_DRILLS", "true"), ("JUDGE_RELAY_LISTEN", &*format!("127.0.0.1:{}", free_port().unwrap()))]
-        .map(|(name, value)| (name.to_owned(), value.to_owned()));
-    let other = ServiceThread::start([&own[..], &service.variables].concat()).unwrap();
-    let database = connect(&service.stores.database_url).await;
-    until(&database, "select count(*) from instance_actors", "2").await;
+    let service = TestApp::builder().serve().await;
+    let other =
+        InProcess::start(service.replica_variables(&[("JUDGE_RELAY_DRILLS", "true"), ("BASE_URL", &service.base)]));
+    let database = &service.database.client;
+    until(database, "select count(*) from instance_actors", "2").await;
 
     let report = report(drill(&service, &[]).spawn().unwrap());
     assert_passed(&report);
-    let actors = other.registry().snapshot();
+    let actors = other.registry.snapshot();
     assert_eq!([&report["restarts"], &report["crashes"]], [&json!(actors.len()); 2], "{report}");
     for actor in actors {
         assert_eq!((actor.restarts, actor.last_failure.unwrap().kind), (1, FailureKind::Panic), "{}", actor.name);
     }
     let overlapping = "select count(*) from actor_orders a join actor_orders b on a.ordered_at < b.ordered_at and a.obeyed_at > b.ordered_at";
-    assert_eq!(rows(&database, overlapping).await, ["0"]);
-    assert_eq!(rows(&database, LIVE_TOKENS).await, ["0"]);
+    assert_eq!(rows(database, overlapping).await, ["0"]);
+    assert_eq!(rows(database, LIVE_TOKENS).await, ["0"]);
 }
 
 #[actix::test]
 async fn the_load_repeats_what_is_refused_and_reuses_its_tenant() {
-    let service = Service::start(&[], "warn").await;
-    let database = connect(&service.stores.database_url).await;
+    let service = TestApp::builder().serve().await;
+    let database = connect(service.database_url()).await;
     let left_over = "insert into api_tokens (token_hash, name, tenant, role, expires_at)
                      values (sha256('c'), 'installation-drill-0', 'installation-drill', 'client', '2001-01-01')";
     rows(&database, left_over).await;
@@ -97,22 +95,24 @@ async fn the_load_repeats_what_is_refused_and_reuses_its_tenant() {
 
 #[actix::test]
 async fn a_second_verdict_or_an_interruption_fails_the_drill() {
-    let service = Service::start(&[], "warn").await;
-    let database = connect(&service.stores.database_url).await;
+    let service = TestApp::builder().serve().await;
+    let database = &service.database.client;
     let child = running(&service, &["--load-only"]);
-    let id = rows(&database, "select id from submissions where state = 'judged' limit 1").await.remove(0);
-    service.call("POST", &format!("/v1/admin/submissions/{id}:rejudge?tenant=installation-drill"), &[], "").await;
-    until(&database, &format!("select verdict_generation from submissions where id = '{id}'"), "2").await;
+    let id = rows(database, "select id from submissions where state = 'judged' limit 1").await.remove(0);
+    service
+        .send("POST", &format!("/v1/admin/submissions/{id}:rejudge?tenant=installation-drill"), ADMIN_TOKEN, &[], "")
+        .await;
+    until(database, &format!("select verdict_generation from submissions where id = '{id}'"), "2").await;
     assert_problem(&terminated(child), &format!("submission {id} was judged in generation 2"));
 
     assert_problem(&terminated(running(&service, &[])), "interrupted");
-    assert_eq!(rows(&database, LIVE_TOKENS).await, ["0"]);
+    assert_eq!(rows(database, LIVE_TOKENS).await, ["0"]);
 }
 
 #[actix::test]
 async fn a_wrong_token_a_foreign_tenant_and_a_standstill_are_named() {
-    let service = Service::start(&[], "warn").await;
-    let database = connect(&service.stores.database_url).await;
+    let service = TestApp::builder().serve().await;
+    let database = connect(service.database_url()).await;
     let wrong = report(drill(&service, &[]).env("JUDGE_RELAY_ADMIN_TOKEN", "s3cret").spawn().unwrap());
     assert_problem(&wrong, "JUDGE_RELAY_ADMIN_TOKEN: status 401");
     service.submit("of-the-back-end", "// verdict: ac").await;

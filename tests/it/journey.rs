@@ -1,13 +1,9 @@
 //! One submission end to end: submitted over HTTP, judged, applied once, and published to consumers.
 
-use judge_relay_fake_controller::Config as FakeConfig;
-use judge_relay_lab::stores::StoreOptions;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
-use crate::harness::database::{connect, rows};
-use crate::harness::socket::patient_client;
-use crate::harness::stack::{Stack, StackOptions};
+use crate::harness::app::{InProcess, TestApp};
 use crate::harness::wait::{Wait, until_equal};
 
 pub(crate) fn request(source: &str) -> Value {
@@ -24,34 +20,16 @@ pub(crate) fn request(source: &str) -> Value {
     })
 }
 
-pub(crate) async fn submit(client: &awc::Client, base: &str, key: &str, source: &str) -> Value {
+pub(crate) async fn submit(app: &TestApp<InProcess>, key: &str, source: &str) -> Value {
     let body = json!({ "problem_id": "1000", "user_id": "张三", "request": request(source) });
-    let mut response = client
-        .post(format!("{base}/v1/submissions"))
-        .insert_header(("Authorization", format!("Bearer {ADMIN_TOKEN}")))
-        .insert_header(("Idempotency-Key", key))
-        .send_json(&body)
-        .await
-        .unwrap();
-    assert_eq!(response.status(), 202, "{:?}", response.body().await);
-    response.json().await.unwrap()
-}
-
-async fn read(client: &awc::Client, base: &str, id: &str) -> Value {
-    let mut response = client
-        .get(format!("{base}/v1/submissions/{id}"))
-        .insert_header(("Authorization", format!("Bearer {ADMIN_TOKEN}")))
-        .send()
-        .await
-        .unwrap();
-    response.json().await.unwrap()
+    app.post("/v1/submissions", ADMIN_TOKEN, key, &body).await.json_with(202)
 }
 
 /// Reads until the submission is in a state that this test waits for.
-pub(crate) async fn read_until(client: &awc::Client, base: &str, id: &str, state: &str) -> Value {
+pub(crate) async fn read_until(app: &TestApp<InProcess>, id: &str, state: &str) -> Value {
     let wait = Wait::new();
     loop {
-        let submission = read(client, base, id).await;
+        let submission = app.get(&format!("/v1/submissions/{id}"), ADMIN_TOKEN).await.json();
         if submission["state"] == state {
             return submission;
         }
@@ -59,33 +37,24 @@ pub(crate) async fn read_until(client: &awc::Client, base: &str, id: &str, state
     }
 }
 
-#[test]
-fn a_submission_is_judged_and_its_verdict_can_be_read_with_its_whole_story() {
-    let stack = Stack::start(StackOptions {
-        stores: StoreOptions::disposable(),
-        controller: FakeConfig::default(),
-        variables: Vec::new(),
-    })
-    .unwrap();
-    let base = stack.base_url();
-    actix::System::new().block_on(async {
-        let client = patient_client();
-        let first = submit(&client, &base, "first", "int main(){} // verdict: accepted").await;
-        let id = first["id"].as_str().unwrap();
-        let again = submit(&client, &base, "first", "int main(){} // verdict: accepted").await;
-        assert_eq!(first["id"], again["id"], "the same key and body are the same submission");
-        let wrong = submit(&client, &base, "second", "// verdict: wrong_answer, case 2").await;
+#[actix::test]
+async fn a_submission_is_judged_and_its_verdict_can_be_read_with_its_whole_story() {
+    let app = TestApp::builder().in_process().await;
+    let first = submit(&app, "first", "int main(){} // verdict: accepted").await;
+    let id = first["id"].as_str().unwrap();
+    let again = submit(&app, "first", "int main(){} // verdict: accepted").await;
+    assert_eq!(first["id"], again["id"], "the same key and body are the same submission");
+    let wrong = submit(&app, "second", "// verdict: wrong_answer, case 2").await;
 
-        let judged = read_until(&client, &base, id, "judged").await;
-        assert_eq!(judged["verdict"], "accepted", "{judged:#}");
-        println!("{judged:#}");
-        let judged = read_until(&client, &base, wrong["id"].as_str().unwrap(), "judged").await;
-        assert_eq!(judged["verdict"], "wrong_answer", "{judged:#}");
+    let judged = read_until(&app, id, "judged").await;
+    assert_eq!(judged["verdict"], "accepted", "{judged:#}");
+    println!("{judged:#}");
+    let judged = read_until(&app, wrong["id"].as_str().unwrap(), "judged").await;
+    assert_eq!(judged["verdict"], "wrong_answer", "{judged:#}");
 
-        // The counters are there at once, and somebody sums them.
-        let database = connect(&stack.postgres.url()).await;
-        assert_eq!(rows(&database, "select submits, accepts from user_stats_now").await, ["2 1"]);
-        let sums = "select submits, accepts from user_stats";
-        until_equal(sums, ["2 1"], async || rows(&database, sums).await).await;
-    });
+    // The counters are there at once, and somebody sums them.
+    let database = &app.database;
+    assert_eq!(database.rows("select submits, accepts from user_stats_now").await, ["2 1"]);
+    let sums = "select submits, accepts from user_stats";
+    until_equal(sums, ["2 1"], async || database.rows(sums).await).await;
 }

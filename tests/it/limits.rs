@@ -6,7 +6,7 @@ use futures_util::stream::FuturesUnordered;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
-use crate::faults::service::Service;
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::database::{connect, rows, until};
 use crate::harness::socket::{Socket, follow, status_of};
 use crate::harness::wait::{until_contains, until_equal};
@@ -18,7 +18,7 @@ const SIGN_IN: &str =
 const CHUNKED: &str = "Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n";
 
 /// Sends the head of a batch.
-async fn batch(service: &Service, token: &str, tenant: &str, bytes: usize) -> Socket {
+async fn batch(service: &TestApp<Processes>, token: &str, tenant: &str, bytes: usize) -> Socket {
     let head = format!(
         "POST /v1/submissions:batch?tenant={tenant} HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer {token}\r\n\
          Content-Type: application/json\r\nContent-Length: {bytes}\r\n\r\n"
@@ -26,8 +26,8 @@ async fn batch(service: &Service, token: &str, tenant: &str, bytes: usize) -> So
     Socket::open(&service.base, &head).await
 }
 
-async fn until_metric(service: &Service, name: &str, value: usize) {
-    until_contains(&format!("judge_relay_{name} {value}\n"), async || service.get("/metrics").await.unwrap().text)
+async fn until_metric(service: &TestApp<Processes>, name: &str, value: usize) {
+    until_contains(&format!("judge_relay_{name} {value}\n"), async || service.get("/metrics", ADMIN_TOKEN).await.text)
         .await;
 }
 
@@ -42,8 +42,11 @@ async fn authenticate(socket: &mut Socket) {
 
 #[actix::test]
 async fn bodies_share_a_budget_of_which_a_tenant_gets_half() {
-    let service =
-        Service::start(&[("JUDGE_RELAY_BODY_BYTES", "16777216"), ("JUDGE_RELAY_BODY_TIMEOUT_MS", NEVER)], "warn").await;
+    let service = TestApp::builder()
+        .variable("JUDGE_RELAY_BODY_BYTES", "16777216")
+        .variable("JUDGE_RELAY_BODY_TIMEOUT_MS", NEVER)
+        .serve()
+        .await;
     let first = batch(&service, ADMIN_TOKEN, "a", 8 * MIB).await;
     until_metric(&service, "http_body_bytes", 8 * MIB).await;
     let mut refused = batch(&service, ADMIN_TOKEN, "a", 2).await;
@@ -60,7 +63,7 @@ async fn bodies_share_a_budget_of_which_a_tenant_gets_half() {
 }
 
 /// Sends 64 batches of 8 MiB at once, each for another tenant. Returns how many were taken.
-async fn full_batches(service: &Service) -> usize {
+async fn full_batches(service: &TestApp<Processes>) -> usize {
     let request = crate::journey::request(&"x".repeat(82_000));
     let item =
         |n: usize| json!({"idempotency_key": n.to_string(), "problem_id": "p", "user_id": "u", "request": request});
@@ -82,8 +85,8 @@ async fn full_batches(service: &Service) -> usize {
 #[actix::test]
 #[ignore = "slow"]
 async fn sixty_four_full_batches_at_once_stay_below_the_stated_memory() {
-    let service = Service::start(&[], "warn").await;
-    service.call("POST", "/v1/admin/lanes/default:pause", &[], "").await.unwrap();
+    let service = TestApp::builder().serve().await;
+    service.send("POST", "/v1/admin/lanes/default:pause", ADMIN_TOKEN, &[], "").await;
     full_batches(&service).await;
     let peak = service.peak_memory_mib();
     assert!(peak < 400, "{peak} MiB");
@@ -99,14 +102,14 @@ async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
     // A busy machine cannot open the default number of long polls before the first of them ends.
     let variables = [("JUDGE_RELAY_RESERVE_MIN", "16"), ("JUDGE_RELAY_WAITS_MAX", "2000")];
     let saved_mib = (10_000 - 2_000) * 64 / 1024;
-    let service = Service::start(&variables, "warn").await;
-    let database = connect(&service.stores.database_url).await;
+    let service = TestApp::builder().variables(&variables).serve().await;
+    let database = connect(service.database_url()).await;
     for key in 0..16 {
         service.submit(&key.to_string(), "// verdict: never").await;
     }
     until(&database, "select count(*) from judge_attempts where state = 'accepted'", "16").await;
     let urls: Vec<String> =
-        service.controller.with_journal(|journal| journal.jobs().map(|job| job.finish_url.clone()).collect());
+        service.fake().with_journal(|journal| journal.jobs().map(|job| job.finish_url.clone()).collect());
     rows(&database, "update lanes set paused = true").await;
 
     let parked = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
@@ -128,7 +131,7 @@ async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
 
     let extra = json!({"user": {"compileMessage": "x".repeat(10 * MIB - 200)}});
     let result = json!({"result": {"cases": [{"kind": "WrongAnswer"}], "extra": extra}}).to_string();
-    let finishes = join_all(urls.iter().map(|url| service.call("POST", url, &[], &result)));
+    let finishes = join_all(urls.iter().map(|url| service.try_send("POST", url, ADMIN_TOKEN, &[], &result)));
     let (finishes, batches) = tokio::join!(finishes, full_batches(&service));
     let finishes = finishes.iter().flatten().filter(|answer| answer.status == 200).count();
     let peak = service.peak_memory_mib();
@@ -143,7 +146,7 @@ async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
 #[actix::test]
 #[ignore = "slow"]
 async fn an_invalid_batch_does_not_grow_in_memory_or_in_its_answer() {
-    let service = Service::start(&[], "warn").await;
+    let service = TestApp::builder().serve().await;
     let before = service.peak_memory_mib();
     let many = |item: &str, count: usize| format!("{item},").repeat(count - 1) + item;
     let cases = |cases: String| format!(r#"{{"items":[{{"request":{{"test":{{"cases":[{cases}]}}}}}}]}}"#);
@@ -156,7 +159,7 @@ async fn an_invalid_batch_does_not_grow_in_memory_or_in_its_answer() {
         (nested(&format!(r#"{{"{}":"#, r"\u0001".repeat(64)), format!("[{}]", many("0.5", 500)), "}"), "more problems"),
     ] {
         let json = [("Content-Type", "application/json")];
-        let answer = service.call("POST", "/v1/submissions:batch", &json, &body).await.unwrap();
+        let answer = service.send("POST", "/v1/submissions:batch", ADMIN_TOKEN, &json, &body).await;
         assert!(answer.text.contains(rule) && answer.text.len() < 50_000, "{answer:?}");
         let grown = service.peak_memory_mib().saturating_sub(before);
         assert!(grown < 80, "{rule}: {grown} MiB");
@@ -165,9 +168,11 @@ async fn an_invalid_batch_does_not_grow_in_memory_or_in_its_answer() {
 
 #[actix::test]
 async fn slow_headers_and_bodies_lose_their_connection_and_their_bytes() {
-    let service =
-        Service::start(&[("JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS", "2000"), ("JUDGE_RELAY_BODY_TIMEOUT_MS", "500")], "warn")
-            .await;
+    let service = TestApp::builder()
+        .variable("JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS", "2000")
+        .variable("JUDGE_RELAY_BODY_TIMEOUT_MS", "500")
+        .serve()
+        .await;
     let mut kept = Socket::open(&service.base, "").await;
     authenticate(&mut kept).await;
     let mut slow = vec![
@@ -202,32 +207,35 @@ async fn slow_headers_and_bodies_lose_their_connection_and_their_bytes() {
 
 #[actix::test]
 async fn idle_anonymous_connections_are_limited_and_keep_nobody_out() {
-    let service = Service::start(
-        &[("JUDGE_RELAY_ANONYMOUS_CONNECTIONS", "8"), ("JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS", NEVER)],
-        "warn",
-    )
-    .await;
+    let service = TestApp::builder()
+        .variable("JUDGE_RELAY_ANONYMOUS_CONNECTIONS", "8")
+        .variable("JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS", NEVER)
+        .serve()
+        .await;
     let mut kept = Socket::open(&service.base, "").await;
     authenticate(&mut kept).await;
     let mut idle = join_all((0..40).map(|_| Socket::open(&service.base, "GET /"))).await;
     let closing: FuturesUnordered<_> = idle.iter_mut().map(Socket::until_closed).collect();
     closing.take(32).count().await;
     for path in ["/healthz", "/readyz", "/metrics"] {
-        assert_eq!(service.get(path).await.unwrap().status, 200);
+        assert_eq!(service.get(path, ADMIN_TOKEN).await.status, 200);
     }
     service.submit("key", "// verdict: ac").await;
-    until(&connect(&service.stores.database_url).await, "select state from submissions", "judged").await;
+    until(&service.database.client, "select state from submissions", "judged").await;
     authenticate(&mut kept).await;
-    let signed = service.controller.with_journal(|journal| journal.jobs().next().unwrap().finish_url.clone());
-    assert!(!service.call("POST", &signed, &[], "{}").await.unwrap().closes, "a signed callback is not anonymous");
+    let signed = service.fake().with_journal(|journal| journal.jobs().next().unwrap().finish_url.clone());
+    assert!(
+        !service.send("POST", &signed, ADMIN_TOKEN, &[], "{}").await.closes(),
+        "a signed callback is not anonymous"
+    );
 }
 
 #[actix::test]
 async fn live_updates_have_places_for_each_token_and_tenant() {
-    let service = Service::start(&[], "warn").await;
+    let service = TestApp::builder().serve().await;
     let tokens = "insert into api_tokens (token_hash, name, tenant, role)
                   select sha256(name::bytea), name, 'one', 'viewer' from unnest(array['a', 'b', 'c']) name";
-    rows(&connect(&service.stores.database_url).await, tokens).await;
+    rows(&connect(service.database_url()).await, tokens).await;
     let open = async |token: &str| {
         let mut socket = follow(&service.base, "/dashboard/lanes", token).await;
         (status_of(&socket.head().await), socket)

@@ -2,17 +2,16 @@
 
 use std::fs;
 
-use judge_relay_lab::judger::PrivateJudger;
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_protocol::callback_url::CallbackKeys;
 use judge_relay_protocol::problem::FileHash;
 use judge_relay_store::problems::files::CHUNK_BYTES;
 use serde_json::{Value, json};
-use tokio_postgres::Client;
 use uuid::Uuid;
 
-use crate::faults::service::Service;
+use crate::harness::app::{Builder, Processes, TestApp};
 use crate::harness::command::run_on;
-use crate::harness::database::{connect, rows, until};
+use crate::harness::database::{rows, until};
 use crate::harness::seed::TENANT;
 
 const OLD_KEY: &str = "old:0123456789abcdef0123456789abcdef";
@@ -20,14 +19,12 @@ const NEW_KEY: &str = "new:fedcba9876543210fedcba9876543210";
 /// Accepts the answer in any base that Python knows.
 const VALIDATOR: &str = "import sys\nsys.exit(42 if int(input(), 0) == int(open(sys.argv[2]).read()) else 43)\n";
 
-async fn start(variables: &[(&str, &str)]) -> (Service, Client) {
-    let service = Service::start(&[&[("JUDGE_RELAY_ADMIN_TENANT", TENANT)], variables].concat(), "debug").await;
-    let database = connect(&service.stores.database_url).await;
-    (service, database)
+fn builder() -> Builder {
+    TestApp::builder().variable("JUDGE_RELAY_ADMIN_TENANT", TENANT).log("debug")
 }
 
 /// Uploads `lines`, whose answer is the number of lines. Its zip has several chunks.
-fn upload(service: &Service, options: &[&str]) {
+fn upload(service: &TestApp<Processes>, options: &[&str]) {
     let folder = tempfile::tempdir().unwrap();
     let lines = 3 * CHUNK_BYTES / 32;
     let random: String = (0..lines).map(|line| format!("{}\n", FileHash::of(&line.to_le_bytes()))).collect();
@@ -36,16 +33,16 @@ fn upload(service: &Service, options: &[&str]) {
     files.extend(options.contains(&"--checker").then(|| ("validator.py", VALIDATOR.to_owned())));
     files.iter().for_each(|(name, text)| fs::write(folder.path().join(name), text).unwrap());
     let command = [&["problems", "upload", "lines", folder.path().to_str().unwrap()], options].concat();
-    let output = run_on(&service.stores.database_url, &command);
+    let output = run_on(service.database_url(), &command);
     assert!(output.status.success(), "{output:?}");
 }
 
 /// Returns the query for its state and verdict.
-async fn submit(service: &Service, source: &str) -> String {
+async fn submit(service: &TestApp<Processes>, source: &str) -> String {
     let body = json!({"problem_id": "lines", "user_id": "u", "language": "python3", "source": source}).to_string();
     let key = Uuid::new_v4().to_string();
     let headers = [("Idempotency-Key", &*key), ("Content-Type", "application/json")];
-    let answer = service.call("POST", "/v1/submissions", &headers, &body).await.unwrap();
+    let answer = service.send("POST", "/v1/submissions", ADMIN_TOKEN, &headers, &body).await;
     assert_eq!(answer.status, 202, "{answer:?}");
     let id = serde_json::from_str::<Value>(&answer.text).unwrap()["id"].as_str().unwrap().to_owned();
     format!("select state, counted_verdict from submissions where id = '{id}'")
@@ -53,27 +50,26 @@ async fn submit(service: &Service, source: &str) -> String {
 
 #[actix::test]
 async fn the_judger_downloads_an_uploaded_problem_and_gives_real_verdicts() {
-    // It has no --download-allow, and the service is on loopback.
-    let options = ["--sandbox", "local", "--only-languages", "python"];
-    let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
-    judger.until_ready().await.unwrap();
-    let (service, database) = start(&[("HENG_BASE_URL", &judger.base_url())]).await;
-    until(&database, "select model ->> 'knows_icpc_rules' from controller_state", "true").await;
+    // The judger has no --download-allow, and the service is on loopback.
+    let service = builder().judger("python").serve().await;
+    let database = &service.database.client;
+    until(database, "select model ->> 'knows_icpc_rules' from controller_state", "true").await;
     let limits = ["--time-limit-ms", "200", "--time-factors", "python=50"];
     upload(&service, &[&limits[..], &["--checker", "validator.py", "--convention", "icpc"]].concat());
 
     let slow = "import sys, time\nwhile time.process_time() < 0.3: pass\nprint(hex(len(sys.stdin.readlines())))";
     let (right, wrong) = (submit(&service, slow).await, submit(&service, "print(2)").await);
-    until(&database, &right, "judged accepted").await;
-    until(&database, &wrong, "judged wrong_answer").await;
+    until(database, &right, "judged accepted").await;
+    until(database, &wrong, "judged wrong_answer").await;
     assert!(!service.log().contains("ticket="), "{}", service.log());
 }
 
 #[actix::test]
 async fn a_signed_url_opens_one_file_until_it_expires() {
-    let (service, database) = start(&[("JUDGE_RELAY_CALLBACK_KEYS", &format!("{NEW_KEY},{OLD_KEY}"))]).await;
+    let service = builder().variable("JUDGE_RELAY_CALLBACK_KEYS", &format!("{NEW_KEY},{OLD_KEY}")).serve().await;
+    let database = &service.database.client;
     upload(&service, &[]);
-    let found = rows(&database, "select id, definition ->> 'data' from problem_versions").await.remove(0);
+    let found = rows(database, "select id, definition ->> 'data' from problem_versions").await.remove(0);
     let (version, hash) = found.split_once(' ').unwrap();
     let (version, hash): (Uuid, FileHash) = (version.parse().unwrap(), hash.parse().unwrap());
     let url =
@@ -89,32 +85,31 @@ async fn a_signed_url_opens_one_file_until_it_expires() {
         (url(Uuid::nil(), hash, i64::MAX).replace(&Uuid::nil().to_string(), &version.to_string()), 404),
         (url(version, FileHash::of(b"other"), i64::MAX), 404),
     ] {
-        assert_eq!(service.get(&url).await.unwrap().status, status, "{url}");
+        assert_eq!(service.get(&url, ADMIN_TOKEN).await.status, status, "{url}");
     }
 }
 
 #[actix::test]
 async fn heng_controller_gets_pairs_with_a_deadline_that_fits_but_never_the_icpc_rules() {
-    let (service, database) = start(&[]).await;
+    let service = builder().serve().await;
+    let database = &service.database.client;
     upload(&service, &["--time-limit-ms", "1000", "--time-factors", "python=30"]);
-    until(&database, &submit(&service, "# verdict: ac").await, "judged accepted").await;
-    assert_eq!(rows(&database, "select running_limit_ms from judge_attempts").await, ["210000"]);
+    until(database, &submit(&service, "# verdict: ac").await, "judged accepted").await;
+    assert_eq!(rows(database, "select running_limit_ms from judge_attempts").await, ["210000"]);
 
     // As if it had been uploaded for another judge.
     let icpc = r#"update problem_versions set definition = definition || '{"judging": {"icpc_comparison": {"arguments": []}}}'"#;
     database.batch_execute(icpc).await.unwrap();
-    until(&database, &submit(&service, "# verdict: ac").await, "parked ∅").await;
-    let parked = rows(&database, "select cause_class, message from dead_letters").await;
+    until(database, &submit(&service, "# verdict: ac").await, "parked ∅").await;
+    let parked = rows(database, "select cause_class, message from dead_letters").await;
     assert!(parked[0].starts_with("unusable_problem the problem needs the ICPC rules"), "{parked:?}");
-    assert_eq!(service.controller.with_journal(|journal| journal.jobs().len()), 1);
+    assert_eq!(service.fake().with_journal(|journal| journal.jobs().len()), 1);
 }
 
 #[actix::test]
 async fn real_programs_get_scores() {
-    let options = ["--sandbox", "local", "--only-languages", "python"];
-    let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
-    judger.until_ready().await.unwrap();
-    let (service, database) = start(&[("HENG_BASE_URL", &judger.base_url())]).await;
+    let service = builder().judger("python").serve().await;
+    let database = &service.database.client;
     upload(&service, &["--time-limit-ms", "10000", "--points", "1=40,2=60"]);
     let programs = [
         ("print(2)", "judged wrong_answer"),
@@ -122,7 +117,7 @@ async fn real_programs_get_scores() {
         ("print(len(open(0).readlines()))", "judged accepted"),
     ];
     for (source, expected) in programs {
-        until(&database, &submit(&service, source).await, expected).await;
+        until(database, &submit(&service, source).await, expected).await;
     }
-    assert_eq!(rows(&database, "select score from submissions order by id").await, ["40", "60", "100"]);
+    assert_eq!(rows(database, "select score from submissions order by id").await, ["40", "60", "100"]);
 }

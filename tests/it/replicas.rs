@@ -2,55 +2,46 @@
 //! one that ends or dies.
 
 use judge_relay_fake_controller::{Restart, When};
-use judge_relay_lab::ports::free_port;
-use judge_relay_store::migrations;
 
-use crate::harness::installation::{JUDGED, Replica, STANDSTILL, World, assert_exactly_once, number, until};
-use crate::harness::process::GENEROUS_TIMEOUTS;
+use crate::harness::app::{Processes, ServeProcess, TestApp};
+use crate::harness::load::{JUDGED, STANDSTILL, assert_exactly_once, busy_judge, number, submit, until};
+use crate::harness::process::prefix;
 use crate::harness::stores::connect_redis;
 
 const COUNT: usize = 240;
 const ALL: i64 = 240;
 /// Nobody may have to wait for a lease, nor for an entry to idle, to continue: either would look like a standstill.
-const PATIENT: [(&str, &str); 5] = [
+const PATIENT: [(&str, &str); 4] = [
     ("JUDGE_RELAY_LEASE_MS", "300000"),
-    // Rows whose claim or publication times out stay leased.
-    GENEROUS_TIMEOUTS,
     // Every replica has POSTs in progress.
     ("JUDGE_RELAY_RESERVE_MIN", "512"),
     ("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "60000"),
     ("JUDGE_RELAY_CONTROLLER_CONCURRENCY", "16"),
 ];
 
-/// Three of them; callbacks go to the first. The others come with the name of their process.
-struct Three {
-    _first: Replica,
-    _second: Replica,
-    third: Replica,
+/// Two replicas beside the app's own, to which the callbacks go.
+struct Others {
+    _second: ServeProcess,
+    third: ServeProcess,
     name_of_third: String,
 }
 
 const INSTANCES: &str = "select count(*) from instances";
 
-async fn three(world: &World, http: &awc::Client, variables: &[(&str, &str)]) -> Three {
-    let start = |port: Option<u16>| {
-        let mut all = world.variables.clone();
-        all.extend(variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
-        all.extend(port.map(|port| ("JUDGE_RELAY_LISTEN".to_owned(), format!("127.0.0.1:{port}"))));
-        Replica::start(&all)
-    };
-    // Ready means that callbacks are taken; the tables might come later.
-    migrations::run(&world.postgres.url()).await.unwrap();
-    let first = start(None);
-    world.wait_until_ready(http).await;
-    let database = world.database().await;
-    let second = start(Some(free_port().unwrap()));
-    until(&database, "two beat", INSTANCES, |count| count == 2).await;
-    let before = names(&database).await;
-    let third = start(Some(free_port().unwrap()));
-    until(&database, "three beat", INSTANCES, |count| count == 3).await;
-    let name_of_third = names(&database).await.into_iter().find(|name| !before.contains(name)).unwrap();
-    Three { _first: first, _second: second, third, name_of_third }
+async fn first(variables: &[(&str, &str)]) -> TestApp<Processes> {
+    TestApp::builder().fake_judge(busy_judge()).variables(variables).log("error").serve().await
+}
+
+async fn others(app: &TestApp<Processes>) -> Others {
+    let start = || ServeProcess::spawn(app.replica_variables(&[("BASE_URL", &app.base)]));
+    let database = &app.database.client;
+    let second = start();
+    until(database, "two beat", INSTANCES, |count| count == 2).await;
+    let before = names(database).await;
+    let third = start();
+    until(database, "three beat", INSTANCES, |count| count == 3).await;
+    let name_of_third = names(database).await.into_iter().find(|name| !before.contains(name)).unwrap();
+    Others { _second: second, third, name_of_third }
 }
 
 async fn names(database: &tokio_postgres::Client) -> Vec<String> {
@@ -58,18 +49,14 @@ async fn names(database: &tokio_postgres::Client) -> Vec<String> {
     rows.iter().map(|row| row.get(0)).collect()
 }
 
-fn http() -> awc::Client {
-    awc::Client::builder().connector(awc::Connector::new().limit(0)).finish()
-}
-
 /// Entries that a consumer holds and that look as if it were still at them.
-async fn held(world: &World, consumer: &str) -> usize {
-    let mut connection = connect_redis(&world.redis.url()).await.unwrap();
+async fn held(app: &TestApp<Processes>, consumer: &str) -> usize {
+    let mut connection = connect_redis(&app.database.stores.redis_url).await.unwrap();
     let mut held = 0;
     for lane in ["contest", "default", "rejudge"] {
         let mut command = redis::cmd("XPENDING");
         command
-            .arg(format!("{{judge-relay}}:judge:{lane}"))
+            .arg(format!("{}:judge:{lane}", prefix(&app.database)))
             .arg("judge-relay")
             .arg("-")
             .arg("+")
@@ -81,134 +68,122 @@ async fn held(world: &World, consumer: &str) -> usize {
     held
 }
 
-async fn all_is_well(world: &World, database: &tokio_postgres::Client) {
+async fn all_is_well(app: &TestApp<Processes>, database: &tokio_postgres::Client) {
     until(database, "all are judged", JUDGED, |judged| judged == ALL).await;
     let unpublished = "select count(*) from outbox_events where published_at is null and superseded_at is null";
     until(database, "everything is published", unpublished, |unpublished| unpublished == 0).await;
-    world.controller.wait_until(STANDSTILL, |journal| journal.is_quiet()).await.unwrap();
-    assert_exactly_once(world, database, ALL).await;
+    app.fake().wait_until(STANDSTILL, |journal| journal.is_quiet()).await.unwrap();
+    assert_exactly_once(&app.database, ALL).await;
 }
 
 /// Stops all callbacks: a job that calls back would not need to be sent again.
-fn hold_judging(world: &World) {
-    world.controller.set(|switches| {
+fn hold_judging(app: &TestApp<Processes>) {
+    app.fake().set(|switches| {
         switches.judge_updates = false;
         switches.judge_seconds = 1e6;
     });
 }
 
 /// A controller that comes back judges what was held. A POST that is still in progress then is lost until its deadline.
-async fn let_judging_begin(world: &World, database: &tokio_postgres::Client) {
+async fn let_judging_begin(app: &TestApp<Processes>, database: &tokio_postgres::Client) {
     let accepted = "select count(*) from judge_attempts where state in ('accepted', 'ambiguous')";
     until(database, "all are at the controller", accepted, |accepted| accepted == ALL).await;
-    world.controller.set(|switches| switches.judge_seconds = 0.0);
-    world.controller.restart(Restart::default()).await;
+    app.fake().set(|switches| switches.judge_seconds = 0.0);
+    app.fake().restart(Restart::default()).await;
 }
 
 /// Jobs that the controller created, and requests that it answered, without the check requests.
-fn posts(world: &World) -> (u64, u64) {
-    let counters = world.controller.journal().counters;
+fn posts(app: &TestApp<Processes>) -> (u64, u64) {
+    let counters = app.fake().journal().counters;
     // A replica sends a check request at its start and whenever it is idle. A job that got this answer would be parked.
     let checks = counters.answers[&400];
     (counters.created, counters.answers.values().sum::<u64>() - checks)
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn three_services_share_the_work_and_post_each_submission_once() {
-    let world = World::start();
-    actix::System::new().block_on(async {
-        let http = http();
-        let _three = three(&world, &http, &PATIENT).await;
-        let database = world.database().await;
-        world.submit(&http, COUNT).await;
-        all_is_well(&world, &database).await;
-        assert_eq!(posts(&world), (COUNT as u64, COUNT as u64));
-        let workers = "select count(distinct instance_id) from judge_attempts";
-        assert_eq!(number(&database, workers).await, 3);
-    });
+async fn three_services_share_the_work_and_post_each_submission_once() {
+    let app = first(&PATIENT).await;
+    let _others = others(&app).await;
+    let database = &app.database.client;
+    submit(&app, COUNT).await;
+    all_is_well(&app, database).await;
+    assert_eq!(posts(&app), (COUNT as u64, COUNT as u64));
+    let workers = "select count(distinct instance_id) from judge_attempts";
+    assert_eq!(number(database, workers).await, 3);
 }
 
-#[test]
-fn one_that_drains_gives_its_work_back_and_no_submission_is_posted_twice() {
-    let world = World::start();
-    actix::System::new().block_on(async {
-        let http = http();
-        let Three { third, name_of_third, _first, _second } = three(&world, &http, &PATIENT).await;
-        let database = world.database().await;
-        world.submit(&http, COUNT).await;
-        let at_work =
-            format!("select count(*) from judge_attempts where state = 'sending' and instance_id = '{name_of_third}'");
-        until(&database, "it is at work", &at_work, |sending| sending > 0).await;
-        assert_eq!(third.drain(), Some(0));
-        let row = format!("select count(*) from instances where instance_id = '{name_of_third}'");
-        assert_eq!(number(&database, &row).await, 0, "its row is gone");
-        let leases = format!("select count(*) from outbox_events where claimed_by = '{name_of_third}'");
-        assert_eq!(number(&database, &leases).await, 0);
-        assert_eq!(held(&world, &name_of_third).await, 0);
-        all_is_well(&world, &database).await;
-        assert_eq!(posts(&world), (COUNT as u64, COUNT as u64));
-    });
+#[actix::test]
+async fn one_that_drains_gives_its_work_back_and_no_submission_is_posted_twice() {
+    let app = first(&PATIENT).await;
+    let Others { third, name_of_third, _second } = others(&app).await;
+    let database = &app.database.client;
+    submit(&app, COUNT).await;
+    let at_work =
+        format!("select count(*) from judge_attempts where state = 'sending' and instance_id = '{name_of_third}'");
+    until(database, "it is at work", &at_work, |sending| sending > 0).await;
+    assert_eq!(third.drain().await, Some(0));
+    let row = format!("select count(*) from instances where instance_id = '{name_of_third}'");
+    assert_eq!(number(database, &row).await, 0, "its row is gone");
+    let leases = format!("select count(*) from outbox_events where claimed_by = '{name_of_third}'");
+    assert_eq!(number(database, &leases).await, 0);
+    assert_eq!(held(&app, &name_of_third).await, 0);
+    all_is_well(&app, database).await;
+    assert_eq!(posts(&app), (COUNT as u64, COUNT as u64));
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn one_that_must_end_before_its_posts_hands_them_over_at_once() {
-    let world = World::start();
-    hold_judging(&world);
-    world.controller.set(|switches| switches.create_delay = When::Always.with(12.0));
-    actix::System::new().block_on(async {
-        let http = http();
-        let mut variables = PATIENT.to_vec();
-        // Shorter than the POSTs. Its last quarter must be enough to deregister, also on a busy machine.
-        variables.push(("JUDGE_RELAY_DRAIN_MS", "8000"));
-        let Three { third, name_of_third, _first, _second } = three(&world, &http, &variables).await;
-        let database = world.database().await;
-        world.submit(&http, COUNT).await;
-        let at_work =
-            format!("select count(*) from judge_attempts where state = 'sending' and instance_id = '{name_of_third}'");
-        until(&database, "it is at work", &at_work, |sending| sending > 0).await;
-        assert_eq!(third.drain(), Some(0));
-        world.controller.set(|switches| switches.create_delay = When::Never.with(0.0));
-        let row = format!("select count(*) from instances where instance_id = '{name_of_third}'");
-        assert_eq!(number(&database, &row).await, 0);
-        assert_eq!(held(&world, &name_of_third).await, 0, "whoever looks first may take them");
-        let handed_over = format!(
-            "select count(*) from judge_attempts where close_reason = 'sender_died' and instance_id = '{name_of_third}'"
-        );
-        until(&database, "they are sent again", &handed_over, |count| count > 0).await;
-        let_judging_begin(&world, &database).await;
-        all_is_well(&world, &database).await;
-    });
+async fn one_that_must_end_before_its_posts_hands_them_over_at_once() {
+    let mut variables = PATIENT.to_vec();
+    // Shorter than the POSTs. Its last quarter must be enough to deregister, also on a busy machine.
+    variables.push(("JUDGE_RELAY_DRAIN_MS", "8000"));
+    let app = first(&variables).await;
+    hold_judging(&app);
+    app.fake().set(|switches| switches.create_delay = When::Always.with(12.0));
+    let Others { third, name_of_third, _second } = others(&app).await;
+    let database = &app.database.client;
+    submit(&app, COUNT).await;
+    let at_work =
+        format!("select count(*) from judge_attempts where state = 'sending' and instance_id = '{name_of_third}'");
+    until(database, "it is at work", &at_work, |sending| sending > 0).await;
+    assert_eq!(third.drain().await, Some(0));
+    app.fake().set(|switches| switches.create_delay = When::Never.with(0.0));
+    let row = format!("select count(*) from instances where instance_id = '{name_of_third}'");
+    assert_eq!(number(database, &row).await, 0);
+    assert_eq!(held(&app, &name_of_third).await, 0, "whoever looks first may take them");
+    let handed_over = format!(
+        "select count(*) from judge_attempts where close_reason = 'sender_died' and instance_id = '{name_of_third}'"
+    );
+    until(database, "they are sent again", &handed_over, |count| count > 0).await;
+    let_judging_begin(&app, database).await;
+    all_is_well(&app, database).await;
 }
 
-#[test]
-fn the_work_of_one_that_is_killed_is_taken_over_once_its_heartbeat_is_old() {
-    let world = World::start();
-    hold_judging(&world);
-    actix::System::new().block_on(async {
-        let http = http();
-        // Its leases end by themselves; its entries must not wait until they have idled for two time-outs of a POST.
-        let Three { third, name_of_third, _first, _second } = three(&world, &http, &PATIENT[1..]).await;
-        let database = world.database().await;
-        world.submit(&http, COUNT).await;
-        let at_work =
-            format!("select count(*) from judge_attempts where state = 'sending' and instance_id = '{name_of_third}'");
-        until(&database, "it is at work", &at_work, |sending| sending > 0).await;
-        third.kill();
-        let taken_over = format!(
-            "select count(*) from judge_attempts where close_reason = 'sender_died' and instance_id = '{name_of_third}'"
-        );
-        until(&database, "it is taken for dead", &taken_over, |count| count > 0).await;
-        let too_early = format!(
-            "select count(*) from judge_attempts a join instances i using (instance_id)
-             where i.instance_id = '{name_of_third}' and a.close_reason = 'sender_died'
-               and a.finished_at < i.heartbeat_at + interval '6 seconds'"
-        );
-        assert_eq!(number(&database, &too_early).await, 0, "by its heartbeat");
-        let row = format!("select count(*) from instances where instance_id = '{name_of_third}'");
-        assert_eq!(number(&database, &row).await, 1, "which is what tells");
-        let_judging_begin(&world, &database).await;
-        all_is_well(&world, &database).await;
-    });
+#[actix::test]
+async fn the_work_of_one_that_is_killed_is_taken_over_once_its_heartbeat_is_old() {
+    // Its leases end by themselves; its entries must not wait until they have idled for two time-outs of a POST.
+    let app = first(&PATIENT[1..]).await;
+    hold_judging(&app);
+    let Others { third, name_of_third, _second } = others(&app).await;
+    let database = &app.database.client;
+    submit(&app, COUNT).await;
+    let at_work =
+        format!("select count(*) from judge_attempts where state = 'sending' and instance_id = '{name_of_third}'");
+    until(database, "it is at work", &at_work, |sending| sending > 0).await;
+    third.kill();
+    let taken_over = format!(
+        "select count(*) from judge_attempts where close_reason = 'sender_died' and instance_id = '{name_of_third}'"
+    );
+    until(database, "it is taken for dead", &taken_over, |count| count > 0).await;
+    let too_early = format!(
+        "select count(*) from judge_attempts a join instances i using (instance_id)
+         where i.instance_id = '{name_of_third}' and a.close_reason = 'sender_died'
+           and a.finished_at < i.heartbeat_at + interval '6 seconds'"
+    );
+    assert_eq!(number(database, &too_early).await, 0, "by its heartbeat");
+    let row = format!("select count(*) from instances where instance_id = '{name_of_third}'");
+    assert_eq!(number(database, &row).await, 1, "which is what tells");
+    let_judging_begin(&app, database).await;
+    all_is_well(&app, database).await;
 }

@@ -14,9 +14,9 @@ use judge_relay_store::submissions::NewSubmission;
 use judge_relay_store::{instances, outbox};
 use judge_relay_stream::BufferedFinish;
 
-use crate::faults::service::Service;
+use crate::harness::app::{Builder, ByHand, TestApp};
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, Relay, on_relay, with_source};
+use crate::harness::engine::with_source;
 use crate::harness::seed::{CASES, TENANT, finish, finish_body, result_rules, unknown_attempt};
 use crate::harness::settled::violations;
 use crate::harness::sweep::{cut_points, polled};
@@ -32,18 +32,18 @@ const RETRY_LATER: &str =
 const PARKED: &str = "select count(*) from submissions where state = 'parked'";
 const JUDGING: &str = "select count(*) from submissions where state = 'judging'";
 
-fn attempts_max(most: &'static str) -> Options {
-    Options { variables: vec![("JUDGE_RELAY_ATTEMPTS_MAX", most)], ..Options::default() }
+fn attempts_max(most: &'static str) -> Builder {
+    TestApp::builder().variable("JUDGE_RELAY_ATTEMPTS_MAX", most)
 }
 
 /// Every judging ends as a system error, or none does any more.
-fn break_judgers(relay: &Relay, are_broken: bool) {
+fn break_judgers(relay: &TestApp<ByHand>, are_broken: bool) {
     let when = if are_broken { When::Always } else { When::Never };
-    relay.fake.set(|s| s.cb_odd_body = when.with(OddBody::UnknownKind));
+    relay.fake().set(|s| s.cb_odd_body = when.with(OddBody::UnknownKind));
 }
 
 /// What is due goes to the controller and comes back.
-async fn round_trip(relay: &Relay) {
+async fn round_trip(relay: &TestApp<ByHand>) {
     relay.publish().await;
     relay.dispatch().await;
     relay.until(JUDGING, "0").await;
@@ -55,7 +55,7 @@ fn of_new_problem(source: &str) -> NewSubmission {
 }
 
 /// Submits for this many problems while every judging fails.
-async fn fail(relay: &Relay, count: usize) -> Vec<SubmissionId> {
+async fn fail(relay: &TestApp<ByHand>, count: usize) -> Vec<SubmissionId> {
     break_judgers(relay, true);
     let items: Vec<_> = (0..count).map(|_| of_new_problem("// verdict: ac")).collect();
     let all = relay.database.submit_all(&items).await;
@@ -65,109 +65,105 @@ async fn fail(relay: &Relay, count: usize) -> Vec<SubmissionId> {
     all
 }
 
-#[test]
-fn however_long_the_judgers_fail_nothing_stays_parked_and_not_even_the_evidence_counts() {
+#[actix::test]
+async fn however_long_the_judgers_fail_nothing_stays_parked_and_not_even_the_evidence_counts() {
     for most in ["1", "2"] {
-        on_relay(attempts_max(most), async |relay| {
-            let all = fail(relay, 6).await;
-            for _ in 0..8 {
-                relay.time_passes().await;
-                relay.reconcile().await;
-                round_trip(relay).await;
-            }
-            let begun = "select count(*) >= 40 from judge_attempts where close_reason = 'system_error'";
-            assert_eq!(relay.database.row(begun).await, "t", "they were all tried again and again");
-            assert_eq!(relay.database.row(PARKED).await, "0");
-            assert_eq!(relay.database.row("select sum(attempts_used) from submissions").await, "0");
-            assert_eq!(relay.controller().await.state, Availability::Failing);
-            break_judgers(relay, false);
-            relay.run_until_settled().await;
-            for id in all {
-                assert_eq!(relay.standing(id).await, "judged 1 accepted");
-            }
-            assert_eq!(relay.controller().await.state, Availability::Available);
-        });
+        let relay = &attempts_max(most).by_hand().await;
+        let all = fail(relay, 6).await;
+        for _ in 0..8 {
+            relay.time_passes().await;
+            relay.reconcile().await;
+            round_trip(relay).await;
+        }
+        let begun = "select count(*) >= 40 from judge_attempts where close_reason = 'system_error'";
+        assert_eq!(relay.database.row(begun).await, "t", "they were all tried again and again");
+        assert_eq!(relay.database.row(PARKED).await, "0");
+        assert_eq!(relay.database.row("select sum(attempts_used) from submissions").await, "0");
+        assert_eq!(relay.controller().await.state, Availability::Failing);
+        break_judgers(relay, false);
+        relay.run_until_settled().await;
+        for id in all {
+            assert_eq!(relay.standing(id).await, "judged 1 accepted");
+        }
+        assert_eq!(relay.controller().await.state, Availability::Available);
     }
 }
 
-#[test]
-fn errors_of_one_problem_count_and_park_once_the_judgers_are_known_to_work() {
+#[actix::test]
+async fn errors_of_one_problem_count_and_park_once_the_judgers_are_known_to_work() {
     for (error, parked) in [("system_compile_error", "6"), ("system_error", "0")] {
-        on_relay(Options::default(), async |relay| {
-            for _ in 0..6 {
-                relay.submit(&format!("// verdict: {error}")).await;
-            }
-            for _ in 0..5 {
-                assert_eq!(relay.controller().await.state, Availability::Available);
-                relay.time_passes().await;
-                round_trip(relay).await;
-            }
-            assert_eq!((relay.database.row(PARKED).await.as_str(), relay.jobs()), (parked, 30), "{error}");
-            relay.reconcile().await;
-            let spent = "select count(*) from submissions where attempts_used > 0";
-            assert_eq!(relay.database.row(spent).await, parked, "the evidence against the judgers does not count");
-            for _ in 0..6 {
-                relay.submit_item(of_new_problem("// verdict: ac")).await;
-                relay.time_passes().await;
-                round_trip(relay).await;
-            }
-            relay.run_until_settled().await;
-            assert_eq!(relay.database.row(PARKED).await, "6");
-        });
+        let relay = &TestApp::builder().by_hand().await;
+        for _ in 0..6 {
+            relay.submit(&format!("// verdict: {error}")).await;
+        }
+        for _ in 0..5 {
+            assert_eq!(relay.controller().await.state, Availability::Available);
+            relay.time_passes().await;
+            round_trip(relay).await;
+        }
+        assert_eq!((relay.database.row(PARKED).await.as_str(), relay.jobs()), (parked, 30), "{error}");
+        relay.reconcile().await;
+        let spent = "select count(*) from submissions where attempts_used > 0";
+        assert_eq!(relay.database.row(spent).await, parked, "the evidence against the judgers does not count");
+        for _ in 0..6 {
+            relay.submit_item(of_new_problem("// verdict: ac")).await;
+            relay.time_passes().await;
+            round_trip(relay).await;
+        }
+        relay.run_until_settled().await;
+        assert_eq!(relay.database.row(PARKED).await, "6");
     }
 }
 
 /// Six submissions to two problems whose checker does not compile.
-async fn share_a_broken_checker(relay: &Relay) {
+async fn share_a_broken_checker(relay: &TestApp<ByHand>) {
     for problem in ["a", "b"].repeat(3) {
         let item = with_source("// verdict: system_compile_error");
         relay.submit_item(NewSubmission { problem_id: problem.to_owned(), ..item }).await;
     }
 }
 
-#[test]
-fn a_checker_that_two_problems_share_counts_against_them_unless_nothing_else_is_judged() {
+#[actix::test]
+async fn a_checker_that_two_problems_share_counts_against_them_unless_nothing_else_is_judged() {
     for (has_company, parked, state) in [(true, "6", Availability::Available), (false, "0", Availability::Failing)] {
-        on_relay(Options::default(), async |relay| {
-            share_a_broken_checker(relay).await;
-            for round in 0..5 {
-                relay.time_passes().await;
+        let relay = &TestApp::builder().by_hand().await;
+        share_a_broken_checker(relay).await;
+        for round in 0..5 {
+            relay.time_passes().await;
+            round_trip(relay).await;
+            relay.reconcile().await;
+            assert!(!relay.controller().await.judgers_at_fault);
+            if has_company && round == 0 {
+                relay.database.execute(RETRY_LATER).await;
+                relay.submit_item(of_new_problem("// verdict: ac")).await;
                 round_trip(relay).await;
-                relay.reconcile().await;
-                assert!(!relay.controller().await.judgers_at_fault);
-                if has_company && round == 0 {
-                    relay.database.execute(RETRY_LATER).await;
-                    relay.submit_item(of_new_problem("// verdict: ac")).await;
-                    round_trip(relay).await;
-                }
             }
-            assert_eq!((relay.database.row(PARKED).await.as_str(), relay.controller().await.state), (parked, state));
-        });
+        }
+        assert_eq!((relay.database.row(PARKED).await.as_str(), relay.controller().await.state), (parked, state));
     }
 }
 
-#[test]
-fn a_failed_checker_is_named_to_its_tenant_at_once_and_until_it_accepts_something() {
-    on_relay(Options::default(), async |relay| {
-        let named = async |tenant: &str| {
-            let whose = TenantScope { tenant, include_unowned: true };
-            let problems = Facts::read(&relay.database.pool, whose, Some(0.0)).await.unwrap().problems();
-            let failing = problems.iter().filter(|problem| problem.code == "checker_failing");
-            failing.filter(|problem| problem.text.contains("problem sum-of-two")).count()
-        };
-        for (verdict, expected) in [("system_compile_error", 1), ("ce", 1), ("ac", 0)] {
-            let item = with_source(&format!("// verdict: {verdict}"));
-            relay.submit_item(NewSubmission { problem_id: "sum-of-two".to_owned(), ..item }).await;
-            round_trip(relay).await;
-            assert_eq!((named(TENANT).await, named("other").await), (expected, 0), "after {verdict}");
-            relay.database.execute(RETRY_LATER).await;
-        }
-    });
+#[actix::test]
+async fn a_failed_checker_is_named_to_its_tenant_at_once_and_until_it_accepts_something() {
+    let relay = &TestApp::builder().by_hand().await;
+    let named = async |tenant: &str| {
+        let whose = TenantScope { tenant, include_unowned: true };
+        let problems = Facts::read(&relay.database.pool, whose, Some(0.0)).await.unwrap().problems();
+        let failing = problems.iter().filter(|problem| problem.code == "checker_failing");
+        failing.filter(|problem| problem.text.contains("problem sum-of-two")).count()
+    };
+    for (verdict, expected) in [("system_compile_error", 1), ("ce", 1), ("ac", 0)] {
+        let item = with_source(&format!("// verdict: {verdict}"));
+        relay.submit_item(NewSubmission { problem_id: "sum-of-two".to_owned(), ..item }).await;
+        round_trip(relay).await;
+        assert_eq!((named(TENANT).await, named("other").await), (expected, 0), "after {verdict}");
+        relay.database.execute(RETRY_LATER).await;
+    }
 }
 
 #[actix::test]
 async fn parking_is_logged_with_the_submission_and_the_cause() {
-    let service = Service::start(&[("JUDGE_RELAY_ATTEMPTS_MAX", "1")], "warn").await;
+    let service = TestApp::builder().variable("JUDGE_RELAY_ATTEMPTS_MAX", "1").serve().await;
     let id = service.submit("key", "// verdict: system_compile_error").await;
     let is_logged =
         |line: &str| line.contains(&format!("parking submission {id}")) && line.contains("attempt_budget_spent");
@@ -192,111 +188,105 @@ async fn the_first_retry_keeps_its_place_and_later_ones_wait_behind_first_attemp
     assert_eq!(order, [ids[1], fresh[0], fresh[1], ids[0]]);
 }
 
-#[test]
-fn a_submission_that_always_fails_is_parked_after_its_budget_alone_and_while_others_are_judged() {
-    on_relay(attempts_max("3"), async |relay| {
-        for has_company in [false, true] {
-            let bad = relay.submit("// verdict: system_error").await;
-            for _ in 0..3 {
-                if has_company {
-                    relay.submit("// verdict: ac").await;
-                    relay.submit("// verdict: wa").await;
-                }
-                relay.time_passes().await;
-                round_trip(relay).await;
-            }
-            assert_eq!(relay.standing(bad).await, "parked 3 ∅");
-            let dead_letter = format!("select cause_class from dead_letters where submission_id = '{}'", bad.0);
-            assert_eq!(relay.database.row(&dead_letter).await, "attempt_budget_spent");
-        }
-        assert_eq!(relay.database.row("select count(*) from submissions where state = 'judged'").await, "6");
-        assert_eq!(relay.database.row(HELD).await, "0");
-        relay.run_until_settled().await;
-    });
-}
-
-#[test]
-fn one_held_submission_at_a_time_is_tried_and_the_first_verdict_lets_all_others_go() {
-    on_relay(Options::default(), async |relay| {
-        fail(relay, 7).await;
-        assert_eq!(relay.database.row(HELD).await, "5");
-        relay.probe_interval_passes().await;
+#[actix::test]
+async fn a_submission_that_always_fails_is_parked_after_its_budget_alone_and_while_others_are_judged() {
+    let relay = &attempts_max("3").by_hand().await;
+    for has_company in [false, true] {
+        let bad = relay.submit("// verdict: system_error").await;
         for _ in 0..3 {
-            relay.reconcile().await;
+            if has_company {
+                relay.submit("// verdict: ac").await;
+                relay.submit("// verdict: wa").await;
+            }
+            relay.time_passes().await;
+            round_trip(relay).await;
         }
-        assert_eq!(relay.database.row(DUE).await, "1", "one of five, however often they are looked at");
-        round_trip(relay).await;
-        relay.reconcile().await;
-        assert_eq!((relay.database.row(DUE).await, relay.database.row(HELD).await), ("0".to_owned(), "5".to_owned()));
-        let tried = "select count(distinct submission_id) from judge_attempts";
-        assert_eq!(relay.database.row(tried).await, "7");
-        relay.probe_interval_passes().await;
-        relay.reconcile().await;
-        let last =
-            "select (select count(*) from judge_attempts a where a.submission_id = o.aggregate_id) from outbox_events o
-                    where o.cause = 'streak' and o.published_at is null and o.available_at <= clock_timestamp()";
-        assert_eq!(relay.database.row(last).await, "1", "the one that was tried last waits behind the others");
-        break_judgers(relay, false);
-        round_trip(relay).await;
-        assert_eq!(relay.database.row(STATE).await, "available");
-        relay.reconcile().await;
-        assert_eq!(relay.database.row(HELD).await, "0");
-        relay.until(DUE, "4").await;
-        relay.run_until_settled().await;
-        assert_eq!(relay.database.row("select count(*) from submissions where verdict = 'accepted'").await, "7");
-    });
+        assert_eq!(relay.standing(bad).await, "parked 3 ∅");
+        let dead_letter = format!("select cause_class from dead_letters where submission_id = '{}'", bad.0);
+        assert_eq!(relay.database.row(&dead_letter).await, "attempt_budget_spent");
+    }
+    assert_eq!(relay.database.row("select count(*) from submissions where state = 'judged'").await, "6");
+    assert_eq!(relay.database.row(HELD).await, "0");
+    relay.run_until_settled().await;
 }
 
-#[test]
-fn none_is_tried_while_another_one_is_out_and_one_only_of_all_replicas() {
-    on_relay(Options::default(), async |relay| {
-        fail(relay, 5).await;
-        relay.fake.set(|s| {
-            s.judge_updates = false;
-            s.judge_seconds = 1e6;
-        });
-        relay.send("// verdict: ac").await;
-        relay.probe_interval_passes().await;
+#[actix::test]
+async fn one_held_submission_at_a_time_is_tried_and_the_first_verdict_lets_all_others_go() {
+    let relay = &TestApp::builder().by_hand().await;
+    fail(relay, 7).await;
+    assert_eq!(relay.database.row(HELD).await, "5");
+    relay.probe_interval_passes().await;
+    for _ in 0..3 {
         relay.reconcile().await;
-        assert_eq!(relay.database.row(DUE).await, "0", "the new one is as good as a probe");
-        relay.database.execute("update judge_attempts set started_at = started_at - interval '5 minutes'").await;
-        relay.probe_interval_passes().await;
-        let passes = (0..4).map(|_| judge_relay::actors::recovery::reconciler::pass(relay.engine()));
-        for result in futures_util::future::join_all(passes).await {
-            result.unwrap();
-        }
-        assert_eq!(relay.database.row(DUE).await, "1");
-    });
+    }
+    assert_eq!(relay.database.row(DUE).await, "1", "one of five, however often they are looked at");
+    round_trip(relay).await;
+    relay.reconcile().await;
+    assert_eq!((relay.database.row(DUE).await, relay.database.row(HELD).await), ("0".to_owned(), "5".to_owned()));
+    let tried = "select count(distinct submission_id) from judge_attempts";
+    assert_eq!(relay.database.row(tried).await, "7");
+    relay.probe_interval_passes().await;
+    relay.reconcile().await;
+    let last =
+        "select (select count(*) from judge_attempts a where a.submission_id = o.aggregate_id) from outbox_events o
+                where o.cause = 'streak' and o.published_at is null and o.available_at <= clock_timestamp()";
+    assert_eq!(relay.database.row(last).await, "1", "the one that was tried last waits behind the others");
+    break_judgers(relay, false);
+    round_trip(relay).await;
+    assert_eq!(relay.database.row(STATE).await, "available");
+    relay.reconcile().await;
+    assert_eq!(relay.database.row(HELD).await, "0");
+    relay.until(DUE, "4").await;
+    relay.run_until_settled().await;
+    assert_eq!(relay.database.row("select count(*) from submissions where verdict = 'accepted'").await, "7");
 }
 
-#[test]
-fn a_job_that_is_lost_while_the_judgers_fail_does_not_count() {
-    on_relay(attempts_max("1"), async |relay| {
-        let lost = relay.database.accepted(relay.submit("// verdict: ac").await).await.submission;
-        let failed: Vec<_> =
-            at_controller(&relay.database, 2).await.iter().map(|one| finish(one, "SystemError")).collect();
-        apply(&relay.database, &failed).await;
-        relay.deadlines_pass(true).await;
-        relay.reconcile().await;
-        assert_eq!(relay.standing(lost).await, "pending 0 ∅");
+#[actix::test]
+async fn none_is_tried_while_another_one_is_out_and_one_only_of_all_replicas() {
+    let relay = &TestApp::builder().by_hand().await;
+    fail(relay, 5).await;
+    relay.fake().set(|s| {
+        s.judge_updates = false;
+        s.judge_seconds = 1e6;
     });
+    relay.send("// verdict: ac").await;
+    relay.probe_interval_passes().await;
+    relay.reconcile().await;
+    assert_eq!(relay.database.row(DUE).await, "0", "the new one is as good as a probe");
+    relay.database.execute("update judge_attempts set started_at = started_at - interval '5 minutes'").await;
+    relay.probe_interval_passes().await;
+    let passes = (0..4).map(|_| judge_relay::actors::recovery::reconciler::pass(relay.engine()));
+    for result in futures_util::future::join_all(passes).await {
+        result.unwrap();
+    }
+    assert_eq!(relay.database.row(DUE).await, "1");
 }
 
-#[test]
-fn it_is_shown_as_long_as_it_lasts() {
-    on_relay(Options::default(), async |relay| {
-        let shown = async |relay: &Relay| {
-            let metrics = Metrics::fresh();
-            collect(relay.engine(), &metrics).await.unwrap();
-            (metrics.controller_failing_seconds.get() > 0.0, metrics.outbox_held.get())
-        };
-        assert_eq!(shown(relay).await, (false, 0.0));
-        fail(relay, 4).await;
-        assert_eq!(shown(relay).await, (true, 2.0));
-        break_judgers(relay, false);
-        relay.run_until_settled().await;
-        assert_eq!(shown(relay).await, (false, 0.0));
-    });
+#[actix::test]
+async fn a_job_that_is_lost_while_the_judgers_fail_does_not_count() {
+    let relay = &attempts_max("1").by_hand().await;
+    let lost = relay.database.accepted(relay.submit("// verdict: ac").await).await.submission;
+    let failed: Vec<_> = at_controller(&relay.database, 2).await.iter().map(|one| finish(one, "SystemError")).collect();
+    apply(&relay.database, &failed).await;
+    relay.deadlines_pass(true).await;
+    relay.reconcile().await;
+    assert_eq!(relay.standing(lost).await, "pending 0 ∅");
+}
+
+#[actix::test]
+async fn it_is_shown_as_long_as_it_lasts() {
+    let relay = &TestApp::builder().by_hand().await;
+    let shown = async |relay: &TestApp<ByHand>| {
+        let metrics = Metrics::fresh();
+        collect(relay.engine(), &metrics).await.unwrap();
+        (metrics.controller_failing_seconds.get() > 0.0, metrics.outbox_held.get())
+    };
+    assert_eq!(shown(relay).await, (false, 0.0));
+    fail(relay, 4).await;
+    assert_eq!(shown(relay).await, (true, 2.0));
+    break_judgers(relay, false);
+    relay.run_until_settled().await;
+    assert_eq!(shown(relay).await, (false, 0.0));
 }
 
 /// Rules by which two submissions are enough to blame the judgers.
@@ -408,7 +398,7 @@ async fn processes_that_apply_concurrently_count_together() {
 }
 
 /// Puts a finish into the stream where finishes wait for PostgreSQL.
-async fn buffer_finish(relay: &Relay, attempt: &ToSend, kind: &str) {
+async fn buffer_finish(relay: &TestApp<ByHand>, attempt: &ToSend, kind: &str) {
     let finish = BufferedFinish {
         submission: attempt.submission,
         generation: attempt.generation,
@@ -419,7 +409,7 @@ async fn buffer_finish(relay: &Relay, attempt: &ToSend, kind: &str) {
 }
 
 /// A submission at the controller, which never calls back, and its attempt.
-async fn never_called_back(relay: &Relay) -> ToSend {
+async fn never_called_back(relay: &TestApp<ByHand>) -> ToSend {
     let submission = relay.submit_item(of_new_problem("// verdict: never")).await;
     relay.publish().await;
     relay.dispatch().await;
@@ -438,47 +428,46 @@ async fn never_called_back(relay: &Relay) -> ToSend {
     }
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn a_crash_at_any_await_of_the_pass_counts_no_failure_twice_and_leaves_none_out() {
-    on_relay(Options::without_results_loop(), async |relay| {
-        relay.fake.set(|s| s.judge_updates = false);
-        for polls in cut_points() {
-            relay.database.execute("update controller_state set model = '{}'").await;
-            relay.restart_actors().await;
-            relay.process.apply_queue.pass().await.unwrap();
-            let mut attempts = Vec::new();
-            for _ in 0..4 {
-                attempts.push(never_called_back(relay).await);
-                buffer_finish(relay, &attempts[attempts.len() - 1], "SystemError").await;
-            }
-            let done = polled(relay.process.apply_queue.pass(), polls).await;
-            if polls % 2 == 0 {
-                relay.die().await
-            } else {
-                relay.restart_actors().await
-            }
-            let before = relay.database.row("select count(*) from dead_letters").await;
-            let open = "select count(*) from submissions where state in ('pending', 'judging')";
-            assert_eq!((relay.database.row(open).await, before), ("4".to_owned(), "0".to_owned()));
-            until_equal(JUDGING, "0", async || {
-                // Nothing is sent: what is counted may be due again soon.
-                instances::heartbeat(&relay.engine().pool, relay.engine().instance, "test").await.unwrap();
-                relay.database.execute("update instances set started_at = started_at - interval '1 minute'").await;
-                relay.process.reaper.reap_all().await.unwrap();
-                relay.process.apply_queue.pass().await.unwrap();
-                relay.database.row(JUDGING).await
-            })
-            .await;
-            let used = "select sum(attempts_used) from submissions where state = 'pending'";
-            assert_eq!(relay.database.row(used).await, "2", "cut after {polls} polls");
-            assert_eq!(relay.database.row(STATE).await, "failing", "cut after {polls} polls");
-            relay.database.execute("update judge_requests set body = replace(body, 'never', 'ac')").await;
-            relay.run_until_settled().await;
-            if done.is_some() {
-                assert!(polls > 5, "the sweep cut nothing");
-                break;
-            }
+async fn a_crash_at_any_await_of_the_pass_counts_no_failure_twice_and_leaves_none_out() {
+    let relay = &mut TestApp::builder().without_results_loop().by_hand().await;
+    relay.fake().set(|s| s.judge_updates = false);
+    for polls in cut_points() {
+        relay.database.execute("update controller_state set model = '{}'").await;
+        relay.restart_actors().await;
+        relay.process.apply_queue.pass().await.unwrap();
+        let mut attempts = Vec::new();
+        for _ in 0..4 {
+            attempts.push(never_called_back(relay).await);
+            buffer_finish(relay, &attempts[attempts.len() - 1], "SystemError").await;
         }
-    });
+        let done = polled(relay.process.apply_queue.pass(), polls).await;
+        if polls % 2 == 0 {
+            relay.die().await
+        } else {
+            relay.restart_actors().await
+        }
+        let before = relay.database.row("select count(*) from dead_letters").await;
+        let open = "select count(*) from submissions where state in ('pending', 'judging')";
+        assert_eq!((relay.database.row(open).await, before), ("4".to_owned(), "0".to_owned()));
+        until_equal(JUDGING, "0", async || {
+            // Nothing is sent: what is counted may be due again soon.
+            instances::heartbeat(&relay.engine().pool, relay.engine().instance, "test").await.unwrap();
+            relay.database.execute("update instances set started_at = started_at - interval '1 minute'").await;
+            relay.process.reaper.reap_all().await.unwrap();
+            relay.process.apply_queue.pass().await.unwrap();
+            relay.database.row(JUDGING).await
+        })
+        .await;
+        let used = "select sum(attempts_used) from submissions where state = 'pending'";
+        assert_eq!(relay.database.row(used).await, "2", "cut after {polls} polls");
+        assert_eq!(relay.database.row(STATE).await, "failing", "cut after {polls} polls");
+        relay.database.execute("update judge_requests set body = replace(body, 'never', 'ac')").await;
+        relay.run_until_settled().await;
+        if done.is_some() {
+            assert!(polls > 5, "the sweep cut nothing");
+            break;
+        }
+    }
 }

@@ -3,13 +3,11 @@
 use std::process::Command;
 
 use judge_relay_base::table::within;
-use judge_relay_fake_controller::{Config as FakeConfig, FakeController};
-use judge_relay_lab::ports::free_port;
-use judge_relay_lab::variables::variables_for;
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 use textwrap::core::display_width;
 
+use crate::harness::app::TestApp;
 use crate::harness::command::{json_of, run};
 use crate::harness::database::{TestDatabase, until};
 use crate::harness::wait::until_contains;
@@ -86,27 +84,12 @@ fn no_table_is_too_wide_or_loses_a_character() {
     TestRunner::deterministic().run(&tables, fits).unwrap();
 }
 
-struct Running(std::process::Child);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        drop(self.0.kill().and_then(|()| self.0.wait()));
-    }
-}
-
-#[tokio::test]
+#[actix::test]
 async fn a_service_outside_a_container_has_the_machines_name_and_warns_of_an_open_schema() {
-    let (database, controller) =
-        (TestDatabase::fresh().await, FakeController::spawn_thread(FakeConfig::default()).unwrap());
+    let database = TestDatabase::fresh().await;
     database.execute("grant create on schema public to public").await;
-    let stores = &database.stores;
-    let mut command = program();
-    command.envs(variables_for(&stores.database_url, &stores.redis_url, &controller.base_url(), free_port().unwrap()));
-    command.env("JUDGE_RELAY_REDIS_PREFIX", crate::harness::process::prefix(&database));
-    let log = tempfile::NamedTempFile::new().unwrap();
-    let _service = Running(command.arg("serve").stderr(log.reopen().unwrap()).spawn().unwrap());
+    let service = TestApp::builder().database(database).spawn().await;
     let name = String::from_utf8(Command::new("uname").arg("-n").output().unwrap().stdout).unwrap();
-    until(&database.client, "select hostname from instances", name.trim()).await;
-    until_contains("REVOKE CREATE ON SCHEMA public FROM PUBLIC;", async || std::fs::read_to_string(&log).unwrap())
-        .await;
+    until(&service.database.client, "select hostname from instances", name.trim()).await;
+    until_contains("REVOKE CREATE ON SCHEMA public FROM PUBLIC;", async || service.log()).await;
 }

@@ -4,45 +4,44 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 use judge_relay::actors::operator::rejudge_runner;
-use judge_relay_lab::judger::PrivateJudger;
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_protocol::fair_order::FairTag;
 use judge_relay_store::migrations;
 use serde_json::Value;
 
-use crate::faults::service::Service;
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::command::run;
 use crate::harness::database::{TestDatabase, until};
-use crate::harness::engine::{Options, PATIENCE, on_relay};
+use crate::harness::engine::PATIENCE;
 use crate::harness::settled::violations;
 use crate::harness::wait::{Wait, until_equal};
 use crate::webhooks::receiver::Receiver;
 
-#[test]
-fn held_submissions_and_live_attempts_of_the_previous_version_are_judged() {
-    on_relay(Options::default(), async |relay| {
-        relay.fake.set(|s| s.judge_parallel = 0);
-        relay.send("// verdict: ac").await;
-        relay.submit("// verdict: ac").await;
-        relay.database.execute(include_str!("../../migrations/2026-12-24-230000_controller/down.sql")).await;
-        let previous = "delete from __diesel_schema_migrations where version = '20261224230000';
-                        update controller_state set failing_since = clock_timestamp(), failing = array(select id from submissions);
-                        update outbox_events set cause = 'streak', available_at = occurred_at + interval '1 hour'
-                        where published_at is null";
-        relay.database.execute(previous).await;
-        assert_eq!(migrations::run(&relay.database.stores.database_url).await.unwrap().len(), 1);
-        relay.fake.set(|s| s.judge_parallel = 1);
-        // No wait is cut short here: the Reconciler must release the held one.
-        let judged = async {
-            let judged = "select count(verdict) from submissions";
-            let wait = Wait::new();
-            while relay.database.row(judged).await != "2" {
-                relay.round().await;
-                wait.pause(relay.database.row(judged).await).await;
-            }
-        };
-        tokio::time::timeout(PATIENCE, judged).await.unwrap();
-        assert_eq!(relay.jobs(), 2);
-    });
+#[actix::test]
+async fn held_submissions_and_live_attempts_of_the_previous_version_are_judged() {
+    let relay = &TestApp::builder().by_hand().await;
+    relay.fake().set(|s| s.judge_parallel = 0);
+    relay.send("// verdict: ac").await;
+    relay.submit("// verdict: ac").await;
+    relay.database.execute(include_str!("../../migrations/2026-12-24-230000_controller/down.sql")).await;
+    let previous = "delete from __diesel_schema_migrations where version = '20261224230000';
+                    update controller_state set failing_since = clock_timestamp(), failing = array(select id from submissions);
+                    update outbox_events set cause = 'streak', available_at = occurred_at + interval '1 hour'
+                    where published_at is null";
+    relay.database.execute(previous).await;
+    assert_eq!(migrations::run(&relay.database.stores.database_url).await.unwrap().len(), 1);
+    relay.fake().set(|s| s.judge_parallel = 1);
+    // No wait is cut short here: the Reconciler must release the held one.
+    let judged = async {
+        let judged = "select count(verdict) from submissions";
+        let wait = Wait::new();
+        while relay.database.row(judged).await != "2" {
+            relay.round().await;
+            wait.pause(relay.database.row(judged).await).await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, judged).await.unwrap();
+    assert_eq!(relay.jobs(), 2);
 }
 
 /// Replaces the database with a dump, and checks that the migrations change none of its values.
@@ -99,51 +98,47 @@ async fn only_the_default_cap_of_runs_is_removed() {
 }
 
 /// `format-1.sql.gz` is a dump of a database that commit ee8b46a wrote, with submissions in every state.
-#[test]
-fn a_database_of_the_first_release_keeps_its_data_and_its_open_work_is_finished() {
-    on_relay(Options::default(), async |relay| {
-        restore_and_migrate(&relay.database, "format-1").await;
-        let states = "select state, count(*) from submissions where tenant = 'default' group by 1 order by 1";
-        assert_eq!(
-            relay.database.rows(states).await,
-            ["cancelled 1", "judged 14", "judging 2", "parked 2", "pending 4"]
-        );
+#[actix::test]
+async fn a_database_of_the_first_release_keeps_its_data_and_its_open_work_is_finished() {
+    let relay = &mut TestApp::builder().by_hand().await;
+    restore_and_migrate(&relay.database, "format-1").await;
+    let states = "select state, count(*) from submissions where tenant = 'default' group by 1 order by 1";
+    assert_eq!(relay.database.rows(states).await, ["cancelled 1", "judged 14", "judging 2", "parked 2", "pending 4"]);
 
-        // The migration has closed the service's connections.
-        until_equal("PostgreSQL answers", true, async || relay.engine().pool.answers().await).await;
-        relay.die().await;
-        let database = &relay.database;
-        database
-            .execute(
-                "update judge_requests set body = regexp_replace(body, 'verdict: (never|system_error)', 'verdict: ac')",
-            )
-            .await;
-        let batch = database.row("select id from rejudge_batches where state = 'compared'").await;
-        let event = database.row("select event_id from outbox_events where quarantined_at is not null").await;
-        for command in [
-            "lanes resume default",
-            "redrive --tenant default --cause-class attempt_budget_spent",
-            &format!("rejudge --tenant default apply {batch}"),
-            &format!("quarantine --tenant default skip {event} --reason invalid"),
-        ] {
-            let output = run(database, &command.split(' ').collect::<Vec<_>>());
-            assert!(output.status.success(), "{command}: {output:?}");
-        }
-        // The controller has lost the two jobs that were being judged.
-        relay.deadlines_pass(true).await;
-        while rejudge_runner::pass(relay.engine()).await.unwrap() == judge_relay_supervision::Progress::More {}
-        relay.rounds_until(states, "cancelled 1; judged 22").await;
-        assert_eq!(database.row("select count(*) from rejudge_items where state = 'applied'").await, "4");
-        assert_eq!(relay.jobs(), 8);
-        // The quarantined row was added by hand and belongs to no change of state, which the final check would report.
-        database
-            .execute(&format!(
-                "with gone as (delete from outbox_events where event_id = '{event}' returning aggregate_id)
-                 update submissions set last_sequence = last_sequence - 1 from gone where id = aggregate_id"
-            ))
-            .await;
-        relay.run_until_settled().await;
-    });
+    // The migration has closed the service's connections.
+    until_equal("PostgreSQL answers", true, async || relay.engine().pool.answers().await).await;
+    relay.die().await;
+    let database = &relay.database;
+    database
+        .execute(
+            "update judge_requests set body = regexp_replace(body, 'verdict: (never|system_error)', 'verdict: ac')",
+        )
+        .await;
+    let batch = database.row("select id from rejudge_batches where state = 'compared'").await;
+    let event = database.row("select event_id from outbox_events where quarantined_at is not null").await;
+    for command in [
+        "lanes resume default",
+        "redrive --tenant default --cause-class attempt_budget_spent",
+        &format!("rejudge --tenant default apply {batch}"),
+        &format!("quarantine --tenant default skip {event} --reason invalid"),
+    ] {
+        let output = run(database, &command.split(' ').collect::<Vec<_>>());
+        assert!(output.status.success(), "{command}: {output:?}");
+    }
+    // The controller has lost the two jobs that were being judged.
+    relay.deadlines_pass(true).await;
+    while rejudge_runner::pass(relay.engine()).await.unwrap() == judge_relay_supervision::Progress::More {}
+    relay.rounds_until(states, "cancelled 1; judged 22").await;
+    assert_eq!(database.row("select count(*) from rejudge_items where state = 'applied'").await, "4");
+    assert_eq!(relay.jobs(), 8);
+    // The quarantined row was added by hand and belongs to no change of state, which the final check would report.
+    database
+        .execute(&format!(
+            "with gone as (delete from outbox_events where event_id = '{event}' returning aggregate_id)
+             update submissions set last_sequence = last_sequence - 1 from gone where id = aggregate_id"
+        ))
+        .await;
+    relay.run_until_settled().await;
 }
 
 /// `format-2.sql.gz` is a dump of a database that commit ffaa490 wrote. It adds imports, shadows, own events, a disabled webhook
@@ -158,28 +153,28 @@ async fn a_database_of_the_second_release_keeps_its_data_and_its_consumers_conti
     assert_eq!(database.row("select count(*) from webhook_deliveries where state = 'pending'").await, "33");
     database.execute(&format!("update webhook_endpoints set url = '{}'", receiver.url())).await;
     let variables = [
-        ("DATABASE_URL", &*database.stores.database_url),
         ("JUDGE_RELAY_WEBHOOK_ALLOW", "127.0.0.1"),
         // The dump grows older.
         ("JUDGE_RELAY_KEEP_EVENTS_DAYS", "0"),
         ("JUDGE_RELAY_KEEP_HISTORY_DAYS", "0"),
     ];
-    let service = Service::start(&variables, "judge_relay=info").await;
+    let service = TestApp::builder().database(database).variables(&variables).log("judge_relay=info").serve().await;
+    let database = &service.database;
 
-    operate(&database, "lanes resume default");
+    operate(database, "lanes resume default");
     let batch = database.row("select id from rejudge_batches where state = 'compared'").await;
-    operate(&database, &format!("rejudge --tenant default apply {batch}"));
+    operate(database, &format!("rejudge --tenant default apply {batch}"));
     until(&database.client, states, "cancelled 1, judged 30, parked 2").await;
     until(&database.client, "select count(*) from rejudge_items where state = 'applied'", "4").await;
     until(&database.client, "select count(*) from event_log", "41").await;
 
     let cursor = database.row("select cursor from my_cursor").await;
-    let page = service.get(&format!("/v1/events?after={cursor}")).await.unwrap();
+    let page = service.get(&format!("/v1/events?after={cursor}"), ADMIN_TOKEN).await;
     let page: Value = serde_json::from_str(&page.text).unwrap();
     let read: Vec<&str> = page["items"].as_array().unwrap().iter().map(|event| event["id"].as_str().unwrap()).collect();
     assert_eq!(read, database.rows("select id from event_log where position > 5 order by position").await);
 
-    operate(&database, "webhooks --tenant default enable backend");
+    operate(database, "webhooks --tenant default enable backend");
     let mut missed: BTreeSet<String> = database.rows("select id from event_log").await.into_iter().collect();
     while !missed.is_empty() {
         missed.remove(&receiver.answer(200).await.headers["webhook-id"]);
@@ -203,19 +198,10 @@ fn operate(database: &TestDatabase, command: &str) {
 }
 
 /// Starts a real judger and a service on a restored database.
-async fn start_judging(database: &TestDatabase, languages: &str) -> (PrivateJudger, Service) {
-    let options = ["--sandbox", "local", "--only-languages", languages];
-    let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
-    judger.until_ready().await.unwrap();
-    operate(database, "database original");
-    let variables = [
-        ("DATABASE_URL", &*database.stores.database_url),
-        ("HENG_BASE_URL", &judger.base_url()),
-        ("JUDGE_RELAY_KEEP_EVENTS_DAYS", "0"),
-        ("JUDGE_RELAY_KEEP_HISTORY_DAYS", "0"),
-    ];
-    let service = Service::start(&variables, "judge_relay=info").await;
-    (judger, service)
+async fn start_judging(database: TestDatabase, languages: &str) -> TestApp<Processes> {
+    operate(&database, "database original");
+    let variables = [("JUDGE_RELAY_KEEP_EVENTS_DAYS", "0"), ("JUDGE_RELAY_KEEP_HISTORY_DAYS", "0")];
+    TestApp::builder().database(database).judger(languages).variables(&variables).log("judge_relay=info").serve().await
 }
 
 /// `format-3.sql.gz` is a dump of a database that version 0.2.0 wrote. It adds uploaded problems and real verdicts.
@@ -223,20 +209,21 @@ async fn start_judging(database: &TestDatabase, languages: &str) -> (PrivateJudg
 async fn the_third_release_keeps_its_verdicts() {
     let database = TestDatabase::fresh().await;
     restore_and_migrate(&database, "format-3").await;
-    let _running = start_judging(&database, "c,cpp,python,rust").await;
+    let service = start_judging(database, "c,cpp,python,rust").await;
+    let database = &service.database;
 
-    operate(&database, "lanes resume default");
+    operate(database, "lanes resume default");
     until(&database.client, "select state from submissions where external_id = 'waits'", "judged").await;
     let batch = database.row("select id from rejudge_batches where state = 'compared'").await;
-    operate(&database, &format!("rejudge --tenant default apply {batch}"));
+    operate(database, &format!("rejudge --tenant default apply {batch}"));
     until(&database.client, "select state from rejudge_items", "applied").await;
-    operate(&database, "problems verify third --tenant default");
+    operate(database, "problems verify third --tenant default");
 
     let same = "from submissions where external_id like 'same-%'";
     let verdicts = format!("select external_id, verdict {same} order by 1");
     let before = database.rows(&verdicts).await;
     for id in database.rows(&format!("select id {same}")).await {
-        operate(&database, &format!("rejudge --tenant default submission {id}"));
+        operate(database, &format!("rejudge --tenant default submission {id}"));
     }
     until(&database.client, &format!("select count(*) {same} and verdict_generation = 2"), "8").await;
     assert_eq!(database.rows(&verdicts).await, before);
@@ -248,15 +235,16 @@ async fn the_third_release_keeps_its_verdicts() {
 async fn the_fourth_release_keeps_its_scores() {
     let database = TestDatabase::fresh().await;
     restore_and_migrate(&database, "format-4").await;
-    let _running = start_judging(&database, "c,cpp,python").await;
+    let service = start_judging(database, "c,cpp,python").await;
+    let database = &service.database;
 
-    operate(&database, "lanes resume default");
+    operate(database, "lanes resume default");
     // The default tests install no Java.
     let same = "from submissions where external_id like 'same-%' and external_id <> 'same-java'";
     let scores = format!("select external_id, verdict, score {same} order by 1");
     let before = database.rows(&scores).await;
     for id in database.rows(&format!("select id {same}")).await {
-        operate(&database, &format!("rejudge --tenant default submission {id}"));
+        operate(database, &format!("rejudge --tenant default submission {id}"));
     }
     until(&database.client, &format!("select count(*) {same} and verdict_generation = 2"), "5").await;
     assert_eq!(database.rows(&scores).await, before);
@@ -269,16 +257,17 @@ async fn the_fourth_release_keeps_its_scores() {
 async fn the_fifth_release_keeps_its_grades() {
     let database = TestDatabase::fresh().await;
     restore_and_migrate(&database, "format-5").await;
-    let _running = start_judging(&database, "c,cpp,python").await;
+    let service = start_judging(database, "c,cpp,python").await;
+    let database = &service.database;
 
     // The default tests install no Java, which is the language of s_17_3.
     let graded = "from submissions where user_id in ('half-right', 'ann', 'cem', 'Zoë Ng', '0042')";
     let grades = format!("select user_id, verdict, score {graded} order by 1");
     let before = database.rows(&grades).await;
     for id in database.rows(&format!("select id {graded}")).await {
-        operate(&database, &format!("rejudge --tenant default submission {id}"));
+        operate(database, &format!("rejudge --tenant default submission {id}"));
     }
-    operate(&database, "lanes resume default");
+    operate(database, "lanes resume default");
     until(&database.client, &format!("select count(*) {graded} and verdict_generation = 2"), "5").await;
     assert_eq!(database.rows(&grades).await, before);
     until(&database.client, "select verdict from submissions where user_id = 'waits'", "accepted").await;

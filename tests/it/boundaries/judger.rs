@@ -14,7 +14,8 @@ use judge_relay_operations::status::Facts;
 use judge_relay_store::dead_letters::TenantScope;
 use judge_relay_store::submissions::NewSubmission;
 
-use crate::harness::engine::{Options, PATIENCE, Relay, on_relay, with_source};
+use crate::harness::app::{ByHand, TestApp};
+use crate::harness::engine::{PATIENCE, with_source};
 use crate::harness::problems::upload_pairs;
 use crate::harness::seed::TENANT;
 use crate::harness::wait::Wait;
@@ -32,30 +33,29 @@ fn without_working_sandbox() -> (PrivateJudger, TcpListener) {
 }
 
 /// Runs the test once the service has the judger's status.
-fn before(mut judger: PrivateJudger, test: impl AsyncFnOnce(&mut Relay, &mut PrivateJudger)) {
-    let variables = vec![("HENG_BASE_URL", &*judger.base_url().leak()), ("JUDGE_RELAY_RESERVE_MIN", "2")];
-    on_relay(Options { variables, ..Options::default() }, async |relay| {
-        judger.until_listening().await.unwrap();
-        relay.engine().addresses.post_timed_out.tell(PostTimedOut);
-        relay.rounds_until(HAS_STATUS, "t").await;
-        test(relay, &mut judger).await;
-    });
+async fn before(mut judger: PrivateJudger, test: impl AsyncFnOnce(&mut TestApp<ByHand>, &mut PrivateJudger)) {
+    let variables = [("HENG_BASE_URL", &*judger.base_url()), ("JUDGE_RELAY_RESERVE_MIN", "2")];
+    let relay = &mut TestApp::builder().variables(&variables).by_hand().await;
+    judger.until_listening().await.unwrap();
+    relay.engine().addresses.post_timed_out.tell(PostTimedOut);
+    relay.rounds_until(HAS_STATUS, "t").await;
+    test(relay, &mut judger).await;
 }
 
-async fn poll(relay: &Relay) {
+async fn poll(relay: &TestApp<ByHand>) {
     relay.process.monitor.lock().await.pass().await.unwrap();
 }
 
-async fn facts(relay: &Relay) -> Facts {
+async fn facts(relay: &TestApp<ByHand>) -> Facts {
     Facts::read(&relay.database.pool, TenantScope { tenant: TENANT, include_unowned: true }, Some(0.0)).await.unwrap()
 }
 
-async fn has_problem(relay: &Relay, code: &str) -> bool {
+async fn has_problem(relay: &TestApp<ByHand>, code: &str) -> bool {
     facts(relay).await.problems().iter().any(|problem| problem.code == code)
 }
 
-#[test]
-fn the_jobs_of_an_earlier_start_are_sent_again_and_cost_no_attempt() {
+#[actix::test]
+async fn the_jobs_of_an_earlier_start_are_sent_again_and_cost_no_attempt() {
     let (judger, _sandbox) = without_working_sandbox();
     before(judger, async |relay, judger| {
         let accepted = relay.submit("").await;
@@ -85,11 +85,12 @@ fn the_jobs_of_an_earlier_start_are_sent_again_and_cost_no_attempt() {
         assert_eq!(relay.database.row(closed).await, "2", "the new jobs are not lost");
         assert_eq!([relay.standing(accepted).await, relay.standing(unanswered).await], ["judging 1 ∅"; 2]);
         assert!(!has_problem(relay, "different_judgers").await);
-    });
+    })
+    .await;
 }
 
-#[test]
-fn a_failing_sandbox_and_a_second_judger_are_problems() {
+#[actix::test]
+async fn a_failing_sandbox_and_a_second_judger_are_problems() {
     let ((judger, sandbox), (mut second, _sandbox)) = (without_working_sandbox(), without_working_sandbox());
     before(judger, async |relay, _| {
         poll(relay).await;
@@ -111,11 +112,12 @@ fn a_failing_sandbox_and_a_second_judger_are_problems() {
             }
         };
         tokio::time::timeout(PATIENCE, noticed).await.unwrap();
-    });
+    })
+    .await;
 }
 
-#[test]
-fn free_slots_are_filled_at_once_and_an_unknown_language_is_parked_with_the_reason() {
+#[actix::test]
+async fn free_slots_are_filled_at_once_and_an_unknown_language_is_parked_with_the_reason() {
     before(start(&["--sandbox", "local", "--slots", "4", "--only-languages", "plaintext"]), async |relay, judger| {
         judger.until_ready().await.unwrap();
         for _ in 0..9 {
@@ -132,11 +134,12 @@ fn free_slots_are_filled_at_once_and_an_unknown_language_is_parked_with_the_reas
         relay.rounds_until("select count(*) from submissions where state = 'parked' and attempts_used = 1", "9").await;
         let reasons = relay.database.rows("select distinct cause_class, message from dead_letters").await;
         assert!(reasons[0].starts_with("refused_400") && reasons[0].contains("environment.language"), "{reasons:?}");
-    });
+    })
+    .await;
 }
 
-#[test]
-fn a_listed_job_is_not_lost() {
+#[actix::test]
+async fn a_listed_job_is_not_lost() {
     let (judger, _sandbox) = without_working_sandbox();
     before(judger, async |relay, _| {
         relay.submit("").await;
@@ -146,22 +149,23 @@ fn a_listed_job_is_not_lost() {
         poll(relay).await;
         relay.reconcile().await;
         assert_eq!(relay.database.row("select state, deadline_at > now() from judge_attempts").await, "accepted t");
-    });
+    }).await;
 }
 
-#[test]
-fn a_frozen_judger_is_reported() {
+#[actix::test]
+async fn a_frozen_judger_is_reported() {
     let (judger, _sandbox) = without_working_sandbox();
     before(judger, async |relay, judger| {
         judger.freeze().unwrap();
         poll(relay).await;
         assert!(has_problem(relay, "judger_frozen").await && !has_problem(relay, "observer_failing").await);
         judger.kill().unwrap();
-    });
+    })
+    .await;
 }
 
-#[test]
-fn a_replaced_judge_costs_no_attempt() {
+#[actix::test]
+async fn a_replaced_judge_costs_no_attempt() {
     let (judger, _sandbox) = without_working_sandbox();
     before(judger, async |relay, judger| {
         upload_pairs(&relay.database.pool, TENANT, "p", &[("1", "1")]).await;
@@ -177,5 +181,6 @@ fn a_replaced_judge_costs_no_attempt() {
             .rounds_until(&format!("select state, attempts_used from submissions where id = '{id}'"), "judged 1")
             .await;
         relay.rounds_until("select features from controller_state", "{}").await;
-    });
+    })
+    .await;
 }

@@ -6,26 +6,25 @@ use judge_relay::actors::periodic::Periodic;
 use judge_relay::actors::upkeep::search_indexer::SearchIndexer;
 use judge_relay_supervision::Progress;
 
-use crate::harness::by_hand::ByHand;
-use crate::harness::engine::{Options, on_relay};
+use crate::harness::app::TestApp;
+use crate::harness::manual_actor::ManualActor;
 
-#[test]
-fn the_index_takes_single_steps_while_submissions_queue_up_and_catches_up_afterwards() {
-    on_relay(Options::default(), async |relay| {
-        for _ in 0..8 {
-            relay.database.submit(500).await;
-        }
-        let mut indexer = ByHand::new(SearchIndexer::new(Arc::clone(relay.engine())));
-        relay.engine().addresses.backlog.connect(&indexer.address);
-        let indexed = "select count(*) from submission_search";
-        relay.publish().await;
-        assert_ne!(indexer.pass().await.unwrap(), Progress::More);
-        assert_eq!(relay.database.row(indexed).await, "1000");
+#[actix::test]
+async fn the_index_takes_single_steps_while_submissions_queue_up_and_catches_up_afterwards() {
+    let relay = &TestApp::builder().by_hand().await;
+    for _ in 0..8 {
+        relay.database.submit(500).await;
+    }
+    let mut indexer = ManualActor::new(SearchIndexer::new(Arc::clone(relay.engine())));
+    relay.engine().addresses.backlog.connect(&indexer.address);
+    let indexed = "select count(*) from submission_search";
+    relay.publish().await;
+    assert_ne!(indexer.pass().await.unwrap(), Progress::More);
+    assert_eq!(relay.database.row(indexed).await, "1000");
 
-        // What waits in a paused lane needs nothing of the database.
-        relay.database.execute("update lanes set paused = true").await;
-        relay.publish().await;
-        while indexer.pass().await.unwrap() == Progress::More {}
-        assert_eq!(relay.database.row(indexed).await, "4000");
-    });
+    // What waits in a paused lane needs nothing of the database.
+    relay.database.execute("update lanes set paused = true").await;
+    relay.publish().await;
+    while indexer.pass().await.unwrap() == Progress::More {}
+    assert_eq!(relay.database.row(indexed).await, "4000");
 }

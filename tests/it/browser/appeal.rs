@@ -23,7 +23,7 @@ const EVERY_KIND: &str = "
 #[ignore = "slow"]
 fn a_changed_verdict_is_explained_from_a_users_name_in_three_clicks() {
     on_dashboard(async |dashboard| {
-        let url = dashboard.stack.postgres.url();
+        let url = dashboard.app.database_url().to_owned();
         let (browser, database, pool) = (&dashboard.browser, connect(&url).await, pool(&url, 1));
         let verdict = "select generation, verdict from submissions where tenant = 'default' and state = 'judged'";
         upload_pairs(&pool, "default", "sum", &[("1 2", "3")]).await;

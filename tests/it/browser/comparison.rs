@@ -19,7 +19,7 @@ fn text_of(selector: &str) -> String {
 fn corrected_tests_are_uploaded_compared_and_applied_although_one_submission_hangs() {
     on_dashboard(async |dashboard| {
         let (browser, folder) = (&dashboard.browser, tempfile::tempdir().unwrap());
-        let database = connect(&dashboard.stack.postgres.url()).await;
+        let database = connect(dashboard.app.database_url()).await;
         let shows = async |selector, expected: &str| {
             browser.until(&format!("{} === {}", text_of(selector), json!(expected))).await
         };
@@ -106,7 +106,7 @@ fn corrected_tests_are_uploaded_compared_and_applied_although_one_submission_han
 #[ignore = "slow"]
 fn limits_and_a_checker_are_changed_in_the_form_and_a_hanging_row_is_cancelled() {
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
+        let (browser, database) = (&dashboard.browser, connect(dashboard.app.database_url()).await);
         jury::submit(dashboard, 1, 0, 0, ACCEPTED).await;
         until(&database, VERDICTS, "a").await;
         rows(&database, "update judge_requests set body = replace(body, 'verdict: accepted', 'verdict: never')").await;
@@ -147,7 +147,7 @@ fn limits_and_a_checker_are_changed_in_the_form_and_a_hanging_row_is_cancelled()
 fn a_new_score_is_not_called_a_new_verdict() {
     on_dashboard(async |dashboard| {
         let browser = &dashboard.browser;
-        let database = connect(&dashboard.stack.postgres.url()).await;
+        let database = connect(dashboard.app.database_url()).await;
         jury::submit(dashboard, 1, 0, 0, ACCEPTED).await;
         until(&database, VERDICTS, "a").await;
         dashboard.go("rejudges").await;

@@ -22,7 +22,7 @@ fn an_operator_sets_a_watermark_and_sees_where_a_shadow_differs() {
 
         dashboard.submit("same", ACCEPTED).await;
         dashboard.submit("different", ACCEPTED).await;
-        let database = connect(&dashboard.stack.postgres.url()).await;
+        let database = connect(dashboard.app.database_url()).await;
         until(&database, "select count(verdict) from submissions", "2").await;
         let old = "update submission_keys
                    set old_time_ms = 777, old_verdict = case idempotency_key when 'same' then 'accepted' else 'wrong_answer' end";

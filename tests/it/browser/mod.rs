@@ -22,22 +22,21 @@ mod why_wrong;
 
 use std::path::{Path, PathBuf};
 
-use judge_relay_fake_controller::{Config as FakeConfig, StatusAnswer, When};
-use judge_relay_lab::stores::StoreOptions;
+use judge_relay_fake_controller::{StatusAnswer, When};
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
 use self::driver::Browser;
+use crate::harness::app::{InProcess, TestApp};
 use crate::harness::database::connect;
 use crate::harness::seed::request_text;
 use crate::harness::socket::patient_client;
-use crate::harness::stack::{Stack, StackOptions};
 use crate::journey::{read_until, submit};
 
 const ACCEPTED: &str = "int main(){} // verdict: accepted";
 
 struct Dashboard {
-    stack: Stack,
+    app: TestApp<InProcess>,
     /// Where the browser finds the service.
     dashboard_url: String,
     client: awc::Client,
@@ -46,13 +45,13 @@ struct Dashboard {
 
 impl Dashboard {
     /// Somebody with this token is signed in, by the form.
-    async fn open(stack: Stack, token: &str) -> Dashboard {
-        let dashboard_url = stack.base_url();
-        Dashboard::open_at(dashboard_url, stack, token).await
+    async fn open(app: TestApp<InProcess>, token: &str) -> Dashboard {
+        let dashboard_url = app.base.clone();
+        Dashboard::open_at(dashboard_url, app, token).await
     }
 
-    async fn open_at(dashboard_url: String, stack: Stack, token: &str) -> Dashboard {
-        let dashboard = Dashboard { stack, dashboard_url, client: patient_client(), browser: Browser::open().await };
+    async fn open_at(dashboard_url: String, app: TestApp<InProcess>, token: &str) -> Dashboard {
+        let dashboard = Dashboard { app, dashboard_url, client: patient_client(), browser: Browser::open().await };
         dashboard.browser.size(1280, 900).await;
         dashboard.sign_in(token).await;
         dashboard
@@ -101,20 +100,18 @@ impl Dashboard {
     }
 
     async fn submit(&self, key: &str, source: &str) -> String {
-        let made = submit(&self.client, &self.stack.base_url(), key, source).await;
+        let made = submit(&self.app, key, source).await;
         made["id"].as_str().unwrap().to_owned()
     }
 
     async fn call(&self, path: &str, body: &Value) -> Value {
-        let request = self.client.post(format!("{}{path}", self.stack.base_url())).bearer_auth(ADMIN_TOKEN);
-        let mut answer = if body.is_null() { request.send().await } else { request.send_json(body).await }.unwrap();
-        assert!(answer.status().is_success(), "{path}: {:?}", answer.body().await);
-        answer.json().await.unwrap()
+        let answer = self.app.act(ADMIN_TOKEN, path, body).await;
+        assert!(answer.status < 300, "{answer:?}");
+        answer.json()
     }
 
     async fn read(&self, path: &str) -> Value {
-        let request = self.client.get(format!("{}{path}", self.stack.base_url())).bearer_auth(ADMIN_TOKEN);
-        request.send().await.unwrap().json().await.unwrap()
+        self.app.get(path, ADMIN_TOKEN).await.json()
     }
 
     /// Two submissions that the controller refuses: they are parked, each with a dead letter.
@@ -122,80 +119,68 @@ impl Dashboard {
         let mut ids = ["refused-1", "refused-2"].map(str::to_owned);
         for id in &mut ids {
             let refusal = StatusAnswer { status: 400, ..StatusAnswer::default() };
-            self.stack.controller.set(|switches| switches.create_status = When::Next(1).with(refusal));
+            self.app.fake().set(|switches| switches.create_status = When::Next(1).with(refusal));
             *id = self.submit(id, ACCEPTED).await;
-            read_until(&self.client, &self.stack.base_url(), id, "parked").await;
+            read_until(&self.app, id, "parked").await;
         }
         ids
     }
 }
 
 fn on_dashboard(test: impl AsyncFnOnce(&Dashboard)) {
-    let stack = stack();
-    actix::System::new().block_on(async { test(&Dashboard::open(stack, ADMIN_TOKEN).await).await });
+    let open = async { Dashboard::open(TestApp::builder().in_process().await, ADMIN_TOKEN).await };
+    actix::System::new().block_on(async { test(&open.await).await });
 }
 
-fn stack() -> Stack {
-    stack_with(&[])
-}
+#[actix::test]
+async fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudges() {
+    let app = TestApp::builder().in_process().await;
+    let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
+    let browser = &dashboard.browser;
+    browser.press("tr[data-key=default] button").await;
+    browser.press("dialog button[value=yes]").await;
+    browser.until("document.querySelector('tr[data-key=default]').innerText.includes('Paused')").await;
 
-fn stack_with(variables: &[(&str, &str)]) -> Stack {
-    let (stores, controller) = (StoreOptions::disposable(), FakeConfig::default());
-    let variables = variables.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
-    Stack::start(StackOptions { stores, controller, variables }).unwrap()
-}
+    let id = dashboard.submit("stuck", ACCEPTED).await;
+    dashboard.go("").await;
+    browser.until_it_says("Lane default is paused; waiting in it: 1").await;
+    dashboard.go("submissions?state=pending").await;
+    browser.press(&format!("a[title='{id}']")).await;
+    browser.until_it_says("Lane default is paused: nothing, until an operator resumes it.").await;
 
-#[test]
-fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudges() {
-    let stack = stack();
-    actix::System::new().block_on(async {
-        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
-        let browser = &dashboard.browser;
-        browser.press("tr[data-key=default] button").await;
-        browser.press("dialog button[value=yes]").await;
-        browser.until("document.querySelector('tr[data-key=default]').innerText.includes('Paused')").await;
+    // The page changes by itself: what was left in it is still there when the verdict is.
+    browser.run("window.isTheSamePage = true").await;
+    dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
+    browser.until("document.querySelector('h1').innerText.includes('Accepted') && window.isTheSamePage").await;
 
-        let id = dashboard.submit("stuck", ACCEPTED).await;
-        dashboard.go("").await;
-        browser.until_it_says("Lane default is paused; waiting in it: 1").await;
-        dashboard.go("submissions?state=pending").await;
-        browser.press(&format!("a[title='{id}']")).await;
-        browser.until_it_says("Lane default is paused: nothing, until an operator resumes it.").await;
+    let refused = dashboard.refuse_two().await;
+    dashboard.go("dead-letters").await;
+    browser.press("form.act[data-url$='dead-letters:redrive'] button").await;
+    browser.until_it_says("2 match.").await;
+    browser.until(&format!("document.querySelector('dialog').innerText.includes('{}')", refused[0])).await;
+    browser.press("dialog button[value=yes]").await;
+    browser.until_it_says("Nothing parked matches.").await;
+    for id in &refused {
+        read_until(&dashboard.app, id, "judged").await;
+    }
 
-        // The page changes by itself: what was left in it is still there when the verdict is.
-        browser.run("window.isTheSamePage = true").await;
-        dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
-        browser.until("document.querySelector('h1').innerText.includes('Accepted') && window.isTheSamePage").await;
-
-        let refused = dashboard.refuse_two().await;
-        dashboard.go("dead-letters").await;
-        browser.press("form.act[data-url$='dead-letters:redrive'] button").await;
-        browser.until_it_says("2 match.").await;
-        browser.until(&format!("document.querySelector('dialog').innerText.includes('{}')", refused[0])).await;
-        browser.press("dialog button[value=yes]").await;
-        browser.until_it_says("Nothing parked matches.").await;
-        for id in &refused {
-            read_until(&dashboard.client, &dashboard.stack.base_url(), id, "judged").await;
-        }
-
-        dashboard.go("rejudges").await;
-        browser.write("[name='selection.problem_id']", "1000").await;
-        browser.write("[name=reason]", "new tests").await;
-        browser.press("[name=shadow]").await;
-        browser.press("form.act button").await;
-        browser.until_it_says("3 match.").await;
-        browser.press("dialog button[value=yes]").await;
-        browser.until("/rejudges\\/[0-9a-f-]{36}$/.test(location.pathname)").await;
-        browser.until("document.querySelector('h1')?.innerText === 'new tests Finished'").await;
-        compare_and_apply(&dashboard).await;
-    });
+    dashboard.go("rejudges").await;
+    browser.write("[name='selection.problem_id']", "1000").await;
+    browser.write("[name=reason]", "new tests").await;
+    browser.press("[name=shadow]").await;
+    browser.press("form.act button").await;
+    browser.until_it_says("3 match.").await;
+    browser.press("dialog button[value=yes]").await;
+    browser.until("/rejudges\\/[0-9a-f-]{36}$/.test(location.pathname)").await;
+    browser.until("document.querySelector('h1')?.innerText === 'new tests Finished'").await;
+    compare_and_apply(&dashboard).await;
 }
 
 /// All three verdicts would change. An operator reviews the differences and applies two of them.
 async fn compare_and_apply(dashboard: &Dashboard) {
     let browser = &dashboard.browser;
     let other = "update judge_requests set body = replace(body, 'verdict: accepted', 'verdict: wrong_answer')";
-    connect(&dashboard.stack.postgres.url()).await.batch_execute(other).await.unwrap();
+    connect(dashboard.app.database_url()).await.batch_execute(other).await.unwrap();
     dashboard.go("rejudges").await;
     browser.write("[name='selection.problem_id']", "1000").await;
     browser.press("form.act button").await;
@@ -240,50 +225,44 @@ async fn search(browser: &Browser, fields: &[(&str, &str)]) {
     }
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn an_operator_looks_by_time_and_by_state_and_gives_up_what_was_only_compared() {
-    let stack = stack();
-    actix::System::new().block_on(async {
-        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
-        let browser = &dashboard.browser;
-        let refused = dashboard.refuse_two().await;
-        let judged = dashboard.submit("judged", ACCEPTED).await;
-        read_until(&dashboard.client, &dashboard.stack.base_url(), &judged, "judged").await;
+async fn an_operator_looks_by_time_and_by_state_and_gives_up_what_was_only_compared() {
+    let app = TestApp::builder().in_process().await;
+    let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
+    let browser = &dashboard.browser;
+    let refused = dashboard.refuse_two().await;
+    let judged = dashboard.submit("judged", ACCEPTED).await;
+    read_until(&dashboard.app, &judged, "judged").await;
 
-        dashboard.go("submissions").await;
-        let rows = |count: usize| format!("document.querySelectorAll('tr[data-key]').length === {count}");
-        search(browser, &[("from", "2020-01-01T00:00"), ("to", "2099-01-01T00:00")]).await;
-        browser.until(&rows(3)).await;
-        search(browser, &[("from", "2098-01-01T00:00")]).await;
-        browser.until(&rows(0)).await;
+    dashboard.go("submissions").await;
+    let rows = |count: usize| format!("document.querySelectorAll('tr[data-key]').length === {count}");
+    search(browser, &[("from", "2020-01-01T00:00"), ("to", "2099-01-01T00:00")]).await;
+    browser.until(&rows(3)).await;
+    search(browser, &[("from", "2098-01-01T00:00")]).await;
+    browser.until(&rows(0)).await;
 
-        // Only what is still parked can be chosen. The key of a group's row has a space.
-        let dead_letters = |rows: usize, boxes: usize| {
-            let count = |selector: &str| format!("document.querySelectorAll(`{selector}`).length");
-            format!(
-                "{} === {rows} && {} === {boxes}",
-                count("tr[data-key]:not([data-key*=' '])"),
-                count("input[name=ids]")
-            )
-        };
-        dashboard.go("dead-letters").await;
-        browser.until(&dead_letters(2, 2)).await;
-        dashboard.call(&format!("/v1/admin/submissions/{}:redrive", refused[0]), &Value::Null).await;
-        search(browser, &[("state", "resolved")]).await;
-        browser.until(&dead_letters(1, 0)).await;
-        search(browser, &[("state", "all")]).await;
-        browser.until(&dead_letters(2, 1)).await;
+    // Only what is still parked can be chosen. The key of a group's row has a space.
+    let dead_letters = |rows: usize, boxes: usize| {
+        let count = |selector: &str| format!("document.querySelectorAll(`{selector}`).length");
+        format!("{} === {rows} && {} === {boxes}", count("tr[data-key]:not([data-key*=' '])"), count("input[name=ids]"))
+    };
+    dashboard.go("dead-letters").await;
+    browser.until(&dead_letters(2, 2)).await;
+    dashboard.call(&format!("/v1/admin/submissions/{}:redrive", refused[0]), &Value::Null).await;
+    search(browser, &[("state", "resolved")]).await;
+    browser.until(&dead_letters(1, 0)).await;
+    search(browser, &[("state", "all")]).await;
+    browser.until(&dead_letters(2, 1)).await;
 
-        let shadow = json!({ "selection": { "ids": [judged] }, "shadow": true });
-        let batch = dashboard.call("/v1/admin/rejudge-batches", &shadow).await;
-        dashboard.go(&format!("rejudges/{}", batch["id"].as_str().unwrap())).await;
-        browser.until_it_says("An operator applies the new verdicts or discards them.").await;
-        browser.press("form[data-url$=':cancel'] button").await;
-        browser.until_it_says("0 verdicts will change.").await;
-        browser.press("dialog button[value=yes]").await;
-        browser.until_it_says("The new verdicts were discarded. Nothing has changed.").await;
-    });
+    let shadow = json!({ "selection": { "ids": [judged] }, "shadow": true });
+    let batch = dashboard.call("/v1/admin/rejudge-batches", &shadow).await;
+    dashboard.go(&format!("rejudges/{}", batch["id"].as_str().unwrap())).await;
+    browser.until_it_says("An operator applies the new verdicts or discards them.").await;
+    browser.press("form[data-url$=':cancel'] button").await;
+    browser.until_it_says("0 verdicts will change.").await;
+    browser.press("dialog button[value=yes]").await;
+    browser.until_it_says("The new verdicts were discarded. Nothing has changed.").await;
 }
 
 /// Presses a button, reads how many it would be about, and confirms.
@@ -294,75 +273,71 @@ async fn command(browser: &Browser, button: &str, matching: &str) {
     browser.until("!document.querySelector('dialog')").await;
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
-    let stack = stack();
-    actix::System::new().block_on(async {
-        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
-        let (browser, client, base_url) = (&dashboard.browser, &dashboard.client, dashboard.stack.base_url());
-        let refused = dashboard.refuse_two().await;
-        dashboard.go("submissions?state=parked&problem_id=1000").await;
-        browser.press("form[data-url$='submissions:redrive']:not([data-with-chosen]) button").await;
-        browser.until(&format!("document.querySelector('dialog')?.innerText.includes('{}')", refused[1])).await;
-        browser.press("dialog button.plain").await;
-        command(browser, "form[data-url$='submissions:redrive']:not([data-with-chosen]) button", "2 match.").await;
-        for id in &refused {
-            read_until(client, &base_url, id, "judged").await;
-        }
+async fn an_operator_acts_on_chosen_rows_on_all_that_match_and_on_one() {
+    let app = TestApp::builder().in_process().await;
+    let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
+    let browser = &dashboard.browser;
+    let refused = dashboard.refuse_two().await;
+    dashboard.go("submissions?state=parked&problem_id=1000").await;
+    browser.press("form[data-url$='submissions:redrive']:not([data-with-chosen]) button").await;
+    browser.until(&format!("document.querySelector('dialog')?.innerText.includes('{}')", refused[1])).await;
+    browser.press("dialog button.plain").await;
+    command(browser, "form[data-url$='submissions:redrive']:not([data-with-chosen]) button", "2 match.").await;
+    for id in &refused {
+        read_until(&dashboard.app, id, "judged").await;
+    }
 
-        dashboard.call("/v1/admin/lanes/default:pause", &Value::Null).await;
-        let (one, other) = (dashboard.submit("one", ACCEPTED).await, dashboard.submit("other", ACCEPTED).await);
-        dashboard.go("submissions?state=pending&lane=default").await;
-        browser.press(&format!("input[value='{one}']")).await;
-        command(browser, "form[data-url$='submissions:cancel'][data-with-chosen] button", "1 match.").await;
-        read_until(client, &base_url, &one, "cancelled").await;
-        browser.until("document.querySelectorAll('tr[data-key]').length === 1").await;
-        command(browser, "form[data-url$='submissions:cancel']:not([data-with-chosen]) button", "1 match.").await;
-        read_until(client, &base_url, &other, "cancelled").await;
+    dashboard.call("/v1/admin/lanes/default:pause", &Value::Null).await;
+    let (one, other) = (dashboard.submit("one", ACCEPTED).await, dashboard.submit("other", ACCEPTED).await);
+    dashboard.go("submissions?state=pending&lane=default").await;
+    browser.press(&format!("input[value='{one}']")).await;
+    command(browser, "form[data-url$='submissions:cancel'][data-with-chosen] button", "1 match.").await;
+    read_until(&dashboard.app, &one, "cancelled").await;
+    browser.until("document.querySelectorAll('tr[data-key]').length === 1").await;
+    command(browser, "form[data-url$='submissions:cancel']:not([data-with-chosen]) button", "1 match.").await;
+    read_until(&dashboard.app, &other, "cancelled").await;
 
-        dashboard.go(&format!("submissions/{one}")).await;
-        command(browser, "form[data-url$=':rejudge'] button", "It is judged again.").await;
-        dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
-        browser.until("document.querySelector('h1').innerText.includes('Accepted')").await;
+    dashboard.go(&format!("submissions/{one}")).await;
+    command(browser, "form[data-url$=':rejudge'] button", "It is judged again.").await;
+    dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
+    browser.until("document.querySelector('h1').innerText.includes('Accepted')").await;
 
-        dashboard.go("submissions").await;
-        browser.press("main > details > summary").await;
-        browser.press("#long-form summary").await;
-        for (name, value) in [("problem_id", "by hand"), ("user_id", "somebody"), ("request", &*request_text(1))] {
-            let field = format!("document.querySelector(\"#long-form [name={name}]\")");
-            browser.run(&format!("{field}.value = {}", json!(value))).await;
-        }
-        browser.press("#long-form button").await;
-        browser.until("/submissions\\/[0-9a-f-]{36}$/.test(location.pathname)").await;
-        browser.until_it_says("by hand").await;
-    });
+    dashboard.go("submissions").await;
+    browser.press("main > details > summary").await;
+    browser.press("#long-form summary").await;
+    for (name, value) in [("problem_id", "by hand"), ("user_id", "somebody"), ("request", &*request_text(1))] {
+        let field = format!("document.querySelector(\"#long-form [name={name}]\")");
+        browser.run(&format!("{field}.value = {}", json!(value))).await;
+    }
+    browser.press("#long-form button").await;
+    browser.until("/submissions\\/[0-9a-f-]{36}$/.test(location.pathname)").await;
+    browser.until_it_says("by hand").await;
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn behind_a_proxy_that_adds_a_prefix_everything_leads_on_and_is_live() {
-    let stack = stack();
-    actix::System::new().block_on(async {
-        let dashboard_url = proxy::before(stack.base_url());
-        let dashboard = Dashboard::open_at(dashboard_url, stack, ADMIN_TOKEN).await;
-        let browser = &dashboard.browser;
-        browser.clicks();
-        browser.press("tr[data-key=default] button").await;
-        browser.press("dialog button[value=yes]").await;
-        assert_eq!(browser.clicks(), 2);
-        browser.until("document.querySelector('tr[data-key=default]').innerText.includes('Paused')").await;
-        browser.press("nav a").await;
-        browser.until("location.pathname === '/judge/dashboard/'").await;
-        browser.until_it_says("Lane default is paused").await;
-        browser.run("window.isTheSamePage = true").await;
-        dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
-        browser.until("!document.body.innerText.includes('Lane default is paused') && window.isTheSamePage").await;
-        browser.press("form[action$=sign-out] button").await;
-        browser
-            .until("document.querySelector('input[name=token]') && location.pathname.startsWith('/judge/dashboard')")
-            .await;
-    });
+async fn behind_a_proxy_that_adds_a_prefix_everything_leads_on_and_is_live() {
+    let app = TestApp::builder().in_process().await;
+    let dashboard_url = proxy::before(app.base.clone());
+    let dashboard = Dashboard::open_at(dashboard_url, app, ADMIN_TOKEN).await;
+    let browser = &dashboard.browser;
+    browser.clicks();
+    browser.press("tr[data-key=default] button").await;
+    browser.press("dialog button[value=yes]").await;
+    assert_eq!(browser.clicks(), 2);
+    browser.until("document.querySelector('tr[data-key=default]').innerText.includes('Paused')").await;
+    browser.press("nav a").await;
+    browser.until("location.pathname === '/judge/dashboard/'").await;
+    browser.until_it_says("Lane default is paused").await;
+    browser.run("window.isTheSamePage = true").await;
+    dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
+    browser.until("!document.body.innerText.includes('Lane default is paused') && window.isTheSamePage").await;
+    browser.press("form[action$=sign-out] button").await;
+    browser
+        .until("document.querySelector('input[name=token]') && location.pathname.startsWith('/judge/dashboard')")
+        .await;
 }
 
 fn pictures() -> PathBuf {

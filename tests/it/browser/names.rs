@@ -10,7 +10,7 @@ use crate::journey::read_until;
 #[ignore = "slow"]
 fn parked_work_is_found_by_names_and_a_button_acts_on_its_row() {
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
+        let (browser, database) = (&dashboard.browser, connect(dashboard.app.database_url()).await);
         let [first, second] = dashboard.refuse_two().await;
         // Without SearchIndexer's lock, a step that is under way could write the old ids back into the index.
         let named = format!(
@@ -53,7 +53,7 @@ fn parked_work_is_found_by_names_and_a_button_acts_on_its_row() {
         browser.until_it_says("Redrive 1 parked item").await;
         browser.press("dialog button[value=yes]").await;
         browser.until(&shows_only("Ann Lee · Two Sums")).await;
-        read_until(&dashboard.client, &dashboard.stack.base_url(), &second, "judged").await;
+        read_until(&dashboard.app, &second, "judged").await;
 
         dashboard.call(&format!("/v1/admin/submissions/{first}:cancel"), &Value::Null).await;
         dashboard.go("audit?q=lukasz").await;

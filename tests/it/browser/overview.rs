@@ -1,10 +1,12 @@
 //! The key figures, the wall screen and the charts.
 
+use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_store::instances;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{ACCEPTED, ADMIN_TOKEN, Dashboard, FakeConfig, Stack, StackOptions, StoreOptions, on_dashboard};
+use super::{ACCEPTED, ADMIN_TOKEN, Dashboard, on_dashboard};
+use crate::harness::app::{InProcess, TestApp};
 use crate::harness::database::{connect, pool, rows, until};
 
 /// The 50 minutes that ended 6 minutes ago: a rising contest, whose verdicts took longer under load.
@@ -30,13 +32,12 @@ const STEADY: &str = "
              as cells (lane, stage, total, place)";
 
 /// A service that can list its eight judgers.
-pub(super) fn observed() -> Stack {
+pub(super) async fn observed() -> TestApp<InProcess> {
     let mut controller = FakeConfig::default();
     controller.switches.judge_parallel = 8;
     let key =
         [("HENG_OBSERVER_AK", FakeConfig::OBSERVER_ACCESS_KEY), ("HENG_OBSERVER_SK", FakeConfig::OBSERVER_SECRET_KEY)];
-    let variables = key.map(|(name, value)| (name.to_owned(), value.to_owned())).into_iter().collect();
-    Stack::start(StackOptions { stores: StoreOptions::disposable(), controller, variables }).unwrap()
+    TestApp::builder().fake_judge(controller).variables(&key).in_process().await
 }
 
 async fn until_tile(dashboard: &Dashboard, key: &str, condition: &str) {
@@ -45,93 +46,97 @@ async fn until_tile(dashboard: &Dashboard, key: &str, condition: &str) {
     dashboard.browser.until(&format!("({names} => {condition})({tile})")).await;
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn the_overview_and_the_wall_screen_show_whether_the_contest_runs_well() {
-    let stack = observed();
-    actix::System::new().block_on(async {
-        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
-        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
-        database.batch_execute(STEADY).await.unwrap();
-        dashboard.go("").await;
-        // The running minute is already full here, which adds up to a quarter.
-        until_tile(&dashboard, "submissions", "value >= 60 && value <= 75").await;
-        until_tile(&dashboard, "verdicts", r"value >= 20 && value <= 25 && /\+ 1[0-3] of rejudges/.test(tile.innerText)").await;
-        until_tile(&dashboard, "latency", "value === '3.2 s' && tile.innerText.includes('contest')").await;
-        until_tile(&dashboard, "judgers", "value === '8' && tile.innerText.includes('0 of 8 slots busy')").await;
-        until_tile(&dashboard, "oldest", "value === '0 s'").await;
-        browser.until_it_says("Nothing needs attention.").await;
-        assert_eq!(browser.run("return document.body.innerText.includes('OutboxPoller')").await, false);
-        dashboard.keep_picture("overview-healthy").await;
-        browser.size(1920, 1080).await;
-        browser.press("main a[href$=wall]").await;
-        browser.until("document.querySelector('h1').innerText.includes('Nothing needs attention.')").await;
+async fn the_overview_and_the_wall_screen_show_whether_the_contest_runs_well() {
+    let app = observed().await;
+    let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
+    let (browser, database) = (&dashboard.browser, connect(dashboard.app.database_url()).await);
+    database.batch_execute(STEADY).await.unwrap();
+    dashboard.go("").await;
+    // The running minute is already full here, which adds up to a quarter.
+    until_tile(&dashboard, "submissions", "value >= 60 && value <= 75").await;
+    until_tile(&dashboard, "verdicts", r"value >= 20 && value <= 25 && /\+ 1[0-3] of rejudges/.test(tile.innerText)")
+        .await;
+    until_tile(&dashboard, "latency", "value === '3.2 s' && tile.innerText.includes('contest')").await;
+    until_tile(&dashboard, "judgers", "value === '8' && tile.innerText.includes('0 of 8 slots busy')").await;
+    until_tile(&dashboard, "oldest", "value === '0 s'").await;
+    browser.until_it_says("Nothing needs attention.").await;
+    assert_eq!(browser.run("return document.body.innerText.includes('OutboxPoller')").await, false);
+    dashboard.keep_picture("overview-healthy").await;
+    browser.size(1920, 1080).await;
+    browser.press("main a[href$=wall]").await;
+    browser.until("document.querySelector('h1').innerText.includes('Nothing needs attention.')").await;
 
-        // One waits at the controller, and an older one in a paused lane.
-        let hanging = dashboard.submit("hanging", "// verdict: ac, slow 1000000s").await;
-        crate::journey::read_until(&dashboard.client, &dashboard.stack.base_url(), &hanging, "judging").await;
-        dashboard.call("/v1/admin/lanes/default:pause", &Value::Null).await;
-        let queued = dashboard.submit("queued", ACCEPTED).await;
-        for (id, minutes, colour) in [(&hanging, 3, "warn"), (&queued, 20, "bad")] {
-            let older = format!("update submissions set created_at = created_at - interval '{minutes} min' where id = '{id}'");
-            rows(&database, &older).await;
-            let is_shown = format!("parseInt(value) >= {minutes} && value.endsWith('min') && tile.matches('.{colour}')");
-            until_tile(&dashboard, "oldest", &format!("{is_shown} && tile.querySelector('a').href.endsWith('{id}')")).await;
-        }
+    // One waits at the controller, and an older one in a paused lane.
+    let hanging = dashboard.submit("hanging", "// verdict: ac, slow 1000000s").await;
+    crate::journey::read_until(&dashboard.app, &hanging, "judging").await;
+    dashboard.call("/v1/admin/lanes/default:pause", &Value::Null).await;
+    let queued = dashboard.submit("queued", ACCEPTED).await;
+    for (id, minutes, colour) in [(&hanging, 3, "warn"), (&queued, 20, "bad")] {
+        let older =
+            format!("update submissions set created_at = created_at - interval '{minutes} min' where id = '{id}'");
+        rows(&database, &older).await;
+        let is_shown = format!("parseInt(value) >= {minutes} && value.endsWith('min') && tile.matches('.{colour}')");
+        until_tile(&dashboard, "oldest", &format!("{is_shown} && tile.querySelector('a').href.endsWith('{id}')")).await;
+    }
 
-        browser.until_it_says("Notices: 1").await;
-        let fits = "return [document.querySelectorAll('button, form, nav').length, document.documentElement.scrollHeight <= innerHeight]";
-        dashboard.check("wall-1920").await;
-        assert_eq!(browser.run(fits).await, json!([0, true]));
-        dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
-        browser.until_it_says("Verdicts are late.").await;
-    });
+    browser.until_it_says("Notices: 1").await;
+    let fits = "return [document.querySelectorAll('button, form, nav').length, document.documentElement.scrollHeight <= innerHeight]";
+    dashboard.check("wall-1920").await;
+    assert_eq!(browser.run(fits).await, json!([0, true]));
+    dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
+    browser.until_it_says("Verdicts are late.").await;
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn on_the_wall_a_paused_contest_lane_is_the_first_of_five_notices() {
-    let stack = observed();
-    actix::System::new().block_on(async {
-        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
-        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
-        dashboard.refuse_two().await;
-        let judged = dashboard.submit("judged", ACCEPTED).await;
-        crate::journey::read_until(&dashboard.client, &dashboard.stack.base_url(), &judged, "judged").await;
-        // In a lane of live work, where only its origin tells that it is a rejudge.
-        let comparison = json!({ "selection": { "ids": [judged] }, "shadow": true, "lane": "default", "reason": "<b>new tests" });
-        let batch = dashboard.call("/v1/admin/rejudge-batches", &comparison).await;
-        let counted = "select sum(passed - rejudged), sum(rejudged) from journey_statistics where span_seconds = 60 and stage";
-        until(&database, &format!("{counted} = 'verdict'"), "1 1").await;
-        until(&database, &format!("{counted} = 'submit'"), "3 1").await;
-        browser.size(1920, 1080).await;
-        dashboard.go("wall").await;
-        until_tile(&dashboard, "judgers", "value === '8'").await;
+async fn on_the_wall_a_paused_contest_lane_is_the_first_of_five_notices() {
+    let app = observed().await;
+    let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
+    let (browser, database) = (&dashboard.browser, connect(dashboard.app.database_url()).await);
+    dashboard.refuse_two().await;
+    let judged = dashboard.submit("judged", ACCEPTED).await;
+    crate::journey::read_until(&dashboard.app, &judged, "judged").await;
+    // In a lane of live work, where only its origin tells that it is a rejudge.
+    let comparison =
+        json!({ "selection": { "ids": [judged] }, "shadow": true, "lane": "default", "reason": "<b>new tests" });
+    let batch = dashboard.call("/v1/admin/rejudge-batches", &comparison).await;
+    let counted =
+        "select sum(passed - rejudged), sum(rejudged) from journey_statistics where span_seconds = 60 and stage";
+    until(&database, &format!("{counted} = 'verdict'"), "1 1").await;
+    until(&database, &format!("{counted} = 'submit'"), "3 1").await;
+    browser.size(1920, 1080).await;
+    dashboard.go("wall").await;
+    until_tile(&dashboard, "judgers", "value === '8'").await;
 
-        dashboard.stack.controller.set(|switches| switches.judge_parallel = 3);
-        for lane in ["rejudge", "contest"] {
-            dashboard.call(&format!("/v1/admin/lanes/{lane}:pause"), &Value::Null).await;
-        }
-        let notices = "[...document.querySelectorAll('.notices li')]";
-        let order = "lane_paused bad,judgers_lost bad,dead_letters bad,comparison_waiting ,lane_paused ";
-        browser.until(&format!("{notices}.map((one) => `${{one.dataset.code}} ${{one.className}}`).join() === '{order}'")).await;
-        browser.until(&format!("{notices}[0].innerText.startsWith('Lane contest is paused')")).await;
-        browser.until_it_says("5 of 8 workers were lost").await;
-        until_tile(&dashboard, "judgers", "value === '3 / 8' && tile.matches('.bad')").await;
-        let fits = "return [document.querySelector('.notices'), document.documentElement].map((box) => box.scrollHeight <= box.clientHeight)";
-        dashboard.check("task-wall").await;
-        assert_eq!(browser.run(fits).await, json!([true, true]));
+    dashboard.app.fake().set(|switches| switches.judge_parallel = 3);
+    for lane in ["rejudge", "contest"] {
+        dashboard.call(&format!("/v1/admin/lanes/{lane}:pause"), &Value::Null).await;
+    }
+    let notices = "[...document.querySelectorAll('.notices li')]";
+    let order = "lane_paused bad,judgers_lost bad,dead_letters bad,comparison_waiting ,lane_paused ";
+    browser
+        .until(&format!("{notices}.map((one) => `${{one.dataset.code}} ${{one.className}}`).join() === '{order}'"))
+        .await;
+    browser.until(&format!("{notices}[0].innerText.startsWith('Lane contest is paused')")).await;
+    browser.until_it_says("5 of 8 workers were lost").await;
+    until_tile(&dashboard, "judgers", "value === '3 / 8' && tile.matches('.bad')").await;
+    let fits = "return [document.querySelector('.notices'), document.documentElement].map((box) => box.scrollHeight <= box.clientHeight)";
+    dashboard.check("task-wall").await;
+    assert_eq!(browser.run(fits).await, json!([true, true]));
 
-        dashboard.go("").await;
-        browser.until_it_says("The comparison “<b>new tests” has waited").await;
-        let link = browser.run("return document.querySelector('[data-code=comparison_waiting] a').href").await;
-        assert!(link.as_str().unwrap().ends_with(batch["id"].as_str().unwrap()), "{link}");
-        dashboard.check_in_all_views(&[("notices", String::new()), ("notices-wall", "wall".to_owned())]).await;
+    dashboard.go("").await;
+    browser.until_it_says("The comparison “<b>new tests” has waited").await;
+    let link = browser.run("return document.querySelector('[data-code=comparison_waiting] a').href").await;
+    assert!(link.as_str().unwrap().ends_with(batch["id"].as_str().unwrap()), "{link}");
+    dashboard.check_in_all_views(&[("notices", String::new()), ("notices-wall", "wall".to_owned())]).await;
 
-        dashboard.stack.controller.set(|switches| switches.judge_parallel = 8);
-        dashboard.call(&format!("/v1/admin/rejudge-batches/{}:cancel", batch["id"].as_str().unwrap()), &Value::Null).await;
-        browser.until(&format!("{notices}.map((one) => one.dataset.code).join() === 'lane_paused,dead_letters,lane_paused'")).await;
-    });
+    dashboard.app.fake().set(|switches| switches.judge_parallel = 8);
+    dashboard.call(&format!("/v1/admin/rejudge-batches/{}:cancel", batch["id"].as_str().unwrap()), &Value::Null).await;
+    browser
+        .until(&format!("{notices}.map((one) => one.dataset.code).join() === 'lane_paused,dead_letters,lane_paused'"))
+        .await;
 }
 
 /// One minute of two hours ago, so that the range around it is fixed.
@@ -146,7 +151,7 @@ const MINUTE: &str = "
 #[ignore = "slow"]
 fn a_chart_has_axes_markers_and_values_for_mouse_finger_and_keyboard() {
     on_dashboard(async |dashboard| {
-        let (browser, url) = (&dashboard.browser, dashboard.stack.postgres.url());
+        let (browser, url) = (&dashboard.browser, dashboard.app.database_url().to_owned());
         let texts = async |selector: &str| {
             let all = format!("[...document.querySelectorAll('{selector}')]");
             browser.run(&format!("return {all}.map((one) => one.textContent).join(' ')")).await

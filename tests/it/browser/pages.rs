@@ -48,7 +48,7 @@ impl Dashboard {
 
 /// Every page, with something on it. Webhooks and the cutover have tests of their own.
 async fn pages(dashboard: &Dashboard) -> Vec<(&'static str, String)> {
-    let database = connect(&dashboard.stack.postgres.url()).await;
+    let database = connect(dashboard.app.database_url()).await;
     database.batch_execute(HISTORY).await.unwrap();
     let longer = format!("#include <cstdio>\\n{ACCEPTED}\\nint answer = 42;");
     for (external_id, user, source) in [(1, 0, "// verdict: wa"), (2, 0, &*longer), (3, 1, "// verdict: ce")] {
@@ -87,47 +87,45 @@ async fn pages(dashboard: &Dashboard) -> Vec<(&'static str, String)> {
     pages
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn every_page_is_accessible_and_translated_and_a_viewer_has_no_button() {
-    let stack = observed();
-    actix::System::new().block_on(async {
-        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
-        let browser = &dashboard.browser;
-        let pages = pages(&dashboard).await;
-        dashboard.check_in_all_views(&pages).await;
+async fn every_page_is_accessible_and_translated_and_a_viewer_has_no_button() {
+    let app = observed().await;
+    let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
+    let browser = &dashboard.browser;
+    let pages = pages(&dashboard).await;
+    dashboard.check_in_all_views(&pages).await;
 
-        browser.size(1280, 900).await;
-        dashboard.go("look?language=en&to=lanes").await;
-        dashboard.switch_to(&dashboard.token("a viewer", "viewer").await).await;
-        for (name, page) in pages.iter().filter(|(name, _)| *name != "settings") {
-            dashboard.go(page).await;
-            let buttons = browser
-                .run("return [...document.querySelectorAll('main button:not(.copy)')].map((one) => one.innerText)")
-                .await;
-            let only_reads = |button: &Value| button == "Search" || button == "Show all notices";
-            assert!(buttons.as_array().unwrap().iter().all(only_reads), "{name} has {buttons} for a viewer");
-            browser.until("!document.body.innerText.includes('int main')").await;
-        }
+    browser.size(1280, 900).await;
+    dashboard.go("look?language=en&to=lanes").await;
+    dashboard.switch_to(&dashboard.token("a viewer", "viewer").await).await;
+    for (name, page) in pages.iter().filter(|(name, _)| *name != "settings") {
+        dashboard.go(page).await;
+        let buttons = browser
+            .run("return [...document.querySelectorAll('main button:not(.copy)')].map((one) => one.innerText)")
+            .await;
+        let only_reads = |button: &Value| button == "Search" || button == "Show all notices";
+        assert!(buttons.as_array().unwrap().iter().all(only_reads), "{name} has {buttons} for a viewer");
+        browser.until("!document.body.innerText.includes('int main')").await;
+    }
 
-        // An administrator without the right for shared controls, beside a token that has it.
-        let on_call = json!({ "name": "on call", "tenant": "default", "role": "operator", "shared_controls": true });
-        dashboard.call("/v1/admin/tokens", &on_call).await;
-        dashboard.go("lanes").await;
-        let admin = json!({ "name": "an admin", "tenant": "default", "role": "admin", "shared_controls": false });
-        dashboard.switch_to(dashboard.call("/v1/admin/tokens", &admin).await["token"].as_str().unwrap()).await;
-        let refused = "form:is([data-url*='/lanes/'], [data-url*='/actors/'], [data-url$='call:rotate'])";
-        for page in ["", "lanes", "actors", "tokens"] {
-            dashboard.go(page).await;
-            assert_eq!(
-                browser.run(&format!("return document.querySelectorAll({}).length", json!(refused))).await,
-                0,
-                "{page}"
-            );
-            dashboard.check(&format!("without-shared-controls-{page}")).await;
-        }
+    // An administrator without the right for shared controls, beside a token that has it.
+    let on_call = json!({ "name": "on call", "tenant": "default", "role": "operator", "shared_controls": true });
+    dashboard.call("/v1/admin/tokens", &on_call).await;
+    dashboard.go("lanes").await;
+    let admin = json!({ "name": "an admin", "tenant": "default", "role": "admin", "shared_controls": false });
+    dashboard.switch_to(dashboard.call("/v1/admin/tokens", &admin).await["token"].as_str().unwrap()).await;
+    let refused = "form:is([data-url*='/lanes/'], [data-url*='/actors/'], [data-url$='call:rotate'])";
+    for page in ["", "lanes", "actors", "tokens"] {
+        dashboard.go(page).await;
+        assert_eq!(
+            browser.run(&format!("return document.querySelectorAll({}).length", json!(refused))).await,
+            0,
+            "{page}"
+        );
+        dashboard.check(&format!("without-shared-controls-{page}")).await;
+    }
 
-        browser.devtools("Network.clearBrowserCookies", json!({})).await;
-        dashboard.check_in_all_views(&[("sign-in", String::new())]).await;
-    });
+    browser.devtools("Network.clearBrowserCookies", json!({})).await;
+    dashboard.check_in_all_views(&[("sign-in", String::new())]).await;
 }

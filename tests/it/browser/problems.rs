@@ -28,7 +28,7 @@ fn an_operator_uploads_a_problem_mends_it_and_sees_the_outdated_verdicts() {
         browser.until_it_says("spring/<b>A · Version 1").await;
         assert_eq!(dashboard.read("/v1/admin/problems").await["items"][0]["time_limit_ms"], json!(1500));
 
-        let database = connect(&dashboard.stack.postgres.url()).await;
+        let database = connect(dashboard.app.database_url()).await;
         rows(&database, &format!("select enqueue_source('spring/<b>A', 'u', 'cpp', '{ACCEPTED}', 'k')")).await;
         until(&database, "select count(verdict) from submissions", "1").await;
         browser.press("#upload > summary").await;
@@ -81,7 +81,7 @@ fn an_operator_uploads_a_problem_mends_it_and_sees_the_outdated_verdicts() {
 fn a_new_id_may_be_part_of_an_old_one() {
     on_dashboard(async |dashboard| {
         let browser = &dashboard.browser;
-        let url = dashboard.stack.postgres.url();
+        let url = dashboard.app.database_url().to_owned();
         upload_pairs(&pool(&url, 1), "default", "add", &[("1 2", "3")]).await;
         let database = connect(&url).await;
         rows(&database, &format!("select enqueue_source('add', 'u', 'cpp', '{ACCEPTED}', 'k')")).await;

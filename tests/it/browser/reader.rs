@@ -1,6 +1,7 @@
 //! What helps the reader on every page: the time zone, the command palette, and notices of a lost connection or session.
 
-use super::{ACCEPTED, ADMIN_TOKEN, Dashboard, on_dashboard, stack};
+use super::{ACCEPTED, ADMIN_TOKEN, Dashboard, on_dashboard};
+use crate::harness::app::TestApp;
 use crate::harness::database::{connect, rows, until};
 use crate::harness::proxy::Proxy;
 
@@ -10,7 +11,7 @@ const ENTER: &str = "\u{e007}";
 #[ignore = "slow"]
 fn times_are_shown_and_entered_in_the_zone_that_the_reader_picks() {
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
+        let (browser, database) = (&dashboard.browser, connect(dashboard.app.database_url()).await);
         dashboard.submit("one", ACCEPTED).await;
         rows(&database, "update submissions set created_at = '2020-03-01 20:00Z'").await;
         dashboard.go("submissions").await;
@@ -35,7 +36,7 @@ fn times_are_shown_and_entered_in_the_zone_that_the_reader_picks() {
 #[ignore = "slow"]
 fn the_palette_opens_pages_searches_and_acts_without_a_mouse() {
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
+        let (browser, database) = (&dashboard.browser, connect(dashboard.app.database_url()).await);
         let command = async |text: &str| {
             browser.until("document.readyState === 'complete' && !document.querySelector('dialog')").await;
             browser.keys("/").await;
@@ -59,30 +60,28 @@ fn the_palette_opens_pages_searches_and_acts_without_a_mouse() {
     });
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn a_lost_connection_shows_since_when_the_page_is_old() {
-    let stack = stack();
-    actix::System::new().block_on(async {
-        let proxy = Proxy::before(stack.service.address()).await;
-        let dashboard = Dashboard::open_at(format!("http://{}", proxy.address()), stack, ADMIN_TOKEN).await;
-        let browser = &dashboard.browser;
-        dashboard.go("wall").await;
-        proxy.cut();
-        let notice = r"/^Connection lost · This page has not been updated since [-\d ]*\d\d:\d\d:\d\d UTC\.$/";
-        browser.until(&format!("{notice}.test(document.querySelector('#outdated').innerText)")).await;
-        browser.until("document.querySelector('tr[data-key=default]')").await;
-        dashboard.check("connection-lost").await;
-        proxy.restore();
-        browser.until("document.querySelector('#outdated:empty')").await;
-    });
+async fn a_lost_connection_shows_since_when_the_page_is_old() {
+    let app = TestApp::builder().in_process().await;
+    let proxy = Proxy::before(app.address).await;
+    let dashboard = Dashboard::open_at(format!("http://{}", proxy.address()), app, ADMIN_TOKEN).await;
+    let browser = &dashboard.browser;
+    dashboard.go("wall").await;
+    proxy.cut();
+    let notice = r"/^Connection lost · This page has not been updated since [-\d ]*\d\d:\d\d:\d\d UTC\.$/";
+    browser.until(&format!("{notice}.test(document.querySelector('#outdated').innerText)")).await;
+    browser.until("document.querySelector('tr[data-key=default]')").await;
+    dashboard.check("connection-lost").await;
+    proxy.restore();
+    browser.until("document.querySelector('#outdated:empty')").await;
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_revoked_token_does_not_discard_typed_text() {
     on_dashboard(async |dashboard| {
-        let (browser, database) = (&dashboard.browser, connect(&dashboard.stack.postgres.url()).await);
+        let (browser, database) = (&dashboard.browser, connect(dashboard.app.database_url()).await);
         dashboard.submit("one", ACCEPTED).await;
         until(&database, "select state from submissions", "judged").await;
         dashboard.switch_to(&dashboard.token("first", "operator").await).await;
@@ -90,7 +89,7 @@ fn a_revoked_token_does_not_discard_typed_text() {
         browser.write("[name='selection.problem_id']", "1000").await;
         browser.write("[name=reason]", "a long explanation").await;
 
-        let revoke = dashboard.client.delete(format!("{}/v1/admin/tokens/first", dashboard.stack.base_url()));
+        let revoke = dashboard.client.delete(format!("{}/v1/admin/tokens/first", dashboard.app.base));
         assert_eq!(revoke.bearer_auth(ADMIN_TOKEN).send().await.unwrap().status(), 204);
         browser.until("document.querySelector('dialog#sign-in')").await;
         dashboard.check("session-ended").await;

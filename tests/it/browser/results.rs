@@ -1,9 +1,10 @@
 //! A teacher goes from the results to the case that one student fails.
 
-use super::{ADMIN_TOKEN, Dashboard, json, stack_with};
+use super::{ADMIN_TOKEN, Dashboard, json};
+use crate::harness::app::TestApp;
+use crate::harness::course::{SECRET, upload_echo};
 use crate::harness::database::{connect, rows, until};
 use crate::harness::problems::{upload_zip, zip_of_pairs};
-use crate::harness::site::{SECRET, start_judger, until_judger_is_known, upload_echo};
 
 const HOMEWORK: &str = "
     select enqueue_source(problem, student, language, source, gen_random_uuid()::text, course_id => 'cs1')
@@ -16,66 +17,62 @@ const HOMEWORK: &str = "
         ('echo', '<b>Maximiliane Oberhuber</b>', 'cobol', '')
     ) homework (problem, student, language, source)";
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn from_the_table_to_a_case() {
-    let judger = actix::System::new().block_on(start_judger("python"));
-    let stack = stack_with(&[("HENG_BASE_URL", &judger.base_url())]);
-    actix::System::new().block_on(async {
-        let url = stack.postgres.url();
-        let database = connect(&url).await;
-        until_judger_is_known(&database).await;
-        upload_echo(&url, json!({"name": "Say it twice", "policy": "all"})).await;
-        let pool = crate::harness::database::pool(&url, 2);
-        let points = serde_json::from_value(json!({"points": "10"})).unwrap();
-        upload_zip(&pool, "default", "copy", &zip_of_pairs(&[("1", "1"), ("2", "2")]), points).await.unwrap();
-        rows(&database, HOMEWORK).await;
-        until(&database, "select count(*) from submissions where state in ('judged', 'parked')", "6").await;
-        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
-        let browser = &dashboard.browser;
+async fn from_the_table_to_a_case() {
+    let app = TestApp::builder().judger("python").in_process().await;
+    let url = app.database_url().to_owned();
+    let database = connect(&url).await;
+    upload_echo(&app.database, json!({"name": "Say it twice", "policy": "all"})).await;
+    let pool = crate::harness::database::pool(&url, 2);
+    let points = serde_json::from_value(json!({"points": "10"})).unwrap();
+    upload_zip(&pool, "default", "copy", &zip_of_pairs(&[("1", "1"), ("2", "2")]), points).await.unwrap();
+    rows(&database, HOMEWORK).await;
+    until(&database, "select count(*) from submissions where state in ('judged', 'parked')", "6").await;
+    let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
+    let browser = &dashboard.browser;
 
-        dashboard.go("results?course_id=cs1").await;
-        for text in ["<b>Maximiliane", "5 / 10", "attempts before: 1", "Unjudged"] {
-            browser.until_it_says(text).await;
-        }
-        let file = browser.run("return fetch(document.querySelector('a.csv').href).then((file) => file.text())").await;
-        assert!(file.as_str().unwrap().contains(r#""bob","","0","5","5","0""#), "{file}");
-        browser.press("[data-key=bob] td:last-child a").await;
-        browser.until("document.querySelector('h1').innerText.startsWith('bob · Say it twice')").await;
-        assert_eq!(browser.run("return document.querySelector('#cases').innerText.includes('WA')").await, false);
-        let submission = browser.run("return location.pathname.replace('/dashboard/', '')").await;
-        browser.press("#cases tr[data-result=wrong_answer] a").await;
-        browser.until("location.pathname.endsWith('/cases/2')").await;
-        browser.until_it_says(SECRET).await;
+    dashboard.go("results?course_id=cs1").await;
+    for text in ["<b>Maximiliane", "5 / 10", "attempts before: 1", "Unjudged"] {
+        browser.until_it_says(text).await;
+    }
+    let file = browser.run("return fetch(document.querySelector('a.csv').href).then((file) => file.text())").await;
+    assert!(file.as_str().unwrap().contains(r#""bob","","0","5","5","0""#), "{file}");
+    browser.press("[data-key=bob] td:last-child a").await;
+    browser.until("document.querySelector('h1').innerText.startsWith('bob · Say it twice')").await;
+    assert_eq!(browser.run("return document.querySelector('#cases').innerText.includes('WA')").await, false);
+    let submission = browser.run("return location.pathname.replace('/dashboard/', '')").await;
+    browser.press("#cases tr[data-result=wrong_answer] a").await;
+    browser.until("location.pathname.endsWith('/cases/2')").await;
+    browser.until_it_says(SECRET).await;
 
-        dashboard.go("problems/echo").await;
-        let figures = "return [...document.querySelectorAll('#activity :is(dd, td)')].map((one) => one.innerText)";
-        assert_eq!(browser.run(figures).await, json!(["2", "1", "secret1", "2", "sample1", "1"]));
-        browser.press("#try summary").await;
-        browser.write("#program [name=source]", "print(input())").await;
-        browser.press("#program [data-run]").await;
-        browser.until_it_says("First difference, in line 1").await;
+    dashboard.go("problems/echo").await;
+    let figures = "return [...document.querySelectorAll('#activity :is(dd, td)')].map((one) => one.innerText)";
+    assert_eq!(browser.run(figures).await, json!(["2", "1", "secret1", "2", "sample1", "1"]));
+    browser.press("#try summary").await;
+    browser.write("#program [name=source]", "print(input())").await;
+    browser.press("#program [data-run]").await;
+    browser.until_it_says("First difference, in line 1").await;
 
-        let points = serde_json::from_value(json!({"points": "10"})).unwrap();
-        let three_cases = zip_of_pairs(&[("1", "1"), ("2", "2"), ("3", "3")]);
-        upload_zip(&pool, "default", "copy", &three_cases, points).await.unwrap();
-        rows(&database, "select enqueue_source('copy', 'cy', 'python', 'print(1)', 'cy', course_id => 'cs1')").await;
-        until(&database, "select state from submissions where user_id = 'cy'", "judged").await;
-        dashboard.go("results?course_id=cs1&to=2999-01-01T00:00:00Z").await;
-        for text in ["3.33 / 10", "older version of the problem: 2", "--course cs1 --outdated", "as late: 0"] {
-            browser.until_it_says(text).await;
-        }
-        let download = "return fetch(document.querySelector('a.csv + a').href).then((file) => file.text())";
-        assert!(browser.run(download).await.as_str().unwrap().contains(r#""cy";"";"0";"3,33333"#));
+    let points = serde_json::from_value(json!({"points": "10"})).unwrap();
+    let three_cases = zip_of_pairs(&[("1", "1"), ("2", "2"), ("3", "3")]);
+    upload_zip(&pool, "default", "copy", &three_cases, points).await.unwrap();
+    rows(&database, "select enqueue_source('copy', 'cy', 'python', 'print(1)', 'cy', course_id => 'cs1')").await;
+    until(&database, "select state from submissions where user_id = 'cy'", "judged").await;
+    dashboard.go("results?course_id=cs1&to=2999-01-01T00:00:00Z").await;
+    for text in ["3.33 / 10", "older version of the problem: 2", "--course cs1 --outdated", "as late: 0"] {
+        browser.until_it_says(text).await;
+    }
+    let download = "return fetch(document.querySelector('a.csv + a').href).then((file) => file.text())";
+    assert!(browser.run(download).await.as_str().unwrap().contains(r#""cy";"";"0";"3,33333"#));
 
-        dashboard.go("dead-letters").await;
-        browser.until_it_says("The judge refused it: ").await;
-        let pages = [
-            ("results", "results?course_id=cs1"),
-            ("student", submission.as_str().unwrap()),
-            ("problem-activity", "problems/echo"),
-            ("parked-cause", "dead-letters"),
-        ];
-        dashboard.check_in_all_views(&pages.map(|(name, page)| (name, page.to_owned()))).await;
-    });
+    dashboard.go("dead-letters").await;
+    browser.until_it_says("The judge refused it: ").await;
+    let pages = [
+        ("results", "results?course_id=cs1"),
+        ("student", submission.as_str().unwrap()),
+        ("problem-activity", "problems/echo"),
+        ("parked-cause", "dead-letters"),
+    ];
+    dashboard.check_in_all_views(&pages.map(|(name, page)| (name, page.to_owned()))).await;
 }

@@ -74,7 +74,7 @@ fn panels_fail_one_by_one_and_move_no_button() {
         dashboard.go("").await;
         browser.until(&stale("")).await;
         let before = dashboard.button_positions().await;
-        let database = connect(&dashboard.stack.postgres.url()).await;
+        let database = connect(dashboard.app.database_url()).await;
 
         database.batch_execute("begin; lock table dead_letters").await.unwrap();
         browser.until(&stale("notices")).await;
@@ -108,8 +108,8 @@ fn panels_fail_one_by_one_and_move_no_button() {
 #[ignore = "slow"]
 fn a_confirmation_names_its_object_and_does_what_it_says_although_the_page_changes() {
     on_dashboard(async |dashboard| {
-        let (browser, base_url) = (&dashboard.browser, dashboard.stack.base_url());
-        let database = connect(&dashboard.stack.postgres.url()).await;
+        let browser = &dashboard.browser;
+        let database = connect(dashboard.app.database_url()).await;
         browser.press("tr[data-key=default] button").await;
         dashboard.asks("Pause lane default? / Go back / Pause lane default").await;
         browser.until_it_says("0 submissions are waiting.").await;
@@ -144,7 +144,7 @@ fn a_confirmation_names_its_object_and_does_what_it_says_although_the_page_chang
         browser.until("location.pathname.includes('rejudges/')").await;
         until(&database, "select generation from submissions", "2").await;
         dashboard.call("/v1/admin/lanes/default:resume", &Value::Null).await;
-        read_until(&dashboard.client, &base_url, &id, "judged").await;
+        read_until(&dashboard.app, &id, "judged").await;
 
         dashboard.go(&format!("submissions/{id}")).await;
         browser.press("form[data-url$=':exclude'] button").await;

@@ -1,8 +1,8 @@
 //! "Why is this wrong?": a teacher runs and submits programs, and reads the explanations.
 
-use super::{ADMIN_TOKEN, Dashboard, json, stack_with};
-use crate::harness::database::connect;
-use crate::harness::site::{start_judger, until_judger_is_known, upload_echo};
+use super::{ADMIN_TOKEN, Dashboard, json};
+use crate::harness::app::TestApp;
+use crate::harness::course::upload_echo;
 
 const RUN: &str = "#program [data-run]";
 const SUBMIT: &str = "#program button:not([data-run])";
@@ -24,37 +24,33 @@ async fn submit(dashboard: &Dashboard) -> String {
     browser.run("return location.pathname.replace('/dashboard/', '')").await.as_str().unwrap().to_owned()
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn a_teacher_sees_why() {
-    let judger = actix::System::new().block_on(start_judger("python"));
-    let stack = stack_with(&[("HENG_BASE_URL", &judger.base_url())]);
-    actix::System::new().block_on(async {
-        until_judger_is_known(&connect(&stack.postgres.url()).await).await;
-        upload_echo(&stack.postgres.url(), json!({})).await;
-        let dashboard = Dashboard::open(stack, ADMIN_TOKEN).await;
-        let browser = &dashboard.browser;
+async fn a_teacher_sees_why() {
+    let app = TestApp::builder().judger("python").in_process().await;
+    upload_echo(&app.database, json!({})).await;
+    let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
+    let browser = &dashboard.browser;
 
-        fill_form(&dashboard, &[("source", r"print(input() + '\x1b[31m\u200b\t\r')")]).await;
-        browser.write("[data-run-input]", "<b>bold</b>").await;
-        browser.press(RUN).await;
-        browser.until_it_says("<b>bold</b>U+001B[31mU+200B").await;
-        assert_eq!(browser.run("return document.querySelector('.explanation b')").await, json!(null));
-        dashboard.check("run").await;
+    fill_form(&dashboard, &[("source", r"print(input() + '\x1b[31m\u200b\t\r')")]).await;
+    browser.write("[data-run-input]", "<b>bold</b>").await;
+    browser.press(RUN).await;
+    browser.until_it_says("<b>bold</b>U+001B[31mU+200B").await;
+    assert_eq!(browser.run("return document.querySelector('.explanation b')").await, json!(null));
+    dashboard.check("run").await;
 
-        fill_form(&dashboard, &[("problem_id", "echo"), ("source", "print(input() * 2)")]).await;
-        browser.press(RUN).await;
-        browser.until_it_says("First difference, in line 1").await;
-        let missing_blank = submit(&dashboard).await;
-        let marks = "return [...document.querySelectorAll('.explanation mark')].map((mark) => mark.textContent)";
-        assert_eq!(browser.run(marks).await, json!([" ", "", "hellohello\n", " ", "", "swordfishswordfish\n"]));
+    fill_form(&dashboard, &[("problem_id", "echo"), ("source", "print(input() * 2)")]).await;
+    browser.press(RUN).await;
+    browser.until_it_says("First difference, in line 1").await;
+    let missing_blank = submit(&dashboard).await;
+    let marks = "return [...document.querySelectorAll('.explanation mark')].map((mark) => mark.textContent)";
+    assert_eq!(browser.run(marks).await, json!([" ", "", "hellohello\n", " ", "", "swordfishswordfish\n"]));
 
-        let source = "\nword = input()\nprint(word, {'hello': word}[word])";
-        fill_form(&dashboard, &[("problem_id", "echo"), ("source", source)]).await;
-        let exception = submit(&dashboard).await;
-        for text in ["KeyError", "line 3, in <module>", "exit code 1", "Secret: only operators see this"] {
-            browser.until_it_says(text).await;
-        }
-        dashboard.check_in_all_views(&[("missing-blank", missing_blank), ("exception", exception)]).await;
-    });
+    let source = "\nword = input()\nprint(word, {'hello': word}[word])";
+    fill_form(&dashboard, &[("problem_id", "echo"), ("source", source)]).await;
+    let exception = submit(&dashboard).await;
+    for text in ["KeyError", "line 3, in <module>", "exit code 1", "Secret: only operators see this"] {
+        browser.until_it_says(text).await;
+    }
+    dashboard.check_in_all_views(&[("missing-blank", missing_blank), ("exception", exception)]).await;
 }

@@ -7,7 +7,8 @@ use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::CallbackKind;
 
 use super::{accepted, at_controller, deliver, post};
-use crate::harness::engine::{Options, Relay, on_relay, on_relay_with_outages};
+use crate::harness::app::{ByHand, TestApp};
+use crate::harness::process::Timer;
 
 /// Set in the process that runs this test alone: counters are the whole process's.
 const ALONE: &str = "JUDGE_RELAY_TEST_ALONE";
@@ -37,7 +38,7 @@ fn once(outcome: &str) -> Vec<(String, u64)> {
     vec![(outcome.to_owned(), 1)]
 }
 
-async fn outcomes_with_both_stores(relay: &mut Relay) {
+async fn outcomes_with_both_stores(relay: &mut TestApp<ByHand>) {
     let (id, finish) = at_controller(relay).await;
     let update = relay.callback_url(id, CallbackKind::Update).await;
     let (path, _) = finish.split_once('?').unwrap();
@@ -55,7 +56,7 @@ async fn outcomes_with_both_stores(relay: &mut Relay) {
     relay.run_until_settled().await;
 }
 
-async fn outcomes_during_outages(relay: &mut Relay) {
+async fn outcomes_during_outages(relay: &mut TestApp<ByHand>) {
     let (_, buffered) = at_controller(relay).await;
     let (_, lost) = at_controller(relay).await;
     relay.postgresql.cut();
@@ -72,11 +73,11 @@ async fn outcomes_during_outages(relay: &mut Relay) {
     relay.run_until_settled().await;
 }
 
-#[test]
-fn every_callback_is_counted_once() {
+#[actix::test]
+async fn every_callback_is_counted_once() {
     if std::env::var_os(ALONE).is_some() {
-        on_relay(Options::default(), outcomes_with_both_stores);
-        on_relay_with_outages(Options::default(), outcomes_during_outages);
+        outcomes_with_both_stores(&mut TestApp::builder().by_hand().await).await;
+        outcomes_during_outages(&mut TestApp::builder().short_timers(&Timer::ALL).by_hand().await).await;
         let dispositions = METRICS.render();
         assert!(dispositions.contains(r#"results_total{disposition="buried"} 2"#), "{dispositions}");
         assert!(dispositions.contains(r#"results_total{disposition="unknown"} 0"#), "PostgreSQL has lost nothing");

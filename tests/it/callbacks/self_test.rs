@@ -7,15 +7,15 @@ use actix_web::{App, HttpResponse, HttpServer, web};
 use judge_relay_lab::variables::variables_for;
 use judge_relay_operations::self_test::{Arrival, SelfTest};
 
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::app::{ByHand, TestApp};
 use crate::harness::process::config;
 
 const SECRET: &str = "fedcba9876543210fedcba9876543210";
 
 /// A service with another `BASE_URL`, and with other callback keys if given.
-fn elsewhere(relay: &Relay, base_url: &str, keys: Option<String>) -> SelfTest {
+fn elsewhere(relay: &TestApp<ByHand>, base_url: &str, keys: Option<String>) -> SelfTest {
     let stores = &relay.database.stores;
-    let mut variables = variables_for(&stores.database_url, &stores.redis_url, &relay.fake.base_url(), 1);
+    let mut variables = variables_for(&stores.database_url, &stores.redis_url, &relay.fake().base_url(), 1);
     variables.push(("BASE_URL".to_owned(), base_url.to_owned()));
     variables.extend(keys.map(|keys| ("JUDGE_RELAY_CALLBACK_KEYS".to_owned(), keys)));
     SelfTest::new(&Arc::new(config(&variables)))
@@ -33,36 +33,35 @@ fn web_page() -> String {
     url
 }
 
-#[test]
-fn a_page_that_says_200_another_installation_and_nothing_at_all_are_distinguished_from_this_service() {
-    on_relay(Options::default(), async |relay| {
-        let own = SelfTest::new(&relay.engine().config);
-        assert_eq!(own.ask().await, Ok(()));
-        let is_well = Some(Arrival { would_arrive: Some(true), problem: None });
-        assert_eq!(own.look().await, is_well);
+#[actix::test]
+async fn a_page_that_says_200_another_installation_and_nothing_at_all_are_distinguished_from_this_service() {
+    let relay = &TestApp::builder().by_hand().await;
+    let own = SelfTest::new(&relay.engine().config);
+    assert_eq!(own.ask().await, Ok(()));
+    let is_well = Some(Arrival { would_arrive: Some(true), problem: None });
+    assert_eq!(own.look().await, is_well);
 
-        let here = relay.engine().config.callbacks.base_url.clone();
-        let key = relay.engine().config.callbacks.keys.ids().next().unwrap().to_owned();
-        let nowhere = format!("http://127.0.0.1:{}", judge_relay_lab::ports::free_port().unwrap());
-        let page = web_page();
-        for (base_url, keys, problem) in [
-            (&page, None, "answers 200 and is not this service"),
-            (&here, Some(format!("{key}:{SECRET}")), "another secret"),
-            (&here, Some(format!("strange:{SECRET}")), "answers 404"),
-            (&format!("{here}/judge"), None, "answers 404"),
-            (&nowhere, None, "cannot be called"),
-        ] {
-            let why = elsewhere(relay, base_url, keys).ask().await.unwrap_err();
-            assert!(why.contains(problem) && !why.contains(SECRET), "{base_url}: {why}");
-        }
+    let here = relay.engine().config.callbacks.base_url.clone();
+    let key = relay.engine().config.callbacks.keys.ids().next().unwrap().to_owned();
+    let nowhere = format!("http://127.0.0.1:{}", judge_relay_lab::ports::free_port().unwrap());
+    let page = web_page();
+    for (base_url, keys, problem) in [
+        (&page, None, "answers 200 and is not this service"),
+        (&here, Some(format!("{key}:{SECRET}")), "another secret"),
+        (&here, Some(format!("strange:{SECRET}")), "answers 404"),
+        (&format!("{here}/judge"), None, "answers 404"),
+        (&nowhere, None, "cannot be called"),
+    ] {
+        let why = elsewhere(relay, base_url, keys).ask().await.unwrap_err();
+        assert!(why.contains(problem) && !why.contains(SECRET), "{base_url}: {why}");
+    }
 
-        let wrong = elsewhere(relay, &page, None);
-        for _ in 0..2 {
-            assert_eq!(wrong.look().await, None, "it may be starting");
-        }
-        let arrival = wrong.look().await.unwrap();
-        assert_eq!(arrival.would_arrive, Some(false));
-        assert!(arrival.problem.unwrap().contains("web page"));
-        assert_eq!(own.look().await, is_well);
-    });
+    let wrong = elsewhere(relay, &page, None);
+    for _ in 0..2 {
+        assert_eq!(wrong.look().await, None, "it may be starting");
+    }
+    let arrival = wrong.look().await.unwrap();
+    assert_eq!(arrival.would_arrive, Some(false));
+    assert!(arrival.problem.unwrap().contains("web page"));
+    assert_eq!(own.look().await, is_well);
 }

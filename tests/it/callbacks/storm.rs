@@ -5,7 +5,7 @@ use futures_util::stream::iter;
 use judge_relay_protocol::CallbackKind;
 
 use super::{at_controller, client, deliver};
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::app::{ByHand, TestApp};
 use crate::harness::seed::finish_body;
 use crate::harness::wait::until_equal;
 
@@ -29,60 +29,56 @@ fn another(kind: &str, number: usize) -> Vec<u8> {
 }
 
 /// At least this many are counted: what was sent again because its answer was late may be two.
-async fn counted(relay: &Relay, column: &str, count: usize) {
+async fn counted(relay: &TestApp<ByHand>, column: &str, count: usize) {
     relay.until(&format!("select sum({column}) >= {count} from judge_attempts"), "t").await;
 }
 
-#[test]
-fn of_a_thousand_different_finishes_of_one_attempt_sixteen_are_kept_and_all_are_counted() {
-    on_relay(Options::default(), async |relay| {
-        let (id, url) = at_controller(relay).await;
-        deliver(&url, &another("Accepted", COUNT)).await;
-        storm(&url, |number| another("WrongAnswer", number)).await;
-        assert_eq!(relay.database.row(KEPT).await, "16 1");
-        counted(relay, "conflict_count", COUNT).await;
-        assert_eq!(relay.standing(id).await, "judged 1 accepted");
-        relay.run_until_settled().await;
-    });
+#[actix::test]
+async fn of_a_thousand_different_finishes_of_one_attempt_sixteen_are_kept_and_all_are_counted() {
+    let relay = &TestApp::builder().by_hand().await;
+    let (id, url) = at_controller(relay).await;
+    deliver(&url, &another("Accepted", COUNT)).await;
+    storm(&url, |number| another("WrongAnswer", number)).await;
+    assert_eq!(relay.database.row(KEPT).await, "16 1");
+    counted(relay, "conflict_count", COUNT).await;
+    assert_eq!(relay.standing(id).await, "judged 1 accepted");
+    relay.run_until_settled().await;
 }
 
-#[test]
-fn a_thousand_copies_of_one_finish_are_one_row_and_a_thousand_counted() {
-    on_relay(Options::default(), async |relay| {
-        let (_, url) = at_controller(relay).await;
-        deliver(&url, &another("Accepted", 0)).await;
-        storm(&url, |_| another("Accepted", 0)).await;
-        assert_eq!(relay.database.row(KEPT).await, "1 1");
-        counted(relay, "duplicate_count", COUNT).await;
-        relay.run_until_settled().await;
-    });
+#[actix::test]
+async fn a_thousand_copies_of_one_finish_are_one_row_and_a_thousand_counted() {
+    let relay = &TestApp::builder().by_hand().await;
+    let (_, url) = at_controller(relay).await;
+    deliver(&url, &another("Accepted", 0)).await;
+    storm(&url, |_| another("Accepted", 0)).await;
+    assert_eq!(relay.database.row(KEPT).await, "1 1");
+    counted(relay, "duplicate_count", COUNT).await;
+    relay.run_until_settled().await;
 }
 
-#[test]
-fn the_first_usable_finish_counts_and_is_kept_however_many_came_before_it() {
-    on_relay(Options::default(), async |relay| {
-        let (id, url) = at_controller(relay).await;
-        storm(&url, |number| another("SystemError", number)).await;
-        assert_eq!(relay.database.row(KEPT).await, "16 0");
-        deliver(&url, &another("Accepted", 7)).await;
-        assert_eq!(relay.database.row(KEPT).await, "17 1");
-        assert_eq!(relay.standing(id).await, "judged 1 accepted");
-        relay.run_until_settled().await;
-    });
+#[actix::test]
+async fn the_first_usable_finish_counts_and_is_kept_however_many_came_before_it() {
+    let relay = &TestApp::builder().by_hand().await;
+    let (id, url) = at_controller(relay).await;
+    storm(&url, |number| another("SystemError", number)).await;
+    assert_eq!(relay.database.row(KEPT).await, "16 0");
+    deliver(&url, &another("Accepted", 7)).await;
+    assert_eq!(relay.database.row(KEPT).await, "17 1");
+    assert_eq!(relay.standing(id).await, "judged 1 accepted");
+    relay.run_until_settled().await;
 }
 
-#[test]
-fn finishes_of_an_older_generation_are_bounded_too() {
-    on_relay(Options::default(), async |relay| {
-        let (id, url) = at_controller(relay).await;
-        deliver(&url, &another("Accepted", 0)).await;
-        relay.database.rejudge(id).await;
-        storm(&url, |number| another("WrongAnswer", number)).await;
-        assert_eq!(relay.database.row(KEPT).await, "16 1");
-        counted(relay, "conflict_count", COUNT - 15).await;
-        relay.publish().await;
-        relay.dispatch().await;
-        deliver(&relay.callback_url(id, CallbackKind::Finish).await, &another("Accepted", 1)).await;
-        relay.run_until_settled().await;
-    });
+#[actix::test]
+async fn finishes_of_an_older_generation_are_bounded_too() {
+    let relay = &TestApp::builder().by_hand().await;
+    let (id, url) = at_controller(relay).await;
+    deliver(&url, &another("Accepted", 0)).await;
+    relay.database.rejudge(id).await;
+    storm(&url, |number| another("WrongAnswer", number)).await;
+    assert_eq!(relay.database.row(KEPT).await, "16 1");
+    counted(relay, "conflict_count", COUNT - 15).await;
+    relay.publish().await;
+    relay.dispatch().await;
+    deliver(&relay.callback_url(id, CallbackKind::Finish).await, &another("Accepted", 1)).await;
+    relay.run_until_settled().await;
 }

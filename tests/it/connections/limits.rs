@@ -6,11 +6,13 @@ use futures_util::future::join_all;
 use judge_relay::app::pools::Shares;
 use judge_relay_config::CONNECTIONS_MIN;
 use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_store::Pool;
 use judge_relay_store::connect::Connector;
 use judge_relay_store::pool::{Part, PoolOptions};
 
-use super::{Service, connect, judges_one, until};
+use super::{connect, judges_one, until};
+use crate::harness::app::TestApp;
 use crate::harness::database::rows;
 use crate::harness::engine::PATIENCE;
 use crate::harness::wait::Wait;
@@ -38,7 +40,7 @@ fn the_shares_add_up_to_the_maximum() {
 #[actix::test]
 async fn the_smallest_maximum_holds_with_many_threads() {
     let variables = [("JUDGE_RELAY_DATABASE_CONNECTIONS", "7"), ("JUDGE_RELAY_HTTP_WORKERS", "8")];
-    let service = Service::start(&variables, "info").await;
+    let service = TestApp::builder().variables(&variables).log("info").serve().await;
     let submit_and_read = async |number| {
         // On a busy machine the wait for one of so few connections can time out, and a client repeats its request.
         let wait = Wait::new();
@@ -49,21 +51,21 @@ async fn the_smallest_maximum_holds_with_many_threads() {
             }
             wait.pause(answer.text).await;
         };
-        service.get(answer["status_url"].as_str().unwrap()).await
+        service.try_send("GET", answer["status_url"].as_str().unwrap(), ADMIN_TOKEN, &[], "").await
     };
     tokio::time::timeout(PATIENCE, join_all((0..24).map(submit_and_read))).await.unwrap();
-    let database = connect(&service.stores.database_url).await;
-    until(&database, "select count(verdict) from submissions", "24").await;
+    let database = &service.database.client;
+    until(database, "select count(verdict) from submissions", "24").await;
     // Verdicts are read on the connection of submissions, and a list opens that of the other reads.
-    service.get("/v1/submissions").await;
+    service.send("GET", "/v1/submissions", ADMIN_TOKEN, &[], "").await;
     let open = "select count(*) from pg_stat_activity where datname = current_database() and application_name like 'judge-relay%'";
-    until(&database, open, "6").await;
+    until(database, open, "6").await;
 }
 
 #[actix::test]
 async fn a_role_with_fewer_connections_than_configured_is_reported_and_works() {
     let (postgres, url) = limited_to(8).await;
-    let service = Service::start(&[("DATABASE_URL", &url)], "info").await;
+    let service = TestApp::builder().database_url(&url).log("info").serve().await;
     judges_one(&service, &postgres.url()).await;
     let log = service.log();
     assert!(

@@ -16,7 +16,7 @@ use std::time::Duration;
 use judge_relay_lab::stores::{Listen, StoreOptions};
 use judge_relay_stream::{StreamOptions, Streams};
 
-use crate::faults::service::Service;
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::database::{connect, until};
 use crate::harness::process::PRODUCTION_TIMEOUTS;
 use crate::harness::wait::until_contains;
@@ -40,14 +40,14 @@ async fn redis_answers(url: &str, words: &str) -> String {
     until_contains(words, async || format!("{:?}", streams.now_ms().await)).await
 }
 
-async fn judges_one(service: &Service, database_url: &str) {
+async fn judges_one(service: &TestApp<Processes>, database_url: &str) {
     let id = service.submit("one", "// verdict: ac").await;
     until(&connect(database_url).await, &format!("select verdict from submissions where id = '{id}'"), "accepted")
         .await;
 }
 
 async fn is_refused(variables: &[(&str, &str)], words: &str) {
-    let mut service = Service::spawn(&[variables, &[PRODUCTION_TIMEOUTS]].concat(), "info");
+    let service = TestApp::builder().variables(&[variables, &[PRODUCTION_TIMEOUTS]].concat()).log("info").spawn().await;
     assert_eq!(service.ended().await.code(), Some(64), "{}", service.log());
     assert!(service.log().contains(words), "{}", service.log());
 }

@@ -5,7 +5,8 @@ use std::process::{Child, Command, Stdio};
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::PrivatePostgres;
 
-use super::{Service, connect, is_refused, judges_one, on_loopback, port_of, until_contains};
+use super::{connect, is_refused, judges_one, on_loopback, port_of, until_contains};
+use crate::harness::app::TestApp;
 use crate::harness::command::run_on;
 use crate::harness::database::rows;
 
@@ -48,7 +49,7 @@ async fn session_pooling_works_with_the_options_of_the_url() {
     rows(&connect(&postgres.url()).await, "create schema relay").await;
     let pooler = PgBouncer::before(&postgres, "pool_mode = session").await;
     let url = format!("{}?options=-c%20search_path%3Drelay,%5C%20public%20--work-mem=5MB", pooler.url);
-    let service = Service::start(&[("DATABASE_URL", &url)], "info").await;
+    let service = TestApp::builder().database_url(&url).log("info").serve().await;
     judges_one(&service, &format!("{}?options=-csearch_path=relay", postgres.url())).await;
 }
 

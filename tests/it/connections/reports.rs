@@ -8,23 +8,30 @@ use futures_util::stream::FuturesUnordered;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::json;
 
-use super::{Service, connect, until};
+use super::{connect, until};
+use crate::harness::app::{Processes, TestApp};
+use crate::harness::course::{course_site, judge_echo};
 use crate::harness::database::rows;
 use crate::harness::process::PRODUCTION_TIMEOUTS;
-use crate::harness::site::Site;
 use crate::harness::socket::session_of;
 use crate::harness::wait::until_equal;
-use crate::http::{ADMIN, Scene};
+use crate::http::{ADMIN, api};
 
 const BLOCKED: &str = "select count(*) from pg_stat_activity
     where datname = current_database() and application_name <> 'judge-relay engine' and wait_event_type = 'Lock'";
 
 /// Runs `work` while readers of a locked table hold all `connections` that they can get.
-async fn beside_blocked_readers(service: &Service, connections: &str, work: impl Future<Output = ()>) {
-    let database = connect(&service.stores.database_url).await;
-    let holder = connect(&service.stores.database_url).await;
+async fn beside_blocked_readers(service: &TestApp<Processes>, connections: &str, work: impl Future<Output = ()>) {
+    let database = connect(service.database_url()).await;
+    let holder = connect(service.database_url()).await;
     rows(&holder, "begin; lock table operator_actions").await;
-    let reader = async |_| while service.get("/v1/admin/audit").await.is_some_and(|answer| answer.status == 503) {};
+    let reader = async |_| {
+        while service
+            .try_send("GET", "/v1/admin/audit", ADMIN_TOKEN, &[], "")
+            .await
+            .is_ok_and(|answer| answer.status == 503)
+        {}
+    };
     let working = async {
         until(&database, BLOCKED, connections).await;
         work.await;
@@ -37,25 +44,25 @@ async fn beside_blocked_readers(service: &Service, connections: &str, work: impl
 
 #[actix::test]
 async fn verdicts_runs_and_test_data_pass_slow_reads() {
-    let site = Site::start("python").await;
+    let site = course_site("python").await;
     let work = async {
-        let id = site.judge("word = input(); print(word, word)").await;
-        assert_eq!(rows(&site.database, "select count(*) from judge_attempts").await, ["1"]);
-        assert_eq!(site.read("client", &format!("/v1/submissions/{id}?wait=1")).await["verdict"], "accepted");
-        site.read("client", "/v1/events").await;
+        let id = judge_echo(&site, "word = input(); print(word, word)").await;
+        assert_eq!(rows(&site.database.client, "select count(*) from judge_attempts").await, ["1"]);
+        assert_eq!(site.read(&format!("/v1/submissions/{id}?wait=1"), "client").await["verdict"], "accepted");
+        site.read("/v1/events", "client").await;
         let run = json!({"language": "python", "source": "print(1)"});
-        site.post("client", "/v1/runs?wait=60", &run, 200).await;
+        site.act("client", "/v1/runs?wait=60", &run).await.json_with(200);
     };
-    beside_blocked_readers(&site.service, "3", work).await;
+    beside_blocked_readers(&site, "3", work).await;
 }
 
 #[actix::test]
 async fn verdicts_pass_slow_reads_with_the_fewest_connections() {
-    let service = Service::start(&[("JUDGE_RELAY_DATABASE_CONNECTIONS", "7")], "info").await;
+    let service = TestApp::builder().variable("JUDGE_RELAY_DATABASE_CONNECTIONS", "7").log("info").serve().await;
     let work = async {
         let id = service.submit("one", "// verdict: ac").await;
-        until(&connect(&service.stores.database_url).await, "select verdict from submissions", "accepted").await;
-        assert_eq!(service.get(&format!("/v1/submissions/{id}")).await.unwrap().status, 200);
+        until(&service.database.client, "select verdict from submissions", "accepted").await;
+        assert_eq!(service.get(&format!("/v1/submissions/{id}"), ADMIN_TOKEN).await.status, 200);
     };
     beside_blocked_readers(&service, "1", work).await;
 }
@@ -72,9 +79,9 @@ async fn reports_take_turns_and_the_surplus_is_refused() {
         "submissions?q=ann",
         "submissions?format=csv",
     ];
-    let scene = Scene::set().await;
+    let scene = api().await;
     let session = scene.session(ADMIN).await;
-    let holder = scene.database().await;
+    let holder = connect(scene.database_url()).await;
     rows(&holder, "begin; lock table submissions, submission_counts").await;
 
     // Two requests of a path may get a turn: the first table ends at its time limit.
@@ -99,12 +106,13 @@ async fn reports_take_turns_and_the_surplus_is_refused() {
 #[actix::test]
 #[ignore = "slow"]
 async fn the_page_of_results_may_take_seconds() {
-    let service = Service::start(&[PRODUCTION_TIMEOUTS], "info").await;
+    let service = TestApp::builder().variables(&[PRODUCTION_TIMEOUTS]).log("info").serve().await;
     let slow = "alter table sweeps rename to fast_sweeps;
                 create view sweeps as select * from fast_sweeps
                 where current_setting('application_name') <> 'judge-relay edge' or (select pg_sleep(6)) is not null";
-    rows(&connect(&service.stores.database_url).await, slow).await;
+    rows(&service.database.client, slow).await;
     let session = session_of(ADMIN_TOKEN);
-    let status = async || service.call("GET", "/dashboard/results", &[("Cookie", &session)], "").await.unwrap().status;
+    let status =
+        async || service.send("GET", "/dashboard/results", ADMIN_TOKEN, &[("Cookie", &session)], "").await.status;
     until_equal("the page's status", 200, status).await;
 }

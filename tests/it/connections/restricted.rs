@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::Value;
 
-use super::{Service, connect, judges_one, on_loopback, port_of, redis_answers, streams, until_contains};
+use super::{connect, judges_one, on_loopback, port_of, redis_answers, streams, until_contains};
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::command::run_on;
 use crate::harness::database::{rows, until};
 
@@ -14,13 +16,13 @@ fn documented_acl() -> &'static str {
     include_str!("../../../docs/stores.md").lines().find_map(|line| line.strip_prefix("user ")).unwrap()
 }
 
-async fn judges_before_and_after_a_flush(server: &PrivateRedis, url: &str) -> Service {
-    let service = Service::start(&[("REDIS_URL", url), ("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}")], "warn").await;
-    judges_one(&service, &service.stores.database_url).await;
+async fn judges_before_and_after_a_flush(server: &PrivateRedis, url: &str) -> TestApp<Processes> {
+    let service = TestApp::builder().redis_url(url).variable("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}").serve().await;
+    judges_one(&service, service.database_url()).await;
     server.tell("FLUSHALL").unwrap();
     service.submit("two", "// verdict: ac").await;
     let judged = "select count(*) from submissions where verdict = 'accepted'";
-    until(&connect(&service.stores.database_url).await, judged, "2").await;
+    until(&connect(service.database_url()).await, judged, "2").await;
     service
 }
 
@@ -32,7 +34,7 @@ async fn the_documented_acl_is_enough_behind_sentinel() {
     let (port, password) = (address.port().unwrap(), address.password().unwrap());
     let url = format!("redis+sentinel://relay:secret@127.0.0.1:{port}/main/1?sentinel_password={password}");
     let service = judges_before_and_after_a_flush(&server, &url).await;
-    assert_eq!(service.get("/v1/status").await.unwrap().status, 200);
+    assert_eq!(service.get("/v1/status", ADMIN_TOKEN).await.status, 200);
     // The client library announces its name, and ignores a refusal.
     let refused = server.tell("ACL LOG 100").unwrap();
     assert_eq!(refused.matches("object").count(), refused.matches("client|setinfo").count(), "{refused}");
@@ -92,12 +94,12 @@ async fn hidden_catalogues_cost_only_their_figures() {
         ("JUDGE_RELAY_ACCEPT_FSYNC_OFF", "true"),
         ("JUDGE_RELAY_DATABASE_DISK_BYTES", "1000000000000"),
     ];
-    let service = Service::start(&variables, "warn").await;
+    let service = TestApp::builder().variables(&variables).serve().await;
     judges_one(&service, &postgres.url()).await;
     for figure in ["judge_relay_table_live_rows{", "judge_relay_collector_up 1"] {
-        until_contains(figure, async || service.get("/metrics").await.unwrap().text).await;
+        until_contains(figure, async || service.get("/metrics", ADMIN_TOKEN).await.text).await;
     }
-    let status: Value = serde_json::from_str(&service.get("/v1/status").await.unwrap().text).unwrap();
+    let status: Value = serde_json::from_str(&service.get("/v1/status", ADMIN_TOKEN).await.text).unwrap();
     assert_eq!(status["problems"], serde_json::json!([]), "{status}");
     judge_relay_store::statistics::count(&crate::harness::database::pool(&url, 1)).await.unwrap();
     assert!(!service.log().contains("42501") && !service.log().contains("fsync"), "{}", service.log());
@@ -106,6 +108,6 @@ async fn hidden_catalogues_cost_only_their_figures() {
 #[actix::test]
 async fn fsync_off_is_an_error_until_it_is_accepted() {
     let postgres = PrivatePostgres::start(&StoreOptions::disposable().setting("fsync", "off")).unwrap();
-    let service = Service::start(&[("DATABASE_URL", &postgres.url())], "error").await;
+    let service = TestApp::builder().database_url(&postgres.url()).log("error").serve().await;
     assert!(service.log().contains("JUDGE_RELAY_ACCEPT_FSYNC_OFF=true"), "{}", service.log());
 }

@@ -5,15 +5,21 @@ use std::process::{Command, Stdio};
 
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
+use judge_relay_lab::variables::ADMIN_TOKEN;
 
-use super::{Service, connect, is_refused, judges_one, on_loopback, until_contains};
+use super::{connect, is_refused, judges_one, on_loopback, until_contains};
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::command::run_on;
 use crate::harness::database::{TestDatabase, rows};
 use crate::harness::process::PRODUCTION_TIMEOUTS;
 
-async fn readiness(service: &Service, status: u16, words: &str) {
+async fn readiness(service: &TestApp<Processes>, status: u16, words: &str) {
     let answer = until_contains(words, async || {
-        service.get("/readyz").await.map(|answer| format!("{} {}", answer.status, answer.text)).unwrap_or_default()
+        service
+            .try_send("GET", "/readyz", ADMIN_TOKEN, &[], "")
+            .await
+            .map(|answer| format!("{} {}", answer.status, answer.text))
+            .unwrap_or_default()
     });
     assert!(answer.await.starts_with(&status.to_string()));
 }
@@ -23,7 +29,7 @@ async fn the_first_start_on_an_empty_database_logs_no_warning() {
     let postgres = PrivatePostgres::start(&StoreOptions::durable()).unwrap();
     // The default from PostgreSQL 15 on.
     rows(&connect(&postgres.url()).await, "revoke create on schema public from public").await;
-    let service = Service::start(&[("DATABASE_URL", &postgres.url())], "warn").await;
+    let service = TestApp::builder().database_url(&postgres.url()).serve().await;
     judges_one(&service, &postgres.url()).await;
     assert_eq!(service.log(), "");
 }
@@ -33,7 +39,12 @@ async fn a_process_is_ready_from_the_first_writable_migrated_database_on() {
     let mut postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
     postgres.reconfigure(&[("default_transaction_read_only", "on")]).unwrap();
     postgres.stop().unwrap();
-    let service = Service::spawn(&[("DATABASE_URL", &postgres.url()), ("JUDGE_RELAY_MIGRATE", "false")], "info");
+    let service = TestApp::builder()
+        .database_url(&postgres.url())
+        .variable("JUDGE_RELAY_MIGRATE", "false")
+        .log("info")
+        .spawn()
+        .await;
     let is_healthy = || service.command(&["health"]).output().unwrap().status.success();
     readiness(&service, 503, "PostgreSQL cannot be reached").await;
     postgres.start_again().unwrap();
@@ -47,17 +58,17 @@ async fn a_process_is_ready_from_the_first_writable_migrated_database_on() {
     assert!(is_healthy());
     assert_eq!(service.log().matches("ready: judge-relay ").count(), 1, "{}", service.log());
     postgres.kill().unwrap();
-    assert_eq!(service.get("/v1/submissions").await.unwrap().status, 503);
-    assert_eq!(service.get("/readyz").await.unwrap().status, 200);
+    assert_eq!(service.get("/v1/submissions", ADMIN_TOKEN).await.status, 503);
+    assert_eq!(service.get("/readyz", ADMIN_TOKEN).await.status, 200);
 }
 
 #[actix::test]
 async fn every_line_of_the_log_can_be_json() {
     let variables = [("JUDGE_RELAY_LOG_FORMAT", "json"), ("JUDGE_RELAY_DRILLS", "true"), ("HOSTNAME", "a\"b\\c")];
-    let service = Service::start(&variables, "info").await;
+    let service = TestApp::builder().variables(&variables).log("info").serve().await;
     let crash = async || {
         let (path, json) = ("/v1/admin/actors/PelReaper:crash", [("Content-Type", "application/json")]);
-        service.call("POST", path, &json, r#"{"how":"panic"}"#).await.unwrap().status.to_string()
+        service.send("POST", path, ADMIN_TOKEN, &json, r#"{"how":"panic"}"#).await.status.to_string()
     };
     until_contains("202", crash).await;
     let log = until_contains("on purpose", async || service.log()).await;
@@ -75,8 +86,11 @@ async fn a_stop_before_the_stores_were_reached_waits_for_nothing() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = silent.local_addr().unwrap();
     let (database, redis) = (format!("postgres://u@{address}/d?connect_timeout=600"), format!("redis://{address}"));
-    let mut service =
-        Service::spawn(&[("DATABASE_URL", &database), ("REDIS_URL", &redis), PRODUCTION_TIMEOUTS], "info");
+    let service = TestApp::builder()
+        .variables(&[("DATABASE_URL", &database), ("REDIS_URL", &redis), PRODUCTION_TIMEOUTS])
+        .log("info")
+        .spawn()
+        .await;
     readiness(&service, 503, "has not been reached").await;
     service.terminate();
     assert!(service.ended().await.success() && !service.log().contains("draining"), "{}", service.log());

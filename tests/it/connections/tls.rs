@@ -9,7 +9,8 @@ use judge_relay_store::StoreError;
 use judge_relay_store::connect::{ConnectCause, Connector};
 use tempfile::TempDir;
 
-use super::{Service, connect, judges_one, on_loopback, port_of, redis_answers, streams};
+use super::{connect, judges_one, on_loopback, port_of, redis_answers, streams};
+use crate::harness::app::TestApp;
 use crate::harness::database::rows;
 use crate::harness::wait::until_contains;
 
@@ -118,7 +119,7 @@ async fn the_service_works_with_ca_files_for_both_stores_and_client_certificates
         ("JUDGE_RELAY_DATABASE_CA_FILE", &ca),
         ("JUDGE_RELAY_REDIS_CA_FILE", &ca),
     ];
-    let service = Service::start(&variables, "info").await;
+    let service = TestApp::builder().variables(&variables).log("info").serve().await;
     judges_one(&service, &postgres.url()).await;
     let ours = "select distinct ssl, client_dn from pg_stat_ssl join pg_stat_activity using (pid) where application_name like 'judge-relay%'";
     assert_eq!(rows(&connect(&postgres.url()).await, ours).await, ["t /CN=server"]);

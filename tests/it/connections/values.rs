@@ -7,7 +7,8 @@ use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 
-use super::{Service, is_refused, judges_one};
+use super::{is_refused, judges_one};
+use crate::harness::app::TestApp;
 use crate::harness::command::run_on;
 
 fn read(written: impl Fn(&str, &str) -> String) -> Result<Config, Vec<String>> {
@@ -40,11 +41,11 @@ fn whitespace_and_quotes_are_removed_from_every_variable_and_inner_line_breaks_a
 async fn secrets_with_a_newline_work_and_a_mistyped_variable_is_reported() {
     let (secret, token) = (format!("{}\n", Fake::SECRET_KEY), format!("\"{ADMIN_TOKEN}\"\n"));
     let variables = [("HENG_SK", &*secret), ("JUDGE_RELAY_ADMIN_TOKEN", &token), ("JUDGE_RELAY_INFLIGHT_CAP", "9")];
-    let service = Service::start(&variables, "'warn'\n").await;
-    judges_one(&service, &service.stores.database_url).await;
+    let service = TestApp::builder().variables(&variables).log("'warn'\n").serve().await;
+    judges_one(&service, service.database_url()).await;
     assert!(service.log().contains("the closest is JUDGE_RELAY_IN_FLIGHT_CAP"), "{}", service.log());
     for command in [&["migrate"][..], &["lanes", "list"]] {
-        let output = run_on(&format!("'{}'\n", service.stores.database_url), command);
+        let output = run_on(&format!("'{}'\n", service.database.stores.database_url), command);
         assert!(output.status.success(), "{output:?}");
     }
 }

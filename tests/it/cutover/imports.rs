@@ -5,9 +5,9 @@ use judge_relay_protocol::SubmissionId;
 use judge_relay_store::submissions::Submitted;
 
 use super::{cutover, enqueue, judged_shadow, numbered, submit};
+use crate::harness::app::TestApp;
 use crate::harness::command::run;
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, on_relay};
 use crate::import::{import_file, outcome};
 
 #[tokio::test]
@@ -38,33 +38,32 @@ async fn shadows_and_cancelled_keys_count_once_after_an_import() {
     assert_eq!(database.row("select submits, accepts from problem_stats_now where tenant = 'tenant'").await, "4 4");
 }
 
-#[test]
-fn what_the_old_pipeline_has_taken_over_is_not_rejudged() {
-    on_relay(Options::default(), async |relay| {
-        let database = &relay.database;
-        let rejudge = |id: SubmissionId| {
-            let output = run(database, &["rejudge", "submission", &id.0.to_string()]);
-            String::from_utf8_lossy(&output.stderr).contains("handed over to the old pipeline")
-        };
-        let ids = database.submit_all(&["1", "2", "3", "4"].map(numbered)).await;
-        cutover(database, "cancel-key key-1");
-        database.cancel(ids[3]).await;
-        cutover(database, "rollback");
-        assert!(ids[..3].iter().all(|id| rejudge(*id)));
+#[actix::test]
+async fn what_the_old_pipeline_has_taken_over_is_not_rejudged() {
+    let relay = &TestApp::builder().by_hand().await;
+    let database = &relay.database;
+    let rejudge = |id: SubmissionId| {
+        let output = run(database, &["rejudge", "submission", &id.0.to_string()]);
+        String::from_utf8_lossy(&output.stderr).contains("handed over to the old pipeline")
+    };
+    let ids = database.submit_all(&["1", "2", "3", "4"].map(numbered)).await;
+    cutover(database, "cancel-key key-1");
+    database.cancel(ids[3]).await;
+    cutover(database, "rollback");
+    assert!(ids[..3].iter().all(|id| rejudge(*id)));
 
-        // The old pipeline has judged one of the two that the rollback cancelled.
-        import_file(
-            &database.stores.database_url,
-            "id,user,problem,verdict,submitted_at\n2,user,problem,AC,1700000000",
-            &[],
-        );
-        cutover(database, "set --percent 100");
-        assert!(run(database, &["rejudge", "batch", "--problem", "problem", "--state", "cancelled"]).status.success());
-        for _ in 0..2 {
-            rejudge_runner::pass(relay.engine()).await.unwrap();
-        }
-        let items = "select external_id, i.state, message ~ 'handed over'
-                     from rejudge_items i join submissions s on s.id = submission_id order by 1";
-        assert_eq!(database.rows(items).await, ["1 failed t", "2 failed t", "3 begun ∅", "4 begun ∅"]);
-    });
+    // The old pipeline has judged one of the two that the rollback cancelled.
+    import_file(
+        &database.stores.database_url,
+        "id,user,problem,verdict,submitted_at\n2,user,problem,AC,1700000000",
+        &[],
+    );
+    cutover(database, "set --percent 100");
+    assert!(run(database, &["rejudge", "batch", "--problem", "problem", "--state", "cancelled"]).status.success());
+    for _ in 0..2 {
+        rejudge_runner::pass(relay.engine()).await.unwrap();
+    }
+    let items = "select external_id, i.state, message ~ 'handed over'
+                 from rejudge_items i join submissions s on s.id = submission_id order by 1";
+    assert_eq!(database.rows(items).await, ["1 failed t", "2 failed t", "3 begun ∅", "4 begun ∅"]);
 }

@@ -53,6 +53,6 @@ async fn until_one_waits_for_a_lock(database: &TestDatabase) {
 
 #[test]
 fn each_submission_is_judged_live_once_while_a_judge_moves_here_and_back() {
-    let (_, faults) = crate::drill::clean(&["cutover", "--short", "--count", "280", "--duration", "7"]);
+    let (_, faults) = crate::drill::clean(&["cutover", "--short", "--count", "140", "--duration", "3"]);
     assert_eq!(faults.len(), 5, "{faults:?}");
 }

@@ -7,9 +7,9 @@ use judge_relay_store::cutover::parse_order;
 use judge_relay_store::results::outcome_word;
 
 use super::{cutover, numbered, submit};
+use crate::harness::app::TestApp;
 use crate::harness::command::json_of;
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::{finish_body, incoming};
 
 #[test]
@@ -50,24 +50,23 @@ async fn it_applies_to_new_results_and_is_stored_with_them() {
     assert_eq!(database.rows(VERDICTS).await, [first, highest, highest, first]);
 }
 
-#[test]
-fn a_compared_rejudge_is_applied_with_the_verdict_that_was_shown() {
-    on_relay(Options::default(), async |relay| {
-        let database = &relay.database;
-        let passes = async || {
-            for _ in 0..5 {
-                pass(relay.engine()).await.unwrap();
-            }
-        };
-        database.judged(numbered("1"), "Accepted").await;
-        cutover(database, "verdict-order runtime_error");
-        let batch = json_of(database, &["rejudge", "--json", "batch", "--problem", "problem", "--shadow"]).0;
-        passes().await;
-        judge(database, SubmissionId(database.row("select shadow_id from rejudge_items").await.parse().unwrap())).await;
-        passes().await;
-        cutover(database, "verdict-order first");
-        assert_eq!(json_of(database, &["rejudge", "--json", "apply", batch["id"].as_str().unwrap()]).1, 0);
-        passes().await;
-        assert_eq!(database.rows(VERDICTS).await, ["runtime_error {runtime_error}"; 2]);
-    });
+#[actix::test]
+async fn a_compared_rejudge_is_applied_with_the_verdict_that_was_shown() {
+    let relay = &TestApp::builder().by_hand().await;
+    let database = &relay.database;
+    let passes = async || {
+        for _ in 0..5 {
+            pass(relay.engine()).await.unwrap();
+        }
+    };
+    database.judged(numbered("1"), "Accepted").await;
+    cutover(database, "verdict-order runtime_error");
+    let batch = json_of(database, &["rejudge", "--json", "batch", "--problem", "problem", "--shadow"]).0;
+    passes().await;
+    judge(database, SubmissionId(database.row("select shadow_id from rejudge_items").await.parse().unwrap())).await;
+    passes().await;
+    cutover(database, "verdict-order first");
+    assert_eq!(json_of(database, &["rejudge", "--json", "apply", batch["id"].as_str().unwrap()]).1, 0);
+    passes().await;
+    assert_eq!(database.rows(VERDICTS).await, ["runtime_error {runtime_error}"; 2]);
 }

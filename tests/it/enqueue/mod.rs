@@ -8,8 +8,8 @@ use judge_relay_protocol::SubmissionId;
 use tokio_postgres::error::SqlState;
 use uuid::Uuid;
 
+use crate::harness::app::TestApp;
 use crate::harness::database::{TestDatabase, connect, rows};
-use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::{TENANT, request_text};
 
 const SIGNATURE: &str = "enqueue(text, text, text, text, text, text, text, text, text)";
@@ -39,42 +39,40 @@ async fn enqueued(client: &tokio_postgres::Client, call: &str) -> SubmissionId {
     SubmissionId(rows(client, call).await[0].parse::<Uuid>().unwrap())
 }
 
-#[test]
-fn it_is_judged_if_the_judge_s_transaction_commits_and_was_never_there_if_not() {
-    on_relay(Options::default(), async |relay| {
-        let judge = connect(&relay.database.stores.database_url).await;
-        judge.batch_execute("create table own (id uuid)").await.unwrap();
-        judge.batch_execute("begin").await.unwrap();
-        enqueued(&judge, &call("1", "// verdict: ac", "")).await;
-        judge.batch_execute("rollback").await.unwrap();
-        let all = "select (select count(*) from submissions), (select count(*) from judge_requests), (select count(*) from outbox_events)";
-        assert_eq!(relay.database.row(all).await, "0 0 0");
+#[actix::test]
+async fn it_is_judged_if_the_judge_s_transaction_commits_and_was_never_there_if_not() {
+    let relay = &TestApp::builder().by_hand().await;
+    let judge = connect(&relay.database.stores.database_url).await;
+    judge.batch_execute("create table own (id uuid)").await.unwrap();
+    judge.batch_execute("begin").await.unwrap();
+    enqueued(&judge, &call("1", "// verdict: ac", "")).await;
+    judge.batch_execute("rollback").await.unwrap();
+    let all = "select (select count(*) from submissions), (select count(*) from judge_requests), (select count(*) from outbox_events)";
+    assert_eq!(relay.database.row(all).await, "0 0 0");
 
-        judge.batch_execute("begin").await.unwrap();
-        let id = enqueued(&judge, &call("1", "// verdict: wa", "")).await;
-        judge.batch_execute(&format!("insert into own values ('{}')", id.0)).await.unwrap();
-        assert_eq!(relay.database.row(all).await, "0 0 0", "nobody sees it yet");
-        judge.batch_execute("commit").await.unwrap();
-        relay.run_until_settled().await;
-        assert_eq!(relay.standing(id).await, "judged 1 wrong_answer");
-        assert_eq!(relay.database.row("select count(*) from own").await, "1");
-    });
+    judge.batch_execute("begin").await.unwrap();
+    let id = enqueued(&judge, &call("1", "// verdict: wa", "")).await;
+    judge.batch_execute(&format!("insert into own values ('{}')", id.0)).await.unwrap();
+    assert_eq!(relay.database.row(all).await, "0 0 0", "nobody sees it yet");
+    judge.batch_execute("commit").await.unwrap();
+    relay.run_until_settled().await;
+    assert_eq!(relay.standing(id).await, "judged 1 wrong_answer");
+    assert_eq!(relay.database.row("select count(*) from own").await, "1");
 }
 
-#[test]
-fn an_invalid_request_that_an_earlier_version_took_is_parked_with_the_path_of_the_field() {
-    on_relay(Options::default(), async |relay| {
-        let broken = call("1", "x", "").replace("\"memory\": 134217728", "\"memory\": \"much\"");
-        downgrade(&relay.database.client).await;
-        let id = enqueued(&relay.database.client, &broken).await;
-        upgrade(&relay.database.client).await;
-        assert_eq!(enqueued(&relay.database.client, &broken).await, id, "its key stays valid");
-        relay.publish().await;
-        relay.dispatch().await;
-        assert_eq!(relay.standing(id).await, "parked 0 ∅");
-        let message = relay.database.row("select message from dead_letters").await;
-        assert!(message.starts_with("$.judge.user.limit.runtime.memory: "), "{message}");
-    });
+#[actix::test]
+async fn an_invalid_request_that_an_earlier_version_took_is_parked_with_the_path_of_the_field() {
+    let relay = &TestApp::builder().by_hand().await;
+    let broken = call("1", "x", "").replace("\"memory\": 134217728", "\"memory\": \"much\"");
+    downgrade(&relay.database.client).await;
+    let id = enqueued(&relay.database.client, &broken).await;
+    upgrade(&relay.database.client).await;
+    assert_eq!(enqueued(&relay.database.client, &broken).await, id, "its key stays valid");
+    relay.publish().await;
+    relay.dispatch().await;
+    assert_eq!(relay.standing(id).await, "parked 0 ∅");
+    let message = relay.database.row("select message from dead_letters").await;
+    assert!(message.starts_with("$.judge.user.limit.runtime.memory: "), "{message}");
 }
 
 #[tokio::test]

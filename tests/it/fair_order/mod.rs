@@ -101,7 +101,7 @@ async fn cause(event: Event, turns: &mut Turns, random: &mut StdRng) {
             turns.reset_waits();
         }
         Event::ReplicaRestart => {
-            turns.cluster.restart_replica(random.random_range(0..2)).await;
+            turns.cluster.app.replicas[random.random_range(0..2)].restart().await;
             turns.reset_waits();
         }
     }
@@ -110,11 +110,11 @@ async fn cause(event: Event, turns: &mut Turns, random: &mut StdRng) {
 async fn rejudge_behind_paused_batches(turns: &mut Turns) {
     let judged =
         "select id from submissions where state = 'judged' and problem_id = 'short' and generation = 1 limit 22";
-    while turns.cluster.database.rows(judged).await.len() < 22 {
+    while turns.cluster.app.database.rows(judged).await.len() < 22 {
         turns.next().await;
     }
     let cluster = &turns.cluster;
-    let mut ids = cluster.database.rows(judged).await;
+    let mut ids = cluster.app.database.rows(judged).await;
     let urgent = ids.remove(0);
     cluster.post("lanes/rejudge:pause", &json!({})).await;
     for id in ids {
@@ -122,7 +122,7 @@ async fn rejudge_behind_paused_batches(turns: &mut Turns) {
     }
     cluster.post("rejudge-batches", &json!({"selection": {"ids": [urgent]}, "priority": "high"})).await;
     let state = format!("select generation, state from submissions where id = '{urgent}'");
-    until(&cluster.database.client, &state, "2 judging").await;
+    until(&cluster.app.database.client, &state, "2 judging").await;
     cluster.post("lanes/rejudge:resume", &json!({})).await;
 }
 
@@ -135,11 +135,11 @@ async fn finish(mut turns: Turns) {
     let open = "select id from submissions where state not in ('judged', 'cancelled')
                 union all select id from rejudge_batches where finished_at is null";
     let wait = Wait::new();
-    while let left @ [_, ..] = &turns.cluster.database.rows(open).await[..] {
+    while let left @ [_, ..] = &turns.cluster.app.database.rows(open).await[..] {
         turns.end_oldest();
         wait.pause(format!("still open: {left:?}")).await;
     }
-    let database = &turns.cluster.database;
+    let database = &turns.cluster.app.database;
     let verdicts = "select distinct problem_id, verdict from submissions where state = 'judged' order by 1";
     assert_eq!(database.rows(verdicts).await, ["long time_limit_exceeded", "short accepted"]);
     until_equal("violations", [""; 0], async || violations(&database.client).await).await;

@@ -107,7 +107,7 @@ impl Turns {
     }
 
     async fn read_open(&self) -> Vec<Open> {
-        let rows = self.cluster.database.client.query(OPEN_JOBS, &[]).await.unwrap();
+        let rows = self.cluster.app.database.client.query(OPEN_JOBS, &[]).await.unwrap();
         let open = rows.iter().map(|row| Open {
             user: row.get(0),
             unsent: row.get::<_, i64>(1) as usize,

@@ -1,48 +1,26 @@
 //! Callers that hang up: a request's future is dropped wherever it waits, and nothing stays open behind it.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use actix_web::test::{TestRequest, call_service, init_service};
 use actix_web::{App, web};
-use judge_relay_api::{Api, ApiOptions, BodyLimits, configure};
+use judge_relay_api::{Api, configure};
 use judge_relay_protocol::CallbackKind;
-use judge_relay_protocol::token::hash_of;
 use judge_relay_store::Pool;
-use judge_relay_stream::{StreamOptions, Streams};
-use judge_relay_supervision::Registry;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
+use crate::harness::app::{TestApp, api_options};
 use crate::harness::database::{TestDatabase, pool};
-use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::{CASES, finish_body};
 use crate::harness::sweep::{cut_points, polled};
 use crate::harness::wait::until_equal;
-use crate::http::{ADMIN, request, submission};
+use crate::http::{request, submission};
 
 /// The API over a pool, as each process has it. It knows no token and no lane yet, so that each sweep asks for them, too.
 pub(super) fn api(pool: &Pool, store_limit: Duration) -> web::Data<Api> {
-    let options =
-        StreamOptions { prefix: "none".to_owned(), size: 1, connect_limit: store_limit, response_limit: store_limit };
-    web::Data::new(Api::new(ApiOptions {
-        pool: pool.clone(),
-        // Nothing here asks Redis, and port 1 is never served.
-        streams: Streams::new("redis://127.0.0.1:1", &options).expect("a pool"),
-        registry: Registry::new(|_, _| {}),
-        admin_token_hashes: vec![hash_of(ADMIN)],
-        admin_tenant: "judge".to_owned(),
-        wake: Arc::new(|| {}),
-        has_backlog: Arc::default(),
-        health: Default::default(),
-        metrics: Arc::new(String::new),
-        body_limits: BodyLimits::default(),
-        store_limit,
-        secure_cookies: false,
-        access: Default::default(),
-        events: crate::http::event_options(),
-    }))
+    web::Data::new(Api::new(api_options(pool, store_limit)))
 }
 
 /// Who calls: a token that has to be looked up.
@@ -60,30 +38,22 @@ async fn whole(pool: &Pool, request: TestRequest) -> u16 {
     cut(pool, request, usize::MAX).await.expect("an answer")
 }
 
-struct Scene {
-    database: TestDatabase,
-    /// Two connections: one that was left behind in a bad way is soon met again.
-    pool: Pool,
+/// A database that knows the caller in this role.
+async fn database_with(role: &str) -> TestDatabase {
+    let mut database = TestDatabase::fresh().await;
+    // Two connections: one that was left behind in a bad way is soon met again.
+    database.pool = pool(&database.stores.database_url, 2);
+    crate::http::token_row(&database.pool, CALLER, "judge", role).await.expect("a token");
+    database
 }
 
-impl Scene {
-    async fn set(role: &str) -> Scene {
-        let database = TestDatabase::fresh().await;
-        crate::http::token_row(&database.pool, CALLER, "judge", role).await.expect("a token");
-        let pool = pool(&database.stores.database_url, 2);
-        Scene { database, pool }
-    }
-
-    /// What was left behind ends by itself, and soon: nothing is open and nothing is locked.
-    async fn is_left_clean(&self) {
-        let open = "select count(*) from pg_stat_activity
-                    where datname = current_database() and pid <> pg_backend_pid() and xact_start is not null";
-        until_equal(open, "0", async || self.database.row(open).await).await;
-        self.database
-            .execute("begin; lock submissions, outbox_events, api_tokens in exclusive mode nowait; rollback")
-            .await;
-        assert!(self.pool.usage().0 <= 2);
-    }
+/// What was left behind ends by itself, and soon: nothing is open and nothing is locked.
+async fn is_left_clean(database: &TestDatabase) {
+    let open = "select count(*) from pg_stat_activity
+                where datname = current_database() and pid <> pg_backend_pid() and xact_start is not null";
+    until_equal(open, "0", async || database.row(open).await).await;
+    database.execute("begin; lock submissions, outbox_events, api_tokens in exclusive mode nowait; rollback").await;
+    assert!(database.pool.usage().0 <= 2);
 }
 
 fn submit(key: &str) -> TestRequest {
@@ -98,15 +68,15 @@ fn submit_batch(keys: &[String]) -> TestRequest {
 
 #[actix::test]
 async fn a_submission_whose_caller_hung_up_at_any_await_is_made_whole_or_not_at_all_and_once_when_sent_again() {
-    let scene = Scene::set("client").await;
+    let database = database_with("client").await;
     let (mut cuts, mut made_unheard) = (0, 0);
     for polls in cut_points() {
         let key = format!("k{polls}");
-        let answered = cut(&scene.pool, submit(&key), polls).await;
+        let answered = cut(&database.pool, submit(&key), polls).await;
         let made = format!("select count(*) from submissions where idempotency_key = '{key}'");
-        made_unheard += usize::from(scene.database.row(&made).await == "1" && answered.is_none());
-        assert_eq!(whole(&scene.pool, submit(&key)).await, 202);
-        assert_eq!(scene.database.row(&made).await, "1");
+        made_unheard += usize::from(database.row(&made).await == "1" && answered.is_none());
+        assert_eq!(whole(&database.pool, submit(&key)).await, 202);
+        assert_eq!(database.row(&made).await, "1");
         if let Some(status) = answered {
             assert_eq!(status, 202);
             break;
@@ -115,97 +85,96 @@ async fn a_submission_whose_caller_hung_up_at_any_await_is_made_whole_or_not_at_
     }
     // At least at the look for the token, at the look for the lanes, and at the commit.
     assert!(cuts >= 3, "the sweep cut {cuts} times, {made_unheard} of them after the commit");
-    scene.is_left_clean().await;
+    is_left_clean(&database).await;
     let parts = "select count(*) = count(r.submission_id) and count(*) = count(o.aggregate_id) from submissions s
                  left join judge_requests r on r.submission_id = s.id left join outbox_events o on o.aggregate_id = s.id";
-    assert_eq!(scene.database.row(parts).await, "t");
+    assert_eq!(database.row(parts).await, "t");
 }
 
 #[actix::test]
 async fn a_batch_whose_caller_hung_up_at_any_await_is_made_as_a_whole_and_once_when_sent_again() {
-    let scene = Scene::set("client").await;
+    let database = database_with("client").await;
     for polls in cut_points() {
         let keys: Vec<String> = (0..20).map(|number| format!("k{polls}-{number}")).collect();
-        let answered = cut(&scene.pool, submit_batch(&keys), polls).await;
+        let answered = cut(&database.pool, submit_batch(&keys), polls).await;
         let made = format!("select count(*) from submissions where idempotency_key like 'k{polls}-%'");
-        let count = scene.database.row(&made).await;
+        let count = database.row(&made).await;
         assert!(["0", "20"].contains(&&*count), "{count} of 20 after {polls} polls");
-        assert_eq!(whole(&scene.pool, submit_batch(&keys)).await, 200);
-        assert_eq!(scene.database.row(&made).await, "20");
+        assert_eq!(whole(&database.pool, submit_batch(&keys)).await, 200);
+        assert_eq!(database.row(&made).await, "20");
         if answered.is_some() {
             assert!(polls > 3, "the sweep cut nothing");
             break;
         }
     }
-    scene.is_left_clean().await;
+    is_left_clean(&database).await;
 }
 
 #[actix::test]
 #[ignore = "slow"]
 async fn readers_that_hang_up_leave_nothing_open() {
-    let scene = Scene::set("viewer").await;
-    let id = scene.database.submit(3).await[0].0;
+    let database = database_with("viewer").await;
+    let id = database.submit(3).await[0].0;
     for path in ["/v1/submissions?limit=2".to_owned(), format!("/v1/submissions/{id}"), "/v1/status".to_owned()] {
         for polls in cut_points() {
-            if cut(&scene.pool, TestRequest::get().uri(&path), polls).await.is_some() {
+            if cut(&database.pool, TestRequest::get().uri(&path), polls).await.is_some() {
                 assert!(polls > 2, "the sweep of {path} cut nothing");
                 break;
             }
         }
-        scene.is_left_clean().await;
+        is_left_clean(&database).await;
     }
 }
 
 #[actix::test]
 async fn an_administrator_who_hangs_up_leaves_no_action_without_its_record() {
-    let scene = Scene::set("admin").await;
+    let database = database_with("admin").await;
     for polls in cut_points() {
         let token = json!({"name": format!("t{polls}"), "tenant": "judge", "role": "client"});
         let make = TestRequest::post().uri("/v1/admin/tokens").set_json(&token);
-        let made = cut(&scene.pool, make, polls).await;
+        let made = cut(&database.pool, make, polls).await;
         let delete = TestRequest::delete().uri(&format!("/v1/admin/tokens/t{polls}"));
-        let deleted = cut(&scene.pool, delete, polls).await;
+        let deleted = cut(&database.pool, delete, polls).await;
         if made.is_some() && deleted.is_some() {
             assert!(polls > 5, "the sweep cut nothing");
             break;
         }
     }
-    scene.is_left_clean().await;
+    is_left_clean(&database).await;
     let kept =
         "select (select count(*) from api_tokens) + (select count(*) from api_tokens where revoked_at is not null)
                      - (select count(*) from operator_actions)";
-    assert_eq!(scene.database.row(kept).await, "0");
+    assert_eq!(database.row(kept).await, "0");
 }
 
-#[test]
-fn a_controller_that_hangs_up_anywhere_in_its_callback_comes_again_and_its_finish_counts_once() {
-    on_relay(Options::default(), async |relay| {
-        relay.fake.set(|s| s.judge_updates = false);
-        let body = finish_body(&["Accepted"; CASES]);
-        for whole_part in [false, true] {
-            for sent in [10, 60, 200, usize::MAX] {
-                let id = relay.send("// verdict: never").await;
-                let url = url::Url::parse(&relay.callback_url(id, CallbackKind::Finish).await).unwrap();
-                let target = &url[url::Position::BeforePath..];
-                let head = format!("POST {target} HTTP/1.1\r\nhost: relay\r\ncontent-length: {}\r\n\r\n", body.len());
-                let mut bytes = head.into_bytes();
-                bytes.extend_from_slice(&body);
-                let address = (url.host_str().unwrap(), url.port().unwrap());
-                let mut stream = TcpStream::connect(address).await.unwrap();
-                stream.write_all(&bytes[..sent.min(bytes.len())]).await.unwrap();
-                if whole_part {
-                    stream.shutdown().await.unwrap();
-                }
-                drop(stream);
-                let mut stream = TcpStream::connect(address).await.unwrap();
-                stream.write_all(&bytes).await.unwrap();
-                let mut answer = [0; 12];
-                stream.read_exact(&mut answer).await.unwrap();
-                assert_eq!(&answer, b"HTTP/1.1 200");
-                assert_eq!(relay.standing(id).await, "judged 1 accepted");
+#[actix::test]
+async fn a_controller_that_hangs_up_anywhere_in_its_callback_comes_again_and_its_finish_counts_once() {
+    let relay = &TestApp::builder().by_hand().await;
+    relay.fake().set(|s| s.judge_updates = false);
+    let body = finish_body(&["Accepted"; CASES]);
+    for whole_part in [false, true] {
+        for sent in [10, 60, 200, usize::MAX] {
+            let id = relay.send("// verdict: never").await;
+            let url = url::Url::parse(&relay.callback_url(id, CallbackKind::Finish).await).unwrap();
+            let target = &url[url::Position::BeforePath..];
+            let head = format!("POST {target} HTTP/1.1\r\nhost: relay\r\ncontent-length: {}\r\n\r\n", body.len());
+            let mut bytes = head.into_bytes();
+            bytes.extend_from_slice(&body);
+            let address = (url.host_str().unwrap(), url.port().unwrap());
+            let mut stream = TcpStream::connect(address).await.unwrap();
+            stream.write_all(&bytes[..sent.min(bytes.len())]).await.unwrap();
+            if whole_part {
+                stream.shutdown().await.unwrap();
             }
+            drop(stream);
+            let mut stream = TcpStream::connect(address).await.unwrap();
+            stream.write_all(&bytes).await.unwrap();
+            let mut answer = [0; 12];
+            stream.read_exact(&mut answer).await.unwrap();
+            assert_eq!(&answer, b"HTTP/1.1 200");
+            assert_eq!(relay.standing(id).await, "judged 1 accepted");
         }
-        relay.run_until_settled().await;
-        assert_eq!(relay.database.row("select submits, accepts from user_stats_now").await, "8 1");
-    });
+    }
+    relay.run_until_settled().await;
+    assert_eq!(relay.database.row("select submits, accepts from user_stats_now").await, "8 1");
 }

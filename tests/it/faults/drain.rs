@@ -5,18 +5,21 @@ use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::json;
 
-use super::service::Service;
 use super::until;
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::database::{connect, rows};
 use crate::harness::frozen::Frozen;
 use crate::harness::seed::{CASES, finish_body};
 use crate::harness::socket::{Socket, status_of};
 use crate::harness::wait::Wait;
 
-async fn not_ready(service: &Service) {
+async fn not_ready(service: &TestApp<Processes>) {
     let wait = Wait::new();
     loop {
-        let answer = service.get("/readyz").await.unwrap_or_else(|| panic!("it has ended already: {}", service.log()));
+        let answer = service
+            .try_send("GET", "/readyz", ADMIN_TOKEN, &[], "")
+            .await
+            .unwrap_or_else(|_| panic!("it has ended already: {}", service.log()));
         if answer.status == 503 {
             return;
         }
@@ -26,44 +29,41 @@ async fn not_ready(service: &Service) {
 
 #[actix::test]
 async fn a_process_that_is_asked_to_end_is_alive_and_not_ready_takes_callbacks_finishes_its_posts_and_leaves() {
-    let mut service = Service::start(&[], "info").await;
-    let database = connect(&service.stores.database_url).await;
-    service.controller.set(|s| s.judge_updates = false);
+    let service = TestApp::builder().log("info").serve().await;
+    let database = &service.database.client;
+    service.fake().set(|s| s.judge_updates = false);
     service.submit("waits-for-its-callback", "// verdict: never").await;
-    until(&database, "select count(*) from judge_attempts where state = 'accepted'", "1").await;
-    let finish_url = service.controller.with_journal(|journal| journal.jobs().next().unwrap().finish_url.clone());
+    until(database, "select count(*) from judge_attempts where state = 'accepted'", "1").await;
+    let finish_url = service.fake().with_journal(|journal| journal.jobs().next().unwrap().finish_url.clone());
     // The second POST is in progress while the process is asked to end.
-    service.controller.set(|s| s.create_delay = When::Next(1).with(3.0));
+    service.fake().set(|s| s.create_delay = When::Next(1).with(3.0));
     service.submit("under-way", "// verdict: ac").await;
-    until(&database, "select count(*) from judge_attempts where state = 'sending'", "1").await;
+    until(database, "select count(*) from judge_attempts where state = 'sending'", "1").await;
     service.terminate();
     not_ready(&service).await;
-    let alive = service.get("/healthz").await.unwrap();
-    assert!(alive.status == 200 && alive.closes, "{alive:?}");
+    let alive = service.get("/healthz", ADMIN_TOKEN).await;
+    assert!(alive.status == 200 && alive.closes(), "{alive:?}");
     let body = String::from_utf8(finish_body(&["Accepted"; CASES])).unwrap();
-    let callback = service.call("POST", &finish_url, &[], &body).await.unwrap();
+    let callback = service.send("POST", &finish_url, ADMIN_TOKEN, &[], &body).await;
     assert_eq!(callback.status, 200, "the callback endpoint is the last to close: {callback:?}");
-    assert_eq!(rows(&database, "select state from submissions where verdict = 'accepted'").await, ["judged"]);
-    assert!(
-        rows(&database, "select 1 from judge_attempts where state = 'sending'").await.len() == 1,
-        "still in flight"
-    );
+    assert_eq!(rows(database, "select state from submissions where verdict = 'accepted'").await, ["judged"]);
+    assert!(rows(database, "select 1 from judge_attempts where state = 'sending'").await.len() == 1, "still in flight");
     assert_eq!(service.ended().await.code(), Some(0), "{}", service.log());
     // The POST was waited for and recorded; nothing is leased, nothing is half done, nobody is taken for alive.
     let sending = "select count(*) from judge_attempts where state in ('sending', 'ambiguous')";
-    assert_eq!(rows(&database, sending).await, ["0"]);
-    assert_eq!(rows(&database, "select count(*) from outbox_events where claimed_by is not null").await, ["0"]);
-    assert_eq!(rows(&database, "select count(*) from instances").await, ["0"]);
-    assert!(service.get("/healthz").await.is_none(), "nobody listens any more");
+    assert_eq!(rows(database, sending).await, ["0"]);
+    assert_eq!(rows(database, "select count(*) from outbox_events where claimed_by is not null").await, ["0"]);
+    assert_eq!(rows(database, "select count(*) from instances").await, ["0"]);
+    assert!(service.try_send("GET", "/healthz", ADMIN_TOKEN, &[], "").await.is_err(), "nobody listens any more");
 }
 
 #[actix::test]
 async fn what_is_submitted_while_a_process_ends_is_committed_and_waits_for_another() {
-    let mut service = Service::start(&[], "info").await;
-    let database = connect(&service.stores.database_url).await;
-    service.controller.set(|s| s.create_delay = When::Next(1).with(2.0));
+    let service = TestApp::builder().log("info").serve().await;
+    let database = &service.database.client;
+    service.fake().set(|s| s.create_delay = When::Next(1).with(2.0));
     service.submit("under-way", "// verdict: ac").await;
-    until(&database, "select count(*) from judge_attempts where state = 'sending'", "1").await;
+    until(database, "select count(*) from judge_attempts where state = 'sending'", "1").await;
     service.terminate();
     not_ready(&service).await;
     let id = service.submit("late", "// verdict: ac").await;
@@ -73,15 +73,15 @@ async fn what_is_submitted_while_a_process_ends_is_committed_and_waits_for_anoth
         "select s.state, o.claimed_by, (select count(*) from judge_attempts a where a.submission_id = s.id)
          from submissions s join outbox_events o on o.aggregate_id = s.id where s.id = '{id}'"
     );
-    assert_eq!(rows(&database, &late).await, ["pending ∅ 0"]);
+    assert_eq!(rows(database, &late).await, ["pending ∅ 0"]);
 }
 
 /// An HTTP worker that ends takes its connections along, and the other workers' requests share them.
 #[actix::test]
 async fn no_connection_of_the_http_server_closes_while_a_request_is_in_flight() {
     let variables = [("JUDGE_RELAY_DRAIN_MS", "600000"), ("JUDGE_RELAY_BODY_TIMEOUT_MS", "600000")];
-    let mut service = Service::start(&variables, "info").await;
-    let database = connect(&service.stores.database_url).await;
+    let service = TestApp::builder().variables(&variables).log("info").serve().await;
+    let database = connect(service.database_url()).await;
     // The two workers take sockets in turn, so each opens a connection.
     service.submit("first", "").await;
     service.submit("second", "").await;
@@ -112,7 +112,8 @@ async fn a_process_ends_although_postgresql_answers_nothing_any_more() {
     let postgresql = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
     let url = postgresql.url();
     judge_relay_store::migrations::run(&url).await.unwrap();
-    let mut service = Service::start(&[("DATABASE_URL", &url), ("JUDGE_RELAY_DRAIN_MS", "2000")], "info").await;
+    let service =
+        TestApp::builder().database_url(&url).variable("JUDGE_RELAY_DRAIN_MS", "2000").log("info").serve().await;
     let database = connect(&url).await;
     service.submit("judged", "// verdict: never").await;
     until(&database, "select count(*) from judge_attempts where state = 'accepted'", "1").await;
@@ -129,8 +130,9 @@ async fn a_process_ends_although_postgresql_answers_nothing_any_more() {
 #[actix::test]
 async fn a_process_leaves_although_redis_answers_nothing_any_more() {
     let redis = PrivateRedis::start(&StoreOptions::disposable()).unwrap();
-    let mut service = Service::start(&[("REDIS_URL", &redis.url()), ("JUDGE_RELAY_DRAIN_MS", "8000")], "info").await;
-    let database = connect(&service.stores.database_url).await;
+    let service =
+        TestApp::builder().redis_url(&redis.url()).variable("JUDGE_RELAY_DRAIN_MS", "8000").log("info").serve().await;
+    let database = connect(service.database_url()).await;
     // Asked for each of them, Redis would be waited for longer than a drain may take.
     let lanes =
         "insert into lanes (name, weight, position) select 'lane-' || n, 1, 100 + n from generate_series(1, 100) n";

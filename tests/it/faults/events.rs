@@ -5,11 +5,11 @@ use std::collections::{HashMap, HashSet};
 use judge_relay_protocol::Destination;
 
 use super::entries;
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::app::{ByHand, TestApp};
 
 type Event = HashMap<String, String>;
 
-async fn events(relay: &Relay) -> Vec<Event> {
+async fn events(relay: &TestApp<ByHand>) -> Vec<Event> {
     entries(relay, "events").await.into_iter().map(|fields| fields.into_iter().collect()).collect()
 }
 
@@ -29,7 +29,7 @@ fn applied(events: &[Event]) -> Vec<String> {
 }
 
 /// Marks of events and their deduplication keys are gone: everything is published once more.
-async fn published_again(relay: &Relay) {
+async fn published_again(relay: &TestApp<ByHand>) {
     let mut redis = relay.raw_redis().await;
     let keys: Vec<String> = redis::cmd("KEYS")
         .arg(format!("{}*", relay.engine().streams.key(&Destination::named("dedup"))))
@@ -44,49 +44,47 @@ async fn published_again(relay: &Relay) {
         .await;
 }
 
-#[test]
-fn an_event_that_comes_twice_is_the_same_in_every_field_and_applies_once() {
-    on_relay(Options::default(), async |relay| {
-        let id = relay.send("// verdict: wa").await;
-        relay.run_until_settled().await;
-        relay.database.rejudge(id).await;
-        relay.run_until_settled().await;
-        let first = events(relay).await;
-        assert_eq!(applied(&first), ["SubmissionJudged 1", "SubmissionJudged 2"]);
-        published_again(relay).await;
-        relay.run_until_settled().await;
-        let twice = events(relay).await;
-        assert_eq!(twice.len(), 4);
-        assert_eq!(twice[..2], twice[2..]);
-        assert_eq!(applied(&twice), ["SubmissionJudged 1", "SubmissionJudged 2"], "a second coming changes nothing");
-        // An older one that comes after a newer one is not applied either.
-        assert_eq!(applied(&[first[1].clone(), first[0].clone()]), ["SubmissionJudged 2"]);
-    });
+#[actix::test]
+async fn an_event_that_comes_twice_is_the_same_in_every_field_and_applies_once() {
+    let relay = &TestApp::builder().by_hand().await;
+    let id = relay.send("// verdict: wa").await;
+    relay.run_until_settled().await;
+    relay.database.rejudge(id).await;
+    relay.run_until_settled().await;
+    let first = events(relay).await;
+    assert_eq!(applied(&first), ["SubmissionJudged 1", "SubmissionJudged 2"]);
+    published_again(relay).await;
+    relay.run_until_settled().await;
+    let twice = events(relay).await;
+    assert_eq!(twice.len(), 4);
+    assert_eq!(twice[..2], twice[2..]);
+    assert_eq!(applied(&twice), ["SubmissionJudged 1", "SubmissionJudged 2"], "a second coming changes nothing");
+    // An older one that comes after a newer one is not applied either.
+    assert_eq!(applied(&[first[1].clone(), first[0].clone()]), ["SubmissionJudged 2"]);
 }
 
-#[test]
-fn a_source_lies_in_its_request_and_nowhere_else() {
+#[actix::test]
+async fn a_source_lies_in_its_request_and_nowhere_else() {
     const MARK: &str = "a-text-that-is-found-again";
-    on_relay(Options::default(), async |relay| {
-        relay.send(&format!("// verdict: ac {MARK}")).await;
-        relay.submit(&format!("// verdict: never {MARK}")).await;
-        let mut broken = crate::harness::engine::with_source(&format!("// verdict: ac {MARK}"));
-        broken.request = broken.request.replace(r#""policy":"all""#, r#""policy":"some""#);
-        relay.submit_item(broken).await;
-        relay.publish().await;
-        relay.until("select count(*) from submissions where state = 'judged'", "1").await;
-        let work = format!("{:?}", entries(relay, "judge:default").await);
-        assert!(work.contains("JudgeRequested") && !work.contains(MARK), "{work}");
-        relay.dispatch().await;
-        relay.publish().await;
-        let reported = format!("{:?}", entries(relay, "events").await);
-        assert!(
-            reported.contains("SubmissionJudged") && reported.contains("SubmissionParked") && !reported.contains(MARK),
-            "{reported}"
-        );
-        let tables = "select string_agg(table_name, ' ' order by table_name) from information_schema.tables
-                      where table_schema = 'public' and table_type = 'BASE TABLE'
-                        and query_to_xml(format('select * from %I', table_name), true, false, '')::text like '%found-again%'";
-        assert_eq!(relay.database.row(tables).await, "judge_requests");
-    });
+    let relay = &TestApp::builder().by_hand().await;
+    relay.send(&format!("// verdict: ac {MARK}")).await;
+    relay.submit(&format!("// verdict: never {MARK}")).await;
+    let mut broken = crate::harness::engine::with_source(&format!("// verdict: ac {MARK}"));
+    broken.request = broken.request.replace(r#""policy":"all""#, r#""policy":"some""#);
+    relay.submit_item(broken).await;
+    relay.publish().await;
+    relay.until("select count(*) from submissions where state = 'judged'", "1").await;
+    let work = format!("{:?}", entries(relay, "judge:default").await);
+    assert!(work.contains("JudgeRequested") && !work.contains(MARK), "{work}");
+    relay.dispatch().await;
+    relay.publish().await;
+    let reported = format!("{:?}", entries(relay, "events").await);
+    assert!(
+        reported.contains("SubmissionJudged") && reported.contains("SubmissionParked") && !reported.contains(MARK),
+        "{reported}"
+    );
+    let tables = "select string_agg(table_name, ' ' order by table_name) from information_schema.tables
+                  where table_schema = 'public' and table_type = 'BASE TABLE'
+                    and query_to_xml(format('select * from %I', table_name), true, false, '')::text like '%found-again%'";
+    assert_eq!(relay.database.row(tables).await, "judge_requests");
 }

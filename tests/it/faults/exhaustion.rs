@@ -13,10 +13,9 @@ use judge_relay_store::pool::PoolOptions;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use super::service::Service;
 use super::until;
+use crate::harness::app::{ByHand, TestApp};
 use crate::harness::database::{TestDatabase, connect, rows};
-use crate::harness::engine::{Options, Relay, on_relay};
 use crate::harness::seed::{CASES, finish_body};
 use crate::harness::socket::patient_client;
 use crate::harness::wait::{Wait, until_ok};
@@ -83,54 +82,52 @@ async fn a_locked_row_costs_its_caller_a_503_and_nobody_else_anything() {
     assert_eq!(call(&api, "POST", "/v1/submissions", "locked").await.0, 202);
 }
 
-async fn at_controller(relay: &Relay) -> (judge_relay_protocol::SubmissionId, url::Url) {
-    relay.fake.set(|s| s.judge_updates = false);
+async fn at_controller(relay: &TestApp<ByHand>) -> (judge_relay_protocol::SubmissionId, url::Url) {
+    relay.fake().set(|s| s.judge_updates = false);
     let id = relay.send("// verdict: never").await;
     (id, relay.callback_url(id, CallbackKind::Finish).await.parse().unwrap())
 }
 
-#[test]
-fn callbacks_beyond_their_permits_are_asked_to_retry_and_a_slow_one_ends_as_it_should() {
-    let variables = vec![("JUDGE_RELAY_CALLBACK_CONCURRENCY", "1")];
-    on_relay(Options { variables, ..Options::default() }, async |relay| {
-        let (slow, slow_url) = at_controller(relay).await;
-        let (quick, quick_url) = at_controller(relay).await;
-        let body = finish_body(&["Accepted"; CASES]);
-        let target = &slow_url[url::Position::BeforePath..];
-        let mut stream = TcpStream::connect((slow_url.host_str().unwrap(), slow_url.port().unwrap())).await.unwrap();
-        let head = format!("POST {target} HTTP/1.1\r\nhost: relay\r\ncontent-length: {}\r\n\r\n", body.len());
-        stream.write_all(head.as_bytes()).await.unwrap();
-        stream.write_all(&body[..10]).await.unwrap();
-        // As soon as the slow one has the only permit.
-        let wait = Wait::new();
-        loop {
-            let client = patient_client();
-            let answer = client.post(quick_url.as_str()).send_body("not a finish").await.unwrap();
-            if answer.status().as_u16() == 503 {
-                assert_eq!(answer.headers().get(RETRY_AFTER).unwrap(), "30");
-                break;
-            }
-            wait.pause(answer.status()).await;
+#[actix::test]
+async fn callbacks_beyond_their_permits_are_asked_to_retry_and_a_slow_one_ends_as_it_should() {
+    let relay = &TestApp::builder().variable("JUDGE_RELAY_CALLBACK_CONCURRENCY", "1").by_hand().await;
+    let (slow, slow_url) = at_controller(relay).await;
+    let (quick, quick_url) = at_controller(relay).await;
+    let body = finish_body(&["Accepted"; CASES]);
+    let target = &slow_url[url::Position::BeforePath..];
+    let mut stream = TcpStream::connect((slow_url.host_str().unwrap(), slow_url.port().unwrap())).await.unwrap();
+    let head = format!("POST {target} HTTP/1.1\r\nhost: relay\r\ncontent-length: {}\r\n\r\n", body.len());
+    stream.write_all(head.as_bytes()).await.unwrap();
+    stream.write_all(&body[..10]).await.unwrap();
+    // As soon as the slow one has the only permit.
+    let wait = Wait::new();
+    loop {
+        let client = patient_client();
+        let answer = client.post(quick_url.as_str()).send_body("not a finish").await.unwrap();
+        if answer.status().as_u16() == 503 {
+            assert_eq!(answer.headers().get(RETRY_AFTER).unwrap(), "30");
+            break;
         }
-        // What is not authentic needs no permit to be refused.
-        let forged = format!("{quick_url}0");
-        assert_eq!(patient_client().post(forged).send().await.unwrap().status().as_u16(), 404);
-        stream.write_all(&body[10..]).await.unwrap();
-        let mut answer = [0; 12];
-        stream.read_exact(&mut answer).await.unwrap();
-        assert_eq!(&answer, b"HTTP/1.1 200");
-        assert_eq!(relay.standing(slow).await, "judged 1 accepted");
-        let answer = patient_client().post(quick_url.as_str()).send_body(body).await.unwrap();
-        assert_eq!(answer.status().as_u16(), 200);
-        assert_eq!(relay.standing(quick).await, "judged 1 accepted");
-    });
+        wait.pause(answer.status()).await;
+    }
+    // What is not authentic needs no permit to be refused.
+    let forged = format!("{quick_url}0");
+    assert_eq!(patient_client().post(forged).send().await.unwrap().status().as_u16(), 404);
+    stream.write_all(&body[10..]).await.unwrap();
+    let mut answer = [0; 12];
+    stream.read_exact(&mut answer).await.unwrap();
+    assert_eq!(&answer, b"HTTP/1.1 200");
+    assert_eq!(relay.standing(slow).await, "judged 1 accepted");
+    let answer = patient_client().post(quick_url.as_str()).send_body(body).await.unwrap();
+    assert_eq!(answer.status().as_u16(), 200);
+    assert_eq!(relay.standing(quick).await, "judged 1 accepted");
 }
 
 #[actix::test]
 async fn a_process_whose_every_other_pass_waits_for_locks_is_still_heard_of_without_a_gap() {
-    let service = Service::start(&[], "info").await;
-    let mut holder = connect(&service.stores.database_url).await;
-    let database = connect(&service.stores.database_url).await;
+    let service = TestApp::builder().log("info").serve().await;
+    let mut holder = connect(service.database_url()).await;
+    let database = connect(service.database_url()).await;
     let since = rows(&database, "select started_at from instances").await;
     let held = holder.transaction().await.unwrap();
     let tables = "lock table submissions, outbox_events, judge_attempts, lanes in access exclusive mode";

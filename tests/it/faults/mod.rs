@@ -15,7 +15,6 @@ mod replicas;
 mod replies;
 mod secrets;
 mod servers;
-pub mod service;
 mod texts;
 mod transactions;
 mod versions;
@@ -23,8 +22,9 @@ mod versions;
 use judge_relay_protocol::{Destination, SubmissionId};
 use uuid::Uuid;
 
+use crate::harness::app::{ByHand, TestApp};
 use crate::harness::database::{TestDatabase, until};
-use crate::harness::engine::{Relay, with_source};
+use crate::harness::engine::with_source;
 
 /// What a query of the service's own connections counts: transactions that are open while nothing runs in them.
 const IDLE_IN_TRANSACTION: &str = "
@@ -57,7 +57,7 @@ async fn waiting(database: &TestDatabase) -> String {
 }
 
 /// Field names and values of every entry of a destination's stream.
-async fn entries(relay: &Relay, destination: &str) -> Vec<Vec<(String, String)>> {
+async fn entries(relay: &TestApp<ByHand>, destination: &str) -> Vec<Vec<(String, String)>> {
     let mut redis = relay.raw_redis().await;
     let key = relay.engine().streams.key(&Destination::named(destination));
     let entries: Vec<(String, Vec<(String, String)>)> =

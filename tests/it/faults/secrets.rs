@@ -4,8 +4,8 @@ use judge_relay_config::Config;
 use judge_relay_fake_controller::Config as FakeConfig;
 use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
 
-use super::service::Service;
-use crate::harness::database::{connect, rows};
+use crate::harness::app::TestApp;
+use crate::harness::database::rows;
 use crate::harness::wait::until_equal;
 
 /// Secret of the callback key in these tests.
@@ -50,25 +50,25 @@ fn a_configuration_and_its_problems_print_no_secret() {
 #[actix::test]
 async fn no_line_of_the_log_has_a_secret_however_much_is_logged() {
     let keys = format!("k1:{CALLBACK_SECRET}");
-    let mut service = Service::start(&[("JUDGE_RELAY_CALLBACK_KEYS", &keys)], "trace").await;
+    let service = TestApp::builder().variable("JUDGE_RELAY_CALLBACK_KEYS", &keys).log("trace").serve().await;
     let token = r#"{"name":"made","tenant":"default","role":"client"}"#;
     let json = [("Content-Type", "application/json")];
-    let made = service.call("POST", "/v1/admin/tokens", &json, token).await.unwrap();
+    let made = service.send("POST", "/v1/admin/tokens", ADMIN_TOKEN, &json, token).await;
     assert_eq!(made.status, 201, "{made:?}");
     let token: serde_json::Value = serde_json::from_str(&made.text).unwrap();
     let token = token["token"].as_str().unwrap();
     service.submit("fine", "// verdict: ac").await;
     service.submit("refused", "// verdict: system_error").await;
-    let database = connect(&service.stores.database_url).await;
+    let database = &service.database.client;
     let is_judged = "select count(*) > 0 from submissions where state = 'judged'";
-    until_equal(is_judged, ["t"], async || rows(&database, is_judged).await).await;
-    let (update, finish) = service.controller.with_journal(|journal| {
+    until_equal(is_judged, ["t"], async || rows(database, is_judged).await).await;
+    let (update, finish) = service.fake().with_journal(|journal| {
         let job = journal.jobs().next().unwrap();
         (job.update_url.clone(), job.finish_url.clone())
     });
     // Forged, and after the fact; the stores go away once.
-    assert_eq!(service.call("POST", &finish.replace("g=1", "g=2"), &[], "{}").await.unwrap().status, 404);
-    assert_eq!(service.call("POST", &finish, &[], "no finish").await.unwrap().status, 200);
+    assert_eq!(service.send("POST", &finish.replace("g=1", "g=2"), ADMIN_TOKEN, &[], "{}").await.status, 404);
+    assert_eq!(service.send("POST", &finish, ADMIN_TOKEN, &[], "no finish").await.status, 200);
     service.terminate();
     assert_eq!(service.ended().await.code(), Some(0));
     let log = service.log();

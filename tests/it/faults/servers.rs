@@ -7,9 +7,8 @@ use judge_relay_lab::stores::{Listen, PrivateRedis, StoreOptions};
 use judge_relay_protocol::Destination;
 use judge_relay_stream::{StreamError, StreamOptions, Streams};
 
-use super::service::Service;
 use super::until;
-use crate::harness::database::connect;
+use crate::harness::app::TestApp;
 use crate::harness::stores::connect_redis;
 use crate::harness::wait::until_ok;
 
@@ -26,12 +25,12 @@ async fn a_submission_goes_the_whole_way_through_a_cluster() {
     let mut redis = connection(&cluster).await;
     let slots = ["ADDSLOTSRANGE", "0", "16383"];
     let _: () = redis::cmd("CLUSTER").arg(&slots).query_async(&mut redis).await.unwrap();
-    let service = Service::start(&[("REDIS_URL", &cluster.url())], "info").await;
+    let service = TestApp::builder().redis_url(&cluster.url()).log("info").serve().await;
     service.submit("one", "// verdict: ac").await;
-    let database = connect(&service.stores.database_url).await;
-    until(&database, "select verdict from submissions", "accepted").await;
+    let database = &service.database.client;
+    until(database, "select verdict from submissions", "accepted").await;
     let reported = "select event_type from outbox_events where destination = 'events' and published_at is not null";
-    until(&database, reported, "SubmissionJudged").await;
+    until(database, reported, "SubmissionJudged").await;
     // It is a cluster indeed.
     let refused: redis::RedisResult<Vec<Option<String>>> =
         redis::cmd("MGET").arg(&["one", "other"]).query_async(&mut redis).await;

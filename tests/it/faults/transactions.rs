@@ -13,14 +13,14 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::IDLE_IN_TRANSACTION;
+use crate::harness::app::{ByHand, TestApp};
 use crate::harness::database::{TestDatabase, connect, pool, rows, until};
-use crate::harness::engine::{Options, Relay, on_relay};
 use crate::harness::seed::{TENANT, attempt_rules, new_submission};
 use crate::harness::sweep::{cut_points, polled};
 use crate::harness::wait::until_equal;
 
 /// Nobody holds a transaction open, every row can be locked at once, and a submission is taken.
-async fn is_free(relay: &Relay) {
+async fn is_free(relay: &TestApp<ByHand>) {
     assert_eq!(relay.database.row(IDLE_IN_TRANSACTION).await, "0");
     let other = connect(&relay.database.stores.database_url).await;
     other.batch_execute("begin; select 1 from outbox_events for update nowait").await.unwrap();
@@ -28,73 +28,69 @@ async fn is_free(relay: &Relay) {
     relay.submit("// verdict: wa").await;
 }
 
-#[test]
-fn while_redis_is_silent_no_transaction_is_open_and_submissions_are_taken() {
-    on_relay(Options::default(), async |relay| {
-        relay.submit("// verdict: ac").await;
-        let engine = relay.engine();
-        let (lease, claimed_at) = (engine.config.pace.lease, Instant::now());
-        let lane = [(Destination::of_lane("default"), 10)];
-        let rows = outbox::claim_lanes(&engine.pool, engine.instance, lease, &lane).await.unwrap();
-        relay.redis.hang();
-        for _ in 0..10 {
-            // The TCP proxy notices before the first byte is sent.
-            tokio::task::yield_now().await;
-        }
-        let has_ended = Cell::new(false);
-        let publishing = async {
-            publish(engine, PublishBatch { rows, claimed_at, lease }).await;
-            has_ended.set(true);
-        };
-        let looking = async {
-            is_free(relay).await;
-            assert!(!has_ended.get(), "it waits for Redis all the while");
-            relay.redis.restore();
-        };
-        tokio::join!(biased; publishing, looking);
-        relay.run_until_settled().await;
-    });
+#[actix::test]
+async fn while_redis_is_silent_no_transaction_is_open_and_submissions_are_taken() {
+    let relay = &TestApp::builder().by_hand().await;
+    relay.submit("// verdict: ac").await;
+    let engine = relay.engine();
+    let (lease, claimed_at) = (engine.config.pace.lease, Instant::now());
+    let lane = [(Destination::of_lane("default"), 10)];
+    let rows = outbox::claim_lanes(&engine.pool, engine.instance, lease, &lane).await.unwrap();
+    relay.redis.hang();
+    for _ in 0..10 {
+        // The TCP proxy notices before the first byte is sent.
+        tokio::task::yield_now().await;
+    }
+    let has_ended = Cell::new(false);
+    let publishing = async {
+        publish(engine, PublishBatch { rows, claimed_at, lease }).await;
+        has_ended.set(true);
+    };
+    let looking = async {
+        is_free(relay).await;
+        assert!(!has_ended.get(), "it waits for Redis all the while");
+        relay.redis.restore();
+    };
+    tokio::join!(biased; publishing, looking);
+    relay.run_until_settled().await;
 }
 
-#[test]
-fn while_the_controller_is_silent_no_transaction_is_open_and_no_row_is_locked() {
-    let variables = vec![("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "60000")];
-    on_relay(Options { variables, ..Options::default() }, async |relay| {
-        relay.submit("// verdict: ac").await;
-        relay.publish().await;
-        relay.to_controller.hang();
-        let looking = async {
-            relay.until("select count(*) from judge_attempts where state = 'sending'", "1").await;
-            is_free(relay).await;
-            relay.to_controller.restore();
-        };
-        let (handled, ()) = tokio::join!(relay.process.dispatcher_state.pass(), looking);
-        assert_eq!(handled.unwrap(), 1);
-        relay.deadlines_pass(true).await;
-        relay.run_until_settled().await;
-    });
+#[actix::test]
+async fn while_the_controller_is_silent_no_transaction_is_open_and_no_row_is_locked() {
+    let relay = &TestApp::builder().variable("JUDGE_RELAY_CONTROLLER_TIMEOUT_MS", "60000").by_hand().await;
+    relay.submit("// verdict: ac").await;
+    relay.publish().await;
+    relay.to_controller.hang();
+    let looking = async {
+        relay.until("select count(*) from judge_attempts where state = 'sending'", "1").await;
+        is_free(relay).await;
+        relay.to_controller.restore();
+    };
+    let (handled, ()) = tokio::join!(relay.process.dispatcher_state.pass(), looking);
+    assert_eq!(handled.unwrap(), 1);
+    relay.deadlines_pass(true).await;
+    relay.run_until_settled().await;
 }
 
-#[test]
-fn the_isolation_that_claims_rest_on_is_set_whatever_the_database_prefers() {
-    on_relay(Options::default(), async |relay| {
-        let set = "do $$ begin
-                       execute format('alter database %I set default_transaction_isolation = serializable', current_database());
-                       execute format('alter database %I set timezone = ''Pacific/Kiritimati''', current_database());
-                   end $$";
-        relay.database.execute(set).await;
-        let fresh = pool(&relay.database.stores.database_url, 2);
-        let shown = async |name: &'static str| -> String {
-            use diesel_async::RunQueryDsl;
-            let setting = sql!("select current_setting({name})", name);
-            let mut connection = fresh.get().await.unwrap();
-            setting.get_result(&mut connection).await.unwrap()
-        };
-        assert_eq!(shown("transaction_isolation").await, "read committed");
-        assert_eq!(shown("TimeZone").await, "UTC");
-        assert_eq!(shown("statement_timeout").await, "30s");
-        assert_eq!(shown("idle_in_transaction_session_timeout").await, "10s");
-    });
+#[actix::test]
+async fn the_isolation_that_claims_rest_on_is_set_whatever_the_database_prefers() {
+    let relay = &TestApp::builder().by_hand().await;
+    let set = "do $$ begin
+                   execute format('alter database %I set default_transaction_isolation = serializable', current_database());
+                   execute format('alter database %I set timezone = ''Pacific/Kiritimati''', current_database());
+               end $$";
+    relay.database.execute(set).await;
+    let fresh = pool(&relay.database.stores.database_url, 2);
+    let shown = async |name: &'static str| -> String {
+        use diesel_async::RunQueryDsl;
+        let setting = sql!("select current_setting({name})", name);
+        let mut connection = fresh.get().await.unwrap();
+        setting.get_result(&mut connection).await.unwrap()
+    };
+    assert_eq!(shown("transaction_isolation").await, "read committed");
+    assert_eq!(shown("TimeZone").await, "UTC");
+    assert_eq!(shown("statement_timeout").await, "30s");
+    assert_eq!(shown("idle_in_transaction_session_timeout").await, "10s");
 }
 
 #[tokio::test]

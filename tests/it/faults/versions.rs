@@ -3,9 +3,9 @@
 use judge_relay_protocol::{Destination, SubmissionId};
 
 use super::entries;
-use crate::harness::engine::{Options, Relay, on_relay};
+use crate::harness::app::{ByHand, TestApp};
 
-async fn is_newer(relay: &Relay, id: SubmissionId, destination: &str) {
+async fn is_newer(relay: &TestApp<ByHand>, id: SubmissionId, destination: &str) {
     relay
         .database
         .execute(&format!(
@@ -20,84 +20,77 @@ fn field<'a>(entry: &'a [(String, String)], name: &str) -> &'a str {
     entry.iter().find(|(field, _)| field == name).map_or("", |(_, value)| value)
 }
 
-#[test]
-fn a_newer_intent_is_carried_unread_and_left_to_a_newer_process() {
-    on_relay(Options::default(), async |relay| {
-        let newer = relay.submit("// verdict: ac").await;
-        is_newer(relay, newer, "judge:default").await;
-        let known = relay.submit("// verdict: ac").await;
-        relay.publish().await;
-        let carried = entries(relay, "judge:default").await;
-        let carried: Vec<_> =
-            carried.iter().filter(|entry| field(entry, "submission_id") == newer.0.to_string()).collect();
-        assert_eq!(carried.len(), 1);
-        assert_eq!(field(carried[0], "schema_version"), "7");
-        assert_eq!(field(carried[0], "payload"), r#"{"what":["nobody",{"knows":null}]}"#);
-        for _ in 0..4 {
-            relay.process.dispatcher_state.pass().await.unwrap();
-        }
-        relay.until(&format!("select state from submissions where id = '{}'", known.0), "judged").await;
-        assert_eq!(relay.standing(newer).await, "pending 0 ∅");
-        assert_eq!(relay.database.row("select count(*) from dead_letters").await, "0");
-        assert_eq!(
-            relay.database.row("select count(*) from outbox_events where quarantined_at is not null").await,
-            "0"
-        );
-        assert_eq!(relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap().length, 1);
-    });
+#[actix::test]
+async fn a_newer_intent_is_carried_unread_and_left_to_a_newer_process() {
+    let relay = &TestApp::builder().by_hand().await;
+    let newer = relay.submit("// verdict: ac").await;
+    is_newer(relay, newer, "judge:default").await;
+    let known = relay.submit("// verdict: ac").await;
+    relay.publish().await;
+    let carried = entries(relay, "judge:default").await;
+    let carried: Vec<_> = carried.iter().filter(|entry| field(entry, "submission_id") == newer.0.to_string()).collect();
+    assert_eq!(carried.len(), 1);
+    assert_eq!(field(carried[0], "schema_version"), "7");
+    assert_eq!(field(carried[0], "payload"), r#"{"what":["nobody",{"knows":null}]}"#);
+    for _ in 0..4 {
+        relay.process.dispatcher_state.pass().await.unwrap();
+    }
+    relay.until(&format!("select state from submissions where id = '{}'", known.0), "judged").await;
+    assert_eq!(relay.standing(newer).await, "pending 0 ∅");
+    assert_eq!(relay.database.row("select count(*) from dead_letters").await, "0");
+    assert_eq!(relay.database.row("select count(*) from outbox_events where quarantined_at is not null").await, "0");
+    assert_eq!(relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap().length, 1);
 }
 
-#[test]
-fn a_newer_event_reaches_its_consumers_in_its_own_form_and_in_its_order() {
-    on_relay(Options::default(), async |relay| {
-        let id = relay.send("// verdict: wa").await;
-        relay.until("select count(*) from submissions where state = 'judged'", "1").await;
-        is_newer(relay, id, "events").await;
-        relay.database.rejudge(id).await;
-        relay.run_until_settled().await;
-        let events = entries(relay, "events").await;
-        let versions: Vec<_> = events.iter().map(|event| field(event, "schema_version")).collect();
-        assert_eq!(versions, ["7", "1"]);
-        assert_eq!(field(&events[0], "payload"), r#"{"what":["nobody",{"knows":null}]}"#);
-    });
+#[actix::test]
+async fn a_newer_event_reaches_its_consumers_in_its_own_form_and_in_its_order() {
+    let relay = &TestApp::builder().by_hand().await;
+    let id = relay.send("// verdict: wa").await;
+    relay.until("select count(*) from submissions where state = 'judged'", "1").await;
+    is_newer(relay, id, "events").await;
+    relay.database.rejudge(id).await;
+    relay.run_until_settled().await;
+    let events = entries(relay, "events").await;
+    let versions: Vec<_> = events.iter().map(|event| field(event, "schema_version")).collect();
+    assert_eq!(versions, ["7", "1"]);
+    assert_eq!(field(&events[0], "payload"), r#"{"what":["nobody",{"knows":null}]}"#);
 }
 
-#[test]
-fn tables_that_a_newer_process_has_extended_serve_an_old_one_in_the_middle_of_its_work() {
-    on_relay(Options::default(), async |relay| {
-        relay.send("// verdict: ac").await;
-        relay.run_until_settled().await;
-        // Every statement is prepared by now; a migration that expands must not make any of them fail.
-        for table in [
-            "submissions",
-            "judge_requests",
-            "outbox_events",
-            "judge_attempts",
-            "results",
-            "dead_letters",
-            "lanes",
-            "instances",
-            "processed_events",
-            "user_stats",
-            "problem_stats",
-            "first_accepts",
-            "counter_moves",
-            "controller_state",
-            "stream_losses",
-        ] {
-            let added =
-                format!("alter table {table} add column newer jsonb not null default '{{}}', add column later text");
-            relay.database.execute(&added).await;
-        }
-        relay.database.execute("insert into lanes (name, weight, position) values ('newer', 3, 9)").await;
-        relay.engine().streams.create(&Destination::of_lane("newer")).await.unwrap();
-        relay.process.dispatcher_state = relay.process.fresh_dispatcher_state();
-        let mut item = crate::harness::engine::with_source("// verdict: wa");
-        item.lane = "newer".to_owned();
-        let id = relay.submit_item(item).await;
-        relay.send("// verdict: system_error").await;
-        relay.send("// verdict: ac").await;
-        relay.run_until_settled().await;
-        assert_eq!(relay.standing(id).await, "judged 1 wrong_answer");
-    });
+#[actix::test]
+async fn tables_that_a_newer_process_has_extended_serve_an_old_one_in_the_middle_of_its_work() {
+    let relay = &mut TestApp::builder().by_hand().await;
+    relay.send("// verdict: ac").await;
+    relay.run_until_settled().await;
+    // Every statement is prepared by now; a migration that expands must not make any of them fail.
+    for table in [
+        "submissions",
+        "judge_requests",
+        "outbox_events",
+        "judge_attempts",
+        "results",
+        "dead_letters",
+        "lanes",
+        "instances",
+        "processed_events",
+        "user_stats",
+        "problem_stats",
+        "first_accepts",
+        "counter_moves",
+        "controller_state",
+        "stream_losses",
+    ] {
+        let added =
+            format!("alter table {table} add column newer jsonb not null default '{{}}', add column later text");
+        relay.database.execute(&added).await;
+    }
+    relay.database.execute("insert into lanes (name, weight, position) values ('newer', 3, 9)").await;
+    relay.engine().streams.create(&Destination::of_lane("newer")).await.unwrap();
+    relay.process.dispatcher_state = relay.process.fresh_dispatcher_state();
+    let mut item = crate::harness::engine::with_source("// verdict: wa");
+    item.lane = "newer".to_owned();
+    let id = relay.submit_item(item).await;
+    relay.send("// verdict: system_error").await;
+    relay.send("// verdict: ac").await;
+    relay.run_until_settled().await;
+    assert_eq!(relay.standing(id).await, "judged 1 wrong_answer");
 }

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use crate::harness::database::{TestDatabase, rows};
 use crate::harness::problems::upload_pairs;
 use crate::harness::seed::TENANT;
-use crate::http::{ADMIN, Scene};
+use crate::http::{ADMIN, api};
 
 /// Adds rejudged submissions to the problem `p`, each from another user. They are newer than all that exist.
 async fn add_submissions(database: &TestDatabase, course: &str, count: i64) {
@@ -77,18 +77,18 @@ async fn the_scan_for_outdated_verdicts_ends() {
 
 #[actix::test]
 async fn pages_show_the_rest_without_their_statistics() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     upload_pairs(&scene.pool, "judge", "p", &[("1", "1")]).await;
     upload_pairs(&scene.pool, "judge", "p", &[("1", "2")]).await;
     let session = scene.session(ADMIN).await;
-    let database = scene.database().await;
+    let database = &scene.database.client;
 
     // A missing table fails a statement as a timeout does, but at once.
-    rows(&database, "alter table submission_counts rename to no_counts").await;
+    rows(database, "alter table submission_counts rename to no_counts").await;
     let list = scene.page(&session, "submissions").await;
     assert!(list.status == 200 && list.text.contains("state=parked"), "{list:?}");
 
-    rows(&database, "alter table judge_requests rename to no_requests").await;
+    rows(database, "alter table judge_requests rename to no_requests").await;
     let problem = scene.page(&session, "problems/p").await;
     for part in ["not loaded", "outdated=true", "time_limit_ms"] {
         assert!(problem.status == 200 && problem.text.contains(part), "{part}: {problem:?}");

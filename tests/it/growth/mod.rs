@@ -4,11 +4,11 @@
 //! with the submissions in `history.sql`.
 
 mod bounds;
+mod history;
 mod plans;
-mod site;
 
+use self::history::{History, Measurement, STATUS};
 use self::plans::Work;
-use self::site::{Measurement, STATUS, Site};
 
 /// The smaller history. The larger one has ten times as many submissions.
 const HISTORY: u64 = 5_000;
@@ -63,12 +63,12 @@ struct Measurements {
     with_backlog: Measurement,
 }
 
-async fn measure(history: u64) -> Measurements {
+async fn measure(size: u64) -> Measurements {
     let addresses = filtered_addresses();
-    let mut site = Site::with_history(history).await;
-    let idle = site.measure(&addresses).await;
-    site.add_backlog(BACKLOG).await;
-    let with_backlog = site.measure(&addresses).await;
+    let mut history = History::of(size).await;
+    let idle = history.measure(&addresses).await;
+    history.add_backlog(BACKLOG).await;
+    let with_backlog = history.measure(&addresses).await;
     assert!(idle[STATUS].values().any(|work| work.rows > 0 && work.blocks > 0), "PostgreSQL logs no work");
     Measurements { idle, with_backlog }
 }

@@ -1,5 +1,5 @@
 //! The program's commands, run as an operator would run them.
-//! Not the service: that is in `engine`, or a process of its own.
+//! Not the service: that is in `app`.
 
 use std::process::{Command, Output};
 

@@ -1,35 +1,29 @@
-//! A relay without running loops: real stores behind TCP proxies, the fake controller, the real callback endpoint, and passes that a test
-//! calls by hand.
+//! The passes of a relay without running loops, which a test calls by hand.
 
-use std::net::TcpListener;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix_web::dev::ServerHandle;
-use futures_util::future::try_join_all;
 use judge_relay::actors::Engine;
 use judge_relay::actors::delivery::judge_dispatcher::DispatcherState;
 use judge_relay::actors::periodic::Periodic;
 use judge_relay::actors::recovery::reconciler;
 use judge_relay::actors::upkeep::counter_keeper;
-use judge_relay_fake_controller::{Config as FakeConfig, FakeController};
 use judge_relay_lab::variables::variables_for;
+use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::controller::Model;
-use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_store::controller::status::{self, ControllerStatus};
 use judge_relay_store::instances;
 use judge_relay_store::submissions::NewSubmission;
 use judge_relay_stream::BufferedFinish;
-use judge_relay_supervision::Registry;
 use uuid::Uuid;
 
-use super::database::{TestDatabase, until};
-use super::process::{Process, Timer, config, engine_with, front, prefix, reborn, serve};
-use super::proxy::Proxy;
+use super::app::{ByHand, TestApp};
+use super::database::until;
+use super::process::{config, prefix};
 use super::seed::new_submission;
 use super::settled::settled;
 use super::stores::connect_redis;
-use super::wait::{Wait, until_ok};
+use super::wait::Wait;
 
 /// The longest that any condition may take on a loaded machine; nothing is measured with it.
 pub const PATIENCE: Duration = Duration::from_secs(180);
@@ -37,7 +31,7 @@ pub const PATIENCE: Duration = Duration::from_secs(180);
 pub const STREAMS: [&str; 6] = ["judge:contest", "judge:default", "judge:rejudge", "judge:run", "events", "results"];
 
 /// Backdates the heartbeats, so that every replica has been alive long enough to declare others dead.
-const LONG_ALIVE: &str = "update instances set started_at = started_at - interval '1 minute'";
+pub(super) const LONG_ALIVE: &str = "update instances set started_at = started_at - interval '1 minute'";
 
 const UNFINISHED: &str = "
     select id, state from submissions where state in ('pending', 'judging')
@@ -45,121 +39,7 @@ const UNFINISHED: &str = "
     select event_id, 'unpublished' from outbox_events
     where published_at is null and superseded_at is null and quarantined_at is null";
 
-/// How a relay is made.
-pub struct Options {
-    /// Variables of the service beside those that tie it to its stores; a later one wins.
-    pub variables: Vec<(&'static str, &'static str)>,
-    /// How the controller behaves from the start.
-    pub controller: FakeConfig,
-    /// Do the actors that take callbacks run their loops, as in production? Without loops a finish is its own pass.
-    pub has_results_loop: bool,
-}
-
-impl Default for Options {
-    fn default() -> Options {
-        Options { variables: Vec::new(), controller: FakeConfig::default(), has_results_loop: true }
-    }
-}
-
-impl Options {
-    /// For tests that read the results stream themselves. The endpoint's ResultApplier would race them for its entries.
-    pub fn without_results_loop() -> Options {
-        Options { has_results_loop: false, ..Options::default() }
-    }
-}
-
-/// Everything that a submission needs for its journey. Passes run when a test says so.
-pub struct Relay {
-    /// The process under test.
-    pub process: Process,
-    /// Direct access to the tables, bypassing the proxies.
-    pub database: TestDatabase,
-    /// The controller.
-    pub fake: FakeController,
-    /// The TCP proxy to PostgreSQL.
-    pub postgresql: Proxy,
-    /// The TCP proxy to Redis.
-    pub redis: Proxy,
-    /// The TCP proxy to the controller.
-    pub to_controller: Proxy,
-    endpoint: ServerHandle,
-    silent: Registry,
-    has_results_loop: bool,
-}
-
-/// Runs a test on a relay of its own.
-pub fn on_relay(options: Options, test: impl AsyncFnOnce(&mut Relay)) {
-    on_relay_with_short(&[], options, test);
-}
-
-/// The same for a test in which both stores hang, so that it waits for every timer.
-pub fn on_relay_with_outages(options: Options, test: impl AsyncFnOnce(&mut Relay)) {
-    let all = [Timer::PostgresConnect, Timer::RedisConnect, Timer::RedisResponse, Timer::Apply, Timer::Buffer];
-    on_relay_with_short(&all, options, test);
-}
-
-/// The same for a test that waits for these timers.
-pub fn on_relay_with_short(short: &[Timer], options: Options, test: impl AsyncFnOnce(&mut Relay)) {
-    actix::System::new().block_on(async {
-        let mut relay = Relay::start(options, short).await;
-        test(&mut relay).await;
-        relay.endpoint.stop(false).await;
-    });
-}
-
-impl Relay {
-    async fn start(options: Options, short: &[Timer]) -> Relay {
-        let database = TestDatabase::fresh().await;
-        let (postgresql, database_url) = Proxy::before_postgresql(&database.stores.database_url).await;
-        let (redis, redis_url) = Proxy::before_redis(&database.stores.redis_url).await;
-        let fake = FakeController::start(options.controller).expect("a free port");
-        let to_controller = Proxy::before(fake.address()).await;
-        let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
-        let port = listener.local_addr().expect("an address").port();
-        let controller_url = fake.base_url().replace(&fake.address().to_string(), &to_controller.address().to_string());
-        let mut variables = variables_for(&database_url, &redis_url, &controller_url, port);
-        variables.push(("JUDGE_RELAY_REDIS_PREFIX".to_owned(), prefix(&database)));
-        // Most tests hold many jobs at the controller. Those of the limit set 1.
-        variables.push(("JUDGE_RELAY_RESERVE_MIN".to_owned(), "512".to_owned()));
-        variables.extend(options.variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
-        let mut config = config(&variables);
-        config.callbacks.apply_limit *= Timer::Apply.factor(short);
-        config.callbacks.buffer_limit *= Timer::Buffer.factor(short);
-        let config = Arc::new(config);
-        let engine = engine_with(&config, short);
-        if short.contains(&Timer::PostgresConnect) {
-            // The steps before the outage then need no new connection within the short time.
-            until_ok(async || try_join_all((0..4).map(|_| engine.pool.get())).await.map(drop)).await;
-        }
-        for stream in STREAMS {
-            until_ok(async || engine.streams.create(&Destination::named(stream)).await).await;
-        }
-        let silent = Registry::new(|name, why| panic!("{name}: {why}"));
-        silent.drain();
-        let loops = Registry::new(|name, why| panic!("{name}: {why}"));
-        let has_results_loop = options.has_results_loop;
-        let verifier = front(&engine, if has_results_loop { &loops } else { &silent });
-        let endpoint = serve(listener, &config, verifier);
-        let process = Process::start(engine, &silent).await;
-        database.execute(LONG_ALIVE).await;
-        Relay { process, database, fake, postgresql, redis, to_controller, endpoint, silent, has_results_loop }
-    }
-
-    /// Kills the process and starts another.
-    pub async fn die(&mut self) {
-        let dead = self.engine().instance;
-        self.database.execute(&format!("delete from instances where instance_id = '{dead}'")).await;
-        let engine = reborn(self.engine(), Uuid::new_v4());
-        self.process = Process::start(engine, &self.silent).await;
-        self.database.execute(LONG_ALIVE).await;
-    }
-
-    /// The actors are restarted: what they held in memory is gone, the process and its name are the same.
-    pub async fn restart_actors(&mut self) {
-        let engine = reborn(self.engine(), self.engine().instance);
-        self.process = Process::start(engine, &self.silent).await;
-    }
-
+impl TestApp<ByHand> {
     /// What the actors share.
     pub fn engine(&self) -> &Arc<Engine> {
         &self.process.engine
@@ -167,7 +47,7 @@ impl Relay {
 
     /// Appends a finish to the results stream, where it stays until the test runs a pass.
     pub async fn buffer_finish(&self, finish: &BufferedFinish) {
-        assert!(!self.has_results_loop, "another applier may take this finish; use Options::without_results_loop()");
+        assert!(!self.has_results_loop, "another applier may take this finish; use without_results_loop()");
         self.engine().streams.buffer_finish(finish, 1_000).await.expect("Redis answers");
     }
 
@@ -375,12 +255,12 @@ impl Relay {
 
     /// How many jobs the controller has recorded.
     pub fn jobs(&self) -> u64 {
-        self.fake.with_journal(|journal| journal.counters.created)
+        self.fake().with_journal(|journal| journal.counters.created)
     }
 
     /// How many POSTs reached the controller.
     pub fn posts(&self) -> u64 {
-        self.fake.with_journal(|journal| journal.counters.requests)
+        self.fake().with_journal(|journal| journal.counters.requests)
     }
 
     /// Where the newest attempt of a submission is called back.

@@ -1,19 +1,19 @@
 //! The shared setup of the integration tests. The stores are real servers, not mocks.
 
-pub mod by_hand;
+pub mod app;
 pub mod command;
+pub mod course;
 pub mod database;
 pub mod engine;
 pub mod frozen;
-pub mod installation;
+pub mod load;
+pub mod manual_actor;
 pub mod problems;
 pub mod process;
 pub mod proxy;
 pub mod seed;
 pub mod settled;
-pub mod site;
 pub mod socket;
-pub mod stack;
 pub mod stores;
 pub mod sweep;
 pub mod wait;

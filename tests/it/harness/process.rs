@@ -1,7 +1,7 @@
 //! What one process of the service is made of, without its loops.
 
 use std::net::TcpListener;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use actix::{Addr, Arbiter};
@@ -21,25 +21,26 @@ use judge_relay_store::instances;
 use judge_relay_store::pool::PoolOptions;
 use judge_relay_stream::{StreamOptions, Streams};
 use judge_relay_supervision::{Registry, supervise};
+use rustls::ClientConfig;
 use uuid::Uuid;
 
-use super::by_hand::ByHand;
 use super::database::TestDatabase;
+use super::manual_actor::ManualActor;
 
 /// What one process holds of the engine; a test may let it die and continue with another.
 pub struct Process {
     /// What its actors share.
     pub engine: Arc<Engine>,
     /// Claims and publishes.
-    pub poller: ByHand<outbox_poller::OutboxPoller>,
+    pub poller: ManualActor<outbox_poller::OutboxPoller>,
     /// Reads entries and POSTs.
-    pub dispatcher_state: ByHand<DispatcherState>,
+    pub dispatcher_state: ManualActor<DispatcherState>,
     /// Sends the check request and polls the status.
-    pub monitor: tokio::sync::Mutex<ByHand<controller_monitor::ControllerMonitor>>,
+    pub monitor: tokio::sync::Mutex<ManualActor<controller_monitor::ControllerMonitor>>,
     /// Applies what waits in Redis.
     pub apply_queue: ApplyQueue,
     /// Takes over the entries of dead replicas.
-    pub reaper: ByHand<pel_reaper::PelReaper>,
+    pub reaper: ManualActor<pel_reaper::PelReaper>,
     /// Handles what the reaper took from a lane.
     pub dispatcher: Addr<JudgeDispatcher>,
     /// Applies what the reaper took from the results.
@@ -65,10 +66,10 @@ impl Process {
         let for_applier = shared();
         let policy = result_applier::supervised().expect("limits fit");
         let applier = supervise(&arbiter, registry, policy, move |handle| ResultApplier::new(handle, for_applier));
-        let poller = ByHand::new(outbox_poller::OutboxPoller::new(shared(), publisher));
-        let dispatcher_state = ByHand::new(DispatcherState::new(shared(), controller(&engine)));
-        let monitor = ByHand::new(controller_monitor::ControllerMonitor::new(shared(), controller(&engine)));
-        let reaper = ByHand::new(pel_reaper::PelReaper::new(shared(), dispatcher.clone(), applier.clone()));
+        let poller = ManualActor::new(outbox_poller::OutboxPoller::new(shared(), publisher));
+        let dispatcher_state = ManualActor::new(DispatcherState::new(shared(), controller(&engine)));
+        let monitor = ManualActor::new(controller_monitor::ControllerMonitor::new(shared(), controller(&engine)));
+        let reaper = ManualActor::new(pel_reaper::PelReaper::new(shared(), dispatcher.clone(), applier.clone()));
         let addresses = &engine.addresses;
         addresses.callback_news.connect(&dispatcher_state.address);
         addresses.controller_fault.connect(&dispatcher_state.address);
@@ -84,7 +85,7 @@ impl Process {
     }
 
     /// Fresh dispatcher state.
-    pub fn fresh_dispatcher_state(&self) -> ByHand<DispatcherState> {
+    pub fn fresh_dispatcher_state(&self) -> ManualActor<DispatcherState> {
         self.dispatcher_state.restarted(DispatcherState::new(Arc::clone(&self.engine), controller(&self.engine)))
     }
 }
@@ -102,8 +103,10 @@ pub fn config(variables: &[(String, String)]) -> Config {
 }
 
 pub fn controller(engine: &Arc<Engine>) -> Controller {
-    let tls = Arc::new(judge_relay_base::tls::client_config(None).expect("the system's authorities can be read"));
-    Controller::new(Arc::clone(&engine.config), tls)
+    static TLS: LazyLock<Arc<ClientConfig>> = LazyLock::new(|| {
+        Arc::new(judge_relay_base::tls::client_config(None).expect("the system's authorities can be read"))
+    });
+    Controller::new(Arc::clone(&engine.config), Arc::clone(&TLS))
 }
 
 /// Dispatcher state with its own engine.
@@ -126,6 +129,10 @@ pub enum Timer {
 }
 
 impl Timer {
+    /// For a test in which both stores hang.
+    pub const ALL: [Timer; 5] =
+        [Timer::PostgresConnect, Timer::RedisConnect, Timer::RedisResponse, Timer::Apply, Timer::Buffer];
+
     /// The number by which its length in production is multiplied.
     pub(super) fn factor(self, short: &[Timer]) -> u32 {
         if short.contains(&self) { 1 } else { 20 }

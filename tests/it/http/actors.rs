@@ -8,13 +8,13 @@ use judge_relay_store::instances::heartbeat;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::Scene;
 use super::operators::{OPERATOR, RECORD, scene};
+use crate::harness::app::{ApiOnly, TestApp};
 
 const RESTART: &str = "/v1/admin/actors/OutboxPoller:restart";
 
 /// A process that lives, with one actor.
-async fn live(scene: &Scene) -> Uuid {
+async fn live(scene: &TestApp<ApiOnly>) -> Uuid {
     let instance = Uuid::new_v4();
     let actor = ActorSnapshot {
         name: "OutboxPoller".to_owned(),

@@ -3,11 +3,12 @@
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, scene};
-use super::{ADMIN, SOURCE, Scene, submission, token_row};
+use super::{ADMIN, SOURCE, api, submission, token_row};
+use crate::harness::app::{ApiOnly, TestApp};
 
 const ROWS: &str = "/v1/admin/outbox/rows";
 
-impl Scene {
+impl TestApp<ApiOnly> {
     async fn items(&self, path: &str, token: &str) -> Vec<Value> {
         let answer = self.get(path, token).await;
         assert_eq!(answer.status, 200, "{answer:?}");
@@ -95,7 +96,7 @@ async fn streams_and_processes_are_shown_as_they_are() {
 
 #[actix::test]
 async fn two_tokens_of_one_name_live_until_the_older_is_revoked() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let tokens = "/v1/admin/tokens";
     let body = json!({"name": "ci", "tenant": "judge", "role": "client"}).to_string();
     let token = |answer: super::Answer| {

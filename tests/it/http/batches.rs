@@ -2,14 +2,15 @@
 
 use serde_json::{Value, json};
 
-use super::{CLIENT, Scene, paths_of, submission, with};
+use super::{CLIENT, api, submission, with};
+use crate::harness::app::{ApiOnly, TestApp, paths_of};
 
 fn item(key: &str, mut body: Value) -> Value {
     body["idempotency_key"] = json!(key);
     body
 }
 
-async fn batch(scene: &Scene, items: Vec<Value>) -> Vec<Value> {
+async fn batch(scene: &TestApp<ApiOnly>, items: Vec<Value>) -> Vec<Value> {
     let body = json!({"items": items}).to_string();
     let answer = scene.send("POST", "/v1/submissions:batch", CLIENT, &[], body).await;
     assert_eq!(answer.status, 200, "{answer:?}");
@@ -18,7 +19,7 @@ async fn batch(scene: &Scene, items: Vec<Value>) -> Vec<Value> {
 
 #[actix::test]
 async fn every_item_gets_the_answer_that_it_would_have_got_alone() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let known = scene.submit("known", &submission()).await.json();
     let items = vec![
         item("new", submission()),
@@ -44,7 +45,7 @@ async fn every_item_gets_the_answer_that_it_would_have_got_alone() {
 
 #[actix::test]
 async fn a_key_that_is_twice_in_a_batch_belongs_to_its_first_item() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let other = with("/problem_id", json!("q"));
     let items = vec![item("k", submission()), item("k", submission()), item("k", other.clone()), item("l", other)];
     let answers = batch(&scene, items.clone()).await;
@@ -64,7 +65,7 @@ async fn a_key_that_is_twice_in_a_batch_belongs_to_its_first_item() {
 
 #[actix::test]
 async fn a_batch_has_one_to_five_hundred_items_and_nothing_else() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for (body, expected) in [
         (json!({}), vec!["$.items"]),
         (json!({"items": []}), vec!["$.items"]),
@@ -82,7 +83,7 @@ async fn a_batch_has_one_to_five_hundred_items_and_nothing_else() {
 
 #[actix::test]
 async fn invalid_items_alone_commit_nothing() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let answers = batch(&scene, vec![json!({}), json!({})]).await;
     assert!(answers.iter().all(|answer| answer["status"] == 422), "{answers:?}");
     assert_eq!(scene.wakes(), 0);

@@ -3,12 +3,13 @@
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, scene};
-use super::{Answer, CLIENT, Scene, token_row};
+use super::{CLIENT, token_row};
+use crate::harness::app::{Answer, ApiOnly, TestApp};
 
 const REPLAYS: &str = "/v1/admin/event-replays";
 const BATCHES: &str = "/v1/admin/rejudge-batches";
 
-impl Scene {
+impl TestApp<ApiOnly> {
     async fn keyed(&self, path: &str, key: &str, body: &Value) -> Answer {
         self.post(path, OPERATOR, key, body).await
     }

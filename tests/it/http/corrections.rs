@@ -6,10 +6,11 @@ use judge_relay_store::results;
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, scene};
-use super::{ADMIN, CLIENT, Scene};
+use super::{ADMIN, CLIENT};
+use crate::harness::app::{ApiOnly, TestApp};
 use crate::harness::seed::{finish_body, incoming, result_rules, unknown_attempt};
 
-async fn accepted(scene: &Scene, key: &str) -> String {
+async fn accepted(scene: &TestApp<ApiOnly>, key: &str) -> String {
     let id = scene.made(key).await;
     let finish = incoming(&unknown_attempt(SubmissionId(id.parse().unwrap()), 1), &finish_body(&["Accepted"]));
     results::apply(&scene.pool, &[finish], &result_rules(), 0.5).await.unwrap();

@@ -2,16 +2,17 @@
 
 use serde_json::{Value, json};
 
-use super::{ADMIN, Answer, CLIENT, STRANGER, Scene, submission, with};
+use super::{ADMIN, CLIENT, STRANGER, api, submission, with};
+use crate::harness::app::{Answer, ApiOnly, TestApp};
 use crate::harness::database::rows;
 
-async fn set_rule(scene: &Scene, body: Value) -> Answer {
+async fn set_rule(scene: &TestApp<ApiOnly>, body: Value) -> Answer {
     scene.send("PATCH", "/v1/admin/cutover?tenant=judge", ADMIN, &[], body.to_string()).await
 }
 
 #[actix::test]
 async fn a_back_end_learns_the_mode_reads_its_shadow_and_cancels_keys() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     assert_eq!(scene.submit("live", &submission()).await.json()["mode"], "live");
     let rule = set_rule(&scene, json!({"live_from": "2999-01-01T08:00:00+08:00"})).await.json();
     assert_eq!((&rule["percent"], &rule["live_from_is_future"]), (&json!(100), &json!(true)));
@@ -25,7 +26,7 @@ async fn a_back_end_learns_the_mode_reads_its_shadow_and_cancels_keys() {
     set_rule(&scene, json!({"live_from": null})).await;
     let again = scene.submit("shadow", &with("/user_name", json!("Anne"))).await;
     assert_eq!((again.json(), again.header("idempotency-replayed")), (first.json(), Some("true")));
-    assert_eq!(rows(&scene.database().await, "select tenant, name from display_names").await, ["judge Ann"]);
+    assert_eq!(rows(&scene.database.client, "select tenant, name from display_names").await, ["judge Ann"]);
     let url = format!("{}?wait=1&version=old", first.json()["status_url"].as_str().unwrap());
     assert_eq!(scene.get(&url, CLIENT).await.json()["mode"], "shadow");
     scene.get(&url, STRANGER).await.problem(404);
@@ -46,7 +47,7 @@ async fn a_back_end_learns_the_mode_reads_its_shadow_and_cancels_keys() {
 
 #[actix::test]
 async fn invalid_fields_are_named() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for (field, value) in
         [("submitted_at", json!("2030-01-31T12:00:00")), ("mode", json!("on")), ("user_name", json!(7))]
     {

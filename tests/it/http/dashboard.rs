@@ -8,13 +8,14 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::operators::{OPERATOR, RECORD, scene};
-use super::{ADMIN, Answer, CLIENT, PATIENCE, SOURCE, Scene, token_row};
+use super::{ADMIN, CLIENT, PATIENCE, SOURCE, api_without_stores, token_row};
+use crate::harness::app::{Answer, ApiOnly, TestApp};
 use crate::harness::wait::until_equal;
 
 const VIEWER: &str = "viewer-secret-token";
 const FORM: (&str, &str) = ("Content-Type", "application/x-www-form-urlencoded");
 
-impl Scene {
+impl TestApp<ApiOnly> {
     async fn sign_in(&self, token: &str, headers: &[(&str, &str)]) -> Answer {
         let headers = [&[FORM], headers].concat();
         self.send("POST", "/dashboard/sign-in", "", &headers, format!("token={token}&to=lanes")).await
@@ -130,7 +131,7 @@ const COMPARED: &str = "
     select id::text from batch";
 
 /// Every page, with something on it. The last one has the differences of a batch that only compares.
-async fn pages(scene: &Scene) -> Vec<String> {
+async fn pages(scene: &TestApp<ApiOnly>) -> Vec<String> {
     let id = scene.parked("k").await;
     let dead_letter = scene.get("/v1/admin/dead-letters", OPERATOR).await.json()["items"][0]["id"].clone();
     let batch = scene.act(OPERATOR, "/v1/admin/rejudge-batches", &json!({"selection": {"problem_id": "p"}})).await;
@@ -189,7 +190,7 @@ const READ: &str = "
     select coalesce(string_agg(relname || ' ' || coalesce(seq_tup_read, 0) + coalesce(idx_tup_fetch, 0), ', '), '')
     from pg_stat_user_tables where coalesce(seq_tup_read, 0) + coalesce(idx_tup_fetch, 0) > 10000";
 
-impl Scene {
+impl TestApp<ApiOnly> {
     /// Waits until all sessions have reported their read statistics.
     async fn statistics_are_flushed(&self) {
         until_equal(ENDED, "0", async || self.one(ENDED).await).await;
@@ -295,7 +296,7 @@ async fn viewers_see_no_source_no_payload_and_no_button() {
 
 #[actix::test]
 async fn without_postgresql_the_page_says_so() {
-    let scene = Scene::without_postgresql().await;
+    let scene = api_without_stores().await;
     let session = scene.session(ADMIN).await;
     let answer = scene.page(&session, "").await;
     assert_eq!(answer.status, 503, "{}", answer.text);

@@ -5,11 +5,12 @@ use judge_relay_store::dead_letters::{DeadEntry, keep};
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, RECORD, scene};
-use super::{ADMIN, CLIENT, Scene, token_row};
+use super::{ADMIN, CLIENT, token_row};
+use crate::harness::app::{ApiOnly, TestApp};
 
 const DEAD_LETTERS: &str = "/v1/admin/dead-letters";
 
-impl Scene {
+impl TestApp<ApiOnly> {
     /// A dead letter with a payload, about this submission or nobody; the submission is not parked with it.
     async fn dead_letter(&self, number: u32, submission: Option<&str>) {
         let dead_letter = DeadEntry {

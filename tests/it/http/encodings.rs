@@ -2,11 +2,11 @@
 
 use serde_json::Value;
 
-use super::{ADMIN, CLIENT, PATIENCE, Scene, submission};
+use super::{ADMIN, CLIENT, PATIENCE, api, submission};
 
 #[actix::test]
 async fn a_body_is_accepted_or_refused_with_its_real_fault() {
-    let (scene, text) = (Scene::set().await, submission().to_string());
+    let (scene, text) = (api().await, submission().to_string());
     let marked = format!("\u{feff}{text}");
     let utf16 = |text: &str| text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>();
     for (body, encoding, status, reason) in [
@@ -30,7 +30,7 @@ async fn a_body_is_accepted_or_refused_with_its_real_fault() {
 
 #[actix::test]
 async fn an_empty_body_counts_as_none_whatever_its_type() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let path = format!("/v1/admin/submissions/{}:rejudge", scene.made("k").await);
     for (kind, body, status) in [
         ("application/json", "", 202),
@@ -48,7 +48,7 @@ async fn an_empty_body_counts_as_none_whatever_its_type() {
 
 #[actix::test]
 async fn the_plus_sign_of_an_offset_need_not_be_escaped() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     scene.made("k").await;
     let soon =
         scene.one(r#"select to_char(now() at time zone 'UTC' + interval '4 hours', 'YYYY-MM-DD"T"HH24:MI:SS')"#).await;

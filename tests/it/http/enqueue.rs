@@ -2,20 +2,21 @@
 
 use serde_json::json;
 
-use super::{ADMIN, Answer, CLIENT, Scene, request, submission};
+use super::{ADMIN, CLIENT, api, request, submission};
 use crate::enqueue::{downgrade, upgrade};
+use crate::harness::app::{Answer, ApiOnly, TestApp};
 use crate::harness::command::run_on;
-use crate::harness::database::{connect, rows};
+use crate::harness::database::rows;
 
 #[actix::test]
 async fn the_same_key_and_content_are_the_same_submission_by_http_and_by_sql() {
-    let scene = Scene::set().await;
-    let database = connect(&scene._stores.as_ref().unwrap().database_url).await;
+    let scene = api().await;
+    let database = &scene.database.client;
     let text = request().to_string();
     let call = |key: &str| format!("select enqueue($${text}$$, 'u', 'p', '{key}', tenant => 'judge')");
     let by_http = scene.submit("1", &submission()).await.json();
-    assert_eq!(json!(rows(&database, &call("1")).await), json!([by_http["id"]]));
-    let by_sql = rows(&database, &call("2")).await;
+    assert_eq!(json!(rows(database, &call("1")).await), json!([by_http["id"]]));
+    let by_sql = rows(database, &call("2")).await;
     let answer = scene.submit("2", &submission()).await;
     assert_eq!((answer.status, answer.header("idempotency-replayed")), (202, Some("true")));
     assert_eq!(json!(by_sql), json!([answer.json()["id"]]));
@@ -29,7 +30,7 @@ fn notations() -> [String; 3] {
     [reordered, spaced, request.to_string()]
 }
 
-async fn post(scene: &Scene, key: &str, user: &str, request: &str) -> Answer {
+async fn post(scene: &TestApp<ApiOnly>, key: &str, user: &str, request: &str) -> Answer {
     let body = format!(r#"{{"user_id":"{user}","problem_id":"p","request":{request}}}"#);
     scene.send("POST", "/v1/submissions", CLIENT, &[("Idempotency-Key", key)], body).await
 }
@@ -40,22 +41,22 @@ fn call(key: &str, user: &str, request: &str) -> String {
 
 #[actix::test]
 async fn a_retry_in_another_notation_is_the_same_submission_also_for_keys_of_earlier_versions() {
-    let scene = Scene::set().await;
-    let database = connect(&scene._stores.as_ref().unwrap().database_url).await;
+    let scene = api().await;
+    let database = &scene.database.client;
     let [reordered, spaced, _] = notations();
     let id = post(&scene, "old-http", "u", &reordered).await.json()["id"].clone();
-    downgrade(&database).await;
-    let by_old_version = rows(&database, &call("old-http", "u", &reordered)).await;
+    downgrade(database).await;
+    let by_old_version = rows(database, &call("old-http", "u", &reordered)).await;
     assert_eq!(json!(by_old_version), json!([id]), "during a rolling update the earlier version knows our keys");
-    rows(&database, &call("old-sql", "u", &spaced)).await;
-    upgrade(&database).await;
+    rows(database, &call("old-sql", "u", &spaced)).await;
+    upgrade(database).await;
     post(&scene, "http", "u", &reordered).await;
-    rows(&database, &call("sql", "u", &spaced)).await;
+    rows(database, &call("sql", "u", &spaced)).await;
     for key in ["old-http", "old-sql", "http", "sql"] {
-        let id = rows(&database, &format!("select id from submissions where idempotency_key = '{key}'")).await;
+        let id = rows(database, &format!("select id from submissions where idempotency_key = '{key}'")).await;
         for text in notations() {
             assert_eq!(post(&scene, key, "u", &text).await.json()["id"], id[0], "{key}: {text}");
-            assert_eq!(rows(&database, &call(key, "u", &text)).await, id, "{key}: {text}");
+            assert_eq!(rows(database, &call(key, "u", &text)).await, id, "{key}: {text}");
         }
         for (user, text) in [("other", &reordered), ("u", &reordered.replace("return 42", "return  42"))] {
             post(&scene, key, user, text).await.problem(409);
@@ -64,15 +65,15 @@ async fn a_retry_in_another_notation_is_the_same_submission_also_for_keys_of_ear
         }
     }
     // Retention removes the first request of a rejudged submission.
-    rows(&database, "delete from judge_requests").await;
+    rows(database, "delete from judge_requests").await;
     for (key, text) in [("old-http", &reordered), ("http", &spaced), ("sql", &reordered)] {
-        assert_eq!(post(&scene, key, "u", text).await.json()["id"], rows(&database, &call(key, "u", text)).await[0]);
+        assert_eq!(post(&scene, key, "u", text).await.json()["id"], rows(database, &call(key, "u", text)).await[0]);
     }
 }
 
 #[actix::test]
 async fn a_repeated_key_is_answered_with_the_current_state() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let id = scene.made("k").await;
     for (verb, state, generation) in [("cancel", "cancelled", 1), ("rejudge", "pending", 2)] {
         scene.act(ADMIN, &format!("/v1/admin/submissions/{id}:{verb}"), &json!(null)).await;
@@ -85,7 +86,7 @@ async fn a_repeated_key_is_answered_with_the_current_state() {
 
 #[actix::test]
 async fn a_shadow_tenant_can_be_read_but_takes_no_submissions() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     scene.made("copy").await;
     scene.one("update submissions set tenant = '~shadow:judge' returning tenant").await;
     let path = "/v1/submissions?tenant=~shadow:judge";
@@ -96,6 +97,6 @@ async fn a_shadow_tenant_can_be_read_but_takes_no_submissions() {
         422
     );
     let command = ["submissions", "submit", "docs/examples/submission.json", "--key=k", "--tenant=~shadow:judge"];
-    assert_eq!(run_on(&scene._stores.as_ref().unwrap().database_url, &command).status.code(), Some(1));
+    assert_eq!(run_on(scene.database_url(), &command).status.code(), Some(1));
     assert_eq!(scene.get(path, ADMIN).await.json()["items"].as_array().unwrap().len(), 1);
 }

@@ -14,12 +14,13 @@ use judge_relay_store::sql::{Sql, sql};
 use judge_relay_store::submissions::{NewSubmission, Submitted};
 use serde_json::{Value, json};
 
-use super::{ADMIN, CLIENT, PATIENCE, STRANGER, Scene, request, submission, with, without};
+use super::{ADMIN, CLIENT, PATIENCE, STRANGER, api, api_without_stores, request, submission, with, without};
+use crate::harness::app::{ApiOnly, TestApp};
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::new_submission;
 use crate::harness::wait::Wait;
 
-async fn rows(scene: &Scene) -> i64 {
+async fn rows(scene: &TestApp<ApiOnly>) -> i64 {
     let mut connection = scene.pool.get().await.expect("a connection");
     let statement = sql!(
         "select count(*) from submissions s join outbox_events o on o.aggregate_id = s.id
@@ -30,7 +31,7 @@ async fn rows(scene: &Scene) -> i64 {
 
 #[actix::test]
 async fn an_accepted_submission_is_committed_with_its_intent_and_wakes_the_relay() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let answer = scene.submit("k1", &submission()).await;
     assert_eq!(answer.status, 202, "{answer:?}");
     let body = answer.json();
@@ -45,7 +46,7 @@ async fn an_accepted_submission_is_committed_with_its_intent_and_wakes_the_relay
 
 #[actix::test]
 async fn the_same_key_and_body_get_the_same_answer_again() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let first = scene.submit("k1", &submission()).await;
     // The order of outer fields and the layout of the request's text are no difference.
     let text = format!(
@@ -62,7 +63,7 @@ async fn the_same_key_and_body_get_the_same_answer_again() {
 
 #[actix::test]
 async fn another_body_under_a_known_key_is_a_conflict_that_names_the_owner() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let owner = scene.submit("k1", &submission()).await.json()["id"].clone();
     let others = [
         with("/user_id", json!("v")),
@@ -82,7 +83,7 @@ async fn another_body_under_a_known_key_is_a_conflict_that_names_the_owner() {
 
 #[actix::test]
 async fn keys_of_different_tenants_have_nothing_to_do_with_each_other() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let ours = scene.submit("k1", &submission()).await;
     let theirs = scene.post("/v1/submissions", STRANGER, "k1", &with("/user_id", json!("v"))).await;
     assert_eq!((ours.status, theirs.status), (202, 202));
@@ -91,7 +92,7 @@ async fn keys_of_different_tenants_have_nothing_to_do_with_each_other() {
 
 #[actix::test]
 async fn one_key_sent_sixteen_times_at_once_is_one_submission() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let body = submission();
     let answers = futures_util::future::join_all((0..16).map(|_| scene.submit("k1", &body))).await;
     let replays = answers.iter().filter(|answer| answer.header("idempotency-replayed").is_some()).count();
@@ -101,7 +102,7 @@ async fn one_key_sent_sixteen_times_at_once_is_one_submission() {
 
 #[actix::test]
 async fn every_bad_value_is_refused_with_its_path() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let long = "x".repeat(129);
     let cases: Vec<(Value, &str)> = vec![
         (without("/problem_id"), "$.problem_id"),
@@ -139,7 +140,7 @@ async fn every_bad_value_is_refused_with_its_path() {
 
 #[actix::test]
 async fn all_problems_are_listed_at_once() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let body = r#"{"user_id":7,"lane":"fast","lane":"slow","scope":{"contest":""},"more":1,
                    "request":{"judge":{"type":"odd"},"test":{"cases":[],"cases":[],"policy":"x"}}}"#;
     let paths = scene.send("POST", "/v1/submissions", CLIENT, &[], body).await.paths();
@@ -169,7 +170,7 @@ async fn all_problems_are_listed_at_once() {
 
 #[actix::test]
 async fn what_a_parser_would_hide_in_a_request_is_seen() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let text = submission().to_string();
     for (good, bad, path) in [
         (r#""policy":"all""#, r#""policy":"all","policy":"fuse""#, "$.request.test.policy"),
@@ -186,7 +187,7 @@ async fn what_a_parser_would_hide_in_a_request_is_seen() {
 
 #[actix::test]
 async fn the_idempotency_key_is_required_and_visible_ascii() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let body = submission().to_string();
     let long = "k".repeat(256);
     for headers in
@@ -200,7 +201,7 @@ async fn the_idempotency_key_is_required_and_visible_ascii() {
 
 #[actix::test]
 async fn submissions_of_a_contest_wait_in_its_lane_unless_they_name_another() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for (at, (scope, lane, expected)) in [
         (json!(null), json!(null), "default"),
         (json!({"course": "c"}), json!(null), "default"),
@@ -220,7 +221,7 @@ async fn submissions_of_a_contest_wait_in_its_lane_unless_they_name_another() {
 
 #[actix::test]
 async fn what_is_not_one_json_document_is_refused_before_its_fields_are_looked_at() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let key = ("Idempotency-Key", "k1");
     for broken in ["{", "{\"a\":1,}", "nonsense", "{} {}", "\u{feff}{}"] {
         scene.send("POST", "/v1/submissions", CLIENT, &[key], broken).await.problem(400);
@@ -238,7 +239,7 @@ async fn what_is_not_one_json_document_is_refused_before_its_fields_are_looked_a
 
 #[actix::test]
 async fn the_size_of_a_body_and_of_a_request_are_limited() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let source = |bytes: usize| with("/request/judge/user/source/content", json!("x".repeat(bytes)));
     scene.submit("k1", &source(200 * 1024)).await.problem(413);
     // Smaller than the limit of the body, larger than what the controller takes.
@@ -249,7 +250,7 @@ async fn the_size_of_a_body_and_of_a_request_are_limited() {
 
 #[actix::test]
 async fn only_tokens_that_may_submit_do() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let body = submission();
     for token in ["", "unknown"] {
         let answer = scene.post("/v1/submissions", token, "k1", &body).await;
@@ -267,7 +268,7 @@ async fn only_tokens_that_may_submit_do() {
 
 #[actix::test]
 async fn without_postgresql_a_caller_is_asked_to_retry_and_nothing_else() {
-    let scene = Scene::without_postgresql().await;
+    let scene = api_without_stores().await;
     let body = submission();
     for answer in [
         scene.submit("k1", &body).await,
@@ -288,7 +289,7 @@ async fn without_postgresql_a_caller_is_asked_to_retry_and_nothing_else() {
 #[actix::test]
 async fn submissions_that_come_while_others_are_written_are_committed_together() {
     const MANY: usize = 40;
-    let scene = Scene::set().await;
+    let scene = api().await;
     let owner = scene.submit("known", &submission()).await.json()["id"].clone();
     let mut lock = scene.pool.get().await.expect("a connection");
     // A lock on the table would do, but a submission waits for that only briefly.

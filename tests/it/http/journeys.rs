@@ -16,7 +16,8 @@ use judge_relay_store::{dead_letters, instances};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{ADMIN, CLIENT, SOURCE, STRANGER, Scene, submission, with};
+use super::{ADMIN, CLIENT, SOURCE, STRANGER, api, submission, with};
+use crate::harness::app::{ApiOnly, TestApp};
 
 const BUDGET: Budget = Budget { attempts_max: 2, rescues_max: 2 };
 const SECOND: Duration = Duration::from_secs(1);
@@ -27,14 +28,14 @@ const FOREIGN: &[&str] =
 
 /// A submission on its way, and the process that moves it.
 pub struct Tracked {
-    pub scene: Scene,
+    pub scene: TestApp<ApiOnly>,
     pub id: SubmissionId,
     instance: Uuid,
 }
 
 impl Tracked {
     pub async fn begin() -> Tracked {
-        let scene = Scene::set().await;
+        let scene = api().await;
         let instance = Uuid::new_v4();
         instances::heartbeat(&scene.pool, instance, "pod-7").await.expect("a heartbeat");
         let body = scene.submit("k1", &with("/external_id", json!("x1"))).await.json();

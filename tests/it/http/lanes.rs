@@ -3,11 +3,12 @@
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, RECORD, scene};
-use super::{CLIENT, Scene, token_row};
+use super::{CLIENT, token_row};
+use crate::harness::app::{ApiOnly, TestApp};
 
 const LANES: &str = "/v1/admin/lanes";
 
-impl Scene {
+impl TestApp<ApiOnly> {
     async fn lane(&self, name: &str) -> Value {
         let lanes = self.get(LANES, OPERATOR).await.json();
         let mut lanes = lanes["items"].as_array().expect("a list").clone().into_iter();

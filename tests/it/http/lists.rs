@@ -2,10 +2,11 @@
 
 use serde_json::{Value, json};
 
-use super::{ADMIN, CLIENT, STRANGER, Scene, submission};
+use super::{ADMIN, CLIENT, STRANGER, api, submission};
+use crate::harness::app::{ApiOnly, TestApp};
 
 /// Makes submissions `first..last`, in batches; every third is of user `u3`, every fifth of contest `c5`.
-async fn make(scene: &Scene, range: std::ops::Range<usize>) {
+async fn make(scene: &TestApp<ApiOnly>, range: std::ops::Range<usize>) {
     let item = |at: usize| {
         let mut body = submission();
         body["idempotency_key"] = json!(format!("k{at}"));
@@ -24,7 +25,7 @@ async fn make(scene: &Scene, range: std::ops::Range<usize>) {
     assert_eq!(answer.status, 200, "{answer:?}");
 }
 
-async fn page(scene: &Scene, url: &str) -> (Vec<Value>, Option<String>) {
+async fn page(scene: &TestApp<ApiOnly>, url: &str) -> (Vec<Value>, Option<String>) {
     let answer = scene.get(url, CLIENT).await;
     assert_eq!(answer.status, 200, "{answer:?}");
     let body = answer.json();
@@ -33,7 +34,7 @@ async fn page(scene: &Scene, url: &str) -> (Vec<Value>, Option<String>) {
 }
 
 /// Follows `next_url` to the end.
-async fn all(scene: &Scene, url: &str) -> Vec<String> {
+async fn all(scene: &TestApp<ApiOnly>, url: &str) -> Vec<String> {
     let (mut found, mut next) = (Vec::new(), Some(url.to_owned()));
     while let Some(url) = next {
         let (items, following) = page(scene, &url).await;
@@ -50,7 +51,7 @@ fn expected(range: std::ops::Range<usize>, condition: impl Fn(usize) -> bool) ->
 
 #[actix::test]
 async fn pages_have_neither_gaps_nor_repeats_while_submissions_come_in() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     make(&scene, 0..120).await;
     let (first, next) = page(&scene, "/v1/submissions").await;
     assert_eq!(first.len(), 50, "the default");
@@ -64,7 +65,7 @@ async fn pages_have_neither_gaps_nor_repeats_while_submissions_come_in() {
 
 #[actix::test]
 async fn all_conditions_hold_and_stay_on_the_following_pages() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     make(&scene, 0..60).await;
     assert_eq!(all(&scene, "/v1/submissions?user_id=u3&limit=7").await, expected(0..60, |at| at % 3 == 0));
     assert_eq!(all(&scene, "/v1/submissions?problem_id=p1&limit=7").await, expected(0..60, |at| at % 2 == 1));
@@ -79,7 +80,7 @@ async fn all_conditions_hold_and_stay_on_the_following_pages() {
 
 #[actix::test]
 async fn every_bad_parameter_is_named() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let answer = scene.get("/v1/submissions?limit=201&state=lost&verdict=good&after=x&user=u", CLIENT).await;
     let expected = ["query user", "query state", "query verdict", "query after", "query limit"];
     assert_eq!(answer.paths(), expected);
@@ -87,7 +88,7 @@ async fn every_bad_parameter_is_named() {
 
 #[actix::test]
 async fn a_tenant_sees_its_own_submissions_only() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     make(&scene, 0..3).await;
     let (items, _) = page(&scene, "/v1/submissions").await;
     let url = format!("/v1/submissions/{}", items[0]["id"].as_str().expect("an id"));
@@ -109,7 +110,7 @@ async fn a_tenant_sees_its_own_submissions_only() {
 
 #[actix::test]
 async fn what_is_no_submission_of_the_tenant_is_not_found() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for id in ["01890000-0000-7000-8000-000000000000", "nonsense", "%00", "%ff", "'%20or%20true"] {
         scene.get(&format!("/v1/submissions/{id}"), CLIENT).await.problem(404);
     }

@@ -2,10 +2,11 @@
 
 use serde_json::{Value, json};
 
+use super::CLIENT;
 use super::operators::{OPERATOR, RECORD, scene};
-use super::{CLIENT, Scene};
+use crate::harness::app::{ApiOnly, TestApp};
 
-async fn listed(scene: &Scene, conditions: &str) -> Vec<String> {
+async fn listed(scene: &TestApp<ApiOnly>, conditions: &str) -> Vec<String> {
     let answer = scene.get(&format!("/v1/submissions?{conditions}"), CLIENT).await;
     assert_eq!(answer.status, 200, "{answer:?}");
     let items = answer.json()["items"].as_array().expect("a list").clone();

@@ -33,29 +33,18 @@ mod submission_pages;
 mod tenants;
 mod tokens;
 
-use std::net::SocketAddr;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use actix_web::dev::ServerHandle;
-use actix_web::{App, HttpServer, web};
-use judge_relay_api::{Api, ApiOptions, BodyLimits, configure};
 use judge_relay_protocol::token::hash_of;
-use judge_relay_store::pool::PoolOptions;
 use judge_relay_store::tokens::{Settings, TokenRow, create};
 use judge_relay_store::{Pool, StoreResult};
-use judge_relay_stream::{StreamOptions, Streams};
 use judge_relay_supervision::Registry;
 use serde_json::{Value, json};
 
-use crate::harness::SCHEMA;
-use crate::harness::stores::TestStores;
+use crate::harness::app::{Answer, ApiOnly, TestApp, api_options};
 
-/// The environment's administrator token.
-pub const ADMIN: &str = "environment-secret-token";
-/// The one that it replaces.
-pub const OLD_ADMIN: &str = "environment-secret-token-of-before";
+pub use crate::harness::app::{ADMIN, OLD_ADMIN};
+
 /// A client of the tenant `judge`.
 pub const CLIENT: &str = "client-secret-token";
 /// A client of the tenant `other`.
@@ -67,212 +56,37 @@ pub const SOURCE: &str = "int main() { return 42; }";
 /// Long enough for a loaded machine; nothing is measured with it.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A server with its stores. It stops when this is dropped.
-pub struct Scene {
-    pub pool: Pool,
-    pub registry: Registry,
-    wakes: Arc<AtomicUsize>,
-    address: SocketAddr,
-    server: ServerHandle,
-    _stores: Option<TestStores>,
+/// A server over a fresh database with one client each of two tenants.
+pub async fn api() -> TestApp<ApiOnly> {
+    api_with(Registry::new(|_, _| {})).await
 }
 
-impl Drop for Scene {
-    fn drop(&mut self) {
-        // The command is sent at once; the future would only wait for its end.
-        drop(self.server.stop(false));
+/// The same, with actors.
+pub async fn api_with(registry: Registry) -> TestApp<ApiOnly> {
+    let app = TestApp::builder().api_only(|options| options.registry = registry).await;
+    for (token, tenant) in [(CLIENT, "judge"), (STRANGER, "other")] {
+        token_row(&app.pool, token, tenant, "client").await.expect("a token");
     }
+    app
 }
 
-/// What came back.
-#[derive(Debug)]
-pub struct Answer {
-    pub status: u16,
-    pub headers: Vec<(String, String)>,
-    pub text: String,
+/// A server whose stores cannot be reached.
+pub async fn api_without_stores() -> TestApp<ApiOnly> {
+    // Port 1 is never served.
+    let builder = TestApp::builder().database_url("postgres://secret-user:secret-password@127.0.0.1:1/secret-name");
+    builder.api_only(|options| *options = api_options(&options.pool, Duration::from_millis(50))).await
 }
 
-impl Answer {
-    pub fn json(&self) -> Value {
-        serde_json::from_str(&self.text).unwrap_or_else(|error| panic!("{error}: {self:?}"))
-    }
-
-    pub fn header(&self, name: &str) -> Option<&str> {
-        self.headers.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| &**value)
-    }
-
-    /// The body, which must be an error of this status in the form of RFC 9457.
-    pub fn problem(&self, status: u16) -> Value {
-        let body = self.json();
-        assert_eq!((self.status, &body["status"]), (status, &json!(status)), "{self:?}");
-        assert_eq!(self.header("content-type"), Some("application/problem+json"), "{self:?}");
-        assert!(body["type"].as_str().is_some_and(|kind| kind.starts_with("urn:judge-relay:")), "{self:?}");
-        for field in ["title", "detail"] {
-            assert!(body[field].as_str().is_some_and(|text| !text.is_empty()), "{self:?}");
-        }
-        body
-    }
-
-    /// The paths of all problems, in order.
-    pub fn paths(&self) -> Vec<String> {
-        paths_of(&self.problem(422))
-    }
-}
-
-pub fn paths_of(problem: &Value) -> Vec<String> {
-    let problems = problem["problems"].as_array().unwrap_or_else(|| panic!("no problems in {problem}"));
-    problems.iter().map(|problem| problem["path"].as_str().expect("a path").to_owned()).collect()
-}
-
-fn pool(url: &str) -> Pool {
-    let (connect_limit, statement_limit) = (PATIENCE, PATIENCE);
-    Pool::new(url, &PoolOptions { application_name: "test", size: 4, connect_limit, statement_limit }).expect("a pool")
-}
-
-impl Scene {
-    /// A server over a fresh database with one client each of two tenants.
-    pub async fn set() -> Scene {
-        Scene::with_registry(Registry::new(|_, _| {})).await
-    }
-
-    /// The same, with actors.
-    pub async fn with_registry(registry: Registry) -> Scene {
-        let stores = SCHEMA.fresh();
-        let pool = pool(&stores.database_url);
-        for (token, tenant) in [(CLIENT, "judge"), (STRANGER, "other")] {
-            token_row(&pool, token, tenant, "client").await.expect("a token");
-        }
-        Scene::over(pool, PATIENCE, Some(stores), registry)
-    }
-
-    /// A server whose PostgreSQL cannot be reached.
-    pub async fn without_postgresql() -> Scene {
-        // Port 1 is never served.
-        let url = "postgres://secret-user:secret-password@127.0.0.1:1/secret-name";
-        Scene::over(pool(url), Duration::from_millis(50), None, Registry::new(|_, _| {}))
-    }
-
-    fn over(pool: Pool, store_limit: Duration, stores: Option<TestStores>, registry: Registry) -> Scene {
-        let wakes = Arc::new(AtomicUsize::new(0));
-        let counted = wakes.clone();
-        let redis = stores.as_ref().map_or("redis://127.0.0.1:1", |stores| &*stores.redis_url);
-        let prefix = stores.as_ref().map_or("none", |stores| &*stores.redis_prefix).to_owned();
-        let (connect_limit, response_limit) = (store_limit, store_limit);
-        let streams = StreamOptions { prefix, size: 2, connect_limit, response_limit };
-        let api = web::Data::new(Api::new(ApiOptions {
-            pool: pool.clone(),
-            streams: Streams::new(redis, &streams).expect("a pool"),
-            registry: registry.clone(),
-            admin_token_hashes: vec![hash_of(ADMIN), hash_of(OLD_ADMIN)],
-            admin_tenant: "judge".to_owned(),
-            has_backlog: Arc::default(),
-            wake: Arc::new(move || {
-                counted.fetch_add(1, Ordering::SeqCst);
-            }),
-            health: Default::default(),
-            metrics: Arc::new(|| "judge_relay_up 1\n".to_owned()),
-            body_limits: BodyLimits { single: 200 * 1024, batch: 300 * 1024 },
-            store_limit,
-            secure_cookies: false,
-            access: Default::default(),
-            events: event_options(),
-        }));
-        let (address, server) = serve(api);
-        Scene { pool, registry, wakes, address, server, _stores: stores }
-    }
-
-    /// A connection of the test's own.
-    pub async fn database(&self) -> tokio_postgres::Client {
-        crate::harness::database::connect(self.database_url()).await
-    }
-
-    pub fn database_url(&self) -> &str {
-        &self._stores.as_ref().expect("stores").database_url
-    }
-
-    /// How often the relay was woken.
-    pub fn wakes(&self) -> usize {
-        self.wakes.load(Ordering::SeqCst)
-    }
-
-    pub fn url(&self, path: &str) -> String {
-        format!("http://{}{path}", self.address)
-    }
-
-    pub async fn get(&self, path: &str, token: &str) -> Answer {
-        self.send("GET", path, token, &[], "").await
-    }
-
-    pub async fn post(&self, path: &str, token: &str, key: &str, body: &Value) -> Answer {
-        self.send("POST", path, token, &[("Idempotency-Key", key)], &body.to_string()).await
-    }
-
+impl TestApp<ApiOnly> {
     pub async fn submit(&self, key: &str, body: &Value) -> Answer {
         self.post("/v1/submissions", CLIENT, key, body).await
     }
-
-    /// Sends a request; a body is declared as JSON unless `headers` say something else.
-    pub async fn send(
-        &self,
-        method: &str,
-        path: &str,
-        token: &str,
-        headers: &[(&str, &str)],
-        body: impl AsRef<[u8]>,
-    ) -> Answer {
-        let client = awc::Client::builder().timeout(PATIENCE).disable_redirects().finish();
-        let mut request = client.request(method.parse().expect("a method"), self.url(path));
-        if !token.is_empty() {
-            request = request.insert_header(("Authorization", format!("Bearer {token}")));
-        }
-        let body = body.as_ref().to_vec();
-        if !body.is_empty() {
-            request = request.insert_header(("Content-Type", "application/json"));
-        }
-        for header in headers {
-            request = request.insert_header(*header);
-        }
-        let mut response = request.send_body(body).await.expect("an answer");
-        let text = |value: &awc::http::header::HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
-        let headers = response.headers().iter().map(|(name, value)| (name.to_string(), text(value))).collect();
-        let status = response.status().as_u16();
-        let body = response.body().limit(16 << 20).await.expect("a body");
-        let is_zip = body.starts_with(b"PK\x03\x04");
-        let text = if is_zip { hex::encode(body) } else { String::from_utf8(body.to_vec()).expect("UTF-8") };
-        Answer { status, headers, text }
-    }
-}
-
-pub fn event_options() -> judge_relay_api::EventOptions {
-    let keys = judge_relay_protocol::callback_url::CallbackKeys::parse(crate::feed::KEYS).unwrap();
-    judge_relay_api::EventOptions { config: Default::default(), keys, logged: Arc::default() }
 }
 
 pub async fn token_row(pool: &Pool, token: &str, tenant: &str, role: &str) -> StoreResult<()> {
     let row = TokenRow { name: format!("{role} of {tenant}"), tenant: tenant.to_owned(), role: role.parse().unwrap() };
     let settings = Settings { shared_controls: Some(matches!(role, "operator" | "admin")), expires_at: None };
     create(pool, "the test", &row, settings, &hash_of(token)).await.map(drop)
-}
-
-/// Serves on a thread of its own until it is stopped.
-fn serve(api: web::Data<Api>) -> (SocketAddr, ServerHandle) {
-    let (sender, receiver) = std::sync::mpsc::channel();
-    std::thread::spawn(move || {
-        actix_web::rt::System::new().block_on(async move {
-            let panels = actix_web::web::Data::new(judge_relay_dashboard::Panels::default());
-            let app = move || {
-                App::new()
-                    .configure(|config| judge_relay_dashboard::configure(config, panels.clone()))
-                    .configure(|config| configure(config, api.clone()))
-            };
-            let server = HttpServer::new(app).workers(1).disable_signals().bind(("127.0.0.1", 0)).expect("a port");
-            let address = server.addrs()[0];
-            let server = server.run();
-            sender.send((address, server.handle())).expect("the test waits");
-            server.await.expect("it serves");
-        });
-    });
-    receiver.recv().expect("the server starts")
 }
 
 /// A judge request with one case.

@@ -3,12 +3,13 @@
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, scene};
-use super::{CLIENT, Scene, token_row};
-use crate::harness::database::rows;
+use super::{CLIENT, token_row};
+use crate::harness::app::{ApiOnly, TestApp};
+use crate::harness::database::{connect, rows};
 use crate::harness::socket::session_of;
 
 /// Parks `run-1` of Łukasz Øre, `run-2` of a user whose name is a formula, and `run-3`, on which another actor gave up.
-async fn with_three_parked() -> (Scene, [String; 3]) {
+async fn with_three_parked() -> (TestApp<ApiOnly>, [String; 3]) {
     let scene = scene().await;
     let ids = [scene.parked("1").await, scene.parked("2").await, scene.parked("3").await];
     let named = format!(
@@ -17,20 +18,20 @@ async fn with_three_parked() -> (Scene, [String; 3]) {
          update dead_letters set boundary = 'PelReaper' where submission_id = '{}'",
         ids[2]
     );
-    rows(&scene.database().await, &named).await;
+    rows(&connect(scene.database_url()).await, &named).await;
     // A list waits only briefly for the index.
     while judge_relay_store::search::index::step(&scene.pool).await.unwrap() {}
     (scene, ids)
 }
 
-async fn each(scene: &Scene, path: &str, field: &str) -> Vec<Value> {
+async fn each(scene: &TestApp<ApiOnly>, path: &str, field: &str) -> Vec<Value> {
     let answer = scene.get(path, OPERATOR).await;
     assert_eq!(answer.status, 200, "{answer:?}");
     answer.json()["items"].as_array().unwrap().iter().map(|item| item[field].clone()).collect()
 }
 
 /// The records of a download, with the header first.
-async fn download(scene: &Scene, token: &str, page: &str) -> Vec<csv::StringRecord> {
+async fn download(scene: &TestApp<ApiOnly>, token: &str, page: &str) -> Vec<csv::StringRecord> {
     let answer = scene.page(&session_of(token), page).await;
     assert_eq!((answer.status, answer.header("content-type")), (200, Some("text/csv; charset=utf-8")), "{answer:?}");
     let text = answer.text.strip_prefix('\u{feff}').unwrap();
@@ -97,7 +98,7 @@ async fn a_download_has_every_matching_row_and_no_formula() {
     let (scene, _) = with_three_parked().await;
     let more = "insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane)
                 select lpad(n::text, 32, '0')::uuid, 'judge', 'more' || n, sha256(''), 'u2', 'p', 'default' from generate_series(1, 450) n";
-    rows(&scene.database().await, more).await;
+    rows(&scene.database.client, more).await;
     // A search waits only briefly for the index, which a busy machine may not finish in time.
     while judge_relay_store::search::index::step(&scene.pool).await.unwrap() {}
     let records = download(&scene, OPERATOR, "submissions?user_id=u2&limit=5&format=csv").await;

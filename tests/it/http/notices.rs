@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use url::Url;
 
 use super::dashboard::values;
-use super::{Scene, rights, token_row};
-use crate::harness::database::rows;
+use super::{api, rights, token_row};
+use crate::harness::app::{ApiOnly, TestApp};
+use crate::harness::database::{connect, rows};
 use crate::harness::socket::session_of;
 use crate::harness::wait::Wait;
 
@@ -20,12 +21,12 @@ const FAILED_REQUEST: &str = r#"
     }'"#;
 
 /// It has one object of each kind, a disabled webhook, and a submission in an unknown language.
-async fn scene() -> Scene {
-    let scene = Scene::set().await;
+async fn scene() -> TestApp<ApiOnly> {
+    let scene = api().await;
     for role in ROLES {
         token_row(&scene.pool, role, "judge", role).await.unwrap();
     }
-    let database = scene.database().await;
+    let database = connect(scene.database_url()).await;
     rights::objects(&database).await;
     rows(&database, FAILED_REQUEST).await;
     rows(&database, "update dead_letters set summary = 'the judger does not offer the language'").await;
@@ -33,7 +34,7 @@ async fn scene() -> Scene {
 }
 
 /// The HTML of a notice. A slow panel is missing from the first pages.
-async fn notice(scene: &Scene, role: &str, code: &str) -> String {
+async fn notice(scene: &TestApp<ApiOnly>, role: &str, code: &str) -> String {
     let wait = Wait::new();
     loop {
         let page = scene.page(&session_of(role), "").await.text;

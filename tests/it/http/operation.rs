@@ -7,7 +7,7 @@ use judge_relay_api::{CALLBACK_PATHS, document, endpoints};
 use judge_relay_supervision::{ActorHandle, Escalation, PassLoop, Policy, Registry, supervise};
 use serde_json::{Value, json};
 
-use super::{ADMIN, CLIENT, Scene};
+use super::{ADMIN, CLIENT, api, api_with, api_without_stores};
 
 /// An actor whose boundary is down.
 struct Relay(ActorHandle);
@@ -42,7 +42,7 @@ fn the_document_has_every_address_of_the_service_and_no_other() {
 
 #[actix::test]
 async fn every_documented_address_is_served() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for (method, path) in documented() {
         let path = path.replace("{id}", "01890000-0000-7000-8000-000000000000").replace("{name}", "nobody");
         if path.starts_with("/heng/") {
@@ -61,7 +61,7 @@ async fn every_documented_address_is_served() {
 
 #[actix::test]
 async fn the_document_is_whole() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let document = scene.get("/openapi.json", "").await.json();
     assert_eq!(document["components"]["securitySchemes"]["bearer"]["scheme"], "bearer");
     let text = document.to_string();
@@ -81,13 +81,13 @@ async fn the_document_is_whole() {
 
 #[actix::test]
 async fn the_root_leads_to_the_dashboard() {
-    let answer = Scene::without_postgresql().await.get("/", "").await;
+    let answer = api_without_stores().await.get("/", "").await;
     assert_eq!((answer.status, answer.header("location")), (302, Some("dashboard/")));
 }
 
 #[actix::test]
 async fn what_nobody_serves_is_answered_in_the_form_of_every_error() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for path in ["/v1", "/v1/submission", "/v1/submissions/", "/v1/submissions:other", "/heng/other"] {
         scene.get(path, CLIENT).await.problem(404);
     }
@@ -100,7 +100,7 @@ async fn what_nobody_serves_is_answered_in_the_form_of_every_error() {
 
 #[actix::test]
 async fn a_process_is_alive_without_postgresql_and_shows_that_it_has_none() {
-    let scene = Scene::without_postgresql().await;
+    let scene = api_without_stores().await;
     assert_eq!(scene.get("/healthz", "").await.status, 200);
     assert_eq!(scene.get("/metrics", "").await.text, "judge_relay_up 1\n");
     let status = scene.get("/v1/status", ADMIN).await;
@@ -111,14 +111,14 @@ async fn a_process_is_alive_without_postgresql_and_shows_that_it_has_none() {
 
 #[actix::test]
 async fn readiness_lists_every_actor_with_its_last_pass() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let answer = scene.get("/readyz", "").await;
     assert_eq!((answer.status, &answer.json()["reasons"]), (503, &json!(["no actor has been started yet"])));
     let registry = Registry::new(|_, _| {});
     let policy = Policy::new("relay", Escalation::EndProcess).checked().expect("a sound policy");
     let _address = supervise(&Arbiter::current(), &registry, policy, Relay);
     registry.until(|registry| registry.ready().is_ok()).await;
-    let with_actors = Scene::with_registry(registry).await;
+    let with_actors = api_with(registry).await;
     let answer = with_actors.get("/readyz", "").await;
     let actor = answer.json()["actors"][0].clone();
     assert_eq!((answer.status, &actor["name"], &actor["state"]), (200, &json!("relay"), &json!("running")));
@@ -128,7 +128,7 @@ async fn readiness_lists_every_actor_with_its_last_pass() {
 
 #[actix::test]
 async fn the_status_shows_the_lanes_to_those_who_may_see_it() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let status = scene.get("/v1/status", ADMIN).await.json();
     let names: Vec<&Value> = status["lanes"].as_array().expect("lanes").iter().map(|lane| &lane["name"]).collect();
     assert_eq!(names, ["contest", "default", "rejudge", "run"]);
@@ -147,7 +147,7 @@ async fn the_status_shows_the_lanes_to_those_who_may_see_it() {
 
 #[actix::test]
 async fn while_draining_every_answer_closes_its_connection() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let paths = ["/healthz", "/readyz", "/v1/submissions", "/nothing"];
     for path in paths {
         assert_eq!(scene.get(path, CLIENT).await.header("connection"), None, "{path}");

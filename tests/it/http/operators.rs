@@ -6,18 +6,19 @@ use judge_relay_store::sql::Sql;
 use judge_relay_store::transitions::{Park, park};
 use serde_json::{Value, json};
 
-use super::{Answer, CLIENT, STRANGER, Scene, submission, token_row};
+use super::{CLIENT, STRANGER, api, submission, token_row};
+use crate::harness::app::{ApiOnly, TestApp};
 
 /// An operator of the tenant `judge`.
 pub const OPERATOR: &str = "operator-secret-token";
 
-pub async fn scene() -> Scene {
-    let scene = Scene::set().await;
+pub async fn scene() -> TestApp<ApiOnly> {
+    let scene = api().await;
     token_row(&scene.pool, OPERATOR, "judge", "operator").await.expect("a token");
     scene
 }
 
-impl Scene {
+impl TestApp<ApiOnly> {
     pub async fn made(&self, key: &str) -> String {
         self.submit(key, &submission()).await.json()["id"].as_str().expect("an id").to_owned()
     }
@@ -35,11 +36,6 @@ impl Scene {
         };
         park(&mut self.pool.get().await.expect("a connection"), &[row]).await.expect("parked");
         id
-    }
-
-    pub async fn act(&self, token: &str, path: &str, body: &Value) -> Answer {
-        let body = if body.is_null() { String::new() } else { body.to_string() };
-        self.send("POST", path, token, &[], body).await
     }
 
     pub async fn one(&self, sql: &'static str) -> String {

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::{ADMIN, CLIENT, STRANGER, Scene, token_row};
-use crate::harness::database::rows;
+use super::{ADMIN, CLIENT, STRANGER, api, token_row};
+use crate::harness::database::{connect, rows};
 
 pub fn event() -> Value {
     json!({"aggregate_type": "order", "aggregate_id": "<7>", "event_type": "Paid", "payload": {"a": 1, "b": 2}})
@@ -11,13 +11,13 @@ pub fn event() -> Value {
 
 #[actix::test]
 async fn a_key_names_one_event_of_its_tenant_over_http_and_sql() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let first = scene.post("/v1/events", CLIENT, "k", &event()).await;
     assert_eq!((first.status, first.header("Idempotency-Replayed")), (202, None), "{first:?}");
     let again = scene.post("/v1/events", CLIENT, "k", &event()).await;
     assert_eq!((again.json(), again.header("Idempotency-Replayed")), (first.json(), Some("true")));
     let sql = r#"select publish('order', '<7>', 'Paid', '{"b":2, "a":1}', 'judge', 1, 'k')"#;
-    assert_eq!(rows(&scene.database().await, sql).await[0], first.json()["id"]);
+    assert_eq!(rows(&scene.database.client, sql).await[0], first.json()["id"]);
     assert_ne!(scene.post("/v1/events", STRANGER, "k", &event()).await.json()["id"], first.json()["id"]);
     let mut other = event();
     other["schema_version"] = json!(2);
@@ -27,7 +27,7 @@ async fn a_key_names_one_event_of_its_tenant_over_http_and_sql() {
 
 #[actix::test]
 async fn a_bad_field_is_named() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for (field, value) in [
         ("event_type", json!("SubmissionJudged")),
         ("aggregate_id", json!("\0")),
@@ -49,12 +49,12 @@ async fn a_bad_field_is_named() {
 
 #[actix::test]
 async fn only_its_tenant_sees_and_repairs_a_quarantined_event() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     token_row(&scene.pool, "foreign", "other", "operator").await.unwrap();
     token_row(&scene.pool, "viewer", "judge", "viewer").await.unwrap();
     let id = scene.post("/v1/events", CLIENT, "k", &event()).await.json()["id"].as_str().unwrap().to_owned();
-    let database = scene.database().await;
-    rows(&database, "update own_events set payload = '\"confidential\"'; select forward_own_events(9)").await;
+    let database = &scene.database.client;
+    rows(database, "update own_events set payload = '\"confidential\"'; select forward_own_events(9)").await;
     let (path, fixed) = (format!("/v1/admin/quarantine/{id}"), json!({"payload": {}}));
     scene.get(&path, "foreign").await.problem(404);
     scene.post(&format!("{path}:repair"), "foreign", "k", &fixed).await.problem(404);
@@ -69,7 +69,7 @@ async fn only_its_tenant_sees_and_repairs_a_quarantined_event() {
         }
     }
     assert_eq!(scene.post(&format!("{path}:repair"), ADMIN, "k", &fixed).await.status, 200);
-    rows(&database, "select forward_own_events(9); select append_event_log(9, false)").await;
+    rows(database, "select forward_own_events(9); select append_event_log(9, false)").await;
     assert_eq!(scene.get("/v1/events", CLIENT).await.json()["items"][0]["id"], id);
     assert_eq!(scene.get("/v1/events", STRANGER).await.json()["items"], json!([]));
     let replay = json!({"selection": {"aggregate_type": "order", "aggregate_id": "<7>"}, "dry_run": true});
@@ -80,8 +80,8 @@ async fn only_its_tenant_sees_and_repairs_a_quarantined_event() {
 
 #[actix::test]
 async fn requests_for_a_locked_aggregate_give_up_and_hold_at_most_two_connections() {
-    let scene = Scene::set().await;
-    let (judge, observer, body) = (scene.database().await, scene.database().await, event());
+    let scene = api().await;
+    let (judge, observer, body) = (connect(scene.database_url()).await, connect(scene.database_url()).await, event());
     rows(&judge, "begin; select publish('order', '<7>', 'Paid', '{}', 'judge')").await;
     let requests = futures_util::future::join_all((0..6).map(|_| scene.post("/v1/events", CLIENT, "k", &body)));
     let is_bounded =

@@ -3,11 +3,12 @@
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, RECORD, scene};
-use super::{CLIENT, Scene, token_row};
+use super::{CLIENT, token_row};
+use crate::harness::app::{ApiOnly, TestApp};
 
 const QUARANTINE: &str = "/v1/admin/quarantine";
 
-impl Scene {
+impl TestApp<ApiOnly> {
     /// Parks submissions and puts the events that tell of it into quarantine.
     async fn quarantined(&self, keys: &[&str]) -> Vec<Value> {
         for key in keys {

@@ -9,9 +9,9 @@ use serde_json::{Value, json};
 use tokio_postgres::Client;
 use uuid::Uuid;
 
-use super::{ADMIN, Answer, SOURCE, Scene, submission};
-use crate::faults::service::Service;
-use crate::harness::database::rows;
+use super::{ADMIN, SOURCE, api_with, submission};
+use crate::harness::app::{Answer, ApiOnly, TestApp};
+use crate::harness::database::{connect, rows};
 use crate::harness::engine::PATIENCE;
 use crate::harness::socket::{Socket, follow, session_of, status_of};
 
@@ -154,7 +154,7 @@ impl Caller {
     }
 
     /// Calls with a bearer token, or below `/dashboard` as a browser does.
-    async fn call(self, scene: &Scene, method: &str, path: &str, body: &Value) -> Answer {
+    async fn call(self, scene: &TestApp<ApiOnly>, method: &str, path: &str, body: &Value) -> Answer {
         let mac = Hmac::<sha2::Sha256>::new_from_slice(self.token.as_bytes()).unwrap();
         let form = hex::encode(mac.chain_update("judge-relay dashboard form").finalize().into_bytes());
         let (cookie, key) = (session_of(self.token), Uuid::new_v4().to_string());
@@ -293,9 +293,9 @@ impl Route {
     }
 }
 
-async fn scene() -> (Scene, Client) {
-    let scene = Scene::with_registry(super::tenants::failing_actor(SERVICE_ERROR).await).await;
-    let database = scene.database().await;
+async fn scene() -> (TestApp<ApiOnly>, Client) {
+    let scene = api_with(super::tenants::failing_actor(SERVICE_ERROR).await).await;
+    let database = connect(scene.database_url()).await;
     store_tokens(&database).await;
     (scene, database)
 }
@@ -345,7 +345,7 @@ async fn every_read_shows_each_caller_only_what_the_manual_allows() {
     }
 }
 
-async fn assert_live(scene: &Scene, route: Route, path: &str, caller: Caller) {
+async fn assert_live(scene: &TestApp<ApiOnly>, route: Route, path: &str, caller: Caller) {
     let is_complete = |text: &str| text.contains("\n\n") || text.contains("problem+json");
     let text = follow(&scene.url(""), path, caller.token).await.read_until(is_complete).await;
     // Once the stream is open, a refusal is an event with the error page.
@@ -394,12 +394,12 @@ async fn every_write_is_done_only_for_the_callers_that_the_manual_allows() {
 
 #[actix::test]
 async fn callbacks_and_sessions_follow_the_manual_whatever_token_is_sent() {
-    let service = Service::start(&[], "warn").await;
-    store_tokens(&crate::harness::database::connect(&service.stores.database_url).await).await;
+    let service = TestApp::builder().serve().await;
+    store_tokens(&service.database.client).await;
     let id = service.submit("key", "// verdict: ac").await;
     let live = crate::feed::live_url(&service, &id).await;
-    service.controller.wait_until(PATIENCE, |journal| journal.jobs().next().is_some()).await.unwrap();
-    let [update, finish] = service.controller.with_journal(|journal| {
+    service.fake().wait_until(PATIENCE, |journal| journal.jobs().next().is_some()).await.unwrap();
+    let [update, finish] = service.fake().with_journal(|journal| {
         let job = journal.jobs().next().unwrap();
         [&job.update_url, &job.finish_url].map(|url| url.replace(&service.base, ""))
     });

@@ -8,7 +8,7 @@ use std::process::Command;
 use judge_relay_api::endpoints;
 use judge_relay_operations::tokens::Role;
 
-use super::{Scene, token_row};
+use super::{api, token_row};
 
 /// Method and address, the least role that may call it, and the command that does the same. A new address needs its line here, and so its
 /// command.
@@ -132,7 +132,7 @@ fn filled(path: &str) -> String {
 
 #[actix::test]
 async fn every_address_for_operators_lets_in_those_roles_that_it_is_for() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for role in Role::ALL {
         let token = format!("token of a {}", role.as_str());
         token_row(&scene.pool, &token, "roles", role.as_str()).await.expect("a token");

@@ -8,7 +8,7 @@ use judge_relay_store::sql::sql;
 use serde_json::json;
 use tokio_postgres::Client;
 
-use super::{ADMIN, CLIENT, STRANGER, Scene, rights};
+use super::{ADMIN, CLIENT, STRANGER, api, rights};
 use crate::harness::command::run;
 use crate::harness::database::{TestDatabase, pool, rows};
 use crate::harness::socket::session_of;
@@ -33,8 +33,8 @@ async fn seed(database: &Client, tenant: &str, prefix: &str, count: usize, with_
 
 #[actix::test]
 async fn a_search_that_stops_at_its_limit_says_so_and_continues_without_gaps() {
-    let scene = Scene::set().await;
-    seed(&scene.database().await, "judge", "0aaaaa", 2_500, 300).await;
+    let scene = api().await;
+    seed(&scene.database.client, "judge", "0aaaaa", 2_500, 300).await;
     for (text, expected) in [("0bbbbb", 300), ("0aaaaa", 2_500)] {
         let mut page = scene.get(&format!("/v1/submissions?q={text}&limit=150"), CLIENT).await.json();
         assert_eq!(page["search_incomplete"], true);
@@ -83,11 +83,11 @@ async fn a_search_does_not_scan_another_tenant() {
 
 #[actix::test]
 async fn a_shown_id_is_found() {
-    let scene = Scene::set().await;
-    let database = scene.database().await;
-    let id = rights::objects(&database).await.to_string();
+    let scene = api().await;
+    let database = &scene.database.client;
+    let id = rights::objects(database).await.to_string();
     // Lists show the short id only in place of an external one.
-    rows(&database, "update submissions set external_id = null").await;
+    rows(database, "update submissions set external_id = null").await;
     let page = async |address: &str| scene.page(&session_of(ADMIN), address).await.text;
     let short = &id[24..];
     assert!(page("submissions").await.contains(&format!(">…{short}<")));

@@ -3,10 +3,11 @@
 use serde_json::{Value, json};
 
 use super::journeys::Tracked;
-use super::{ADMIN, CLIENT, Scene, request, submission, token_row, with};
+use super::{ADMIN, CLIENT, api, request, submission, token_row, with};
+use crate::harness::app::{ApiOnly, TestApp};
 use crate::harness::socket::session_of;
 
-async fn submit(scene: &Scene, body: &Value) -> String {
+async fn submit(scene: &TestApp<ApiOnly>, body: &Value) -> String {
     let answer = scene.submit(&uuid::Uuid::new_v4().to_string(), body).await;
     answer.json()["id"].as_str().unwrap_or_else(|| panic!("{answer:?}")).to_owned()
 }
@@ -17,7 +18,7 @@ fn program(language: &str, source: &str) -> Value {
     body
 }
 
-async fn page(scene: &Scene, address: &str) -> String {
+async fn page(scene: &TestApp<ApiOnly>, address: &str) -> String {
     let answer = scene.page(&session_of(ADMIN), address).await;
     assert_eq!(answer.status, 200, "{answer:?}");
     answer.text
@@ -49,7 +50,7 @@ impl Tracked {
 
 #[actix::test]
 async fn operators_get_source_diff_and_download_and_viewers_get_none_of_them() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     submit(&scene, &program("lua5.4", "local kept = 1\r\nreturn 'hidden-old'\r\n")).await;
     submit(&scene, &with("/user_id", json!("another"))).await;
     submit(&scene, &with("/problem_id", json!("another"))).await;
@@ -79,7 +80,7 @@ async fn operators_get_source_diff_and_download_and_viewers_get_none_of_them() {
 
 #[actix::test]
 async fn sources_beyond_the_limits_are_shown_plain_and_missing_ones_are_explained() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let long_line = "return 1 ".repeat(100);
     for (body, expected) in [
         (program("lua", &"return 1 -- a comment\n".repeat(3_000)), "Sources above 64 KiB are not highlighted"),
@@ -96,7 +97,7 @@ async fn sources_beyond_the_limits_are_shown_plain_and_missing_ones_are_explaine
         page(&scene, &format!("submissions/{id}?view=diff")).await;
     }
     let id = submit(&scene, &submission()).await;
-    scene.database().await.batch_execute("delete from judge_requests").await.unwrap();
+    scene.database.client.batch_execute("delete from judge_requests").await.unwrap();
     let text = page(&scene, &format!("submissions/{id}")).await;
     assert!(text.contains("Cannot be rejudged") && !text.contains(":rejudge") && !text.contains("rejudge-batches"));
     scene.get(&format!("/v1/admin/submissions/{id}/source"), ADMIN).await.problem(404);
@@ -210,7 +211,7 @@ async fn every_judging_is_listed_with_its_outcome_its_changes_and_who_ordered_it
 
 #[actix::test]
 async fn a_preview_tries_the_patch_on_the_stored_requests() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let user = &request()["judge"]["user"];
     submit(&scene, &submission()).await;
     submit(&scene, &with("/request/judge", json!({"type": "special", "user": user, "spj": user}))).await;

@@ -9,10 +9,10 @@ use judge_relay_supervision::{ActorHandle, PassLoop, Registry, supervise};
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, scene};
-use super::{ADMIN, Answer, CLIENT, STRANGER, Scene, submission};
-use crate::faults::service::Service;
+use super::{ADMIN, CLIENT, STRANGER, submission};
+use crate::harness::app::{Answer, ApiOnly, TestApp};
 use crate::harness::command::{json_of, run};
-use crate::harness::database::{TestDatabase, rows, until};
+use crate::harness::database::{TestDatabase, connect, rows, until};
 use crate::harness::seed::new_submission;
 use crate::harness::wait::until_equal;
 
@@ -47,7 +47,7 @@ fn secret_of(made: &Answer) -> String {
     made.json()["token"].as_str().unwrap().to_owned()
 }
 
-async fn set(scene: &Scene, by: &str, name: &str, settings: Value) -> Answer {
+async fn set(scene: &TestApp<ApiOnly>, by: &str, name: &str, settings: Value) -> Answer {
     scene.send("PATCH", &format!("{TOKENS}/{name}"), by, &[], settings.to_string()).await
 }
 
@@ -171,18 +171,18 @@ async fn misleading_names_and_shadow_tenants_get_no_token() {
 #[actix::test]
 async fn a_token_and_its_successor_end_at_their_expiry_date_although_they_are_cached() {
     let scene = scene().await;
-    let database = scene.database().await;
+    let database = &scene.database.client;
     let body = |date: Value| json!({"name": "guest", "tenant": "judge", "role": "viewer", "expires_at": date});
     for date in [json!("2020-01-01T00:00:00Z"), json!("tomorrow"), json!(1), json!("9999-12-31T23:00:00-08:00")] {
         assert_eq!(scene.act(ADMIN, TOKENS, &body(date)).await.paths(), ["$.expires_at"]);
     }
     secret_of(&scene.act(ADMIN, TOKENS, &body(json!("2099-01-01T08:00:00+08:00"))).await);
     let successor = scene.act(ADMIN, &format!("{TOKENS}/guest:rotate"), &Value::Null).await;
-    assert_eq!(rows(&database, "select count(*) from api_tokens where expires_at = '2099-01-01 00:00Z'").await, ["2"]);
+    assert_eq!(rows(database, "select count(*) from api_tokens where expires_at = '2099-01-01 00:00Z'").await, ["2"]);
     let token = secret_of(&successor);
-    rows(&database, "update api_tokens set expires_at = clock_timestamp() + interval '1 s' where name = 'guest'").await;
+    rows(database, "update api_tokens set expires_at = clock_timestamp() + interval '1 s' where name = 'guest'").await;
     scene.get("/v1/submissions", &token).await;
-    until(&database, "select max(expires_at) < clock_timestamp() from api_tokens", "t").await;
+    until(database, "select max(expires_at) < clock_timestamp() from api_tokens", "t").await;
     scene.get("/v1/submissions", &token).await.problem(401);
     assert_eq!(set(&scene, ADMIN, "guest", json!({})).await.paths(), ["$"]);
     assert_eq!(set(&scene, ADMIN, "guest", json!({"expires_at": null})).await.status, 200);
@@ -193,7 +193,7 @@ async fn a_token_and_its_successor_end_at_their_expiry_date_although_they_are_ca
 async fn unknown_tokens_hold_one_connection_and_a_valid_one_among_them_gets_in() {
     let scene = scene().await;
     scene.made("first").await;
-    let (locker, database) = (scene.database().await, scene.database().await);
+    let (locker, database) = (connect(scene.database_url()).await, connect(scene.database_url()).await);
     rows(&locker, "begin; lock table api_tokens").await;
     let tokens: Vec<String> = (0..50).map(|n| format!("made-up-{n}")).chain([STRANGER.to_owned()]).collect();
     let flood = join_all(tokens.iter().map(|token| scene.get("/v1/submissions", token)));
@@ -212,7 +212,8 @@ async fn unknown_tokens_hold_one_connection_and_a_valid_one_among_them_gets_in()
 #[actix::test]
 async fn sign_in_checks_the_origin_and_returns_only_to_the_dashboard() {
     use crate::harness::socket::{Socket, status_of};
-    let service = Service::start(&[("JUDGE_RELAY_DASHBOARD_HOSTS", "Public.test, https://second.test/")], "warn").await;
+    let service =
+        TestApp::builder().variable("JUDGE_RELAY_DASHBOARD_HOSTS", "Public.test, https://second.test/").serve().await;
     let sign_in = async |header: &str, to: &str| {
         let body = format!("token={}&to={}", judge_relay_lab::variables::ADMIN_TOKEN, to.replace('%', "%25"));
         let request = format!(

@@ -4,19 +4,20 @@ use diesel_async::RunQueryDsl;
 use judge_relay_store::sql::sql;
 use serde_json::{Value, json};
 
-use super::{ADMIN, CLIENT, OLD_ADMIN, Scene, submission};
+use super::{ADMIN, CLIENT, OLD_ADMIN, api, submission};
+use crate::harness::app::{Answer, ApiOnly, TestApp};
 
-async fn make(scene: &Scene, by: &str, body: &Value) -> super::Answer {
+async fn make(scene: &TestApp<ApiOnly>, by: &str, body: &Value) -> Answer {
     scene.send("POST", "/v1/admin/tokens", by, &[], body.to_string()).await
 }
 
-async fn delete(scene: &Scene, by: &str, name: &str) -> super::Answer {
+async fn delete(scene: &TestApp<ApiOnly>, by: &str, name: &str) -> Answer {
     scene.send("DELETE", &format!("/v1/admin/tokens/{name}"), by, &[], "").await
 }
 
 #[actix::test]
 async fn a_made_token_works_until_it_is_deleted() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let made = make(&scene, ADMIN, &json!({"name": "ci", "tenant": "judge", "role": "client"})).await;
     assert_eq!(made.status, 201, "{made:?}");
     assert_eq!(made.header("cache-control"), Some("no-store"));
@@ -32,7 +33,7 @@ async fn a_made_token_works_until_it_is_deleted() {
 
 #[actix::test]
 async fn the_environments_old_token_is_good_while_the_new_one_spreads() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for (token, name) in [(ADMIN, "new"), (OLD_ADMIN, "old")] {
         let made = make(&scene, token, &json!({"name": name, "tenant": "judge", "role": "client"})).await;
         assert_eq!(made.status, 201, "{made:?}");
@@ -41,7 +42,7 @@ async fn the_environments_old_token_is_good_while_the_new_one_spreads() {
 
 #[actix::test]
 async fn only_the_hash_of_a_token_is_stored_and_every_action_is_on_record() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let made = make(&scene, ADMIN, &json!({"name": "ci", "tenant": "judge", "role": "viewer"})).await;
     let token = made.json()["token"].as_str().expect("a token").to_owned();
     delete(&scene, ADMIN, "ci").await;
@@ -58,7 +59,7 @@ async fn only_the_hash_of_a_token_is_stored_and_every_action_is_on_record() {
 
 #[actix::test]
 async fn a_name_is_taken_only_while_its_token_lives() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let body = json!({"name": "ci", "tenant": "judge", "role": "client"});
     assert_eq!(make(&scene, ADMIN, &body).await.status, 201);
     make(&scene, ADMIN, &body).await.problem(409);
@@ -66,7 +67,7 @@ async fn a_name_is_taken_only_while_its_token_lives() {
 
 #[actix::test]
 async fn administrators_manage_their_own_tenant_and_nobody_else_manages_any() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     super::token_row(&scene.pool, "t-admin", "other", "admin").await.expect("a token");
     super::token_row(&scene.pool, "t-operator", "other", "operator").await.expect("a token");
     let body = |tenant: &str| json!({"name": format!("new {tenant}"), "tenant": tenant, "role": "client"});
@@ -83,7 +84,7 @@ async fn administrators_manage_their_own_tenant_and_nobody_else_manages_any() {
 
 #[actix::test]
 async fn every_problem_of_a_new_token_is_listed() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let answer = make(&scene, ADMIN, &json!({"name": "environment-admin", "role": "root", "secret": 1})).await;
     assert_eq!(answer.paths(), ["$.secret", "$.name", "$.tenant", "$.role"]);
     delete(&scene, ADMIN, "%00").await.problem(404);
@@ -91,7 +92,7 @@ async fn every_problem_of_a_new_token_is_listed() {
 
 #[actix::test]
 async fn a_token_is_only_taken_as_one_bearer_header() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for header in [CLIENT.to_owned(), format!("Basic {CLIENT}"), "Bearer".to_owned(), "Bearer ".to_owned()] {
         scene.send("GET", "/v1/submissions", "", &[("Authorization", &header)], "").await.problem(401);
     }

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use self::cuts::Cuts;
 use self::story::{ASKS, PLACES, Story};
-use self::world::World;
+use self::world::Simulation;
 
 /// The seeds of every run.
 const FEW_SEEDS: u64 = 20;
@@ -39,7 +39,7 @@ fn tell(seeds: Vec<u64>) -> (Cuts, Vec<String>) {
     actix::System::new().block_on(async {
         let (mut cuts, mut found, is_single) = (Cuts::default(), Vec::new(), seeds.len() == 1);
         for seeds in seeds.chunks(WORLD) {
-            let mut world = World::new().await;
+            let mut world = Simulation::new().await;
             for seed in seeds {
                 let (log, wrong) = Story::tell(*seed, &mut world, &mut cuts).await;
                 if is_single {
@@ -111,7 +111,7 @@ const MARKS_TOO_EARLY: &str = "
 #[ignore = "slow"]
 fn a_mark_before_the_append_is_found() {
     let found = actix::System::new().block_on(async {
-        let mut world = World::new().await;
+        let mut world = Simulation::new().await;
         world.patience = Duration::from_secs(1);
         world.database.execute(MARKS_TOO_EARLY).await;
         for seed in (0..).filter(|seed| story::cuts_publishing_of_events(*seed)).take(SEEDS as usize) {
@@ -134,7 +134,7 @@ fn a_seed_tells_the_same_story_again() {
     let first = number("TEST_SWEEP_SEED").unwrap_or(0);
     let count = number("TEST_SWEEP_SEEDS").unwrap_or(REPEATED_SEEDS);
     actix::System::new().block_on(async {
-        let mut world = World::new().await;
+        let mut world = Simulation::new().await;
         for seed in first..first + count {
             let (mut before, mut parted) = (Vec::new(), Vec::<String>::new());
             while parted.len() < RUNS_MAX {

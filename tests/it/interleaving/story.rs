@@ -20,7 +20,7 @@ use super::cuts::Cuts;
 use super::replica::Replica;
 use super::scheduler::{Scheduler, Turn};
 use super::wire::awake;
-use super::world::{PROCESSES, World};
+use super::world::{PROCESSES, Simulation};
 use crate::harness::seed::{CASES, finish_body};
 
 /// Draws of one story.
@@ -87,7 +87,7 @@ const LOOPS: [(&str, u64); 14] = [
 
 /// A story in progress.
 pub struct Story<'a> {
-    pub(super) world: &'a mut World,
+    pub(super) world: &'a mut Simulation,
     pub(super) fate: Random,
     pub(super) scheduler: Scheduler,
     pub(super) replicas: Vec<Replica>,
@@ -104,7 +104,7 @@ pub struct Story<'a> {
 
 impl<'a> Story<'a> {
     /// Runs a seed to its end. Returns the log and the final violations.
-    pub async fn tell(seed: u64, world: &'a mut World, cuts: &'a mut Cuts) -> (Vec<String>, Vec<String>) {
+    pub async fn tell(seed: u64, world: &'a mut Simulation, cuts: &'a mut Cuts) -> (Vec<String>, Vec<String>) {
         tokio::time::pause();
         jitter::seed(seed);
         let mut story = Story::new(seed, world, cuts).await;
@@ -118,7 +118,7 @@ impl<'a> Story<'a> {
         (story.log, wrong)
     }
 
-    async fn new(seed: u64, world: &'a mut World, cuts: &'a mut Cuts) -> Story<'a> {
+    async fn new(seed: u64, world: &'a mut Simulation, cuts: &'a mut Cuts) -> Story<'a> {
         world.begin().await;
         let first_job = world.fake.with_journal(|journal| journal.jobs().len());
         let mut story = Story {

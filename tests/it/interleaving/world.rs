@@ -46,8 +46,8 @@ async fn made(database: &TestDatabase, sql: &str) -> String {
     database.rows(sql).await.join(";\n")
 }
 
-/// One world.
-pub struct World {
+/// The stores, the judge and the simulated network that all stories of a test use in turn.
+pub struct Simulation {
     /// The tables.
     pub database: TestDatabase,
     /// The controller. It takes jobs and never finishes one: the story does.
@@ -67,9 +67,9 @@ pub struct World {
     reset_tables: String,
 }
 
-impl World {
-    /// A world in which nothing has happened.
-    pub async fn new() -> World {
+impl Simulation {
+    /// A simulation in which nothing has happened.
+    pub async fn new() -> Simulation {
         let since = SystemTime::now();
         let database = TestDatabase::fresh().await;
         let fake = FakeController::start(FakeConfig::default()).expect("a free port");
@@ -94,7 +94,19 @@ impl World {
         let redis = redis::Client::open(&*stores.redis_url).expect("a Redis URL");
         let redis = redis.get_multiplexed_async_connection_with_config(&patient).await.expect("Redis is there");
         let reset_tables = reset_tables(&database).await;
-        World { database, fake, controller, wire, redis, config, tls, engines, patience: PATIENCE, since, reset_tables }
+        Simulation {
+            database,
+            fake,
+            controller,
+            wire,
+            redis,
+            config,
+            tls,
+            engines,
+            patience: PATIENCE,
+            since,
+            reset_tables,
+        }
     }
 
     /// Everything is as it was at the beginning, and every connection new.

@@ -4,7 +4,7 @@ use std::fs;
 
 use judge_relay_lab::judger::PrivateJudger;
 
-use super::Site;
+use super::{command, expect, start, submit};
 
 const CHANGES: &str = r#"
 [c]
@@ -30,15 +30,20 @@ test = "ok"
 
 #[actix::test]
 async fn own_defaults_and_languages_are_kept() {
-    let site = Site::start("c,go,node,pascal", CHANGES).await;
-    site.expect("accepted", "c", "#include <stdio.h>\nint main() { if (__STDC_VERSION__ == 201112) puts(\"é\"); }");
+    let site = start("c,go,node,pascal", CHANGES).await;
+    expect(&site, "accepted", "c", "#include <stdio.h>\nint main() { if (__STDC_VERSION__ == 201112) puts(\"é\"); }");
     for language in ["go", "javascript", "pypy3"] {
-        site.expect("accepted", language, "é");
+        expect(&site, "accepted", language, "é");
+    }
+    let sources = tempfile::tempdir().unwrap();
+    for other in ["source", "languages.toml"] {
+        std::fs::write(sources.path().join(other), "é").unwrap();
     }
     for name in ["ann.pas", "bob.PP", "eve.py"] {
-        assert_eq!(site.submit(name, "é".as_bytes(), &[])["verdict"], "accepted", "{name}");
+        std::fs::write(sources.path().join(name), "é").unwrap();
+        assert_eq!(submit(&site, name, "é".as_bytes(), &[])["verdict"], "accepted", "{name}");
     }
-    let folder = site.command(&["submissions", "submit", site.folder.path().to_str().unwrap(), "--problem", "p"]);
+    let folder = command(&site, &["submissions", "submit", sources.path().to_str().unwrap(), "--problem", "p"]);
     assert_eq!(folder["submissions"].as_array().unwrap().len(), 3, "{folder:#}");
 }
 

@@ -5,7 +5,7 @@ use judge_relay_store::migrations::{self, ALL, Migration};
 use judge_relay_store::{StoreResult, pool, privileges};
 use tokio_postgres::Client;
 
-use crate::faults::service::Service;
+use crate::harness::app::TestApp;
 use crate::harness::database::{TestDatabase, connect, rows, until};
 use crate::harness::wait::until_contains;
 
@@ -70,7 +70,7 @@ async fn the_log_names_the_holder_of_the_lock() {
     apply(url, before("20261228120000")).await.unwrap();
     let backup = begin_backup(url, "problem_versions").await;
     let pid = rows(&backup, "select pg_backend_pid()").await.concat();
-    let service = Service::spawn(&[("DATABASE_URL", url)], "info");
+    let service = TestApp::builder().database_url(url).log("info").spawn().await;
     let line = format!("process {pid} (pg_dump, role postgres), which has a lock on problem_versions");
     until_contains(&line, async || service.log()).await;
     drop(backup);

@@ -3,10 +3,7 @@
 use std::sync::Arc;
 
 use judge_relay::actors::Engine;
-use judge_relay_fake_controller::Config as FakeConfig;
-use judge_relay_lab::ports::free_port;
-use judge_relay_lab::stores::StoreOptions;
-use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_protocol::{Destination, Fence, Generation};
 use judge_relay_store::outbox::{self, Published};
 use judge_relay_store::submissions::{self, NewSubmission, Submitted};
@@ -14,23 +11,17 @@ use judge_relay_stream::{Appended, EventOut};
 use serde_json::json;
 use tokio_postgres::Client;
 
+use crate::harness::app::{InProcess, TestApp};
 use crate::harness::command::{json_of, run};
-use crate::harness::database::{TestDatabase, connect, rows, until};
-use crate::harness::engine::{PATIENCE, with_source};
+use crate::harness::database::{TestDatabase, rows, until};
+use crate::harness::engine::with_source;
 use crate::harness::process::{config, engine};
 use crate::harness::seed::TENANT;
-use crate::harness::stack::{ServiceThread, Stack, StackOptions};
 use crate::harness::wait::Wait;
 
 async fn submit(engine: &Engine, lane: &str) {
     let item = NewSubmission { lane: lane.to_owned(), ..with_source("// verdict: ac") };
     assert_eq!(submissions::submit(&engine.pool, TENANT, &[item]).await.unwrap(), [Submitted::New]);
-}
-
-async fn call(service: &ServiceThread, path: &str) {
-    let url = format!("http://{}{path}", service.address());
-    let answer = awc::Client::default().post(url).bearer_auth(ADMIN_TOKEN).timeout(PATIENCE).send().await.unwrap();
-    assert_eq!(answer.status(), 200, "{path}");
 }
 
 /// The intent that waits enters its lane's stream, whatever the lane's row says.
@@ -57,48 +48,35 @@ async fn publish_whatever_is_paused(engine: &Engine, client: &Client) {
     assert_eq!(outbox::mark_published(&engine.pool, &[published]).await.unwrap(), 1);
 }
 
-#[test]
-fn two_services_apply_a_pause_within_a_second_and_continue_when_the_other_one_is_told_to() {
-    let options = StackOptions {
-        stores: StoreOptions::disposable(),
-        controller: FakeConfig::default(),
-        variables: vec![("JUDGE_RELAY_CONTROLLER_CONCURRENCY".to_owned(), "1".to_owned())],
-    };
-    let stack = Stack::start(options).unwrap();
-    let (postgres, redis) = (stack.postgres.url(), stack.redis.url());
-    let variables = |port| {
-        let mut variables = variables_for(&postgres, &redis, &stack.controller.base_url(), port);
-        variables.push(("JUDGE_RELAY_CONTROLLER_CONCURRENCY".to_owned(), "1".to_owned()));
-        variables
-    };
-    let other = ServiceThread::start(variables(free_port().unwrap())).unwrap();
-    actix::System::new().block_on(async {
-        let client = connect(&postgres).await;
-        let outside = engine(&Arc::new(config(&variables(1))));
-        until(&client, "select count(*) from instances", "2").await;
-        call(&stack.service, "/v1/admin/lanes/default:pause").await;
-        let obeyed = "select clock_timestamp() > updated_at + interval '1 second' from lanes where name = 'default'";
-        until(&client, obeyed, "t").await;
-        submit(&outside, "default").await;
-        publish_whatever_is_paused(&outside, &client).await;
-        submit(&outside, "default").await;
+#[actix::test]
+async fn two_services_apply_a_pause_within_a_second_and_continue_when_the_other_one_is_told_to() {
+    let app = TestApp::builder().variable("JUDGE_RELAY_CONTROLLER_CONCURRENCY", "1").in_process().await;
+    let other = InProcess::start(app.replica_variables(&[]));
+    let client = &app.database.client;
+    let outside = engine(&Arc::new(config(&app.variables)));
+    until(client, "select count(*) from instances", "2").await;
+    app.send("POST", "/v1/admin/lanes/default:pause", ADMIN_TOKEN, &[], "").await.json_with(200);
+    let obeyed = "select clock_timestamp() > updated_at + interval '1 second' from lanes where name = 'default'";
+    until(client, obeyed, "t").await;
+    submit(&outside, "default").await;
+    publish_whatever_is_paused(&outside, client).await;
+    submit(&outside, "default").await;
 
-        // Both read the streams again, and find the other lane's entries only.
-        let both = "select count(distinct instance_id) from judge_attempts";
-        let wait = Wait::new();
-        while rows(&client, both).await != ["2"] {
-            submit(&outside, "contest").await;
-            until(&client, "select count(*) from submissions where lane = 'contest' and state <> 'judged'", "0").await;
-wait.pause("only one replica has sent jobs").await;
-        }
-        let left = "select s.state, o.published_at is not null, (select count(*) from judge_attempts a where a.submission_id = s.id)
-                    from submissions s join outbox_events o on o.aggregate_id = s.id
-                    where s.lane = 'default' order by o.published_at nulls last";
-        assert_eq!(rows(&client, left).await, ["pending t 0", "pending f 0"]);
+    // Both read the streams again, and find the other lane's entries only.
+    let both = "select count(distinct instance_id) from judge_attempts";
+    let wait = Wait::new();
+    while rows(client, both).await != ["2"] {
+        submit(&outside, "contest").await;
+        until(client, "select count(*) from submissions where lane = 'contest' and state <> 'judged'", "0").await;
+        wait.pause("only one replica has sent jobs").await;
+    }
+    let left = "select s.state, o.published_at is not null, (select count(*) from judge_attempts a where a.submission_id = s.id)
+                from submissions s join outbox_events o on o.aggregate_id = s.id
+                where s.lane = 'default' order by o.published_at nulls last";
+    assert_eq!(rows(client, left).await, ["pending t 0", "pending f 0"]);
 
-        call(&other, "/v1/admin/lanes/default:resume").await;
-        until(&client, "select count(*) from submissions where state <> 'judged'", "0").await;
-    });
+    app.send("POST", &other.url("/v1/admin/lanes/default:resume"), ADMIN_TOKEN, &[], "").await.json_with(200);
+    until(client, "select count(*) from submissions where state <> 'judged'", "0").await;
 }
 
 #[tokio::test]

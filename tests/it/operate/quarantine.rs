@@ -9,9 +9,10 @@ use judge_relay_store::quarantine::{self, Repair, Skip};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::harness::app::{ByHand, TestApp};
 use crate::harness::command::{json_of, run};
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, Relay, on_relay, with_source};
+use crate::harness::engine::with_source;
 use crate::harness::seed::{TENANT, finish, new_submission};
 use crate::harness::settled::violations;
 use crate::harness::wait::Wait;
@@ -20,7 +21,7 @@ const LEASE: Duration = Duration::from_secs(10);
 const SKIP: Skip<'_> = Skip { tenant: TENANT, by: "ann", reason: "of no use", dry_run: false };
 
 /// A submission whose first two events are a verdict and the next verdict; the first one's payload is broken.
-async fn broken(relay: &Relay) -> SubmissionId {
+async fn broken(relay: &TestApp<ByHand>) -> SubmissionId {
     let id = relay.submit_item(with_source("// verdict: wa")).await;
     relay.publish().await;
     relay.dispatch().await;
@@ -38,7 +39,7 @@ async fn broken(relay: &Relay) -> SubmissionId {
 }
 
 /// Sequence and payload of what consumers got, in the order of the stream.
-async fn reported(relay: &Relay) -> Vec<(i64, Value)> {
+async fn reported(relay: &TestApp<ByHand>) -> Vec<(i64, Value)> {
     let key = relay.engine().streams.key(&Destination::EVENTS);
     let mut redis = relay.raw_redis().await;
     let range: redis::streams::StreamRangeReply =
@@ -50,7 +51,7 @@ async fn reported(relay: &Relay) -> Vec<(i64, Value)> {
     range.ids.iter().map(reported).collect()
 }
 
-async fn row(relay: &Relay) -> quarantine::Quarantined {
+async fn row(relay: &TestApp<ByHand>) -> quarantine::Quarantined {
     quarantine::list(&relay.database.pool, TENANT, None, None, 10).await.unwrap().remove(0)
 }
 
@@ -59,82 +60,76 @@ fn payload(row: &quarantine::Quarantined, verdict: &str) -> Value {
            "verdict": verdict})
 }
 
-async fn repair(relay: &Relay, event_id: Uuid, payload: &Value) -> quarantine::Repaired {
+async fn repair(relay: &TestApp<ByHand>, event_id: Uuid, payload: &Value) -> quarantine::Repaired {
     let repair = Repair { tenant: TENANT, by: "ann", event_id, payload: &payload.to_string(), reason: Some("a bug") };
     quarantine::repair(&relay.database.pool, &repair).await.unwrap()
 }
 
-#[test]
-fn a_repaired_event_goes_out_before_those_that_waited_for_it_and_the_old_payload_is_kept() {
-    on_relay(Options::default(), async |relay| {
-        broken(relay).await;
-        let row = row(relay).await;
-        assert_eq!((row.blocked_events, row.blocks_judging, &*row.event_type), (1, false, "SubmissionJudged"));
-        assert_eq!(row.reason.as_deref(), Some("its payload is not a JSON object"));
-        assert!(reported(relay).await.is_empty());
+#[actix::test]
+async fn a_repaired_event_goes_out_before_those_that_waited_for_it_and_the_old_payload_is_kept() {
+    let relay = &TestApp::builder().by_hand().await;
+    broken(relay).await;
+    let row = row(relay).await;
+    assert_eq!((row.blocked_events, row.blocks_judging, &*row.event_type), (1, false, "SubmissionJudged"));
+    assert_eq!(row.reason.as_deref(), Some("its payload is not a JSON object"));
+    assert!(reported(relay).await.is_empty());
 
-        let Err(problems) = repair(relay, row.event_id, &json!({"tenant": "other"})).await else { panic!("taken") };
-        assert_eq!(problems.len(), 5, "{problems:?}");
-        let good = payload(&row, "wrong_answer");
-        assert_eq!(repair(relay, row.event_id, &good).await, Ok(Answered::Done(())));
-        relay.run_until_settled().await;
-        let reported = reported(relay).await;
-        let sequences: Vec<i64> = reported.iter().map(|event| event.0).collect();
-        assert_eq!((sequences, &reported[0].1["verdict"]), (vec![2, 4], &json!("wrong_answer")));
-        let kept = "select repaired_by, reason, payload_before, payload_after ->> 'verdict' from outbox_repairs";
-        assert_eq!(relay.database.row(kept).await, "ann a bug [1] wrong_answer");
-        let refused = repair(relay, row.event_id, &good).await;
-        assert_eq!(refused, Ok(Answered::Refused("it is not in quarantine".to_owned())));
-        let record =
-            "select action, outcome, details ->> 'count' from operator_actions where action like 'outbox%' order by at";
-        assert_eq!(
-            relay.database.rows(record).await,
-            ["outbox.repair done 1", "outbox.repair it is not in quarantine 0"]
-        );
-    });
+    let Err(problems) = repair(relay, row.event_id, &json!({"tenant": "other"})).await else { panic!("taken") };
+    assert_eq!(problems.len(), 5, "{problems:?}");
+    let good = payload(&row, "wrong_answer");
+    assert_eq!(repair(relay, row.event_id, &good).await, Ok(Answered::Done(())));
+    relay.run_until_settled().await;
+    let reported = reported(relay).await;
+    let sequences: Vec<i64> = reported.iter().map(|event| event.0).collect();
+    assert_eq!((sequences, &reported[0].1["verdict"]), (vec![2, 4], &json!("wrong_answer")));
+    let kept = "select repaired_by, reason, payload_before, payload_after ->> 'verdict' from outbox_repairs";
+    assert_eq!(relay.database.row(kept).await, "ann a bug [1] wrong_answer");
+    let refused = repair(relay, row.event_id, &good).await;
+    assert_eq!(refused, Ok(Answered::Refused("it is not in quarantine".to_owned())));
+    let record =
+        "select action, outcome, details ->> 'count' from operator_actions where action like 'outbox%' order by at";
+    assert_eq!(relay.database.rows(record).await, ["outbox.repair done 1", "outbox.repair it is not in quarantine 0"]);
 }
 
-#[test]
-fn later_events_flow_after_a_skip_and_a_late_publisher_cannot_mark_what_was_skipped() {
-    on_relay(Options::default(), async |relay| {
-        broken(relay).await;
-        let row = row(relay).await;
-        let dry = Skip { dry_run: true, ..SKIP };
-        let pool = relay.database.pool.clone();
-        assert_eq!(quarantine::skip(&pool, &[row.event_id], &dry).await.unwrap(), [Answered::Done(())]);
-        relay.round().await;
-        assert!(reported(relay).await.is_empty(), "a dry run changes nothing");
-        let fence = relay.database.row("select claim_fence from outbox_events where quarantined_at is not null").await;
-        let foreign = [Answered::Missing, Answered::Missing];
-        let other = Skip { tenant: "other", ..SKIP };
-        assert_eq!(quarantine::skip(&pool, &[row.event_id, Uuid::nil()], &other).await.unwrap(), foreign);
-        assert_eq!(quarantine::skip(&pool, &[row.event_id], &SKIP).await.unwrap(), [Answered::Done(())]);
-        let late = Published {
-            event_id: row.event_id,
-            fence: judge_relay_protocol::Fence(fence.parse().unwrap()),
-            stream_id: "1-1".to_owned(),
-        };
-        assert_eq!(outbox::mark_published(&pool, &[late]).await.unwrap(), 0);
-        relay.run_until_settled().await;
-        assert_eq!(reported(relay).await.iter().map(|event| event.0).collect::<Vec<_>>(), [4]);
-        let kept = "select last_error from outbox_events where superseded_at is not null and destination = 'events'";
-        assert_eq!(relay.database.row(kept).await, "skipped by ann: of no use; was: its payload is not a JSON object");
-        let record = "select action, outcome, details ->> 'count' from operator_actions where action like 'outbox%'";
-        assert_eq!(relay.database.row(record).await, "outbox.skip done 1");
-    });
+#[actix::test]
+async fn later_events_flow_after_a_skip_and_a_late_publisher_cannot_mark_what_was_skipped() {
+    let relay = &TestApp::builder().by_hand().await;
+    broken(relay).await;
+    let row = row(relay).await;
+    let dry = Skip { dry_run: true, ..SKIP };
+    let pool = relay.database.pool.clone();
+    assert_eq!(quarantine::skip(&pool, &[row.event_id], &dry).await.unwrap(), [Answered::Done(())]);
+    relay.round().await;
+    assert!(reported(relay).await.is_empty(), "a dry run changes nothing");
+    let fence = relay.database.row("select claim_fence from outbox_events where quarantined_at is not null").await;
+    let foreign = [Answered::Missing, Answered::Missing];
+    let other = Skip { tenant: "other", ..SKIP };
+    assert_eq!(quarantine::skip(&pool, &[row.event_id, Uuid::nil()], &other).await.unwrap(), foreign);
+    assert_eq!(quarantine::skip(&pool, &[row.event_id], &SKIP).await.unwrap(), [Answered::Done(())]);
+    let late = Published {
+        event_id: row.event_id,
+        fence: judge_relay_protocol::Fence(fence.parse().unwrap()),
+        stream_id: "1-1".to_owned(),
+    };
+    assert_eq!(outbox::mark_published(&pool, &[late]).await.unwrap(), 0);
+    relay.run_until_settled().await;
+    assert_eq!(reported(relay).await.iter().map(|event| event.0).collect::<Vec<_>>(), [4]);
+    let kept = "select last_error from outbox_events where superseded_at is not null and destination = 'events'";
+    assert_eq!(relay.database.row(kept).await, "skipped by ann: of no use; was: its payload is not a JSON object");
+    let record = "select action, outcome, details ->> 'count' from operator_actions where action like 'outbox%'";
+    assert_eq!(relay.database.row(record).await, "outbox.skip done 1");
 }
 
-#[test]
-fn after_a_redrive_a_row_that_is_whole_by_then_goes_out_in_its_place() {
-    on_relay(Options::default(), async |relay| {
-        let id = broken(relay).await;
-        let good = payload(&row(relay).await, "wrong_answer").to_string();
-        let set = "update outbox_events set payload = $1::text::jsonb where quarantined_at is not null";
-        relay.database.client.execute(set, &[&good]).await.unwrap();
-        relay.database.redrive(id).await;
-        relay.run_until_settled().await;
-        assert_eq!(reported(relay).await.iter().map(|event| event.0).collect::<Vec<_>>(), [2, 4]);
-    });
+#[actix::test]
+async fn after_a_redrive_a_row_that_is_whole_by_then_goes_out_in_its_place() {
+    let relay = &TestApp::builder().by_hand().await;
+    let id = broken(relay).await;
+    let good = payload(&row(relay).await, "wrong_answer").to_string();
+    let set = "update outbox_events set payload = $1::text::jsonb where quarantined_at is not null";
+    relay.database.client.execute(set, &[&good]).await.unwrap();
+    relay.database.redrive(id).await;
+    relay.run_until_settled().await;
+    assert_eq!(reported(relay).await.iter().map(|event| event.0).collect::<Vec<_>>(), [2, 4]);
 }
 
 async fn claimed(database: &TestDatabase) -> Leased {
@@ -239,24 +234,23 @@ async fn a_late_verdict_ends_the_quarantine_of_its_intent() {
     assert_eq!(database.row(QUARANTINED).await, "0");
 }
 
-#[test]
-fn a_row_with_an_unknown_destination_is_quarantined_and_a_redrive_corrects_it() {
-    on_relay(Options::default(), async |relay| {
-        let unknown = ["", "Events", "events ", "judge:", "judge:defaul", "judge:default2", "results", "评测"];
-        for destination in unknown.into_iter().chain(["judge:contest", "judge:default", "judge:rejudge"]) {
-            let id = relay.submit("// verdict: ac").await;
-            let changed = format!("update outbox_events set destination = '{destination}' where aggregate_id = '{id}'");
-            relay.database.execute(&changed).await;
-        }
-        relay.reconcile().await;
-        let rows = quarantine::list(&relay.database.pool, TENANT, None, None, 100).await.unwrap();
-        assert_eq!(rows.iter().rev().map(|row| &*row.destination).collect::<Vec<_>>(), unknown);
-        for row in rows {
-            assert!(row.reason.unwrap().contains(&format!("destination \"{}\"", row.destination)));
-            relay.database.redrive(SubmissionId(row.submission_id.unwrap())).await;
-        }
-        relay.reconcile().await;
-        assert_eq!(relay.database.row(QUARANTINED).await, "0");
-        relay.run_until_settled().await;
-    });
+#[actix::test]
+async fn a_row_with_an_unknown_destination_is_quarantined_and_a_redrive_corrects_it() {
+    let relay = &TestApp::builder().by_hand().await;
+    let unknown = ["", "Events", "events ", "judge:", "judge:defaul", "judge:default2", "results", "评测"];
+    for destination in unknown.into_iter().chain(["judge:contest", "judge:default", "judge:rejudge"]) {
+        let id = relay.submit("// verdict: ac").await;
+        let changed = format!("update outbox_events set destination = '{destination}' where aggregate_id = '{id}'");
+        relay.database.execute(&changed).await;
+    }
+    relay.reconcile().await;
+    let rows = quarantine::list(&relay.database.pool, TENANT, None, None, 100).await.unwrap();
+    assert_eq!(rows.iter().rev().map(|row| &*row.destination).collect::<Vec<_>>(), unknown);
+    for row in rows {
+        assert!(row.reason.unwrap().contains(&format!("destination \"{}\"", row.destination)));
+        relay.database.redrive(SubmissionId(row.submission_id.unwrap())).await;
+    }
+    relay.reconcile().await;
+    assert_eq!(relay.database.row(QUARANTINED).await, "0");
+    relay.run_until_settled().await;
 }

@@ -1,21 +1,15 @@
 //! The status lists problems first, with or without a running service.
 
-use std::sync::Arc;
-
-use judge_relay_fake_controller::{Config as FakeConfig, StatusAnswer, When};
-use judge_relay_lab::stores::StoreOptions;
-use judge_relay_lab::variables::variables_for;
+use judge_relay_fake_controller::{StatusAnswer, When};
 use judge_relay_store::instances::heartbeat;
-use judge_relay_store::submissions::{self, Submitted};
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::harness::command::{json_of, run, run_on};
+use crate::harness::app::TestApp;
+use crate::harness::command::{json_of, run};
 use crate::harness::database::TestDatabase;
 use crate::harness::engine::with_source;
-use crate::harness::process::{config, engine};
 use crate::harness::seed::{TENANT, new_submission};
-use crate::harness::stack::{Stack, StackOptions};
 use crate::harness::wait::Wait;
 
 fn first_problem(status: &Value) -> &str {
@@ -105,17 +99,15 @@ async fn more_judgers_are_advised_only_if_nothing_else_explains_the_wait() {
     }
 }
 
-#[test]
-fn a_rejecting_controller_is_reported_with_its_reason_until_it_recovers() {
-    let (stores, controller) = (StoreOptions::disposable(), FakeConfig::default());
-    let stack = Stack::start(StackOptions { stores, controller, variables: Vec::new() }).unwrap();
+#[actix::test]
+async fn a_rejecting_controller_is_reported_with_its_reason_until_it_recovers() {
+    let app = TestApp::builder().in_process().await;
     let refusal = StatusAnswer { status: 429, ..StatusAnswer::default() };
-    stack.controller.set(|switches| switches.create_status = When::Always.with(refusal));
-    let url = stack.postgres.url();
+    app.fake().set(|switches| switches.create_status = When::Always.with(refusal));
     let until = |what: &str, is_so: &dyn Fn(&str) -> bool| {
         let wait = Wait::new();
         loop {
-            let output = run_on(&url, &["status", "--json"]);
+            let output = run(&app.database, &["status", "--json"]);
             let status: Value = serde_json::from_slice(&output.stdout).unwrap();
             if is_so(first_problem(&status)) {
                 return output.status.code();
@@ -123,15 +115,10 @@ fn a_rejecting_controller_is_reported_with_its_reason_until_it_recovers() {
             wait.pause_thread(format!("not {what}: {status}"));
         }
     };
-    actix::System::new().block_on(async {
-        let variables = variables_for(&url, &stack.redis.url(), &stack.controller.base_url(), 1);
-        let outside = engine(&Arc::new(config(&variables)));
-        let item = with_source("// verdict: ac");
-        assert_eq!(submissions::submit(&outside.pool, TENANT, &[item]).await.unwrap(), [Submitted::New]);
-    });
+    app.database.submit_all(&[with_source("// verdict: ac")]).await;
     let is_turned_away =
         |text: &str| text.starts_with("The judge has rejected all requests for ") && text.contains("429");
     assert_eq!(until("turned away", &is_turned_away), Some(1));
-    stack.controller.set(|switches| *switches = Default::default());
+    app.fake().set(|switches| *switches = Default::default());
     assert_eq!(until("well again", &|text| text == "none"), Some(0));
 }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::folder;
 use super::properties::files_of;
-use super::verify::{problems, start_with};
+use super::verify::{problems, start};
 use crate::harness::command::run_on;
 
 const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/examples/largest");
@@ -12,7 +12,7 @@ const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/examples/larges
 #[actix::test]
 #[ignore = "slow"]
 async fn drivers_in_each_language() {
-    let (_judger, service) = start_with("cpp,java,javascript,python").await;
+    let service = start("cpp,java,javascript,python").await;
     let verdicts = async |path: &str| -> Value {
         problems(&service, &["upload", "p", path, "--time-limit-ms=10000"]).await;
         let report = problems(&service, &["verify", "p"]).await;
@@ -33,14 +33,14 @@ async fn drivers_in_each_language() {
 
 #[actix::test]
 async fn runs_need_permission_and_a_language() {
-    let (_judger, service) = start_with("python").await;
+    let service = start("python").await;
     for (option, expected) in [
         ("--include-in-runs", "accepted"),
         ("--include-in-runs=false", "which a run could print"),
         ("--languages=cpp,java", "the problem takes: cpp, java"),
     ] {
         problems(&service, &["upload", "p", EXAMPLE, option]).await;
-        let url = service.stores.database_url.clone();
+        let url = service.database_url().to_owned();
         let run = move || run_on(&url, &["run", &format!("{EXAMPLE}/submissions/accepted/largest.py"), "--problem=p"]);
         let output = tokio::task::spawn_blocking(run).await.unwrap();
         assert!(format!("{output:?}").contains(expected), "{output:?}");

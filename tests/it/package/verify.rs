@@ -1,13 +1,12 @@
 //! `problems verify` before a real judger.
 
-use judge_relay_lab::judger::PrivateJudger;
 use serde_json::{Value, json};
 
 use super::folder;
 use super::properties::files_of;
-use crate::faults::service::Service;
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::command::run_on;
-use crate::harness::database::{connect, rows, until};
+use crate::harness::database::{connect, rows};
 use crate::harness::seed::TENANT;
 
 const CASES: &str = "@1.in\n1\n@1.out\n1\n@2.in\n2\n@2.out\n2\n";
@@ -17,8 +16,8 @@ const DIFFERING: &str = "@submissions/accepted/one.py\nprint(1)\n@submissions/ac
 
 #[actix::test]
 async fn verify_compares_verdicts_with_folders_and_counts_nothing() {
-    let (_judger, service) = start().await;
-    let (url, database) = (service.stores.database_url.clone(), connect(&service.stores.database_url).await);
+    let service = start("python").await;
+    let (url, database) = (service.database.stores.database_url.clone(), connect(service.database_url()).await);
     let verify = async |solutions: &str| {
         let (url, folder) = (url.clone(), folder(&files_of(format!("{CASES}{solutions}").as_bytes())));
         let commands = move || {
@@ -61,7 +60,7 @@ async fn verify_compares_verdicts_with_folders_and_counts_nothing() {
 
 #[actix::test]
 async fn verify_derives_the_limit_and_checks_points() {
-    let (_judger, service) = start().await;
+    let service = start("python").await;
     let files = "@problem.yaml\nproblem_format_version: 2025-09\ntype: scoring\nlimits: {time_resolution: 20}\n\
                  @data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n2\n\
                  @submissions/accepted/slow.py\nimport time\nn = input()\n\
@@ -82,7 +81,7 @@ async fn verify_derives_the_limit_and_checks_points() {
 
 #[actix::test]
 async fn a_strict_checker_and_a_misspelt_language_get_warnings() {
-    let (_judger, service) = start().await;
+    let service = start("python").await;
     for (expected, warnings) in [("open(sys.argv[3]).read()", 0), ("'yes\\n'", 1)] {
         let files = format!(
             "@1.in\n@1.out\n\"é\" \\n\n@submissions/accepted/a.py\nprint('yes')\n\
@@ -102,7 +101,7 @@ async fn a_strict_checker_and_a_misspelt_language_get_warnings() {
 
 #[actix::test]
 async fn a_failing_checker_is_quoted() {
-    let (_judger, service) = start().await;
+    let service = start("python").await;
     let files = format!("{CASES}@submissions/accepted/a.py\n@v.py\nraise SystemExit('the jury is beaten')");
     let folder = folder(&files_of(files.as_bytes()));
     problems(&service, &["upload", "p", folder.path().to_str().unwrap(), "--checker=v.py", "--convention=icpc"]).await;
@@ -116,7 +115,7 @@ async fn a_failing_checker_is_quoted() {
 
 #[actix::test]
 async fn a_part_of_the_points_gives_a_limit() {
-    let (_judger, service) = start().await;
+    let service = start("python").await;
     let package = "@problem.yaml\nproblem_format_version: 2025-09\ntype: scoring\n\
                    @data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n1\n\
                    @output_validator/v.py\nif input() != '1': exit(43)\n\
@@ -133,28 +132,13 @@ async fn a_part_of_the_points_gives_a_limit() {
 }
 
 /// A service that has the status of its judger.
-async fn start() -> (PrivateJudger, Service) {
-    start_with("python").await
-}
-
-pub(super) async fn start_with(languages: &str) -> (PrivateJudger, Service) {
-    let options = ["--sandbox", "local", "--only-languages", languages];
-    let mut judger = PrivateJudger::start(env!("CARGO_BIN_EXE_judge-relay").into(), &options, None).unwrap();
-    judger.until_ready().await.unwrap();
-    let service = Service::start(&[("HENG_BASE_URL", &judger.base_url())], "info").await;
-    let database = connect(&service.stores.database_url).await;
-    until(
-        &database,
-        "select features is not null and report is not null from controller_state, controller_reports",
-        "t",
-    )
-    .await;
-    (judger, service)
+pub(super) async fn start(languages: &str) -> TestApp<Processes> {
+    TestApp::builder().judger(languages).log("info").serve().await
 }
 
 /// The JSON of a subcommand of `problems`.
-pub(super) async fn problems(service: &Service, arguments: &[&str]) -> Value {
-    let url = service.stores.database_url.clone();
+pub(super) async fn problems(service: &TestApp<Processes>, arguments: &[&str]) -> Value {
+    let url = service.database.stores.database_url.clone();
     let words: Vec<String> = [&["problems"], arguments, &["--json"]].concat().into_iter().map(str::to_owned).collect();
     let run = move || run_on(&url, &words.iter().map(String::as_str).collect::<Vec<_>>());
     let output = tokio::task::spawn_blocking(run).await.unwrap();

@@ -4,7 +4,7 @@ use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
 use super::{MIB, STORED, large_zip};
-use crate::faults::service::Service;
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::database::{connect, pool, rows};
 use crate::harness::problems::{zip_of, zip_of_pairs};
 use crate::harness::socket::patient_client;
@@ -12,20 +12,20 @@ use crate::harness::socket::{Socket, status_of};
 use crate::harness::wait::Wait;
 
 /// `target` is the problem's id with the query.
-async fn put(service: &Service, target: &str, zip: Vec<u8>) -> (u16, Value) {
+async fn put(service: &TestApp<Processes>, target: &str, zip: Vec<u8>) -> (u16, Value) {
     let client = patient_client();
     let request = client.put(format!("{}/v1/admin/problems/{target}", service.base)).bearer_auth(ADMIN_TOKEN);
     let mut answer = request.send_body(zip).await.unwrap();
     (answer.status().as_u16(), serde_json::from_slice(&answer.body().await.unwrap()).unwrap())
 }
 
-async fn get(service: &Service, target: &str) -> (u16, Value) {
-    let answer = service.get(&format!("/v1/admin/problems{target}")).await.unwrap();
+async fn get(service: &TestApp<Processes>, target: &str) -> (u16, Value) {
+    let answer = service.get(&format!("/v1/admin/problems{target}"), ADMIN_TOKEN).await;
     (answer.status, serde_json::from_str(&answer.text).unwrap())
 }
 
 /// An upload whose body begins with `rest`, after the header that it ends.
-async fn begin(service: &Service, rest: &str) -> Socket {
+async fn begin(service: &TestApp<Processes>, rest: &str) -> Socket {
     let head = format!("PUT /v1/admin/problems/p HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer {ADMIN_TOKEN}\r\n");
     Socket::open(&service.base, &(head + rest)).await
 }
@@ -43,7 +43,7 @@ async fn until(what: &str, is_reached: impl AsyncFn() -> bool) {
 
 #[actix::test]
 async fn problems_are_uploaded_listed_and_shown_whatever_their_id() {
-    let service = Service::start(&[], "warn").await;
+    let service = TestApp::builder().serve().await;
     let odd = "2030%2F%E9%A2%98%20%3Cb%3E";
     let (status, first) = put(&service, odd, pair()).await;
     assert_eq!((status, &first["problem_id"]), (201, &json!("2030/题 <b>")), "{first}");
@@ -68,7 +68,7 @@ async fn problems_are_uploaded_listed_and_shown_whatever_their_id() {
 
 #[actix::test]
 async fn a_bad_upload_is_refused_with_its_cause_and_stores_nothing() {
-    let service = Service::start(&[("JUDGE_RELAY_UPLOAD_BYTES", "1048576")], "warn").await;
+    let service = TestApp::builder().variable("JUDGE_RELAY_UPLOAD_BYTES", "1048576").serve().await;
     for (target, zip, status, named) in [
         ("p", b"1 2".to_vec(), 422, "zip"),
         ("p", Vec::new(), 422, "zip"),
@@ -85,13 +85,13 @@ async fn a_bad_upload_is_refused_with_its_cause_and_stores_nothing() {
     }
     let chunked = format!("Transfer-Encoding: chunked\r\n\r\n100001\r\n{}\r\n0\r\n\r\n", "x".repeat(MIB + 1));
     assert_eq!(status_of(&begin(&service, &chunked).await.head().await), 413);
-    assert_eq!(rows(&connect(&service.stores.database_url).await, STORED).await, ["0 0 0"]);
+    assert_eq!(rows(&connect(service.database_url()).await, STORED).await, ["0 0 0"]);
 }
 
 #[actix::test]
 async fn heng_controller_gets_a_package_only_with_its_own_comparison() {
-    let service = Service::start(&[], "warn").await;
-    let pool = pool(&service.stores.database_url, 1);
+    let service = TestApp::builder().serve().await;
+    let pool = pool(service.database_url(), 1);
     let is_known = async || judge_relay_store::controller::knows_icpc_rules(&pool).await.unwrap().is_some();
     until("the controller is not checked", is_known).await;
     let package = || zip_of(&[("problem.yaml", "name: Sum"), ("data/secret/1.in", "1 2"), ("data/secret/1.ans", "3")]);
@@ -110,7 +110,7 @@ async fn stalled_uploads_take_slots_but_no_connection_and_leave_no_file() {
         // One connection for all routes but submitting.
         ("JUDGE_RELAY_DATABASE_CONNECTIONS", connections.as_str()),
     ];
-    let service = Service::start(&variables, "warn").await;
+    let service = TestApp::builder().variables(&variables).serve().await;
     let mut stalled = Vec::new();
     for _ in 0..3 {
         stalled.push(begin(&service, "Content-Length: 1000\r\n\r\nPK").await);
@@ -126,14 +126,14 @@ async fn stalled_uploads_take_slots_but_no_connection_and_leave_no_file() {
 
 #[actix::test]
 async fn a_pause_ends_an_upload() {
-    let service = Service::start(&[("JUDGE_RELAY_BODY_TIMEOUT_MS", "100")], "warn").await;
+    let service = TestApp::builder().variable("JUDGE_RELAY_BODY_TIMEOUT_MS", "100").serve().await;
     assert_eq!(status_of(&begin(&service, "Content-Length: 1000\r\n\r\nPK").await.head().await), 408);
 }
 
 #[actix::test]
 async fn without_a_temporary_folder_the_answer_names_the_variable() {
     let folder = tempfile::tempdir().unwrap();
-    let service = Service::start(&[("TMPDIR", folder.path().join("missing").to_str().unwrap())], "warn").await;
+    let service = TestApp::builder().variable("TMPDIR", folder.path().join("missing").to_str().unwrap()).serve().await;
     let (status, refusal) = put(&service, "p", pair()).await;
     assert!(status == 409 && refusal["detail"].as_str().unwrap().contains("TMPDIR"), "{refusal}");
 }
@@ -141,7 +141,7 @@ async fn without_a_temporary_folder_the_answer_names_the_variable() {
 #[actix::test]
 #[ignore = "slow"]
 async fn two_hundred_mebibytes_grow_the_replica_by_less_than_sixty_four() {
-    let service = Service::start(&[], "warn").await;
+    let service = TestApp::builder().serve().await;
     let before = service.peak_memory_mib();
     let (status, uploaded) = put(&service, "p", large_zip(200 * MIB)).await;
     assert_eq!(status, 201, "{uploaded}");
@@ -149,5 +149,5 @@ async fn two_hundred_mebibytes_grow_the_replica_by_less_than_sixty_four() {
     println!("the replica grew by {grown} MiB");
     assert!(grown < 64, "{grown} MiB");
     let stored = "select sum(octet_length(content)) >> 20 from problem_file_chunks";
-    assert_eq!(rows(&connect(&service.stores.database_url).await, stored).await, ["200"]);
+    assert_eq!(rows(&service.database.client, stored).await, ["200"]);
 }

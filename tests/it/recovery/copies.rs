@@ -1,12 +1,13 @@
 //! A copy of the database is started beside its original.
 
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_protocol::callback_url::CallbackKeys;
 use judge_relay_store::copies::decision;
 
 use super::{command, restore_dump, two_watermarks, until_contains};
-use crate::faults::service::Service;
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::command::{json_of, run};
-use crate::harness::database::{TestDatabase, connect, rows, until};
+use crate::harness::database::{TestDatabase, rows, until};
 use crate::harness::seed::new_submission;
 use crate::webhooks::receiver::Receiver;
 
@@ -22,7 +23,7 @@ async fn admits(database: &TestDatabase, address: &str, keys: &[String]) -> bool
 }
 
 /// A service with a new address and a new key, on a database with an open submission and an event for an endpoint.
-async fn newcomer(receiver: &Receiver) -> (TestDatabase, Service) {
+async fn newcomer(receiver: &Receiver) -> (TestDatabase, TestApp<Processes>) {
     let database = TestDatabase::fresh().await;
     let url = ("DATABASE_URL", &*database.stores.database_url);
     assert!(admits(&database, "http://production.example", &[key("k1", 'a')]).await);
@@ -31,9 +32,9 @@ async fn newcomer(receiver: &Receiver) -> (TestDatabase, Service) {
     assert!(is_done, "{text}");
     database.judged(new_submission("judged"), "Accepted").await;
     database.submit_all(&[new_submission("open")]).await;
-    let service = Service::start(&[url, ALLOW], "warn").await;
-    until_contains("original_or_copy", async || service.get("/v1/status").await.unwrap().text).await;
-    assert!(service.get("/metrics").await.unwrap().text.contains("awaits_copy_decision 1"));
+    let service = TestApp::builder().variables(&[url, ALLOW]).serve().await;
+    until_contains("original_or_copy", async || service.get("/v1/status", ADMIN_TOKEN).await.text).await;
+    assert!(service.get("/metrics", ADMIN_TOKEN).await.text.contains("awaits_copy_decision 1"));
     until(&database.client, "select count(*) from outbox_events where published_at is null", "0").await;
     two_watermarks(&database.client).await;
     let sent = "select (select count(*) from judge_attempts), (select count(*) from webhook_deliveries)";
@@ -51,7 +52,7 @@ async fn a_copy_sends_nothing_of_the_original_and_then_judges_its_own_submission
     let states = "select string_agg(state, ' ' order by id) from submissions";
     until(&database.client, states, "judged cancelled judged").await;
     assert_eq!(database.row("select disabled_reason, last_attempt from webhook_endpoints").await, "manual ∅");
-    assert!(!service.get("/v1/status").await.unwrap().text.contains("original_or_copy"));
+    assert!(!service.get("/v1/status", ADMIN_TOKEN).await.text.contains("original_or_copy"));
 }
 
 #[actix::test]
@@ -90,23 +91,23 @@ async fn only_a_new_address_together_with_new_keys_needs_a_decision() {
 #[actix::test]
 #[ignore = "slow"]
 async fn a_dump_is_refused_the_redis_of_its_running_original_and_gets_it_after_a_move() {
-    let (mut original, copy) = (Service::start(&[], "warn").await, TestDatabase::fresh().await);
-    let client = connect(&original.stores.database_url).await;
-    two_watermarks(&client).await;
-    restore_dump(r#"pg_dump "$1""#, &original.stores.database_url, &copy).await;
-    let prefix = format!("{{{}}}", original.stores.redis_prefix.trim_end_matches(':'));
+    let (original, copy) = (TestApp::builder().serve().await, TestDatabase::fresh().await);
+    let client = &original.database.client;
+    two_watermarks(client).await;
+    restore_dump(r#"pg_dump "$1""#, original.database_url(), &copy).await;
+    let prefix = format!("{{{}}}", original.database.stores.redis_prefix.trim_end_matches(':'));
     let variables = [("DATABASE_URL", &*copy.stores.database_url), ("JUDGE_RELAY_REDIS_PREFIX", &*prefix)];
-    let mut trial = Service::spawn(&variables, "warn");
+    let trial = TestApp::builder().variables(&variables).spawn().await;
     assert_eq!(trial.ended().await.code(), Some(64), "{}", trial.log());
     assert!(trial.log().contains("in use with another database"), "{}", trial.log());
-    let status = original.get("/v1/status").await.unwrap().text;
+    let status = original.get("/v1/status", ADMIN_TOKEN).await.text;
     assert!(!status.contains("postgres_") && !status.contains("data_loss"), "{status}");
-    assert_eq!(rows(&client, "select count(*) from data_losses").await, ["0"]);
+    assert_eq!(rows(client, "select count(*) from data_losses").await, ["0"]);
 
     original.terminate();
     original.ended().await;
-    restore_dump(r#"pg_dump "$1""#, &original.stores.database_url, &copy).await;
-    let moved = Service::start(&variables, "warn").await;
+    restore_dump(r#"pg_dump "$1""#, original.database_url(), &copy).await;
+    let moved = TestApp::builder().variables(&variables).serve().await;
     moved.submit("one", "// verdict: ac").await;
     until(&copy.client, "select count(verdict) from submissions", "1").await;
     assert_eq!(copy.row("select count(*) from data_losses where is_confirmed").await, "0");

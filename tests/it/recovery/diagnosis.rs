@@ -2,24 +2,22 @@
 
 use std::time::Duration;
 
-use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
-use judge_relay_lab::variables::variables_for;
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_operations::health::Health;
 use judge_relay_protocol::health::HealthCause;
 use judge_relay_stream::Position;
 use serde_json::{Value, json};
 
 use super::{command, replica, until_contains};
-use crate::faults::service::Service;
+use crate::harness::app::{InProcess, Processes, TestApp};
 use crate::harness::database::{connect, pool, rows, until};
 use crate::harness::process::PRODUCTION_TIMEOUTS;
-use crate::harness::stack::ServiceThread;
 use crate::http::token_row;
 
 /// A service with servers of its own, and a role that is no superuser.
 struct DrillEnvironment {
-    service: Service,
+    service: TestApp<Processes>,
     postgres: PrivatePostgres,
     redis: PrivateRedis,
 }
@@ -40,7 +38,7 @@ impl DrillEnvironment {
             ("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}"),
             PRODUCTION_TIMEOUTS,
         ];
-        DrillEnvironment { service: Service::start(&variables, "warn").await, postgres, redis }
+        DrillEnvironment { service: TestApp::builder().variables(&variables).serve().await, postgres, redis }
     }
 
     async fn sql(&self, sql: &str) {
@@ -52,14 +50,14 @@ impl DrillEnvironment {
     }
 
     async fn get(&self, path: &str) -> String {
-        self.service.get(path).await.unwrap().text
+        self.service.get(path, ADMIN_TOKEN).await.text
     }
 
     async fn submit(&self) -> u16 {
         let body = json!({"problem_id": "p", "user_id": "u", "request": crate::journey::request("// verdict: ac")});
         let key = uuid::Uuid::new_v4().to_string();
         let headers = [("Idempotency-Key", &*key), ("Content-Type", "application/json")];
-        self.service.call("POST", "/v1/submissions", &headers, &body.to_string()).await.unwrap().status
+        self.service.send("POST", "/v1/submissions", ADMIN_TOKEN, &headers, &body.to_string()).await.status
     }
 
     /// Waits until metrics, API and command all name this cause. Returns the command's text.
@@ -99,7 +97,7 @@ async fn every_outage_of_postgresql_is_named_although_no_heartbeat_is_written() 
     environment.reports("postgres_no_standby").await;
     environment.postgres.stop().unwrap();
     environment.reports("postgres_unreachable").await;
-    assert_eq!(environment.service.get("/readyz").await.unwrap().status, 200);
+    assert_eq!(environment.service.get("/readyz", ADMIN_TOKEN).await.status, 200);
 }
 
 #[actix::test]
@@ -125,8 +123,7 @@ async fn refusals_and_a_full_redis_are_named_while_postgresql_answers() {
     assert_eq!(environment.submit().await, 500);
     assert!(environment.reports("postgres_error").await.contains("private_rule"));
     token_row(&pool(&environment.postgres.url(), 1), "a-viewer", "other", "viewer").await.unwrap();
-    let seen =
-        environment.service.call("GET", "/v1/status", &[("Authorization", "Bearer a-viewer")], "").await.unwrap().text;
+    let seen = environment.service.get("/v1/status", "a-viewer").await.text;
     assert!(seen.contains("postgres_error") && !seen.contains("private_rule"), "{seen}");
 }
 
@@ -150,14 +147,8 @@ async fn nothing_writes_to_an_outdated_server_until_an_operator_accepts_it() {
         let (text, is_done) = environment.command(writes);
         assert!(!is_done && text.contains("old primary"), "{text}");
     }
-    let variables = variables_for(
-        &environment.postgres.url(),
-        &environment.redis.url(),
-        &environment.service.controller.base_url(),
-        free_port().unwrap(),
-    );
-    let new = ServiceThread::start(variables).unwrap();
-    until_contains("old primary", async || format!("{:?}", new.registry().ready())).await;
+    let new = InProcess::start(environment.service.replica_variables(&[("DATABASE_URL", &environment.postgres.url())]));
+    until_contains("old primary", async || format!("{:?}", new.registry.ready())).await;
     let client = connect(&environment.postgres.url()).await;
     assert_eq!(rows(&client, "select count(*) from instances").await, ["1"]);
 

@@ -1,9 +1,10 @@
 //! Figures that depend on what other processes, schemas and roles do.
 
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_store::statistics;
 
 use super::until_contains;
-use crate::faults::service::Service;
+use crate::harness::app::TestApp;
 use crate::harness::database::{TestDatabase, connect, rows, until};
 use crate::harness::seed::request_text;
 
@@ -13,14 +14,14 @@ fn enqueue(key: &str) -> String {
 
 #[actix::test]
 async fn the_lease_of_a_dead_replica_counts_as_expired_and_a_released_one_does_not() {
-    let service = Service::start(&[], "warn").await;
-    let client = connect(&service.stores.database_url).await;
+    let service = TestApp::builder().serve().await;
+    let client = connect(service.database_url()).await;
     let expired = "update outbox_events set claimed_by = gen_random_uuid(), claim_until = clock_timestamp();";
     let released = "update outbox_events set claim_fence = 1";
     let keys = ["a", "b", "c"].map(|key| enqueue(key).replace("int main(){}", "// verdict: never"));
     rows(&client, &format!("{} {} {expired} {} {released}", keys[0], keys[1], keys[2])).await;
     until(&client, "select count(published_at) from outbox_events", "3").await;
-    let metrics = service.get("/metrics").await.unwrap().text;
+    let metrics = service.get("/metrics", ADMIN_TOKEN).await.text;
     assert!(metrics.contains("judge_relay_outbox_lease_expired_total 2\n"), "{metrics}");
 }
 

@@ -4,7 +4,7 @@ use judge_relay_store::{migrations, privileges};
 use uuid::Uuid;
 
 use super::{restore_dump, until_contains};
-use crate::faults::service::Service;
+use crate::harness::app::TestApp;
 use crate::harness::command::{json_of, run_on};
 use crate::harness::database::{TestDatabase, until};
 
@@ -35,7 +35,7 @@ async fn correct_rights_of(database: &TestDatabase, role: &str) {
 async fn a_restore_without_grants_is_reported_with_the_commands_and_no_right_is_changed() {
     let (original, moved) = (TestDatabase::fresh().await, TestDatabase::fresh().await);
     restore_dump(r#"pg_dump --no-owner --no-acl "$1""#, &original.stores.database_url, &moved).await;
-    let service = Service::start(&[("DATABASE_URL", &moved.stores.database_url)], "warn").await;
+    let service = TestApp::builder().database_url(&moved.stores.database_url).serve().await;
     assert!(service.log().contains("enqueue(text") && service.log().contains("FROM PUBLIC;"), "{}", service.log());
     correct_rights_of(&moved, "PUBLIC").await;
     let closed = "select oid::regprocedure::text from pg_proc
@@ -72,7 +72,7 @@ async fn default_privileges_are_reported_but_not_the_grants_of_the_manual() {
 async fn a_role_without_rights_is_told_the_commands_that_let_it_start() {
     let database = TestDatabase::fresh().await;
     let (role, url) = new_role(&database).await;
-    let service = Service::spawn(&[("DATABASE_URL", &url)], "warn");
+    let service = TestApp::builder().database_url(&url).spawn().await;
     let log = until_contains(&format!(" TO {role};\n"), async || service.log()).await;
     database.execute(log.split_once("run: ").unwrap().1.lines().next().unwrap()).await;
     until(&database.client, "select count(*) from instances", "1").await;
@@ -89,7 +89,7 @@ async fn sequences_are_advanced_and_events_that_were_published_before_that_keep_
     original.execute(&format!("{publish}; {}; {}", rename("First"), rename("Second"))).await;
     restore_dump(r#"pg_dump "$1" | grep -v '^SELECT pg_catalog.setval'"#, &original.stores.database_url, &moved).await;
     moved.execute(publish).await;
-    let service = Service::start(&[("DATABASE_URL", &moved.stores.database_url)], "warn").await;
+    let service = TestApp::builder().database_url(&moved.stores.database_url).serve().await;
     assert!(service.log().contains("names_version_seq was behind"), "{}", service.log());
     moved.execute(&rename("Third")).await;
     assert_eq!(moved.row("select name from display_names").await, "Third");
@@ -106,7 +106,7 @@ async fn an_installation_in_another_schema_is_not_overlooked() {
     let database = TestDatabase::fresh().await;
     let (role, url) = new_role(&database).await;
     database.execute(&format!("create schema authorization {role}; revoke all on schema public from public")).await;
-    let mut service = Service::spawn(&[("DATABASE_URL", &url)], "warn");
+    let service = TestApp::builder().database_url(&url).spawn().await;
     assert_eq!(service.ended().await.code(), Some(64));
     assert!(
         service.log().contains("installed in the schema public") && service.log().contains(&role),
@@ -127,7 +127,7 @@ async fn an_installation_in_another_schema_is_not_overlooked() {
 async fn a_database_that_a_later_version_has_migrated_is_used() {
     let database = TestDatabase::fresh().await;
     database.execute("insert into __diesel_schema_migrations (version) values ('99990101000000')").await;
-    let service = Service::start(&[("DATABASE_URL", &database.stores.database_url)], "warn").await;
+    let service = TestApp::builder().database_url(&database.stores.database_url).serve().await;
     service.submit("one", "// verdict: ac").await;
     until(&database.client, "select count(verdict) from submissions", "1").await;
 }

@@ -7,7 +7,7 @@ use judge_relay_store::recovery::watermarks;
 use judge_relay_store::{migrations, timeline};
 
 use super::{command, replica, two_watermarks, until_contains};
-use crate::faults::service::Service;
+use crate::harness::app::TestApp;
 use crate::harness::database::{connect, pool, rows, until};
 
 fn host(server: &PrivatePostgres) -> String {
@@ -75,14 +75,14 @@ async fn a_backup_on_a_higher_timeline_leaves_the_redis_of_the_running_original_
         (primary.start_standby().unwrap(), PrivateRedis::start(&StoreOptions::disposable()).unwrap());
     let (primary_url, standby_url, redis_url) = (primary.url(), standby.url(), redis.url());
     let on = |url| [("DATABASE_URL", url), ("REDIS_URL", &*redis_url), ("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}")];
-    let original = Service::start(&on(&*primary_url), "warn").await;
+    let original = TestApp::builder().variables(&on(&*primary_url)).serve().await;
     let client = connect(&primary_url).await;
     two_watermarks(&client).await;
     let written = rows(&client, "select pg_current_wal_lsn()").await.remove(0);
     until(&connect(&standby_url).await, &format!("select pg_last_wal_replay_lsn() >= '{written}'"), "t").await;
     promote(&standby).await;
 
-    let mut trial = Service::spawn(&on(&*standby_url), "warn");
+    let trial = TestApp::builder().variables(&on(&*standby_url)).spawn().await;
     assert_eq!(trial.ended().await.code(), Some(64), "{}", trial.log());
     let position = replica(&primary_url, &redis_url).streams.position().await.unwrap().position().unwrap();
     assert_eq!(position.timeline, 1);

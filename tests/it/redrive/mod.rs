@@ -10,8 +10,9 @@ use judge_relay_store::outbox::{self, Published};
 use judge_relay_store::redrive::{self, Redriven};
 use uuid::Uuid;
 
+use crate::harness::app::TestApp;
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, on_relay, with_source};
+use crate::harness::engine::with_source;
 use crate::harness::seed::{BUDGET, TENANT, finish, new_submission};
 use crate::harness::settled::violations;
 
@@ -169,19 +170,17 @@ async fn a_late_verdict_of_the_attempt_that_was_given_up_still_counts_after_a_re
     assert_eq!(database.row(&format!("select count(*) from submissions where tenant = '{TENANT}'")).await, "1");
 }
 
-#[test]
-fn a_redriven_submission_goes_the_whole_way_through_the_relay() {
-    let variables = vec![("JUDGE_RELAY_ATTEMPTS_MAX", "1")];
-    on_relay(Options { variables, ..Options::default() }, async |relay| {
-        let id = relay.submit_item(with_source("// verdict: ac")).await;
-        relay.publish().await;
-        relay.database.execute("update judge_requests set body = '{}', case_count = null").await;
-        relay.dispatch().await;
-        assert_eq!(relay.standing(id).await, "parked 0 ∅");
-        let text = with_source("// verdict: ac").request;
-        relay.database.client.execute("update judge_requests set body = $1", &[&text]).await.unwrap();
-        assert_eq!(relay.database.redrive(id).await, Answered::Done(Redriven::Again));
-        relay.run_until_settled().await;
-        assert_eq!(relay.standing(id).await, "judged 1 accepted");
-    });
+#[actix::test]
+async fn a_redriven_submission_goes_the_whole_way_through_the_relay() {
+    let relay = &TestApp::builder().variable("JUDGE_RELAY_ATTEMPTS_MAX", "1").by_hand().await;
+    let id = relay.submit_item(with_source("// verdict: ac")).await;
+    relay.publish().await;
+    relay.database.execute("update judge_requests set body = '{}', case_count = null").await;
+    relay.dispatch().await;
+    assert_eq!(relay.standing(id).await, "parked 0 ∅");
+    let text = with_source("// verdict: ac").request;
+    relay.database.client.execute("update judge_requests set body = $1", &[&text]).await.unwrap();
+    assert_eq!(relay.database.redrive(id).await, Answered::Done(Redriven::Again));
+    relay.run_until_settled().await;
+    assert_eq!(relay.standing(id).await, "judged 1 accepted");
 }

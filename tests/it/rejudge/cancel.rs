@@ -8,8 +8,8 @@ use judge_relay_store::cancel::Withdrawn;
 use judge_relay_store::operator::Answered;
 
 use super::{STANDING, scoped};
+use crate::harness::app::TestApp;
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::{attempt_rules, finish, new_submission};
 
 const COUNTED: &str = "select count(*) from user_stats_now";
@@ -107,14 +107,13 @@ async fn a_cancelled_submission_can_be_judged_after_all_by_a_rejudge() {
     database.assert_well().await;
 }
 
-#[test]
-fn a_cancel_while_the_entry_is_in_its_stream_acks_it_without_a_post() {
-    on_relay(Options::default(), async |relay| {
-        let id = relay.submit("// verdict: ac").await;
-        relay.publish().await;
-        relay.database.cancel(id).await;
-        relay.run_until_settled().await;
-        assert_eq!(relay.posts(), 0);
-        assert_eq!(relay.standing(id).await, "cancelled 0 ∅");
-    });
+#[actix::test]
+async fn a_cancel_while_the_entry_is_in_its_stream_acks_it_without_a_post() {
+    let relay = &TestApp::builder().by_hand().await;
+    let id = relay.submit("// verdict: ac").await;
+    relay.publish().await;
+    relay.database.cancel(id).await;
+    relay.run_until_settled().await;
+    assert_eq!(relay.posts(), 0);
+    assert_eq!(relay.standing(id).await, "cancelled 0 ∅");
 }

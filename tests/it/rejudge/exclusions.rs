@@ -7,9 +7,9 @@ use judge_relay_store::operator::Answered;
 use serde_json::{Value, json};
 
 use super::first_solves::by;
+use crate::harness::app::TestApp;
 use crate::harness::command::json_of;
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::TENANT;
 
 pub(super) async fn change(database: &TestDatabase, id: SubmissionId, change: ExclusionChange) -> Answered<()> {
@@ -41,34 +41,32 @@ async fn counters_follow_an_exclusion_from_every_kind_of_verdict_to_every_other(
     }
 }
 
-#[test]
-fn consumers_are_notified_without_a_new_event_type_or_a_second_verdict() {
-    on_relay(Options::default(), async |relay| {
-        let id = relay.submit("// verdict: ac").await;
-        relay.run_until_settled().await;
-        change(&relay.database, id, ExclusionChange::Exclude).await;
-        relay.database.rejudge(id).await;
-        assert!(matches!(change(&relay.database, id, ExclusionChange::Include).await, Answered::Refused(_)));
-        relay.run_until_settled().await;
-        change(&relay.database, id, ExclusionChange::Include).await;
-        relay.run_until_settled().await;
-        let (key, mut redis) = (relay.engine().streams.key(&Destination::EVENTS), relay.raw_redis().await);
-        let range: redis::streams::StreamRangeReply =
-            redis::cmd("XRANGE").arg(key).arg("-").arg("+").query_async(&mut redis).await.unwrap();
-        let event = |entry: &redis::streams::StreamId| {
-            let payload: Value = serde_json::from_str(&entry.get::<String>("payload").unwrap()).unwrap();
-            let fields =
-                ["generation", "excluded", "change", "state", "standing_verdict", "standing_verdict_generation"];
-            json!([entry.get::<String>("event_type"), fields.map(|name| &payload[name])])
-        };
-        let expected = json!([
-            ["SubmissionJudged", [1, false, null, null, null, null]],
-            ["SubmissionCancelled", [2, true, "excluded", "judged", "accepted", 1]],
-            ["SubmissionJudged", [3, true, null, null, null, null]],
-            ["SubmissionCancelled", [4, false, "included", "judged", "accepted", 3]],
-        ]);
-        assert_eq!(range.ids.iter().map(event).collect::<Value>(), expected);
-    });
+#[actix::test]
+async fn consumers_are_notified_without_a_new_event_type_or_a_second_verdict() {
+    let relay = &TestApp::builder().by_hand().await;
+    let id = relay.submit("// verdict: ac").await;
+    relay.run_until_settled().await;
+    change(&relay.database, id, ExclusionChange::Exclude).await;
+    relay.database.rejudge(id).await;
+    assert!(matches!(change(&relay.database, id, ExclusionChange::Include).await, Answered::Refused(_)));
+    relay.run_until_settled().await;
+    change(&relay.database, id, ExclusionChange::Include).await;
+    relay.run_until_settled().await;
+    let (key, mut redis) = (relay.engine().streams.key(&Destination::EVENTS), relay.raw_redis().await);
+    let range: redis::streams::StreamRangeReply =
+        redis::cmd("XRANGE").arg(key).arg("-").arg("+").query_async(&mut redis).await.unwrap();
+    let event = |entry: &redis::streams::StreamId| {
+        let payload: Value = serde_json::from_str(&entry.get::<String>("payload").unwrap()).unwrap();
+        let fields = ["generation", "excluded", "change", "state", "standing_verdict", "standing_verdict_generation"];
+        json!([entry.get::<String>("event_type"), fields.map(|name| &payload[name])])
+    };
+    let expected = json!([
+        ["SubmissionJudged", [1, false, null, null, null, null]],
+        ["SubmissionCancelled", [2, true, "excluded", "judged", "accepted", 1]],
+        ["SubmissionJudged", [3, true, null, null, null, null]],
+        ["SubmissionCancelled", [4, false, "included", "judged", "accepted", 3]],
+    ]);
+    assert_eq!(range.ids.iter().map(event).collect::<Value>(), expected);
 }
 
 #[tokio::test]

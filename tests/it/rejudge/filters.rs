@@ -5,16 +5,16 @@ use serde_json::{Value, json};
 
 use super::overlaps::rejudge;
 use super::shadows::{judged, run_until};
+use crate::harness::app::TestApp;
 use crate::harness::command::json_of;
 use crate::harness::database::{TestDatabase, rows};
-use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::new_submission;
 use crate::harness::socket::session_of;
-use crate::http::{ADMIN, CLIENT, Scene, with};
+use crate::http::{ADMIN, CLIENT, api, with};
 
 #[actix::test]
 async fn a_selection_matches_what_the_list_shows() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     for (external_id, language, name) in [("a-1", "cpp", "Émile"), ("a-2", "python", "Émile"), ("b-1", "python", "Ann")]
     {
         let mut body = with("/request/judge/user/environment/language", json!(language));
@@ -22,7 +22,7 @@ async fn a_selection_matches_what_the_list_shows() {
             (json!(external_id), json!(name.len().to_string()), json!(name));
         assert_eq!(scene.submit(external_id, &body).await.status, 202);
     }
-    let event = rows(&scene.database().await, "select event_id from outbox_events limit 1").await.remove(0);
+    let event = rows(&scene.database.client, "select event_id from outbox_events limit 1").await.remove(0);
     let ids = |items: &Value| items.as_array().unwrap().iter().map(|item| item["id"].clone()).collect::<Vec<_>>();
     for (filter, value, count) in [
         // The first one finds the index empty.
@@ -47,7 +47,7 @@ async fn a_selection_matches_what_the_list_shows() {
 
 #[actix::test]
 async fn bulk_actions_send_the_filters_of_their_page() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let mut body = with("/user_id", json!("ann"));
     body["problem_id"] = json!("sum");
     body["external_id"] = json!("a-1");
@@ -73,22 +73,19 @@ async fn bulk_actions_send_the_filters_of_their_page() {
     }
 }
 
-#[test]
-fn only_the_programs_of_one_language_get_more_time() {
-    on_relay(Options::default(), async |relay| {
-        let ids = judged(relay, "p", 3).await;
-        let python = format!(
-            "update judge_requests set body = replace(body, 'cpp', 'python') where submission_id <> '{}'",
-            ids[0]
-        );
-        relay.database.execute(&python).await;
-        let patch = json!({"limits": {"user": {"runtime": {"cpuTime": 5_000}}}});
-        let batch = rejudge(relay, "batch --problem p --language python", &patch);
-        assert_eq!(run_until(relay, batch, "done").await.items.judged, 2);
-        let limits = "select cpu_time_ms from submissions s
-                      join judge_requests r on (r.submission_id, r.generation) = (s.id, s.generation) order by id";
-        assert_eq!(relay.database.rows(limits).await, ["1000", "5000", "5000"]);
-    });
+#[actix::test]
+async fn only_the_programs_of_one_language_get_more_time() {
+    let relay = &TestApp::builder().by_hand().await;
+    let ids = judged(relay, "p", 3).await;
+    let python =
+        format!("update judge_requests set body = replace(body, 'cpp', 'python') where submission_id <> '{}'", ids[0]);
+    relay.database.execute(&python).await;
+    let patch = json!({"limits": {"user": {"runtime": {"cpuTime": 5_000}}}});
+    let batch = rejudge(relay, "batch --problem p --language python", &patch);
+    assert_eq!(run_until(relay, batch, "done").await.items.judged, 2);
+    let limits = "select cpu_time_ms from submissions s
+                  join judge_requests r on (r.submission_id, r.generation) = (s.id, s.generation) order by id";
+    assert_eq!(relay.database.rows(limits).await, ["1000", "5000", "5000"]);
 }
 
 #[tokio::test]

@@ -24,8 +24,9 @@ use judge_relay_store::outbox::claim_lanes;
 use judge_relay_store::rejudge::{self, RejudgeItem};
 use judge_relay_store::submissions::NewSubmission;
 
+use crate::harness::app::TestApp;
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, PATIENCE, on_relay};
+use crate::harness::engine::PATIENCE;
 use crate::harness::seed::{TENANT, attempt_rules, finish, new_submission, request_text, unknown_attempt};
 use crate::harness::settled::violations;
 
@@ -208,19 +209,18 @@ async fn an_entry_of_the_generation_before_begins_nothing() {
     assert_eq!(begun, [attempts::Begun::NoNeed(judge_relay_protocol::submission::NoNeed::Superseded)]);
 }
 
-#[test]
-fn a_rejudged_submission_goes_the_whole_way_through_the_relay() {
-    on_relay(Options::default(), async |relay| {
-        let id = relay.submit("// verdict: wa").await;
-        relay.run_until_settled().await;
-        relay.database.rejudge(id).await;
-        relay.run_until_settled().await;
-        let standing = "select state, generation, verdict, verdict_generation from submissions";
-        assert_eq!(relay.database.row(standing).await, "judged 2 wrong_answer 2");
-        let reported =
-            "select generation, event_type from outbox_events where destination = 'events' order by aggregate_sequence";
-        assert_eq!(relay.database.rows(reported).await, ["1 SubmissionJudged", "2 SubmissionJudged"]);
-    });
+#[actix::test]
+async fn a_rejudged_submission_goes_the_whole_way_through_the_relay() {
+    let relay = &TestApp::builder().by_hand().await;
+    let id = relay.submit("// verdict: wa").await;
+    relay.run_until_settled().await;
+    relay.database.rejudge(id).await;
+    relay.run_until_settled().await;
+    let standing = "select state, generation, verdict, verdict_generation from submissions";
+    assert_eq!(relay.database.row(standing).await, "judged 2 wrong_answer 2");
+    let reported =
+        "select generation, event_type from outbox_events where destination = 'events' order by aggregate_sequence";
+    assert_eq!(relay.database.rows(reported).await, ["1 SubmissionJudged", "2 SubmissionJudged"]);
 }
 
 #[tokio::test]

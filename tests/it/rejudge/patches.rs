@@ -2,16 +2,17 @@
 
 use serde_json::{Value, json};
 
+use crate::harness::app::{ApiOnly, TestApp};
 use crate::harness::command::json_of;
 use crate::harness::database::{TestDatabase, rows};
 use crate::harness::seed::new_submission;
-use crate::http::{ADMIN, Scene, request, with};
+use crate::http::{ADMIN, api, request, with};
 
 const BATCHES: &str = "/v1/admin/rejudge-batches?tenant=judge";
 
 /// A scene with one submission whose tests are in a zip, and the route that rejudges it.
-async fn scene() -> (Scene, String) {
-    let scene = Scene::set().await;
+async fn scene() -> (TestApp<ApiOnly>, String) {
+    let scene = api().await;
     let body = with("/request/data", json!({"type": "url", "url": "http://example.com/tests.zip"}));
     let made = scene.submit("key", &body).await.json();
     let route = format!("/v1/admin/submissions/{}:rejudge?tenant=judge", made["id"].as_str().unwrap());
@@ -31,7 +32,7 @@ async fn a_checker_is_added_and_then_its_source_is_replaced() {
         assert_eq!(scene.post(&route, ADMIN, key, &json!({"patch": {"spj": spj}})).await.status, 202);
     }
     let sql = "select body::json -> 'judge' from judge_requests where generation = 3";
-    let judge: Value = serde_json::from_str(&rows(&scene.database().await, sql).await[0]).unwrap();
+    let judge: Value = serde_json::from_str(&rows(&scene.database.client, sql).await[0]).unwrap();
     checker["source"] = mended;
     assert_eq!(judge, json!({"type": "special", "user": request()["judge"]["user"], "spj": checker}));
 }
@@ -51,7 +52,7 @@ async fn what_a_dry_run_refuses_starts_nothing() {
         assert_eq!(scene.post(&route, ADMIN, "key", &json!({"patch": patch})).await.paths(), paths);
     }
     let started = "select (select count(*) from rejudge_batches), max(generation) from submissions";
-    assert_eq!(rows(&scene.database().await, started).await, ["0 1"]);
+    assert_eq!(rows(&scene.database.client, started).await, ["0 1"]);
 }
 
 #[actix::test]
@@ -59,7 +60,7 @@ async fn a_retry_gets_its_batch_although_the_patch_no_longer_fits() {
     let (scene, _) = scene().await;
     let body = batch(&json!({"dynamicFiles": []}), false);
     let made = scene.post(BATCHES, ADMIN, "first", &body).await.json();
-    rows(&scene.database().await, "update judge_requests set body = (body::jsonb - 'data')::text").await;
+    rows(&scene.database.client, "update judge_requests set body = (body::jsonb - 'data')::text").await;
     assert_eq!(scene.post(BATCHES, ADMIN, "first", &body).await.json()["id"], made["id"]);
     scene.post(BATCHES, ADMIN, "second", &body).await.problem(422);
 }

@@ -3,27 +3,27 @@
 use serde_json::{Value, json};
 
 use crate::harness::command::{json_of, run};
+use crate::harness::course::{course_site, judge_echo};
 use crate::harness::database::{TestDatabase, rows};
 use crate::harness::seed::new_submission;
-use crate::harness::site::Site;
 
 #[actix::test]
 async fn it_returns_with_the_new_verdicts() {
-    let site = Site::start("python").await;
-    let id = site.judge("print(1)").await;
+    let site = course_site("python").await;
+    let id = judge_echo(&site, "print(1)").await;
     let wait = |words: &[&str]| -> Value {
         serde_json::from_str(&site.print(&[&["rejudge"][..], words, &["--wait", "--json"]].concat())).unwrap()
     };
     let generation = format!("select verdict_generation from submissions where id = '{id}'");
 
     assert_eq!(wait(&["submission", &id])["verdict"], "wrong_answer");
-    assert_eq!(rows(&site.database, &generation).await, ["2"]);
+    assert_eq!(rows(&site.database.client, &generation).await, ["2"]);
     assert_eq!(wait(&["batch", "--problem", "echo"])["state"], "done");
-    assert_eq!(rows(&site.database, &generation).await, ["3"]);
+    assert_eq!(rows(&site.database.client, &generation).await, ["3"]);
     let comparison = wait(&["batch", "--problem", "echo", "--shadow"]);
     assert_eq!(comparison["state"], "compared");
     assert_eq!(wait(&["apply", comparison["id"].as_str().unwrap()])["state"], "done");
-    assert_eq!(rows(&site.database, &generation).await, ["4"]);
+    assert_eq!(rows(&site.database.client, &generation).await, ["4"]);
 }
 
 #[tokio::test]

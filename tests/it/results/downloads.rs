@@ -5,9 +5,10 @@ use std::fs;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::command::run;
+use crate::harness::course::course_site;
 use crate::harness::database::TestDatabase;
-use crate::harness::site::Site;
 
 struct Graded {
     exit_code: Option<i32>,
@@ -17,7 +18,7 @@ struct Graded {
 }
 
 /// Grades a folder in a new course. A file is a right program unless its name has `test`.
-fn grade(site: &Site, files: &[&str], options: &[&str]) -> Graded {
+fn grade(site: &TestApp<Processes>, files: &[&str], options: &[&str]) -> Graded {
     let folder = tempfile::tempdir().unwrap();
     for name in files {
         let file = folder.path().join(name);
@@ -27,7 +28,7 @@ fn grade(site: &Site, files: &[&str], options: &[&str]) -> Graded {
     let path = folder.path().to_str().unwrap();
     let course = Uuid::now_v7().to_string();
     let line = ["submissions", "submit", path, "--problem", "echo", "--course", &course, "--json"];
-    let output = site.service.command(&line).args(options).output().unwrap();
+    let output = site.command(&line).args(options).output().unwrap();
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     let rows = report["results"]["items"].as_array().into_iter().flatten();
     Graded {
@@ -44,7 +45,7 @@ fn pattern_in_manual(platform: &str) -> &'static str {
 
 #[actix::test]
 async fn each_platform_gives_a_student_one_row() {
-    let site = Site::start("python").await;
+    let site = course_site("python").await;
     let moodle = [
         "Zoe\u{308} 李_51_assignsubmission_file/a_test.py",
         "Zoe\u{308} 李_51_assignsubmission_file/src/echo.py",
@@ -76,7 +77,7 @@ async fn each_platform_gives_a_student_one_row() {
 
 #[actix::test]
 async fn a_hand_in_without_a_grade_is_named() {
-    let site = Site::start("python").await;
+    let site = course_site("python").await;
     let check = |pattern: &str, graded_file: &str, ungraded: &[&str]| {
         let litter = [".DS_Store", "__MACOSX/._a.py", "Thumbs.db"];
         let files = [ungraded, &litter[..], &[graded_file][..]].concat();

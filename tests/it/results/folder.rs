@@ -4,15 +4,15 @@ use std::fs;
 
 use serde_json::{Value, json};
 
+use crate::harness::course::course_site;
 use crate::harness::database::rows;
-use crate::harness::site::Site;
 
 const RIGHT: &str = "word = input()\r\nprint(word, word)\r\n";
 
 #[actix::test]
 #[ignore = "slow"]
 async fn a_folder_is_graded_once() {
-    let site = Site::start("python").await;
+    let site = course_site("python").await;
     let folder = tempfile::tempdir().unwrap();
     let write = |name: &str, text: &str| {
         let file = folder.path().join(name);
@@ -27,7 +27,7 @@ async fn a_folder_is_graded_once() {
     let path = folder.path().to_str().unwrap();
     let grade = |problem| {
         let line = ["submissions", "submit", path, "--problem", problem, "--course", "cs1", "--json"];
-        let output = site.service.command(&line).output().unwrap();
+        let output = site.command(&line).output().unwrap();
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         serde_json::from_str::<Value>(&String::from_utf8(output.stdout).unwrap().replace(path, "")).unwrap()
     };
@@ -45,16 +45,16 @@ async fn a_folder_is_graded_once() {
     let second = grade("echo");
     assert_eq!(all(&second["submissions"], "replayed"), json!([false, true]));
     assert_eq!(all(&second["results"]["items"], "solved"), json!([1, 1]));
-    assert_eq!(rows(&site.database, "select count(*) from submissions where course_id = 'cs1'").await, ["3"]);
+    assert_eq!(rows(&site.database.client, "select count(*) from submissions where course_id = 'cs1'").await, ["3"]);
 }
 
 #[actix::test]
 async fn an_ungraded_student_is_a_failure() {
-    let site = Site::start("python").await;
+    let site = course_site("python").await;
     let folder = tempfile::tempdir().unwrap();
     let exit_code = |options: &[&str]| {
         let line = ["submissions", "submit", folder.path().to_str().unwrap(), "--problem", "echo"];
-        site.service.command(&line).args(options).output().unwrap().status.code()
+        site.command(&line).args(options).output().unwrap().status.code()
     };
     for name in ["ann.py", "notes.txt"] {
         fs::write(folder.path().join(name), RIGHT).unwrap();

@@ -5,31 +5,32 @@ use std::fs;
 
 use serde_json::{Value, json};
 
+use crate::harness::app::{Processes, TestApp};
 use crate::harness::command::run;
+use crate::harness::course::{SECRET, course_site, upload_echo};
 use crate::harness::database::{TestDatabase, pool, rows, until};
 use crate::harness::problems::{upload_zip, zip_of};
 use crate::harness::seed::new_submission;
-use crate::harness::site::{SECRET, Site, upload_echo};
 
 const RIGHT: &str = "print(*[input()] * 2)";
 
-async fn judge(site: &Site, user: &str, language: &str, source: &str) {
+async fn judge(site: &TestApp<Processes>, user: &str, language: &str, source: &str) {
     let sql = format!(
         "select enqueue_source('echo', '{user}', '{language}', $${source}$$, gen_random_uuid()::text,
                                course_id => 'cs1')"
     );
-    rows(&site.database, &sql).await;
-    until(&site.database, "select bool_and(state = 'judged') from submissions", "t").await;
+    rows(&site.database.client, &sql).await;
+    until(&site.database.client, "select bool_and(state = 'judged') from submissions", "t").await;
 }
 
 /// Standard output, followed by standard error.
-fn results(site: &Site, options: &[&str]) -> String {
-    let output = site.service.command(&["results", "--course", "cs1"]).args(options).output().unwrap();
+fn results(site: &TestApp<Processes>, options: &[&str]) -> String {
+    let output = site.command(&["results", "--course", "cs1"]).args(options).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }
 
-fn feedback(site: &Site, user: &str) -> String {
+fn feedback(site: &TestApp<Processes>, user: &str) -> String {
     let folder = tempfile::tempdir().unwrap();
     results(site, &["--feedback", folder.path().to_str().unwrap()]);
     fs::read_to_string(folder.path().join(format!("{user}.txt"))).unwrap()
@@ -37,11 +38,10 @@ fn feedback(site: &Site, user: &str) -> String {
 
 #[actix::test]
 async fn the_offered_rejudge_updates_old_results() {
-    let site = Site::start("python").await;
-    let url = &site.service.stores.database_url;
-    upload_echo(url, json!({"points": "12"})).await;
+    let site = course_site("python").await;
+    upload_echo(&site.database, json!({"points": "12"})).await;
     judge(&site, "ann", "python", RIGHT).await;
-    upload_echo(url, json!({"points": "3.125"})).await;
+    upload_echo(&site.database, json!({"points": "3.125"})).await;
     judge(&site, "b.b,=1", "python", RIGHT).await;
 
     let table: Value = results(&site, &["--json"]).parse().unwrap();
@@ -54,7 +54,7 @@ async fn the_offered_rejudge_updates_old_results() {
     assert!(cut.ends_with("before 2020-01-31T00:00:00Z (UTC) count. Left out as late: 2.\n"), "{cut}");
 
     let words: Vec<&str> = command.split(' ').skip(1).collect();
-    assert!(site.service.command(&words).output().unwrap().status.success());
+    assert!(site.command(&words).output().unwrap().status.success());
     let csv = results(&site, &["--csv", "-", "--decimal-comma"]);
     assert!(csv.contains(r#""ann";"";"1";"3,125";"3,125";"#) && csv.contains(r#""b.b,'=1";"#), "{csv}");
     assert!(csv.ends_with(";\"\"\r\n"), "{csv}");
@@ -62,8 +62,8 @@ async fn the_offered_rejudge_updates_old_results() {
 
 #[actix::test]
 async fn feedback_has_the_best_try_and_no_secret_case() {
-    let site = Site::start("python").await;
-    upload_echo(&site.service.stores.database_url, json!({"points": "10"})).await;
+    let site = course_site("python").await;
+    upload_echo(&site.database, json!({"points": "10"})).await;
     judge(&site, "ann", "python", RIGHT).await;
     for user in ["ann", "bob"] {
         judge(&site, user, "python", "int(input())").await;
@@ -78,26 +78,26 @@ async fn feedback_has_the_best_try_and_no_secret_case() {
 
 #[actix::test]
 async fn feedback_hides_cases_that_are_no_longer_open() {
-    let site = Site::start("python").await;
-    upload_echo(&site.service.stores.database_url, json!({"policy": "all", "open": true})).await;
+    let site = course_site("python").await;
+    upload_echo(&site.database, json!({"policy": "all", "open": true})).await;
     judge(&site, "ann", "python", "int(input())").await;
     assert!(feedback(&site, "ann").contains(SECRET));
 
-    upload_echo(&site.service.stores.database_url, json!({"policy": "all"})).await;
+    upload_echo(&site.database, json!({"policy": "all"})).await;
     let text = feedback(&site, "ann");
     assert!(text.contains("hello hello") && !text.contains(SECRET), "{text}");
 }
 
 #[actix::test]
 async fn feedback_quotes_no_secret_driver() {
-    let site = Site::start("python,c").await;
+    let site = course_site("python,c").await;
     let zip = zip_of(&[
         ("sample1.in", "1\n"),
         ("sample1.out", "1\n"),
         ("include/python/main.py", "import solution\nprint(solution.one('password'))\n"),
         ("include/c/main.c", "#include \"solution.c\"\nint main(void) { return one(\"password\"); }\n"),
     ]);
-    let pool = pool(&site.service.stores.database_url, 2);
+    let pool = pool(site.database_url(), 2);
     for is_public in [true, false] {
         let options = serde_json::from_value(json!({"include_in_runs": is_public})).unwrap();
         upload_zip(&pool, "default", "echo", &zip, options).await.unwrap();

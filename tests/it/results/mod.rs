@@ -11,7 +11,7 @@ use crate::harness::command::run;
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::new_submission;
 use crate::http::operators::{OPERATOR, scene};
-use crate::http::{CLIENT, Scene, submission};
+use crate::http::{CLIENT, api, submission};
 
 #[tokio::test]
 async fn the_csv_has_plain_values() {
@@ -37,7 +37,7 @@ async fn the_csv_has_plain_values() {
 
 #[actix::test]
 async fn bad_parameters_are_named() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let answer = scene.get("/v1/results?course=x&to=friday&limit=1001", CLIENT).await;
     assert_eq!(answer.paths(), ["query course", "query to", "query limit"]);
     assert_eq!(scene.get("/v1/results.csv?course_id=a&contest_id=b", CLIENT).await.paths(), ["query course_id"]);

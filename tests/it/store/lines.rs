@@ -13,8 +13,8 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use uuid::Uuid;
 
+use crate::harness::app::TestApp;
 use crate::harness::database::{TestDatabase, connect, pool, rows};
-use crate::harness::engine::{Options, on_relay};
 use crate::harness::seed::request_text;
 
 const LANE: &str = "judge:default";
@@ -178,24 +178,22 @@ async fn many_rows_that_are_not_due_hide_nothing_behind_them() {
     assert_eq!(claim(&database.pool, &mut Lines::default()).await.len(), 1);
 }
 
-#[test]
-fn a_mark_that_a_crash_has_undone_is_found_by_the_reconcilers_scan() {
-    on_relay(Options::default(), async |relay| {
-        relay.submit("// verdict: ac").await;
-        relay.publish().await;
-        relay.publish().await;
-        let undo =
-            "set session_replication_role = replica; update outbox_events set published_at = null, stream_id = null";
-        relay.database.execute(undo).await;
-        // More rows than a page has come before it.
-        relay.database.execute(&insert(LANE, relay.engine().config.pace.batch as u32 + 1, "0")).await;
-        let delay = "update outbox_events set available_at = now() + interval '1 hour' where fair_tag = 0";
-        relay.database.execute(delay).await;
-        let reconciler = Reconciler::new(std::sync::Arc::clone(&relay.process.engine));
-        for _ in 0..2 {
-            reconciler.reconcile().await.unwrap();
-        }
-        relay.publish().await;
-        assert_eq!(relay.database.row("select count(published_at) from outbox_events").await, "1");
-    });
+#[actix::test]
+async fn a_mark_that_a_crash_has_undone_is_found_by_the_reconcilers_scan() {
+    let relay = &TestApp::builder().by_hand().await;
+    relay.submit("// verdict: ac").await;
+    relay.publish().await;
+    relay.publish().await;
+    let undo = "set session_replication_role = replica; update outbox_events set published_at = null, stream_id = null";
+    relay.database.execute(undo).await;
+    // More rows than a page has come before it.
+    relay.database.execute(&insert(LANE, relay.engine().config.pace.batch as u32 + 1, "0")).await;
+    let delay = "update outbox_events set available_at = now() + interval '1 hour' where fair_tag = 0";
+    relay.database.execute(delay).await;
+    let reconciler = Reconciler::new(std::sync::Arc::clone(&relay.process.engine));
+    for _ in 0..2 {
+        reconciler.reconcile().await.unwrap();
+    }
+    relay.publish().await;
+    assert_eq!(relay.database.row("select count(published_at) from outbox_events").await, "1");
 }

@@ -159,7 +159,7 @@ impl Handler<LoseLoop> for Boundary {
 }
 
 /// A boundary under supervision on this thread, and what was escalated.
-pub struct Scene {
+pub struct SupervisedBoundary {
     pub registry: Registry,
     pub address: Addr<Boundary>,
     escalated: Arc<Mutex<VecDeque<(String, String)>>>,
@@ -179,7 +179,7 @@ pub fn quick(escalation: Escalation) -> Policy {
     policy
 }
 
-impl Scene {
+impl SupervisedBoundary {
     /// Pauses Tokio's clock: time then passes only while every task waits, however slow the machine is.
     pub fn set(policy: Policy, plan: Plan) -> Self {
         tokio::time::pause();

@@ -8,13 +8,13 @@ use judge_relay_supervision::{
     ActorState, Escalation, InjectedFault, PassOutcome, Policy, Progress, Registry, Watchdog, crash, supervise,
 };
 
-use super::boundary::{Ask, NAME, Plan, Scene, quick};
+use super::boundary::{Ask, NAME, Plan, SupervisedBoundary, quick};
 
 #[actix::test]
 async fn spent_restarts_are_escalated_once_with_the_actors_name() {
     let mut policy = quick(Escalation::EndProcess);
     policy.max_restarts = 3;
-    let scene = Scene::set(policy, Plan::default());
+    let scene = SupervisedBoundary::set(policy, Plan::default());
     for restarts in 0..=3 {
         scene.running_after(restarts).await;
         assert!(scene.escalated().is_empty(), "{restarts} restarts are allowed");
@@ -30,7 +30,7 @@ async fn failures_further_apart_than_the_window_never_escalate() {
     let mut policy = quick(Escalation::EndProcess);
     policy.max_restarts = 1;
     policy.within = Duration::from_micros(1);
-    let scene = Scene::set(policy, Plan::default());
+    let scene = SupervisedBoundary::set(policy, Plan::default());
     for restarts in 0..10 {
         scene.running_after(restarts).await;
         scene.registry.inject(NAME, InjectedFault::Panic);
@@ -44,7 +44,7 @@ async fn an_actor_not_worth_the_process_is_shown_as_failing_until_it_is_healthy(
     let mut policy = quick(Escalation::BackOffToAMinute);
     policy.max_restarts = 2;
     policy.healthy_after = Duration::from_secs(3);
-    let scene = Scene::set(policy, Plan::default());
+    let scene = SupervisedBoundary::set(policy, Plan::default());
     let mut longest = 0;
     for restarts in 0..6 {
         let alive = |state| matches!(state, ActorState::Running | ActorState::Failing);
@@ -71,7 +71,7 @@ async fn an_outage_of_a_thousand_passes_uses_up_no_restart_and_leaves_the_proces
         ..=1000 => Err(anyhow::anyhow!("connection refused").context("claiming")),
         _ => std::future::pending().await,
     });
-    let scene = Scene::set(quick(Escalation::EndProcess), plan);
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), plan);
     let status = scene.until("a thousand passes failed", |status| status.passes == 1000).await;
     let outcome = PassOutcome::Error("claiming: connection refused".to_owned());
     assert_eq!(status.last_pass.unwrap().outcome, outcome);
@@ -86,7 +86,7 @@ async fn errors_in_a_row_are_counted_until_a_pass_goes_well() {
         ..=3 => Err(anyhow::anyhow!("down")),
         _ => Ok(Progress::Idle),
     });
-    let scene = Scene::set(quick(Escalation::EndProcess), plan);
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), plan);
     let status = scene.until("it recovered", |status| status.passes == 4).await;
     assert_eq!((status.consecutive_errors, status.last_pass.unwrap().outcome), (0, PassOutcome::Idle));
 }

@@ -6,7 +6,7 @@ use actix::MailboxError;
 use judge_relay_supervision::{Escalation, InjectedFault, Progress, Registry};
 use tokio::sync::Notify;
 
-use super::boundary::{Fail, NAME, Plan, Scene, quick};
+use super::boundary::{Fail, NAME, Plan, SupervisedBoundary, quick};
 
 fn reasons(registry: &Registry) -> Vec<String> {
     registry.ready().err().unwrap_or_default()
@@ -27,7 +27,7 @@ async fn a_process_is_ready_once_every_actor_started_and_every_loop_ended_a_pass
         GATE.notified().await;
         Err(anyhow::anyhow!("PostgreSQL is down"))
     });
-    let scene = Scene::set(policy, plan);
+    let scene = SupervisedBoundary::set(policy, plan);
     assert_eq!(reasons(&scene.registry), ["boundary has not started yet"]);
     scene.running_after(0).await;
     assert_eq!(reasons(&scene.registry), ["boundary has not ended its first pass yet"]);
@@ -42,7 +42,7 @@ async fn an_actor_in_back_off_for_longer_than_its_limit_is_not_ready_and_says_wh
     let mut policy = quick(Escalation::EndProcess);
     policy.back_off_base = Duration::from_secs(3600);
     policy.back_off_max = Duration::from_secs(3600);
-    let scene = Scene::set(policy, Plan::with_pass(async |_, _| Ok(Progress::Idle)));
+    let scene = SupervisedBoundary::set(policy, Plan::with_pass(async |_, _| Ok(Progress::Idle)));
     scene.until_registry("it is ready", |registry| registry.ready().is_ok()).await;
     // An announced sleep of an hour keeps it ready, but not after a crash.
     scene.registry.inject(NAME, InjectedFault::Panic);
@@ -60,7 +60,7 @@ async fn health_is_answered_while_the_actor_hangs_and_names_it() {
     let mut policy = quick(Escalation::EndProcess);
     policy.back_off_base = Duration::from_secs(3600);
     policy.back_off_max = Duration::from_secs(3600);
-    let scene = Scene::set(policy, Plan::default());
+    let scene = SupervisedBoundary::set(policy, Plan::default());
     scene.until_registry("it is ready", |registry| registry.ready().is_ok()).await;
     let hung = scene.address.send(Fail::Hang);
     scene.until_registry("it is not ready", |registry| registry.ready().is_err()).await;
@@ -74,7 +74,7 @@ async fn health_is_answered_while_the_actor_hangs_and_names_it() {
 async fn an_actor_that_was_given_up_is_a_reason_for_ever() {
     let mut policy = quick(Escalation::EndProcess);
     policy.max_restarts = 0;
-    let scene = Scene::set(policy, Plan::default());
+    let scene = SupervisedBoundary::set(policy, Plan::default());
     scene.running_after(0).await;
     scene.registry.inject(NAME, InjectedFault::Stop);
     scene.until_registry("it is not ready", |registry| registry.ready().is_err()).await;
@@ -83,7 +83,10 @@ async fn an_actor_that_was_given_up_is_a_reason_for_ever() {
 
 #[actix::test]
 async fn a_status_is_plain_json() {
-    let scene = Scene::set(quick(Escalation::EndProcess), Plan::with_pass(async |_, _| Err(anyhow::anyhow!("down"))));
+    let scene = SupervisedBoundary::set(
+        quick(Escalation::EndProcess),
+        Plan::with_pass(async |_, _| Err(anyhow::anyhow!("down"))),
+    );
     scene.until("a pass failed", |status| status.passes > 0 && status.turns > 0).await;
     let json = serde_json::to_value(scene.registry.snapshot()).unwrap();
     assert_eq!(json[0]["name"], NAME);

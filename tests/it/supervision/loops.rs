@@ -9,12 +9,12 @@ use anyhow::Context as _;
 use judge_relay_supervision::{ActorState, Escalation, FailureKind, PassOutcome, Progress, Unavailable, crash};
 use tokio::sync::Notify;
 
-use super::boundary::{Ask, LoseLoop, NAME, Plan, Scene, quick};
+use super::boundary::{Ask, LoseLoop, NAME, Plan, SupervisedBoundary, quick};
 
 #[actix::test]
 async fn a_pass_that_panics_is_the_actors_failure_and_the_loop_begins_again() {
     let plan = Plan::with_pass(async |nth, _| if nth == 2 { crash("in a pass") } else { Ok(more_until(nth, 4)) });
-    let scene = Scene::set(quick(Escalation::EndProcess), plan);
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), plan);
     let status = scene.until("three passes ended", |status| status.passes == 3).await;
     assert_eq!(status.restarts, 1);
     assert_eq!(status.last_failure.unwrap().text, "panicked: in a pass");
@@ -34,7 +34,7 @@ async fn an_idle_loop_looks_rarely_until_it_is_woken() {
     let mut policy = quick(Escalation::EndProcess);
     policy.passes.idle = Duration::from_millis(200);
     policy.passes.idle_max = Duration::from_secs(5);
-    let scene = Scene::set(policy, Plan::with_pass(async |_, _| Ok(Progress::Idle)));
+    let scene = SupervisedBoundary::set(policy, Plan::with_pass(async |_, _| Ok(Progress::Idle)));
     let passes_within = async |seconds| {
         let before = scene.status().passes;
         tokio::time::sleep(Duration::from_secs(seconds)).await;
@@ -52,7 +52,7 @@ async fn an_idle_loop_looks_rarely_until_it_is_woken() {
 #[actix::test]
 async fn a_wake_up_ends_a_rest() {
     let plan = Plan::with_pass(async |_, _| Ok(Progress::Rest(Duration::from_secs(3600))));
-    let scene = Scene::set(quick(Escalation::EndProcess), plan);
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), plan);
     scene.until("it rests", |status| status.passes == 1).await;
     scene.registry.wake(NAME);
     scene.until("it looked again", |status| status.passes == 2).await;
@@ -71,7 +71,7 @@ async fn progress_is_followed_by_the_next_pass_at_once_and_messages_come_between
         let done = seen.load(Ordering::SeqCst) > 0;
         async move { Ok(if done { Progress::Idle } else { Progress::More }) }
     });
-    let scene = Scene::set(quick(Escalation::EndProcess), plan);
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), plan);
     scene.until("it works", |status| status.passes > 10).await;
     assert_eq!(scene.address.send(Ask(1)).await.unwrap().0, 1);
     answered.store(1, Ordering::SeqCst);
@@ -88,7 +88,7 @@ async fn a_pass_that_never_ends_is_given_up_as_an_error_and_costs_no_restart() {
     let mut policy = quick(Escalation::EndProcess);
     policy.passes.back_off_base = Duration::from_secs(3600);
     policy.passes.back_off_max = Duration::from_secs(3600);
-    let scene = Scene::set(policy, plan);
+    let scene = SupervisedBoundary::set(policy, plan);
     let status = scene.until("the pass was given up", |status| status.passes == 1).await;
     let outcome = PassOutcome::Error("the pass was given up after its limit of 1s".to_owned());
     assert_eq!(status.last_pass.unwrap().outcome, outcome);
@@ -99,7 +99,7 @@ async fn a_pass_that_never_ends_is_given_up_as_an_error_and_costs_no_restart() {
 async fn a_loop_that_is_lost_while_its_actor_lives_is_a_hang_and_begins_again() {
     let mut policy = quick(Escalation::EndProcess);
     policy.passes.idle = Duration::from_millis(1);
-    let scene = Scene::set(policy, Plan::with_pass(async |_, _| Ok(Progress::Idle)));
+    let scene = SupervisedBoundary::set(policy, Plan::with_pass(async |_, _| Ok(Progress::Idle)));
     scene.until("it works", |status| status.passes > 0 && status.state == ActorState::Running).await;
     scene.address.send(LoseLoop).await.unwrap();
     let status = scene.running_after(1).await;
@@ -118,7 +118,7 @@ async fn a_wake_up_between_the_look_and_the_sleep_is_not_lost() {
         }
         Ok(Progress::Idle)
     });
-    let scene = Scene::set(quick(Escalation::EndProcess), plan);
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), plan);
     scene.until("every wake-up was followed by a look", |status| status.passes == 4).await;
     assert!(scene.registry.wake(NAME));
     scene.until("a sleeping loop is woken", |status| status.passes == 5).await;
@@ -127,7 +127,7 @@ async fn a_wake_up_between_the_look_and_the_sleep_is_not_lost() {
 #[actix::test]
 async fn a_wake_up_before_the_look_is_answered_by_that_look() {
     let plan = Plan::with_pass(async |_, _| Ok(Progress::Idle));
-    let scene = Scene::set(quick(Escalation::EndProcess), plan);
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), plan);
     // The actor has not started yet: it was placed on this very thread.
     scene.registry.wake(NAME);
     scene.until("it has looked and beaten since", |status| status.turns >= 3).await;
@@ -140,7 +140,7 @@ async fn a_loop_waits_as_long_as_the_error_asks_and_that_is_neither_a_hang_nor_e
         let why = "the breaker is open".to_owned();
         Err(Unavailable { why, wait_at_least: Duration::from_secs(3600) }).context("dispatching")
     });
-    let scene = Scene::set(quick(Escalation::EndProcess), plan);
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), plan);
     scene.until("the pass failed", |status| status.passes == 1).await;
     scene.registry.wake(NAME);
     let turns = scene.status().turns;
@@ -166,7 +166,7 @@ async fn a_drain_lets_the_pass_finish_and_none_begins_again() {
     let passes = plan.passes.clone();
     let mut policy = quick(Escalation::EndProcess);
     (policy.passes.limit, policy.hang_after) = (Duration::from_secs(60), Duration::from_secs(120));
-    let scene = Scene::set(policy, plan);
+    let scene = SupervisedBoundary::set(policy, plan);
     begun.notified().await;
     scene.registry.drain();
     let busy = scene.registry.drained(Duration::from_millis(10)).await;
@@ -182,7 +182,8 @@ async fn a_drain_lets_the_pass_finish_and_none_begins_again() {
 
 #[actix::test]
 async fn a_drain_ends_a_sleeping_loop_and_an_actor_that_then_stops_stays_stopped() {
-    let scene = Scene::set(quick(Escalation::EndProcess), Plan::with_pass(async |_, _| Ok(Progress::Idle)));
+    let scene =
+        SupervisedBoundary::set(quick(Escalation::EndProcess), Plan::with_pass(async |_, _| Ok(Progress::Idle)));
     scene.until("it sleeps", |status| status.passes == 1).await;
     scene.registry.drain();
     scene.until("the loop ended", |status| status.state == ActorState::Stopped).await;
@@ -196,7 +197,7 @@ async fn a_drain_ends_a_sleeping_loop_and_an_actor_that_then_stops_stays_stopped
 async fn a_loop_restarted_during_a_drain_takes_no_pass() {
     let plan = Plan::with_pass(async |_, _| Ok(Progress::Idle));
     let passes = plan.passes.clone();
-    let scene = Scene::set(quick(Escalation::EndProcess), plan);
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), plan);
     scene.until("it sleeps", |status| status.passes == 1).await;
     scene.registry.drain();
     scene.registry.restart(NAME);

@@ -10,12 +10,12 @@ use judge_relay_supervision::{
 };
 use tokio::sync::Notify;
 
-use super::boundary::{Ask, Fail, NAME, Plan, Scene, quick};
+use super::boundary::{Ask, Fail, NAME, Plan, SupervisedBoundary, quick};
 
 async fn survives(fail: Fail, kind: FailureKind, text: &str) {
     let plan = Plan::default();
     let rebuilt = plan.rebuilt.clone();
-    let scene = Scene::set(quick(Escalation::EndProcess), plan);
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), plan);
     let bad = scene.address.send(fail);
     let behind: Vec<_> = (0..5).map(|number| scene.address.send(Ask(number))).collect();
 
@@ -64,7 +64,7 @@ async fn an_actor_that_takes_no_turn_any_more_is_hung_and_continues() {
 
 #[actix::test]
 async fn every_injected_fault_is_one_restart() {
-    let scene = Scene::set(quick(Escalation::EndProcess), Plan::default());
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), Plan::default());
     scene.running_after(0).await;
     let faults = [
         (InjectedFault::Panic, FailureKind::Panic),
@@ -84,7 +84,7 @@ async fn crashes_in_started_and_in_restarting_are_failures_like_any_other() {
     let plan = Plan::default();
     plan.bad_starts.store(2, Ordering::SeqCst);
     plan.bad_restarts.store(1, Ordering::SeqCst);
-    let scene = Scene::set(quick(Escalation::EndProcess), plan);
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), plan);
     assert_eq!(scene.address.send(Ask(1)).await.unwrap().0, 1);
     let status = scene.running_after(3).await;
     assert_eq!(status.last_failure.unwrap().text, "panicked: in started");
@@ -92,7 +92,7 @@ async fn crashes_in_started_and_in_restarting_are_failures_like_any_other() {
 
 #[actix::test]
 async fn a_future_that_panics_when_it_is_dropped_kills_neither_the_thread_nor_the_actor() {
-    let scene = Scene::set(quick(Escalation::EndProcess), Plan::default());
+    let scene = SupervisedBoundary::set(quick(Escalation::EndProcess), Plan::default());
     assert_eq!(scene.address.send(Fail::WithBomb).await, Err(MailboxError::Closed));
     let status = scene.running_after(2).await;
     assert_eq!(status.last_failure.unwrap().text, "panicked: in a drop");
@@ -101,7 +101,7 @@ async fn a_future_that_panics_when_it_is_dropped_kills_neither_the_thread_nor_th
 
 #[actix::test]
 async fn an_actor_that_nobody_addresses_is_restarted_anyway() {
-    let mut scene = Scene::set(quick(Escalation::EndProcess), Plan::default());
+    let mut scene = SupervisedBoundary::set(quick(Escalation::EndProcess), Plan::default());
     scene.running_after(0).await;
     // Drops the only address of the actor.
     scene.address = actix::Context::new().address();
@@ -115,7 +115,7 @@ async fn the_back_off_doubles() {
     policy.back_off_base = Duration::from_millis(20);
     policy.back_off_max = Duration::from_secs(1);
     policy.hang_after = Duration::from_secs(3600);
-    let scene = Scene::set(policy, Plan::default());
+    let scene = SupervisedBoundary::set(policy, Plan::default());
     scene.running_after(0).await;
     for (restarts, ceiling) in (0..).zip([20, 40, 80, 160]) {
         fail_and_expect_back_off(&scene, restarts, ceiling).await;
@@ -128,14 +128,14 @@ async fn a_healthy_period_resets_the_back_off() {
     policy.back_off_base = Duration::from_millis(20);
     policy.back_off_max = Duration::from_secs(1);
     policy.healthy_after = Duration::ZERO;
-    let scene = Scene::set(policy, Plan::default());
+    let scene = SupervisedBoundary::set(policy, Plan::default());
     scene.running_after(0).await;
     for restarts in 0..4 {
         fail_and_expect_back_off(&scene, restarts, 20).await;
     }
 }
 
-async fn fail_and_expect_back_off(scene: &Scene, restarts: u64, ceiling: u64) {
+async fn fail_and_expect_back_off(scene: &SupervisedBoundary, restarts: u64, ceiling: u64) {
     scene.registry.inject(NAME, InjectedFault::Panic);
     let status = scene.until("it backs off", |status| status.state == ActorState::BackingOff).await;
     assert_eq!(status.restarts, restarts);
@@ -150,7 +150,7 @@ async fn an_ordered_restart_is_no_failure_and_ends_a_back_off() {
     policy.max_restarts = 1;
     policy.back_off_base = Duration::from_secs(3600);
     policy.back_off_max = Duration::from_secs(3600);
-    let scene = Scene::set(policy, Plan::default());
+    let scene = SupervisedBoundary::set(policy, Plan::default());
     scene.running_after(0).await;
     for restarts in 1..=10 {
         assert!(scene.registry.restart(NAME));
@@ -186,7 +186,7 @@ async fn an_ordered_restart_waits_for_the_pass_and_for_what_is_in_flight() {
     });
     let mut policy = quick(Escalation::EndProcess);
     (policy.hang_after, policy.passes.limit) = (Duration::from_secs(3600), Duration::from_secs(1800));
-    let scene = Scene::set(policy, plan);
+    let scene = SupervisedBoundary::set(policy, plan);
     scene.until("the pass runs", |status| status.waits_for.contains("the end of its current pass")).await;
     scene.registry.restart(NAME);
     for (number, gate) in (0..).zip(gates.iter()) {

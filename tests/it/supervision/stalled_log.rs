@@ -5,13 +5,11 @@ use std::net::TcpListener;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use judge_relay_lab::ports::free_port;
-use judge_relay_lab::variables::variables_for;
 use judge_relay_supervision::EXIT_THREAD_STUCK;
 use rustix::io::ioctl_fionbio;
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::harness::SCHEMA;
+use crate::harness::app::TestApp;
 use crate::harness::engine::PATIENCE;
 
 /// Fills the log's pipe after the line with `last_read`, and makes the process log by asking it to stop.
@@ -31,15 +29,13 @@ fn exit_code(command: &mut Command, last_read: &str) -> Option<i32> {
     process.wait().unwrap().code()
 }
 
-#[test]
+#[actix::test]
 #[ignore = "slow"]
-fn the_service_ends() {
-    let stores = SCHEMA.fresh();
+async fn the_service_ends() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let controller = format!("http://{}/c/v1", silent.local_addr().unwrap());
-    let mut serve = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
-    serve.arg("serve").envs(variables_for(&stores.database_url, &stores.redis_url, &controller, free_port().unwrap()));
-    serve.env("JUDGE_RELAY_REDIS_PREFIX", format!("{{{}}}", stores.redis_prefix.trim_end_matches(':')));
+    let app = TestApp::builder().variable("HENG_BASE_URL", &controller).without_actors().await;
+    let mut serve = app.command(&["serve"]);
     assert_eq!(exit_code(&mut serve, "ready:"), Some(EXIT_THREAD_STUCK));
 }
 

@@ -4,11 +4,11 @@ use std::fs;
 
 use rustix::process::Signal;
 
-use super::installation::Installation;
+use super::installation::DataFolder;
 
 #[test]
 fn a_backup_keeps_data_roles_and_files() {
-    let mut installation = Installation::new();
+    let mut installation = DataFolder::new();
     installation.start(&["--stores-only"]);
     installation.shell(
         r#"sql "create table kept as select 42; create role backend; alter database postgres set work_mem = '7MB'"
@@ -33,7 +33,7 @@ fn a_backup_keeps_data_roles_and_files() {
 
 #[test]
 fn a_backup_made_by_hand_becomes_a_copy() {
-    let mut installation = Installation::new();
+    let mut installation = DataFolder::new();
     installation.start(&["--stores-only"]);
     let address = installation.shell("echo $RELAY");
     installation.shell(
@@ -56,7 +56,7 @@ fn a_backup_made_by_hand_becomes_a_copy() {
 
 #[test]
 fn a_refusal_leaves_nothing_behind() {
-    let mut installation = Installation::new();
+    let mut installation = DataFolder::new();
     installation.start(&["--stores-only"]);
     installation.shell(
         r#"judge-relay backup whole.tar
@@ -85,7 +85,7 @@ fn a_refusal_leaves_nothing_behind() {
 
 #[test]
 fn a_killed_backup_leaves_no_file() {
-    let mut installation = Installation::new();
+    let mut installation = DataFolder::new();
     installation.start(&["--stores-only"]);
     // The table's lock holds the dump. The two files are those of backups on NFS, of which one still runs.
     let left = installation.shell(
@@ -104,7 +104,7 @@ fn a_killed_backup_leaves_no_file() {
 
 #[test]
 fn a_restore_says_when_the_backup_began() {
-    let installation = Installation::stopped();
+    let installation = DataFolder::stopped();
     installation.shell(
         r#"before=$(date +%s)
         judge-relay backup b.tar && tar -xf b.tar
@@ -118,7 +118,7 @@ fn a_restore_says_when_the_backup_began() {
 
 #[test]
 fn the_nightly_script_keeps_the_last_seven() {
-    let installation = Installation::stopped();
+    let installation = DataFolder::stopped();
     let nightly = concat!("BACKUPS='my backups' sh '", env!("CARGO_MANIFEST_DIR"), "/docs/examples/nightly-backup'");
     installation.shell("mkdir 'my backups' && touch 'my backups'/nightly-{200{1..8}-01-01T000000Z,site}.tar");
 

@@ -18,7 +18,7 @@ use crate::harness::wait::eventually;
 /// Relative, and with characters that URLs, shells and Redis's configuration treat specially.
 pub const DATA: &str = "it's \"a\" #1%ü";
 
-/// Functions for the scripts of [`Installation::shell`].
+/// Functions for the scripts of [`DataFolder::shell`].
 const FUNCTIONS: &str = r#"
 set -euo pipefail
 api() { curl -sS --fail-with-body -H "Authorization: Bearer $TOKEN" "$RELAY$1"; }
@@ -31,25 +31,25 @@ upload() {
 submit() { echo "$2" | judge-relay submissions submit - --language python --problem triple --user "$1" "${@:3}"; }
 "#;
 
-pub struct Installation {
+pub struct DataFolder {
     pub parent: TempDir,
     /// The whole environment of `up` and of the scripts, before their settings.
     pub environment: BTreeMap<&'static str, OsString>,
     process: Option<Child>,
 }
 
-impl Installation {
-    pub fn new() -> Installation {
+impl DataFolder {
+    pub fn new() -> DataFolder {
         // Every user may enter the parent, so only `up` keeps them out of the data.
         let parent = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir().unwrap();
         let environment =
             BTreeMap::from([("PATH", std::env::var_os("PATH").unwrap()), ("TMPDIR", parent.path().into())]);
-        Installation { parent, environment, process: None }
+        DataFolder { parent, environment, process: None }
     }
 
     /// One that has started once and is stopped, so that it has settings and [`Self::shell`] works.
-    pub fn stopped() -> Installation {
-        let mut installation = Installation::new();
+    pub fn stopped() -> DataFolder {
+        let mut installation = DataFolder::new();
         installation.start(&["--stores-only"]);
         installation.end(Signal::TERM);
         installation
@@ -139,7 +139,7 @@ impl Installation {
     }
 }
 
-impl Drop for Installation {
+impl Drop for DataFolder {
     fn drop(&mut self) {
         if self.process.is_some() {
             self.end(Signal::KILL);

@@ -13,7 +13,7 @@ use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
 use rustix::process::Signal;
 
-use self::installation::{Installation, signal};
+use self::installation::{DataFolder, signal};
 use crate::demo::{children_of, runs};
 use crate::harness::wait::eventually;
 
@@ -28,7 +28,7 @@ fn assert_refused(up: &mut Command, reason: &str) {
 
 #[test]
 fn open_submissions_survive_a_kill_of_everything() {
-    let mut installation = Installation::new();
+    let mut installation = DataFolder::new();
     installation.start(&[]);
     let access = installation.shell("echo $RELAY $TOKEN");
     // The paused lane keeps two submissions open however slow this machine is. The others are with the judger.
@@ -62,7 +62,7 @@ fn open_submissions_survive_a_kill_of_everything() {
 #[test]
 #[ignore = "slow"]
 fn each_dead_part_is_restarted() {
-    let mut installation = Installation::new();
+    let mut installation = DataFolder::new();
     installation.start(&[]);
     installation.shell("upload");
     let parts = children_of(installation.id());
@@ -81,7 +81,7 @@ fn each_dead_part_is_restarted() {
 #[test]
 #[ignore = "slow"]
 fn the_stores_start_on_what_a_power_cut_leaves() {
-    let mut installation = Installation::new();
+    let mut installation = DataFolder::new();
     installation.spawn(&["--stores-only"]);
     eventually("initdb has begun", || {
         ["postgres/data.new/PG_VERSION", "postgres/data"].iter().any(|name| installation.path(name).exists())
@@ -107,7 +107,7 @@ fn the_stores_start_on_what_a_power_cut_leaves() {
 
 #[test]
 fn a_folder_in_use_or_of_another_version_is_left_alone() {
-    let mut installation = Installation::new();
+    let mut installation = DataFolder::new();
     installation.start(&["--stores-only"]);
     assert_refused(&mut installation.up(), "another `judge-relay up` runs in this folder");
     assert_eq!(installation.shell("sql 'select 1'"), "1");
@@ -122,7 +122,7 @@ fn a_folder_in_use_or_of_another_version_is_left_alone() {
 
 #[test]
 fn only_the_owner_and_roles_with_a_password_get_in() {
-    let mut installation = Installation::new();
+    let mut installation = DataFolder::new();
     fs::create_dir(installation.path("")).unwrap();
     let port = free_port().unwrap().to_string();
     installation.start(&["--stores-only", "--postgres-port", &port]);
@@ -149,7 +149,7 @@ fn only_the_owner_and_roles_with_a_password_get_in() {
 #[test]
 fn database_url_replaces_the_private_postgresql() {
     let other = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
-    let mut installation = Installation::new();
+    let mut installation = DataFolder::new();
     fs::create_dir(installation.path("")).unwrap();
     fs::write(installation.path("settings.env"), format!("DATABASE_URL='{}'\r\n", other.url())).unwrap();
     installation.start(&["--stores-only"]);
@@ -163,7 +163,7 @@ fn database_url_replaces_the_private_postgresql() {
 
 #[test]
 fn a_terminal_is_asked_about_a_foreign_database() {
-    let mut site = Installation::new();
+    let mut site = DataFolder::new();
     site.start(&["--stores-only"]);
     // The invalid isolation ends each start right after the question.
     let up = "JUDGER_ISOLATION=chroot JUDGE_RELAY_LISTEN=127.0.0.1:0 judge-relay up --data other";
@@ -185,7 +185,7 @@ fn a_terminal_is_asked_about_a_foreign_database() {
 
 #[test]
 fn a_start_checks_its_settings_and_its_disk() {
-    let mut installation = Installation::stopped();
+    let mut installation = DataFolder::stopped();
     installation.shell(
         r#"cd "$JUDGE_RELAY_DATA"
         touch languages.toml
@@ -203,7 +203,7 @@ fn a_start_checks_its_settings_and_its_disk() {
 
 #[test]
 fn bad_input_is_refused_before_a_store_starts() {
-    let installation = Installation::new();
+    let installation = DataFolder::new();
     fs::write(installation.parent.path().join("notes"), "").unwrap();
     for (data, reason) in
         [(".", "new or empty folder"), ("a,b", "without commas"), (&"long".repeat(30), "shorter path")]
@@ -222,7 +222,7 @@ fn bad_input_is_refused_before_a_store_starts() {
 
 #[test]
 fn the_sql_port_is_a_setting() {
-    let mut original = Installation::stopped();
+    let mut original = DataFolder::stopped();
     for wrong in ["1023", "65536"] {
         assert_refused(original.up().env("JUDGE_RELAY_POSTGRES_PORT", wrong), "_PORT: give a port from 1024");
     }
@@ -233,12 +233,12 @@ fn the_sql_port_is_a_setting() {
 
     // A trial copy could not start with the same port.
     original.shell("judge-relay backup b.tar; judge-relay restore b.tar --data copy --copy");
-    Installation::new().start(&["--stores-only", "--data", original.parent.path().join("copy").to_str().unwrap()]);
+    DataFolder::new().start(&["--stores-only", "--data", original.parent.path().join("copy").to_str().unwrap()]);
 }
 
 #[test]
 fn the_server_may_be_named_valkey() {
-    let mut installation = Installation::stopped();
+    let mut installation = DataFolder::stopped();
     installation.shell(&format!(
         r#"mkdir -m 755 bin
         ln -s '{}'/{{initdb,postgres}} "$(command -v setpriv)" bin

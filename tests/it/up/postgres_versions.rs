@@ -2,7 +2,7 @@
 
 use rustix::process::Signal;
 
-use super::installation::Installation;
+use super::installation::DataFolder;
 use crate::harness::wait::eventually;
 
 /// The notice as the command and the API give it.
@@ -10,15 +10,15 @@ const NOTICES: &str = r#"{ judge-relay status --json || true; api /v1/status; } 
     jq -r '.problems[] | select(.code == "newer_postgres" and (.urgent | not)) | .detail'"#;
 
 /// A stopped installation with the folder `newer` at the end of its PATH.
-fn installation() -> Installation {
-    let mut installation = Installation::stopped();
+fn installation() -> DataFolder {
+    let mut installation = DataFolder::stopped();
     let newer = installation.parent.path().join("newer");
     installation.environment.get_mut("PATH").unwrap().push(format!(":{}", newer.display()));
     installation
 }
 
 /// Puts programs there that call themselves version 99, and otherwise run the real ones.
-fn install_newer(installation: &Installation) {
+fn install_newer(installation: &DataFolder) {
     installation.shell(&format!(
         r#"mkdir -m 755 newer
         for name in initdb postgres; do
@@ -61,7 +61,7 @@ fn the_note_needs_no_restart() {
 
 #[test]
 fn a_backup_takes_a_newer_client() {
-    let mut installation = Installation::new();
+    let mut installation = DataFolder::new();
     installation.start(&["--stores-only"]);
     // A running server does not read this file again.
     installation.shell(r#"echo 7 >"$JUDGE_RELAY_DATA/postgres/data/PG_VERSION"; judge-relay backup b.tar"#);
@@ -69,7 +69,7 @@ fn a_backup_takes_a_newer_client() {
 
 #[test]
 fn a_failed_restore_names_the_newer_version() {
-    let output = Installation::stopped().shell(
+    let output = DataFolder::stopped().shell(
         r#"mkdir backup && cp "$JUDGE_RELAY_DATA/settings.env" backup
         printf '%s\n' 'SET new_setting = 0;' '-- Dumped by pg_dump version 99.1' \
             '-- PostgreSQL database cluster dump complete' >backup/dump.sql

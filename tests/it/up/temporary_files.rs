@@ -4,7 +4,7 @@ use judge_relay_stack::{Variables, temporary_files};
 use rustix::process::Signal;
 
 use super::assert_refused;
-use super::installation::Installation;
+use super::installation::DataFolder;
 
 #[test]
 fn the_default_is_on_a_disk() {
@@ -15,14 +15,14 @@ fn the_default_is_on_a_disk() {
 
 #[test]
 fn the_sandbox_is_tried_in_the_work_folder() {
-    let installation = Installation::new();
+    let installation = DataFolder::new();
     assert_refused(installation.up().env("JUDGER_WORK_DIR", "missing"), "Set JUDGER_WORK_DIR to a writable folder");
     assert!(!installation.path("postgres").exists());
 }
 
 #[test]
 fn only_own_leftovers_are_deleted() {
-    let mut installation = Installation::stopped();
+    let mut installation = DataFolder::stopped();
     installation.environment.remove("TMPDIR");
     installation.shell(
         r#"cd "$JUDGE_RELAY_DATA"

@@ -2,21 +2,22 @@
 
 use serde_json::{Value, json};
 
+use crate::harness::app::{Answer, ApiOnly, TestApp};
 use crate::harness::database::rows;
-use crate::http::{ADMIN, Answer, Scene, token_row};
+use crate::http::{ADMIN, api, token_row};
 
 const URL: &str = "https://judge.example/hook";
 const DELIVERED: &str = "
     insert into webhook_deliveries (endpoint_id, position, event_id, aggregate_type, aggregate_id, state)
     select e.id, l.position, l.id, aggregatetype, aggregateid, 'delivered' from webhook_endpoints e, event_log l";
 
-async fn post(scene: &Scene, path: &str, body: Value) -> Answer {
+async fn post(scene: &TestApp<ApiOnly>, path: &str, body: Value) -> Answer {
     scene.post(&format!("/v1/admin/webhooks{path}"), ADMIN, "", &body).await
 }
 
 #[actix::test]
 async fn bad_input_is_refused_with_its_field() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     assert_eq!(post(&scene, "", json!({})).await.paths(), ["$.name", "$.url"]);
     let bad = json!({"name": "a b", "url": 1, "event_types": ["Submission*"], "details": "yes", "more": 1});
     assert_eq!(post(&scene, "", bad).await.paths(), ["$.more", "$.name", "$.url", "$.event_types", "$.details"]);
@@ -50,9 +51,9 @@ async fn bad_input_is_refused_with_its_field() {
 
 #[actix::test]
 async fn a_reserved_event_type_in_the_wrong_case_is_refused_and_an_unknown_one_gives_a_warning() {
-    let scene = Scene::set().await;
-    super::log_events(&scene.database().await, "judge", "RatingChanged").await;
-    super::log_events(&scene.database().await, "other", "Private").await;
+    let scene = api().await;
+    super::log_events(&scene.database.client, "judge", "RatingChanged").await;
+    super::log_events(&scene.database.client, "other", "Private").await;
     let wrong_case = post(&scene, "", json!({"name": "h", "url": URL, "event_types": ["submissionjudged"]})).await;
     assert!(wrong_case.paths() == ["$.event_types"] && wrong_case.text.contains("write SubmissionJudged instead"));
 
@@ -68,7 +69,7 @@ async fn a_reserved_event_type_in_the_wrong_case_is_refused_and_an_unknown_one_g
 
 #[actix::test]
 async fn the_limit_of_an_endpoint_is_set_kept_and_removed() {
-    let scene = Scene::set().await;
+    let scene = api().await;
     let create = async |max: i32| post(&scene, "", json!({"name": "h", "url": URL, "concurrency_max": max})).await;
     for max in [0, 101] {
         assert_eq!(create(max).await.paths(), ["$.concurrency_max"]);
@@ -84,11 +85,11 @@ async fn the_limit_of_an_endpoint_is_set_kept_and_removed() {
 
 #[actix::test]
 async fn only_the_environments_administrator_reads_what_a_private_address_answered() {
-    let scene = Scene::set().await;
-    let database = scene.database().await;
+    let scene = api().await;
+    let database = &scene.database.client;
     post(&scene, "", json!({"name": "h", "url": URL})).await;
-    super::log_events(&database, "judge", "a1").await;
-    rows(&database, DELIVERED).await;
+    super::log_events(database, "judge", "a1").await;
+    rows(database, DELIVERED).await;
     token_row(&scene.pool, "an admin's token", "judge", "admin").await.unwrap();
     for is_private in [true, false] {
         let attempt = json!({"at": "2030-01-01T00:00:00Z", "duration_ms": 1, "status": 500, "error": "HTTP 500",
@@ -97,7 +98,7 @@ async fn only_the_environments_administrator_reads_what_a_private_address_answer
             "update webhook_endpoints set last_attempt = '{attempt}', test_result = '{attempt}';
              update webhook_deliveries set history = '[{attempt}]'"
         );
-        rows(&database, &record).await;
+        rows(database, &record).await;
         let reads = ["", "/h", "/h/deliveries"].map(|path| ("GET", path));
         let actions = ["/h:disable", "/h:enable", "/h:rotate", "/h:test"].map(|path| ("POST", path));
         for (method, path) in reads.into_iter().chain(actions).chain([("PATCH", "/h")]) {
@@ -117,12 +118,12 @@ async fn only_the_environments_administrator_reads_what_a_private_address_answer
 
 #[actix::test]
 async fn one_delivery_of_a_replayed_event_is_read_with_its_payload_and_repeated_alone() {
-    let scene = Scene::set().await;
-    let database = scene.database().await;
+    let scene = api().await;
+    let database = &scene.database.client;
     post(&scene, "", json!({"name": "h", "url": URL})).await;
-    super::log_events(&database, "judge", "a1 a1").await;
-    rows(&database, DELIVERED).await;
-    rows(&database, "update webhook_deliveries set event_id = (select id from event_log limit 1)").await;
+    super::log_events(database, "judge", "a1 a1").await;
+    rows(database, DELIVERED).await;
+    rows(database, "update webhook_deliveries set event_id = (select id from event_log limit 1)").await;
     let list = async |query: &str| scene.get(&format!("/v1/admin/webhooks/h/deliveries?{query}"), ADMIN).await;
     let newest = list("").await.json()["items"][0].take();
     assert_eq!(newest.get("payload"), None);
@@ -136,25 +137,25 @@ async fn one_delivery_of_a_replayed_event_is_read_with_its_payload_and_repeated_
 
 #[actix::test]
 async fn a_time_range_is_listed_and_repeated_in_pages() {
-    let scene = Scene::set().await;
-    let database = scene.database().await;
+    let scene = api().await;
+    let database = &scene.database.client;
     post(&scene, "", json!({"name": "h", "url": URL})).await;
     for names in ["a1", &["b1"; 1_200].join(" "), "c1"] {
-        super::log_events(&database, "judge", names).await;
+        super::log_events(database, "judge", names).await;
     }
-    rows(&database, DELIVERED).await;
+    rows(database, DELIVERED).await;
     let times =
-        rows(&database, "select to_json(min(logged_at)) #>> '{}' from event_log group by type order by type").await;
+        rows(database, "select to_json(min(logged_at)) #>> '{}' from event_log group by type order by type").await;
     let repeat = async |after: &Value, dry_run: bool| {
         let body = json!({"selection": {"from": times[1], "to": times[2]}, "after": after, "dry_run": dry_run});
         post(&scene, "/h:repeat", body).await.json()
     };
     let pending = "select count(*), count(due_at) from webhook_deliveries where state = 'pending'";
     assert_eq!(repeat(&Value::Null, true).await["count"], 1_200);
-    assert_eq!(rows(&database, pending).await, ["0 0"]);
+    assert_eq!(rows(database, pending).await, ["0 0"]);
     let first = repeat(&Value::Null, false).await;
     assert_eq!(repeat(&first["next"], false).await, json!({"count": 200, "next": null}));
-    assert_eq!(rows(&database, pending).await, ["1200 1"]);
+    assert_eq!(rows(database, pending).await, ["1200 1"]);
 
     let first = scene.get("/v1/admin/webhooks/h/deliveries?state=delivered&limit=1", ADMIN).await.json();
     let second = scene.get(first["next_url"].as_str().unwrap(), ADMIN).await.json();

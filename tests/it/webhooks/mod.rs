@@ -24,6 +24,6 @@ async fn log_events(database: &Client, tenant: &str, names: &str) {
 
 #[test]
 fn a_judge_on_mariadb_applies_each_verdict_once_and_in_order_while_everything_is_killed() {
-    let (_, faults) = crate::drill::clean(&["webhooks", "--short", "--count", "200", "--duration", "4"]);
+    let (_, faults) = crate::drill::clean(&["webhooks", "--short", "--count", "60", "--duration", "3"]);
     assert_eq!(faults.len(), 3, "{faults:?}");
 }

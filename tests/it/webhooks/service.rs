@@ -3,38 +3,36 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
-use tokio_postgres::Client;
 
 use super::log_events;
 use super::receiver::{Received, Receiver};
-use crate::faults::service::Service;
-use crate::harness::database::{connect, rows, until};
+use crate::harness::app::{Processes, TestApp};
+use crate::harness::database::{rows, until};
 use crate::harness::wait::until_contains;
 
 const ALLOW: (&str, &str) = ("JUDGE_RELAY_WEBHOOK_ALLOW", "127.0.0.1");
 
 /// A request outlasts the test, unless the test answers it.
-async fn start() -> (Service, Client) {
+async fn start() -> TestApp<Processes> {
     let variables = [
         ALLOW,
         ("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "600000"),
         ("JUDGE_RELAY_WEBHOOK_RETRY_BASE_MS", "10"),
         ("JUDGE_RELAY_WEBHOOK_ATTEMPTS_MAX", "3"),
     ];
-    let service = Service::start(&variables, "judge_relay=debug").await;
-    let database = connect(&service.stores.database_url).await;
-    (service, database)
+    TestApp::builder().variables(&variables).log("judge_relay=debug").serve().await
 }
 
 /// Runs a command that must exit with `code`, and returns its JSON.
-async fn run(service: &Service, arguments: &str, code: i32) -> Value {
+async fn run(service: &TestApp<Processes>, arguments: &str, code: i32) -> Value {
     let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
     command
         .args(arguments.split(' '))
         .arg("--json")
         .env_clear()
-        .envs([ALLOW, ("DATABASE_URL", &service.stores.database_url)]);
+        .envs([ALLOW, ("DATABASE_URL", service.database_url())]);
     let output = tokio::task::spawn_blocking(move || command.output()).await.unwrap().unwrap();
     assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
     serde_json::from_slice(&output.stdout).unwrap()
@@ -61,22 +59,24 @@ fn verifies(received: &Received, endpoint: &Value) -> bool {
     output.status.success()
 }
 
-async fn until_shown(service: &Service, path: &str, text: &str) {
-    until_contains(text, async || service.get(path).await.unwrap().text).await;
+async fn until_shown(service: &TestApp<Processes>, path: &str, text: &str) {
+    until_contains(text, async || service.get(path, ADMIN_TOKEN).await.text).await;
 }
 
 #[actix::test]
 async fn another_library_verifies_every_secret_of_a_rotation_and_no_secret_is_shown_twice() {
-    let ((service, database), receiver) = (start().await, Receiver::start().await);
+    let service = start().await;
+    let database = &service.database.client;
+    let receiver = Receiver::start().await;
     let first = run(&service, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
-    log_events(&database, "default", "a1").await;
+    log_events(database, "default", "a1").await;
     let before = receiver.next().await;
     let second = run(&service, "webhooks rotate hook", 0).await;
     let before = before.answer(500, "").await;
     let during = receiver.next().await;
     let expire =
         r#"update webhook_endpoints set secrets = jsonb_set(secrets, '{1,expires_at}', '"2020-01-01T00:00:00Z"')"#;
-    rows(&database, expire).await;
+    rows(database, expire).await;
     let (during, after) = (during.answer(500, "").await, receiver.answer(200).await);
     for (received, valid) in [(&before, [true, false]), (&during, [true, true]), (&after, [false, true])] {
         assert_eq!([&first, &second].map(|endpoint| verifies(received, endpoint)), valid);
@@ -101,15 +101,18 @@ async fn another_library_verifies_every_secret_of_a_rotation_and_no_secret_is_sh
 
 #[actix::test]
 async fn complete_verdicts_arrive_while_other_endpoints_hang() {
-    let ((service, database), slow, quick) = (start().await, Receiver::start().await, Receiver::start().await);
+    let service = start().await;
+    let database = &service.database.client;
+    let slow = Receiver::start().await;
+    let quick = Receiver::start().await;
     // More requests than the service has database connections.
     for number in 0..7 {
         run(&service, &format!("webhooks create slow{number} --url {}", slow.url()), 0).await;
     }
-    rows(&database, r#"update webhook_endpoints set pace = '{"limit": 16}'"#).await;
+    rows(database, r#"update webhook_endpoints set pace = '{"limit": 16}'"#).await;
     let types = "--event-types SubmissionJudging,SubmissionJudged";
     run(&service, &format!("webhooks create quick --details {types} --url {}", quick.url()), 0).await;
-    log_events(&database, "default", "a b c d e f g h i j k l m n o p q").await;
+    log_events(database, "default", "a b c d e f g h i j k l m n o p q").await;
     let mut hanging = Vec::new();
     while hanging.len() < 7 * 16 {
         hanging.push(slow.next().await);
@@ -122,26 +125,28 @@ async fn complete_verdicts_arrive_while_other_endpoints_hang() {
     );
     assert_eq!(judged["details"]["cases"].as_array().unwrap().len(), 2);
 
-    until(&database, "select count(*) from webhook_deliveries where state = 'delivered'", "2").await;
+    until(database, "select count(*) from webhook_deliveries where state = 'delivered'", "2").await;
     run(&service, "webhooks set quick --details=false", 0).await;
     run(&service, &format!("webhooks repeat quick --event {}", judged["id"].as_str().unwrap()), 0).await;
     let again = quick.answer(200).await.event;
     assert!(again["id"] == judged["id"] && again["details"].is_null(), "{again}");
     run(&service, "webhooks delete quick", 0).await;
     run(&service, "webhooks show quick", 1).await;
-    assert_eq!(rows(&database, "select count(*) from judging_event_subscriptions").await, ["0"]);
+    assert_eq!(rows(database, "select count(*) from judging_event_subscriptions").await, ["0"]);
 }
 
 #[actix::test]
 async fn parked_deliveries_and_disabled_endpoints_are_reported() {
-    let ((service, database), receiver) = (start().await, Receiver::start().await);
+    let service = start().await;
+    let database = &service.database.client;
+    let receiver = Receiver::start().await;
     run(&service, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
-    log_events(&database, "default", "a1 a2").await;
+    log_events(database, "default", "a1 a2").await;
     receiver.answer(500).await;
     let rejected = receiver.next().await;
-    log_events(&database, "default", "b1").await;
+    log_events(database, "default", "b1").await;
     receiver.answer(200).await;
-    until(&database, "select count(*) from webhook_deliveries where state = 'delivered'", "1").await;
+    until(database, "select count(*) from webhook_deliveries where state = 'delivered'", "1").await;
     rejected.answer(503, "Retry-After: 3600\r\n").await;
     until_shown(&service, "/v1/admin/webhooks/hook", r#""paused_until":"2"#).await;
     until_shown(&service, "/v1/status", "webhook_paused").await;
@@ -168,16 +173,18 @@ async fn parked_deliveries_and_disabled_endpoints_are_reported() {
 
 #[actix::test]
 async fn a_delivery_is_found_by_its_user_and_repeated_by_its_position() {
-    let ((service, database), receiver) = (start().await, Receiver::start().await);
+    let service = start().await;
+    let database = &service.database.client;
+    let receiver = Receiver::start().await;
     run(&service, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
     let mut events = Vec::new();
     for user in ["ann", "bo"] {
         let body = json!({"problem_id": "p", "user_id": user, "request": crate::journey::request("")}).to_string();
         let headers = [("Idempotency-Key", user), ("Content-Type", "application/json")];
-        assert_eq!(service.call("POST", "/v1/submissions", &headers, &body).await.unwrap().status, 202);
+        assert_eq!(service.send("POST", "/v1/submissions", ADMIN_TOKEN, &headers, &body).await.status, 202);
         events.push(receiver.answer(200).await.event);
     }
-    until(&database, "select count(*) from webhook_deliveries where state = 'delivered'", "2").await;
+    until(database, "select count(*) from webhook_deliveries where state = 'delivered'", "2").await;
 
     let found = run(&service, "webhooks deliveries hook --search ann", 0).await;
     assert_eq!([&found[0]["event_id"], &found[1]], [&events[0]["id"], &Value::Null]);
@@ -190,10 +197,12 @@ async fn a_delivery_is_found_by_its_user_and_repeated_by_its_position() {
 
 #[actix::test]
 async fn own_events_arrive_signed_and_in_order() {
-    let ((service, database), receiver) = (start().await, Receiver::start().await);
+    let service = start().await;
+    let database = &service.database.client;
+    let receiver = Receiver::start().await;
     let endpoint = run(&service, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
     let publish = "select publish('contest', 42, 'Opened', '{}'); select publish('contest', 42, 'Closed', '{}')";
-    for id in rows(&database, publish).await {
+    for id in rows(database, publish).await {
         let received = receiver.answer(200).await;
         assert_eq!([&received.event["id"], &received.event["aggregate_id"]], [id.as_str(), "42"]);
         assert!(verifies(&received, &endpoint));
@@ -211,7 +220,8 @@ async fn the_request_in_the_manual_has_a_valid_signature_and_the_form_of_a_real_
     assert_eq!(signature.unwrap(), headers["webhook-signature"]);
     assert_eq!(body.len().to_string(), headers["content-length"]);
 
-    let ((service, _), receiver) = (start().await, Receiver::start().await);
+    let service = start().await;
+    let receiver = Receiver::start().await;
     run(&service, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
     service.submit("key", "// verdict: wrong_answer").await;
     let real = receiver.answer(200).await;

@@ -7,160 +7,154 @@ use judge_relay_fake_controller::{LoseAnswer, When};
 use judge_relay_protocol::Destination;
 
 use super::{ATTEMPTS, hold_judging, let_judging_begin, settles_as};
-use crate::harness::engine::{Options, PATIENCE, on_relay, on_relay_with_short};
+use crate::harness::app::TestApp;
+use crate::harness::engine::PATIENCE;
 use crate::harness::process::Timer;
 use crate::harness::sweep::{cut_points, polled};
 use crate::harness::wait::{Wait, until_equal};
 
-#[test]
-fn a_process_that_dies_while_it_sends_leaves_an_entry_that_another_one_takes_over() {
-    on_relay(Options::default(), async |relay| {
-        hold_judging(relay);
-        relay.fake.set(|s| s.create_lose_answer = When::Next(1).with(LoseAnswer::Hang));
-        let id = relay.submit("// verdict: ac").await;
-        relay.publish().await;
-        // The POST is in progress when the process ends.
-        let mut pass = Box::pin(relay.process.dispatcher_state.pass());
-        tokio::select! {
-            _ = &mut pass => panic!("the answer never comes"),
-            () = until_equal("jobs", 1, async || relay.jobs()) => {}
-        }
-        drop(pass);
-        assert_eq!(relay.database.row(ATTEMPTS).await, "sending ∅ ∅");
-        relay.die().await;
-        relay.reap().await;
-        assert_eq!(relay.database.rows(ATTEMPTS).await, ["closed sender_died ∅", "accepted ∅ 201"]);
-        let used = format!("select attempts_used, rescues_used from submissions where id = '{}'", id.0);
-        assert_eq!(relay.database.row(&used).await, "1 1", "a rescue, not an attempt");
-        let_judging_begin(relay).await;
-        settles_as(relay, id, "judged 1 accepted").await;
-        assert_eq!(relay.jobs(), 2, "the controller may judge it twice");
-    });
+#[actix::test]
+async fn a_process_that_dies_while_it_sends_leaves_an_entry_that_another_one_takes_over() {
+    let relay = &mut TestApp::builder().by_hand().await;
+    hold_judging(relay);
+    relay.fake().set(|s| s.create_lose_answer = When::Next(1).with(LoseAnswer::Hang));
+    let id = relay.submit("// verdict: ac").await;
+    relay.publish().await;
+    // The POST is in progress when the process ends.
+    let mut pass = Box::pin(relay.process.dispatcher_state.pass());
+    tokio::select! {
+        _ = &mut pass => panic!("the answer never comes"),
+        () = until_equal("jobs", 1, async || relay.jobs()) => {}
+    }
+    drop(pass);
+    assert_eq!(relay.database.row(ATTEMPTS).await, "sending ∅ ∅");
+    relay.die().await;
+    relay.reap().await;
+    assert_eq!(relay.database.rows(ATTEMPTS).await, ["closed sender_died ∅", "accepted ∅ 201"]);
+    let used = format!("select attempts_used, rescues_used from submissions where id = '{}'", id.0);
+    assert_eq!(relay.database.row(&used).await, "1 1", "a rescue, not an attempt");
+    let_judging_begin(relay).await;
+    settles_as(relay, id, "judged 1 accepted").await;
+    assert_eq!(relay.jobs(), 2, "the controller may judge it twice");
 }
 
-#[test]
-fn restarted_actors_find_their_own_entry_again() {
-    on_relay(Options::default(), async |relay| {
-        let id = relay.submit("// verdict: ac").await;
-        relay.publish().await;
-        let consumer = relay.engine().consumer();
-        let read = relay.engine().streams.read_new(&consumer, &[(Destination::of_lane("default"), 10)]).await.unwrap();
-        assert_eq!(read.len(), 1);
-        relay.restart_actors().await;
-        assert_eq!(relay.dispatch().await, 1);
-        settles_as(relay, id, "judged 1 accepted").await;
-    });
+#[actix::test]
+async fn restarted_actors_find_their_own_entry_again() {
+    let relay = &mut TestApp::builder().by_hand().await;
+    let id = relay.submit("// verdict: ac").await;
+    relay.publish().await;
+    let consumer = relay.engine().consumer();
+    let read = relay.engine().streams.read_new(&consumer, &[(Destination::of_lane("default"), 10)]).await.unwrap();
+    assert_eq!(read.len(), 1);
+    relay.restart_actors().await;
+    assert_eq!(relay.dispatch().await, 1);
+    settles_as(relay, id, "judged 1 accepted").await;
 }
 
-#[test]
-fn an_entry_that_fails_during_a_reread_is_read_again_at_once() {
-    on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
-        // The lanes are known for a moment.
-        assert_eq!(relay.dispatch().await, 0);
-        let id = relay.submit("// verdict: ac").await;
-        relay.publish().await;
-        relay.postgresql.cut();
-        let mut failing = Box::pin(relay.process.dispatcher_state.pass());
-        while poll_immediate(&mut failing).await.is_none() {
-            // Other batches continue, and look into the own pending list.
-            drop(relay.process.dispatcher_state.pass().await);
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
-        relay.postgresql.restore();
-        let wait = Wait::new();
-        while relay.jobs() == 0 {
-            // Until connections are made again.
-            drop(relay.process.dispatcher_state.pass().await);
-            wait.pause("it lies in the pending list and nobody looks").await;
-        }
-        settles_as(relay, id, "judged 1 accepted").await;
-    });
+#[actix::test]
+async fn an_entry_that_fails_during_a_reread_is_read_again_at_once() {
+    let relay = &TestApp::builder().short_timers(&[Timer::PostgresConnect]).by_hand().await;
+    // The lanes are known for a moment.
+    assert_eq!(relay.dispatch().await, 0);
+    let id = relay.submit("// verdict: ac").await;
+    relay.publish().await;
+    relay.postgresql.cut();
+    let mut failing = Box::pin(relay.process.dispatcher_state.pass());
+    while poll_immediate(&mut failing).await.is_none() {
+        // Other batches continue, and look into the own pending list.
+        drop(relay.process.dispatcher_state.pass().await);
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+    relay.postgresql.restore();
+    let wait = Wait::new();
+    while relay.jobs() == 0 {
+        // Until connections are made again.
+        drop(relay.process.dispatcher_state.pass().await);
+        wait.pause("it lies in the pending list and nobody looks").await;
+    }
+    settles_as(relay, id, "judged 1 accepted").await;
 }
 
-#[test]
-fn with_postgresql_cut_nothing_is_read_and_nothing_is_burned() {
-    on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
-        let id = relay.submit("// verdict: ac").await;
-        relay.publish().await;
-        relay.postgresql.cut();
-        assert!(relay.process.dispatcher_state.pass().await.is_err());
-        let depth = relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap();
-        assert_eq!((depth.length, depth.pending), (1, 0), "not even taken into the hand");
-        relay.postgresql.restore();
-        settles_as(relay, id, "judged 1 accepted").await;
-        assert_eq!(relay.jobs(), 1);
-    });
+#[actix::test]
+async fn with_postgresql_cut_nothing_is_read_and_nothing_is_burned() {
+    let relay = &TestApp::builder().short_timers(&[Timer::PostgresConnect]).by_hand().await;
+    let id = relay.submit("// verdict: ac").await;
+    relay.publish().await;
+    relay.postgresql.cut();
+    assert!(relay.process.dispatcher_state.pass().await.is_err());
+    let depth = relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap();
+    assert_eq!((depth.length, depth.pending), (1, 0), "not even taken into the hand");
+    relay.postgresql.restore();
+    settles_as(relay, id, "judged 1 accepted").await;
+    assert_eq!(relay.jobs(), 1);
 }
 
-#[test]
-fn with_postgresql_gone_during_the_post_its_outcome_is_recorded_later_and_nothing_is_sent_again() {
-    on_relay_with_short(&[Timer::PostgresConnect], Options::default(), async |relay| {
-        hold_judging(relay);
-        relay.fake.set(|s| s.create_delay = When::Next(1).with(0.3));
-        let id = relay.submit("// verdict: ac").await;
-        relay.publish().await;
-        let mut pass = Box::pin(relay.process.dispatcher_state.pass());
-        let sending = relay.until("select state from judge_attempts", "sending");
-        tokio::select! {
-            _ = &mut pass => panic!("the answer takes longer"),
-            () = sending => {}
-        }
-        relay.postgresql.cut();
-        tokio::select! {
-            _ = &mut pass => panic!("nothing is forgotten"),
-            created = relay.fake.wait_until(PATIENCE, |journal| journal.counters.created == 1) => created.unwrap(),
-        }
-        relay.postgresql.restore();
-        assert_eq!(pass.await.unwrap(), 1);
-        assert_eq!(relay.database.row(ATTEMPTS).await, "accepted ∅ 201");
-        let_judging_begin(relay).await;
-        settles_as(relay, id, "judged 1 accepted").await;
-        assert_eq!(relay.jobs(), 1);
-    });
+#[actix::test]
+async fn with_postgresql_gone_during_the_post_its_outcome_is_recorded_later_and_nothing_is_sent_again() {
+    let relay = &TestApp::builder().short_timers(&[Timer::PostgresConnect]).by_hand().await;
+    hold_judging(relay);
+    relay.fake().set(|s| s.create_delay = When::Next(1).with(0.3));
+    let id = relay.submit("// verdict: ac").await;
+    relay.publish().await;
+    let mut pass = Box::pin(relay.process.dispatcher_state.pass());
+    let sending = relay.until("select state from judge_attempts", "sending");
+    tokio::select! {
+        _ = &mut pass => panic!("the answer takes longer"),
+        () = sending => {}
+    }
+    relay.postgresql.cut();
+    tokio::select! {
+        _ = &mut pass => panic!("nothing is forgotten"),
+        created = relay.fake().wait_until(PATIENCE, |journal| journal.counters.created == 1) => created.unwrap(),
+    }
+    relay.postgresql.restore();
+    assert_eq!(pass.await.unwrap(), 1);
+    assert_eq!(relay.database.row(ATTEMPTS).await, "accepted ∅ 201");
+    let_judging_begin(relay).await;
+    settles_as(relay, id, "judged 1 accepted").await;
+    assert_eq!(relay.jobs(), 1);
 }
 
-#[test]
-fn with_redis_cut_before_the_ack_the_entry_is_met_again_and_needs_nothing() {
-    on_relay_with_short(&[Timer::RedisConnect], Options::default(), async |relay| {
-        hold_judging(relay);
-        relay.fake.set(|s| s.create_delay = When::Next(1).with(0.2));
-        let id = relay.submit("// verdict: ac").await;
-        relay.publish().await;
-        let mut pass = Box::pin(relay.process.dispatcher_state.pass());
-        tokio::select! {
-            _ = &mut pass => panic!("the answer takes longer"),
-            () = relay.until("select state from judge_attempts", "sending") => {}
-        }
-        relay.redis.cut();
-        assert_eq!(pass.await.unwrap(), 1);
-        relay.redis.restore();
-        assert_eq!(relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap().pending, 1);
-        let_judging_begin(relay).await;
-        settles_as(relay, id, "judged 1 accepted").await;
-        assert_eq!(relay.jobs(), 1);
-    });
+#[actix::test]
+async fn with_redis_cut_before_the_ack_the_entry_is_met_again_and_needs_nothing() {
+    let relay = &TestApp::builder().short_timers(&[Timer::RedisConnect]).by_hand().await;
+    hold_judging(relay);
+    relay.fake().set(|s| s.create_delay = When::Next(1).with(0.2));
+    let id = relay.submit("// verdict: ac").await;
+    relay.publish().await;
+    let mut pass = Box::pin(relay.process.dispatcher_state.pass());
+    tokio::select! {
+        _ = &mut pass => panic!("the answer takes longer"),
+        () = relay.until("select state from judge_attempts", "sending") => {}
+    }
+    relay.redis.cut();
+    assert_eq!(pass.await.unwrap(), 1);
+    relay.redis.restore();
+    assert_eq!(relay.engine().streams.depth(&Destination::of_lane("default")).await.unwrap().pending, 1);
+    let_judging_begin(relay).await;
+    settles_as(relay, id, "judged 1 accepted").await;
+    assert_eq!(relay.jobs(), 1);
 }
 
-#[test]
-fn a_crash_at_any_await_of_a_dispatch_is_survived_by_the_same_process_and_by_another() {
-    on_relay(Options::default(), async |relay| {
-        relay.send("// verdict: ac").await;
+#[actix::test]
+async fn a_crash_at_any_await_of_a_dispatch_is_survived_by_the_same_process_and_by_another() {
+    let relay = &mut TestApp::builder().by_hand().await;
+    relay.send("// verdict: ac").await;
+    relay.run_until_settled().await;
+    for polls in cut_points() {
+        relay.submit("// verdict: ac").await;
+        relay.submit("// verdict: wa").await;
+        relay.publish().await;
+        let done = polled(relay.process.dispatcher_state.pass(), polls).await;
+        if polls % 2 == 0 {
+            relay.die().await
+        } else {
+            relay.restart_actors().await
+        }
         relay.run_until_settled().await;
-        for polls in cut_points() {
-            relay.submit("// verdict: ac").await;
-            relay.submit("// verdict: wa").await;
-            relay.publish().await;
-            let done = polled(relay.process.dispatcher_state.pass(), polls).await;
-            if polls % 2 == 0 {
-                relay.die().await
-            } else {
-                relay.restart_actors().await
-            }
-            relay.run_until_settled().await;
-            if done.is_some() {
-                assert!(polls > 5, "the sweep cut nothing");
-                break;
-            }
+        if done.is_some() {
+            assert!(polls > 5, "the sweep cut nothing");
+            break;
         }
-    });
+    }
 }

@@ -12,9 +12,10 @@ use judge_relay_store::{Pool, event_replays as replays, quarantine};
 use serde_json::json;
 use uuid::Uuid;
 
+use crate::harness::app::{ByHand, TestApp};
 use crate::harness::command::{json_of, run};
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::{Options, Relay, on_relay, with_source};
+use crate::harness::engine::with_source;
 use crate::harness::seed::{TENANT, new_submission};
 use crate::harness::sweep::{cut_points, polled};
 use crate::harness::wait::Wait;
@@ -53,7 +54,7 @@ struct Seen {
     replay: i32,
 }
 
-async fn seen(relay: &Relay) -> Vec<Seen> {
+async fn seen(relay: &TestApp<ByHand>) -> Vec<Seen> {
     let key = relay.engine().streams.key(&Destination::EVENTS);
     let mut redis = relay.raw_redis().await;
     let range: redis::streams::StreamRangeReply =
@@ -71,7 +72,7 @@ async fn seen(relay: &Relay) -> Vec<Seen> {
 }
 
 /// Judged submissions of a problem, each with two events in the stream.
-async fn with_two_events(relay: &Relay, problem: &str, count: usize) -> Vec<SubmissionId> {
+async fn with_two_events(relay: &TestApp<ByHand>, problem: &str, count: usize) -> Vec<SubmissionId> {
     let mut ids = Vec::new();
     for _ in 0..count {
         let mut item = with_source("// verdict: wa");
@@ -87,7 +88,7 @@ async fn with_two_events(relay: &Relay, problem: &str, count: usize) -> Vec<Subm
 }
 
 /// Passes of everything until a replay is finished.
-async fn finished(relay: &Relay, id: Uuid) -> Replay {
+async fn finished(relay: &TestApp<ByHand>, id: Uuid) -> Replay {
     let wait = Wait::new();
     loop {
         pass(relay.engine()).await.expect("PostgreSQL answers");
@@ -113,147 +114,140 @@ fn effects(entries: &[Seen]) -> usize {
     effects
 }
 
-#[test]
-fn a_problems_events_come_again_with_their_ids_in_their_order_and_take_no_second_effect() {
-    on_relay(Options::default(), async |relay| {
-        with_two_events(relay, "p", 3).await;
-        with_two_events(relay, "q", 1).await;
-        let before = seen(relay).await;
-        assert!(before.iter().all(|entry| entry.replay == 0), "{before:?}");
-        let pool = relay.engine().pool.clone();
-        let preview = replays::preview(&pool, TENANT, &for_problem("p")).await.unwrap();
-        assert_eq!(preview, Preview { selected: 6, submissions: 3, events: 6 });
+#[actix::test]
+async fn a_problems_events_come_again_with_their_ids_in_their_order_and_take_no_second_effect() {
+    let relay = &TestApp::builder().by_hand().await;
+    with_two_events(relay, "p", 3).await;
+    with_two_events(relay, "q", 1).await;
+    let before = seen(relay).await;
+    assert!(before.iter().all(|entry| entry.replay == 0), "{before:?}");
+    let pool = relay.engine().pool.clone();
+    let preview = replays::preview(&pool, TENANT, &for_problem("p")).await.unwrap();
+    assert_eq!(preview, Preview { selected: 6, submissions: 3, events: 6 });
+    let id = make(&pool, for_problem("p")).await;
+    let replay = finished(relay, id).await;
+    assert_eq!((replay.state.as_str(), replay.submissions, replay.events), ("done", 3, 6), "{replay:?}");
+
+    let after = seen(relay).await;
+    let again = &after[before.len()..];
+    let of_p = |entry: &&Seen| before.iter().filter(|other| other.submission == entry.submission).count() == 2;
+    assert_eq!(again.len(), 6);
+    for entry in again.iter().filter(of_p) {
+        assert_eq!(entry.replay, 1);
+        assert!(before.iter().any(|other| other.event_id == entry.event_id), "{entry:?}");
+    }
+    let mut ids: Vec<&str> = again.iter().map(|entry| &*entry.event_id).collect();
+    ids.sort_unstable();
+    ids.dedup();
+    assert_eq!(ids.len(), 6, "each once");
+    assert_eq!(effects(&after), effects(&before), "an inbox knows them all");
+    // The last time that each was sent is in its order: the oracle looks at nothing else.
+    assert_eq!(relay.violations().await, Vec::<String>::new());
+}
+
+#[actix::test]
+async fn a_named_event_takes_every_later_one_of_its_submission_along_and_nothing_else() {
+    let relay = &TestApp::builder().by_hand().await;
+    let ids = with_two_events(relay, "p", 2).await;
+    let event = |sequence: i64| {
+        format!(
+            "select event_id from outbox_events where aggregate_id = '{}' and aggregate_sequence = {sequence}",
+            ids[0]
+        )
+    };
+    let pool = relay.engine().pool.clone();
+    let (first, last) = (relay.database.row(&event(2)).await, relay.database.row(&event(4)).await);
+    let named = |ids: &[&str]| Selection {
+        ids: Some(ids.iter().map(|id| id.parse().unwrap()).collect()),
+        ..Selection::default()
+    };
+    let replays = "select string_agg(replay::text, ' ' order by aggregate_id, aggregate_sequence) from outbox_events
+                   where destination = 'events'";
+    finished(relay, make(&pool, named(&[&last])).await).await;
+    assert_eq!(relay.database.row(replays).await, "0 1 0 0");
+    finished(relay, make(&pool, named(&[&first, &last])).await).await;
+    assert_eq!(relay.database.row(replays).await, "1 2 0 0");
+    let both = Selection { problem_id: Some("other".to_owned()), ..named(&[&first]) };
+    let nothing = finished(relay, make(&pool, both).await).await;
+    assert_eq!((nothing.submissions, nothing.events), (0, 0), "all conditions must hold");
+    assert_eq!(relay.violations().await, Vec::<String>::new());
+}
+
+#[actix::test]
+async fn a_time_without_an_end_does_not_meet_its_own_events() {
+    let relay = &TestApp::builder().by_hand().await;
+    with_two_events(relay, "p", 2).await;
+    let pool = relay.engine().pool.clone();
+    let from = "2020-01-01T00:00:00Z".parse().unwrap();
+    let to = "2099-01-01T00:00:00Z".parse().unwrap();
+    let selection = Selection { from: Some(from), to: Some(to), ..Selection::default() };
+    let replay = finished(relay, make(&pool, selection).await).await;
+    assert_eq!((replay.submissions, replay.events), (2, 4));
+    let past = Selection { to: Some(from), ..Selection::default() };
+    assert_eq!(finished(relay, make(&pool, past).await).await.events, 0);
+    let record = "select actor, action, outcome from operator_actions where action like 'event%' order by at limit 1";
+    assert_eq!(relay.database.row(record).await, "ann event_replay.create done");
+    assert_eq!(relay.violations().await, Vec::<String>::new());
+}
+
+#[actix::test]
+async fn a_crash_at_any_await_of_the_runner_sends_each_event_once_per_replay() {
+    let relay = &TestApp::builder().by_hand().await;
+    with_two_events(relay, "p", 2).await;
+    let pool = relay.engine().pool.clone();
+    let mut made = 0;
+    for polls in cut_points() {
         let id = make(&pool, for_problem("p")).await;
-        let replay = finished(relay, id).await;
-        assert_eq!((replay.state.as_str(), replay.submissions, replay.events), ("done", 3, 6), "{replay:?}");
-
-        let after = seen(relay).await;
-        let again = &after[before.len()..];
-        let of_p = |entry: &&Seen| before.iter().filter(|other| other.submission == entry.submission).count() == 2;
-        assert_eq!(again.len(), 6);
-        for entry in again.iter().filter(of_p) {
-            assert_eq!(entry.replay, 1);
-            assert!(before.iter().any(|other| other.event_id == entry.event_id), "{entry:?}");
-        }
-        let mut ids: Vec<&str> = again.iter().map(|entry| &*entry.event_id).collect();
-        ids.sort_unstable();
-        ids.dedup();
-        assert_eq!(ids.len(), 6, "each once");
-        assert_eq!(effects(&after), effects(&before), "an inbox knows them all");
-        // The last time that each was sent is in its order: the oracle looks at nothing else.
-        assert_eq!(relay.violations().await, Vec::<String>::new());
-    });
-}
-
-#[test]
-fn a_named_event_takes_every_later_one_of_its_submission_along_and_nothing_else() {
-    on_relay(Options::default(), async |relay| {
-        let ids = with_two_events(relay, "p", 2).await;
-        let event = |sequence: i64| {
-            format!(
-                "select event_id from outbox_events where aggregate_id = '{}' and aggregate_sequence = {sequence}",
-                ids[0]
-            )
-        };
-        let pool = relay.engine().pool.clone();
-        let (first, last) = (relay.database.row(&event(2)).await, relay.database.row(&event(4)).await);
-        let named = |ids: &[&str]| Selection {
-            ids: Some(ids.iter().map(|id| id.parse().unwrap()).collect()),
-            ..Selection::default()
-        };
-        let replays =
-            "select string_agg(replay::text, ' ' order by aggregate_id, aggregate_sequence) from outbox_events
-                       where destination = 'events'";
-        finished(relay, make(&pool, named(&[&last])).await).await;
-        assert_eq!(relay.database.row(replays).await, "0 1 0 0");
-        finished(relay, make(&pool, named(&[&first, &last])).await).await;
-        assert_eq!(relay.database.row(replays).await, "1 2 0 0");
-        let both = Selection { problem_id: Some("other".to_owned()), ..named(&[&first]) };
-        let nothing = finished(relay, make(&pool, both).await).await;
-        assert_eq!((nothing.submissions, nothing.events), (0, 0), "all conditions must hold");
-        assert_eq!(relay.violations().await, Vec::<String>::new());
-    });
-}
-
-#[test]
-fn a_time_without_an_end_does_not_meet_its_own_events() {
-    on_relay(Options::default(), async |relay| {
-        with_two_events(relay, "p", 2).await;
-        let pool = relay.engine().pool.clone();
-        let from = "2020-01-01T00:00:00Z".parse().unwrap();
-        let to = "2099-01-01T00:00:00Z".parse().unwrap();
-        let selection = Selection { from: Some(from), to: Some(to), ..Selection::default() };
-        let replay = finished(relay, make(&pool, selection).await).await;
-        assert_eq!((replay.submissions, replay.events), (2, 4));
-        let past = Selection { to: Some(from), ..Selection::default() };
-        assert_eq!(finished(relay, make(&pool, past).await).await.events, 0);
-        let record =
-            "select actor, action, outcome from operator_actions where action like 'event%' order by at limit 1";
-        assert_eq!(relay.database.row(record).await, "ann event_replay.create done");
-        assert_eq!(relay.violations().await, Vec::<String>::new());
-    });
-}
-
-#[test]
-fn a_crash_at_any_await_of_the_runner_sends_each_event_once_per_replay() {
-    on_relay(Options::default(), async |relay| {
-        with_two_events(relay, "p", 2).await;
-        let pool = relay.engine().pool.clone();
-        let mut made = 0;
-        for polls in cut_points() {
-            let id = make(&pool, for_problem("p")).await;
-            made += 1;
-            let mut is_done = true;
-            // Selected in the first pass, begun in the second, ended in the third.
-            for _ in 0..3 {
-                is_done &= polled(pass(relay.engine()), polls).await.is_some();
-                relay.publish().await;
-            }
-            finished(relay, id).await;
-            let replays = "select min(replay), max(replay) from outbox_events where destination = 'events'";
-            assert_eq!(relay.database.row(replays).await, format!("{made} {made}"), "cut after {polls} polls");
-            if is_done {
-                assert!(polls > 3, "the sweep cut nothing");
-                break;
-            }
-        }
-        assert_eq!(relay.violations().await, Vec::<String>::new());
-    });
-}
-
-#[test]
-fn a_submission_with_a_row_in_quarantine_is_passed_over_until_it_flows_again() {
-    on_relay(Options::default(), async |relay| {
-        let ids = with_two_events(relay, "p", 2).await;
-        relay.database.rejudge(ids[0]).await;
-        relay.until("select count(*) from submissions where state = 'judged'", "1").await;
-        let judged = "select count(*) from submissions where state = 'judged'";
-        let wait = Wait::new();
-        while relay.database.row(judged).await != "2" {
-            relay.round().await;
-            wait.pause(relay.database.row(judged).await).await;
-        }
-        relay
-            .database
-            .execute(
-                "update outbox_events set quarantined_at = clock_timestamp(), published_at = null, stream_id = null
-                 where destination = 'events' and generation = 3",
-            )
-            .await;
-        let pool = relay.engine().pool.clone();
-        let id = make(&pool, for_problem("p")).await;
-        for _ in 0..5 {
-            pass(relay.engine()).await.unwrap();
+        made += 1;
+        let mut is_done = true;
+        // Selected in the first pass, begun in the second, ended in the third.
+        for _ in 0..3 {
+            is_done &= polled(pass(relay.engine()), polls).await.is_some();
             relay.publish().await;
         }
-        let replay = read(&pool, id).await;
-        assert_eq!((replay.waiting, replay.begun, replay.events), (1, 0, 2), "{replay:?}");
-        let row = quarantine::list(&pool, TENANT, None, None, 1).await.unwrap().remove(0);
-        let skip = quarantine::Skip { tenant: TENANT, by: "ann", reason: "of no use", dry_run: false };
-        quarantine::skip(&pool, &[row.event_id], &skip).await.unwrap();
-        assert_eq!(finished(relay, id).await.events, 4);
-        assert_eq!(relay.violations().await, Vec::<String>::new());
-    });
+        finished(relay, id).await;
+        let replays = "select min(replay), max(replay) from outbox_events where destination = 'events'";
+        assert_eq!(relay.database.row(replays).await, format!("{made} {made}"), "cut after {polls} polls");
+        if is_done {
+            assert!(polls > 3, "the sweep cut nothing");
+            break;
+        }
+    }
+    assert_eq!(relay.violations().await, Vec::<String>::new());
+}
+
+#[actix::test]
+async fn a_submission_with_a_row_in_quarantine_is_passed_over_until_it_flows_again() {
+    let relay = &TestApp::builder().by_hand().await;
+    let ids = with_two_events(relay, "p", 2).await;
+    relay.database.rejudge(ids[0]).await;
+    relay.until("select count(*) from submissions where state = 'judged'", "1").await;
+    let judged = "select count(*) from submissions where state = 'judged'";
+    let wait = Wait::new();
+    while relay.database.row(judged).await != "2" {
+        relay.round().await;
+        wait.pause(relay.database.row(judged).await).await;
+    }
+    relay
+        .database
+        .execute(
+            "update outbox_events set quarantined_at = clock_timestamp(), published_at = null, stream_id = null
+             where destination = 'events' and generation = 3",
+        )
+        .await;
+    let pool = relay.engine().pool.clone();
+    let id = make(&pool, for_problem("p")).await;
+    for _ in 0..5 {
+        pass(relay.engine()).await.unwrap();
+        relay.publish().await;
+    }
+    let replay = read(&pool, id).await;
+    assert_eq!((replay.waiting, replay.begun, replay.events), (1, 0, 2), "{replay:?}");
+    let row = quarantine::list(&pool, TENANT, None, None, 1).await.unwrap().remove(0);
+    let skip = quarantine::Skip { tenant: TENANT, by: "ann", reason: "of no use", dry_run: false };
+    quarantine::skip(&pool, &[row.event_id], &skip).await.unwrap();
+    assert_eq!(finished(relay, id).await.events, 4);
+    assert_eq!(relay.violations().await, Vec::<String>::new());
 }
 
 #[tokio::test]

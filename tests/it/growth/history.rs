@@ -1,22 +1,18 @@
 //! An installation with a history, and the work that its actors, its status and its routes do there.
 
 use std::collections::BTreeMap;
-use std::process::Command;
 
-use judge_relay_fake_controller::{Config as FakeConfig, FakeController, FakeThread};
-use judge_relay_lab::ports::free_port;
-use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
-use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
+use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_supervision::{PassOutcome, Registry};
 use tokio_postgres::Client;
 use uuid::Uuid;
 
 use super::plans::{PlanLog, Statements};
+use crate::harness::app::{InProcess, TestApp};
 use crate::harness::database::{connect, rows, until};
 use crate::harness::engine::PATIENCE;
 use crate::harness::seed::request_text;
-use crate::harness::socket::{patient_client, session_of};
-use crate::harness::stack::ServiceThread;
 use crate::harness::wait::{Wait, until_ok};
 use crate::http::rights;
 
@@ -38,22 +34,21 @@ const IS_SETTLED: &str = "
 /// The statements of each reader: the actors, the status command, or an address.
 pub type Measurement = BTreeMap<String, Statements>;
 
-pub struct Site {
+/// A private PostgreSQL that holds a history and logs its plans.
+pub struct History {
     database: Client,
     log: PlanLog,
     /// The id of one object of each kind.
     id: Uuid,
-    controller: FakeThread,
-    redis: PrivateRedis,
-    postgres: PrivatePostgres,
+    app: TestApp,
+    _postgres: PrivatePostgres,
 }
 
-impl Site {
+impl History {
     /// PostgreSQL takes its statistics once, while nothing waits.
-    pub async fn with_history(size: u64) -> Site {
+    pub async fn of(size: u64) -> History {
         let postgres = PrivatePostgres::start(&StoreOptions::disposable().setting("autovacuum", "off")).unwrap();
-        let redis = PrivateRedis::start(&StoreOptions::disposable()).unwrap();
-        let controller = FakeController::spawn_thread(FakeConfig::default()).unwrap();
+        let app = TestApp::builder().database_url(&postgres.url()).variables(&VARIABLES).without_actors().await;
         judge_relay_store::migrations::run(&postgres.url()).await.unwrap();
 
         let database = connect(&postgres.url()).await;
@@ -61,11 +56,11 @@ impl Site {
         let history = include_str!("history.sql")
             .replace("$size", &size.to_string())
             .replace("$id", &id.to_string())
-            .replace("$receiver", &controller.base_url());
+            .replace("$receiver", &app.fake().base_url());
         database.batch_execute(&history).await.unwrap();
         rows(&database, "vacuum analyze").await;
         let log = PlanLog::start(&postgres, &database).await;
-        Site { database, log, id, controller, redis, postgres }
+        History { database, log, id, app, _postgres: postgres }
     }
 
     /// The judge finishes only the first submission. The others stay with it, in the stream and in the outbox.
@@ -83,9 +78,8 @@ impl Site {
 
     /// Starts a service, and measures its actors, the status, every GET route and page, and `more_addresses`.
     pub async fn measure(&mut self, more_addresses: &[String]) -> Measurement {
-        let variables = self.variables();
-        let service = ServiceThread::start(variables.clone()).unwrap();
-        let registry = service.registry();
+        let service = InProcess::start(self.app.replica_variables(&[]));
+        let registry = &service.registry;
         until_ok(async || registry.ready()).await;
         until(&self.database, IS_SETTLED, "t").await;
         run_each_actor(registry).await;
@@ -94,26 +88,20 @@ impl Site {
         registry.drained(PATIENCE).await.unwrap();
         let mut measurement = Measurement::from([("actors".to_owned(), self.log.take())]);
 
-        let mut status = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
-        let output = status.args(["status", "--tenant", "judge", "--json"]).envs(variables).output().unwrap();
+        let output = self.app.command(&["status", "--tenant", "judge", "--json"]).output().unwrap();
         assert!(String::from_utf8_lossy(&output.stdout).contains("committed"), "{output:?}");
         measurement.insert(STATUS.to_owned(), self.log.take());
 
         let addresses = rights::readable_addresses(self.id).chain(more_addresses.iter().cloned());
-        // The ids differ between sites.
+        // The ids differ between histories.
         let names = rights::readable_addresses(Uuid::nil()).chain(more_addresses.iter().cloned());
         for (address, name) in addresses.zip(names) {
-            get(&service, &address).await;
+            let answer = self.app.visit(&service.url(&address), ADMIN_TOKEN).await;
+            // A service whose actors have stopped is not ready.
+            assert!(answer.status == 200 || address == "/readyz", "{answer:?}");
             measurement.insert(name, self.log.take());
         }
         measurement
-    }
-
-    fn variables(&self) -> Vec<(String, String)> {
-        let port = free_port().unwrap();
-        let mut variables = variables_for(&self.postgres.url(), &self.redis.url(), &self.controller.base_url(), port);
-        variables.extend(VARIABLES.map(|(name, value)| (name.to_owned(), value.to_owned())));
-        variables
     }
 }
 
@@ -132,13 +120,4 @@ async fn run_each_actor(registry: &Registry) {
             wait.pause(format!("{now:?}")).await;
         }
     }
-}
-
-async fn get(service: &ServiceThread, address: &str) {
-    let request = patient_client().get(format!("http://{}{address}", service.address()));
-    let request = request.bearer_auth(ADMIN_TOKEN).insert_header(("Cookie", session_of(ADMIN_TOKEN)));
-    let mut response = request.send().await.unwrap();
-    let body = response.body().limit(usize::MAX).await.unwrap();
-    // A service whose actors have stopped is not ready.
-    assert!(response.status() == 200 || address == "/readyz", "{address}: {body:?}");
 }

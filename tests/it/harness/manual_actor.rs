@@ -29,27 +29,27 @@ impl<T: Receives<M> + 'static, M: Notice> Handler<M> for Mailbox<T> {
 type Running<T> = ContextFut<Mailbox<T>, Context<Mailbox<T>>>;
 
 /// Dereferences to the actor, after it has received every notice that was sent so far.
-pub struct ByHand<T: 'static> {
+pub struct ManualActor<T: 'static> {
     actor: T,
     pub address: Addr<Mailbox<T>>,
     mailbox: Rc<RefCell<Running<T>>>,
     deliveries: Deliveries<T>,
 }
 
-impl<T> ByHand<T> {
-    pub fn new(actor: T) -> ByHand<T> {
+impl<T> ManualActor<T> {
+    pub fn new(actor: T) -> ManualActor<T> {
         let (mut context, deliveries) = (Context::new(), Deliveries::default());
         // Unbounded: a test may run any number of other passes first.
         context.set_mailbox_capacity(0);
         let address = context.address();
         let mailbox = Rc::new(RefCell::new(context.into_future(Mailbox(Rc::clone(&deliveries)))));
-        ByHand { actor, address, mailbox, deliveries }
+        ManualActor { actor, address, mailbox, deliveries }
     }
 
     /// The actor after a restart: it has new state and the same mailbox.
-    pub fn restarted(&self, actor: T) -> ByHand<T> {
+    pub fn restarted(&self, actor: T) -> ManualActor<T> {
         let (mailbox, deliveries) = (Rc::clone(&self.mailbox), Rc::clone(&self.deliveries));
-        ByHand { actor, address: self.address.clone(), mailbox, deliveries }
+        ManualActor { actor, address: self.address.clone(), mailbox, deliveries }
     }
 
     fn deliver(&self) {
@@ -58,7 +58,7 @@ impl<T> ByHand<T> {
     }
 }
 
-impl<T> Deref for ByHand<T> {
+impl<T> Deref for ManualActor<T> {
     type Target = T;
 
     fn deref(&self) -> &T {
@@ -67,7 +67,7 @@ impl<T> Deref for ByHand<T> {
     }
 }
 
-impl<T> DerefMut for ByHand<T> {
+impl<T> DerefMut for ManualActor<T> {
     fn deref_mut(&mut self) -> &mut T {
         self.deliver();
         &mut self.actor
