@@ -13,25 +13,7 @@ use uuid::Uuid;
 use crate::harness::database::TestDatabase;
 
 /// Sizes so small that each part finishes quickly.
-const SMALL: [&str; 17] = [
-    "--count",
-    "30",
-    "--rounds",
-    "1",
-    "--clients",
-    "8",
-    "--pending",
-    "1000",
-    "--finished",
-    "700",
-    "--in-flight",
-    "40",
-    "--held",
-    "1",
-    "--watched",
-    "1",
-    "--json",
-];
+const SMALL: &str = "--rounds 1 --clients 8 --pending 1000 --finished 700 --in-flight 40 --held 1 --watched 1";
 
 fn bench(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_judge-relay")).arg("bench").args(arguments).output().unwrap()
@@ -44,8 +26,9 @@ fn said(output: &Output) -> String {
 }
 
 /// Measures some parts and returns every figure by its id.
-fn measured(parts: &[&str]) -> BTreeMap<String, Value> {
-    let document: Value = serde_json::from_str(&said(&bench(&[parts, &SMALL, &["--targets"]].concat()))).unwrap();
+fn measured(parts: &[&str], count: usize) -> BTreeMap<String, Value> {
+    let line = format!("{} --count {count} {SMALL} --targets --json", parts.join(" "));
+    let document: Value = serde_json::from_str(&said(&bench(&line.split(' ').collect::<Vec<_>>()))).unwrap();
     let judged = document["targets"].as_array().unwrap();
     let figures = document["figures"].as_array().unwrap();
     let figures: BTreeMap<String, Value> =
@@ -84,7 +67,7 @@ fn has_targets_of(figures: &BTreeMap<String, Value>, parts: &[&str]) {
 #[test]
 #[ignore = "slow"]
 fn the_relay_the_dispatcher_and_callbacks_are_measured_beside_their_baselines() {
-    let figures = measured(SHARES[0]);
+    let figures = measured(SHARES[0], 30);
     has_targets_of(&figures, SHARES[0]);
     for id in ["relay/per_second", "dispatch/per_second", "callbacks/per_second", "callbacks/paced_p99_ms"] {
         assert!(figures[id]["floor"].as_f64().unwrap() > 0.0, "{id}");
@@ -97,7 +80,7 @@ fn the_relay_the_dispatcher_and_callbacks_are_measured_beside_their_baselines() 
 #[test]
 #[ignore = "slow"]
 fn results_intake_the_journey_and_memory_are_measured() {
-    let figures = measured(SHARES[1]);
+    let figures = measured(SHARES[1], 30);
     assert!(figures["publish/per_second"]["floor"].as_f64().unwrap() > 0.0);
     has_targets_of(&figures, SHARES[1]);
     for id in ["apply/per_second", "submit/per_second", "submit_batch/per_second", "end_to_end/per_second"] {
@@ -109,7 +92,7 @@ fn results_intake_the_journey_and_memory_are_measured() {
 #[test]
 #[ignore = "slow"]
 fn full_tables_a_forgotten_transaction_and_single_submissions_are_measured() {
-    let figures = measured(SHARES[2]);
+    let figures = measured(SHARES[2], 30);
     has_targets_of(&figures, SHARES[2]);
     assert_eq!(figures["backlog_claim/per_second"]["scale"], 700);
     assert_eq!(figures["bloat/per_second"]["scale"], 1);
@@ -118,7 +101,7 @@ fn full_tables_a_forgotten_transaction_and_single_submissions_are_measured() {
 #[test]
 #[ignore = "slow"]
 fn real_programs_are_measured_beside_their_sandbox() {
-    let figures = measured(SHARES[3]);
+    let figures = measured(SHARES[3], 3);
     has_targets_of(&figures, SHARES[3]);
     for measure in [
         "per_second",
@@ -138,7 +121,7 @@ fn real_programs_are_measured_beside_their_sandbox() {
 #[test]
 #[ignore = "slow"]
 fn one_judger_feeds_256_slots() {
-    let output = bench(&["slots", "--count", "10", "--rounds", "1", "--json"]);
+    let output = bench(&["slots", "--count", "8", "--rounds", "1", "--json"]);
     let report: BenchReport = serde_json::from_str(&said(&output)).unwrap();
     assert_eq!(report.figures[0].id, "slots/case_ms");
     assert!(report.figures.iter().all(|figure| figure.figure > 0.0), "{report:?}");

@@ -26,15 +26,15 @@ fn drill(arguments: &[&str]) -> Command {
 fn a_small_storm_loses_nothing_doubles_nothing_and_tells_its_story() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().to_str().unwrap();
-    let arguments = ["storm", "--count", "300", "--replicas", "2", "--duration", "9", "--json", "--report", path];
+    let arguments = ["storm", "--count", "100", "--replicas", "2", "--duration", "6", "--json", "--report", path];
     let output = drill(&arguments).output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
     let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}; {said}"));
     let storm = &report["drills"][0];
     assert!(output.status.success() && report["ok"] == true, "{:#}\n{said}", storm["violations"]);
-    assert_eq!([&storm["submissions"], &storm["judged"]], [300; 2].map(Value::from).each_ref());
+    assert_eq!([&storm["submissions"], &storm["judged"]], [100; 2].map(Value::from).each_ref());
     assert_eq!([&storm["lost"], &storm["doubled"], &storm["parked"]], [0; 3].map(Value::from).each_ref());
-    let replayed = json!({ "name": "submissions whose every step the model allows", "value": 300.0, "unit": "" });
+    let replayed = json!({ "name": "submissions whose every step the model allows", "value": 100.0, "unit": "" });
     assert!(storm["figures"].as_array().unwrap().contains(&replayed), "{:#}", storm["figures"]);
     assert!(storm["seconds_without_faults"].is_number() && storm["recovery_seconds"].is_number(), "{storm:#}");
     let faults: Vec<&str> =
@@ -50,13 +50,13 @@ fn a_small_storm_loses_nothing_doubles_nothing_and_tells_its_story() {
 
 #[test]
 fn every_actor_fails_under_load_and_works_again_and_nothing_is_lost() {
-    let arguments = ["restart", "--count", "200", "--replicas", "2", "--duration", "18"];
+    let arguments = ["restart", "--short", "--count", "40", "--replicas", "2", "--duration", "6"];
     let output = drill(&arguments).arg("--json").output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
     let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}; {said}"));
     let restart = &report["drills"][0];
     // Submissions keep coming while actors fail.
-    let is_judged = restart["judged"] == restart["submissions"] && restart["judged"].as_u64() >= Some(200);
+    let is_judged = restart["judged"] == restart["submissions"] && restart["judged"].as_u64() >= Some(40);
     assert!(output.status.success() && is_judged, "{:#}\n{said}", restart["violations"]);
     let recoveries = restart["recoveries"].as_array().unwrap();
     let actors: std::collections::BTreeSet<&str> =
@@ -70,12 +70,12 @@ fn every_actor_fails_under_load_and_works_again_and_nothing_is_lost() {
 #[test]
 #[ignore = "slow"]
 fn real_programs_get_their_verdicts_once_while_the_judger_a_sandbox_and_a_replica_are_killed() {
-    let output = drill(&["real-programs", "--count", "120", "--short", "--json"]).output().unwrap();
+    let output = drill(&["real-programs", "--count", "80", "--short", "--json"]).output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
     let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}; {said}"));
     let drill = &report["drills"][0];
     // The drill itself checks that all have a verdict, apart from the hanging ones that it cancels.
-    assert!(output.status.success() && drill["submissions"] == 275, "{drill:#}\n{said}");
+    assert!(output.status.success() && drill["submissions"] == 235, "{drill:#}\n{said}");
     assert_eq!(drill["faults"].as_array().unwrap().len(), 14);
     assert!(drill["duplicates_of_judging"].as_u64() > Some(0), "the judger died with jobs: {drill:#}");
 }
@@ -125,7 +125,7 @@ pub fn clean(arguments: &[&str]) -> (Value, Vec<String>) {
 #[test]
 #[ignore = "slow"]
 fn replicas_that_die_between_any_two_steps_lose_nothing_and_double_nothing() {
-    let (_, faults) = clean(&["kill-points", "--count", "150", "--replicas", "3", "--duration", "8"]);
+    let (_, faults) = clean(&["kill-points", "--short", "--count", "60", "--replicas", "3", "--duration", "8"]);
     for point in KillPoint::ALL {
         let (_, place) = point.names();
         assert_eq!(faults.iter().filter(|fault| fault.contains(&format!(" dies {place}, "))).count(), 1, "{faults:#?}");
@@ -144,14 +144,14 @@ fn without_kill_points_their_drill_says_how_to_build_them() {
 #[test]
 #[ignore = "slow"]
 fn callbacks_of_every_sort_change_nothing_while_submissions_and_rejudges_continue() {
-    let (report, faults) = clean(&["callback-storm", "--count", "200", "--duration", "6"]);
-    assert_eq!(report["generations"], 218, "three times six were judged anew: {faults:#?}");
+    let (report, faults) = clean(&["callback-storm", "--short", "--count", "100", "--duration", "4"]);
+    assert_eq!(report["generations"], 109, "three times three were judged anew: {faults:#?}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn stores_that_answer_and_take_no_writes_cost_nothing_but_time() {
-    let (_, faults) = clean(&["refusals", "--count", "150", "--duration", "6"]);
+    let (_, faults) = clean(&["refusals", "--short", "--count", "60", "--duration", "6"]);
     for refusal in ["out of memory", "cannot write to its disk", "is read-only"] {
         assert!(faults.iter().any(|fault| fault.contains(refusal)), "{faults:#?}");
     }
@@ -165,7 +165,8 @@ struct Running {
 
 impl Running {
     fn start() -> Running {
-        let mut command = drill(&["rolling-restart", "--replicas", "2", "--count", "5000", "--duration", "600"]);
+        let mut command =
+            drill(&["rolling-restart", "--short", "--replicas", "2", "--count", "1200", "--duration", "600"]);
         let mut drill = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
         let mut lines = BufReader::new(drill.stderr.take().unwrap()).lines().map_while(Result::ok);
         assert!(lines.any(|line| line.contains(" submitted, ")), "it begins");

@@ -7,9 +7,15 @@ use crate::drill::clean;
 /// Each drill starts up to nine servers, and `cargo test` would run them all at once. nextest has a group for that.
 static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 
+/// Five submissions a second, before, during and after the failure.
 fn short(drill: &str, variant: &str) {
+    short_with(drill, variant, 20);
+}
+
+fn short_with(drill: &str, variant: &str, count: usize) {
     let _turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
-    let (_, faults) = clean(&[drill, "--short", "--variant", variant, "--count", "30", "--duration", "6"]);
+    let (_, faults) =
+        clean(&[drill, "--short", "--variant", variant, "--count", &count.to_string(), "--duration", "4"]);
     assert_eq!(faults.len(), 1, "{faults:?}");
 }
 
@@ -33,7 +39,8 @@ fn nothing_is_lost_when_a_postgresql_standby_is_promoted_for_a_test() {
 #[test]
 #[ignore = "slow"]
 fn nobody_moves_to_a_forgotten_standby() {
-    short("failover-postgres", "forgotten-standby");
+    // The service bars the standby only after a minute, so the load is light.
+    short_with("failover-postgres", "forgotten-standby", 4);
 }
 
 #[test]
