@@ -12,14 +12,8 @@ use crate::sandbox::SandboxError;
 use crate::work_folder::{self, WorkFolder};
 
 pub const WATCHER: &str = "watcher";
-const WATCHER_SOURCES: [(&str, &str); 6] = [
-    ("main.c", include_str!("watcher/main.c")),
-    ("errors.h", include_str!("watcher/errors.h")),
-    ("files.h", include_str!("watcher/files.h")),
-    ("options.h", include_str!("watcher/options.h")),
-    ("processes.h", include_str!("watcher/processes.h")),
-    ("start.h", include_str!("watcher/start.h")),
-];
+/// `build.rs` compiles it from `watcher/`.
+const WATCHER_OBJECT: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/watcher.o"));
 
 /// The first of these isolations that works on this machine. The error names the causes and the fix. It blocks for a
 /// moment. It also divides a delegated cgroup, so `up` must call it before it starts its parts.
@@ -34,9 +28,9 @@ pub fn check_local_sandbox_in(folder: &WorkFolder, isolations: &[Isolation]) -> 
 }
 
 impl LocalSandbox {
-    /// Compiles the watcher into `folder`, and tries the isolations in their order.
+    /// Links the watcher into `folder`, and tries the isolations in their order.
     pub fn new(folder: &Path, isolations: &[Isolation], toolchains: &Toolchains) -> Result<LocalSandbox, String> {
-        compile_watcher(folder)?;
+        link_watcher(folder)?;
         if let Err(error) = children::output(&mut process::Command::new(folder.join(WATCHER))) {
             return Err(format!(
                 "programs cannot run from {}: {error}. Set JUDGER_WORK_DIR or TMPDIR to a folder that is mounted \
@@ -60,32 +54,30 @@ impl LocalSandbox {
         ))
     }
 
-    /// Compiles the watcher again if a cleaner of temporary files has deleted it.
+    /// Links the watcher again if a cleaner of temporary files has deleted it.
     pub(super) fn restore_watcher(&self) -> Result<(), SandboxError> {
         work_folder::restore(&self.folder)?;
         if !self.folder.join(WATCHER).exists() {
-            compile_watcher(&self.folder).map_err(SandboxError::Failed)?;
+            link_watcher(&self.folder).map_err(SandboxError::Failed)?;
         }
         Ok(())
     }
 }
 
 /// A static watcher starts sooner, but not every system has the static C library.
-fn compile_watcher(folder: &Path) -> Result<(), String> {
+fn link_watcher(folder: &Path) -> Result<(), String> {
     let cannot_write = |error| format!("cannot write to {}: {error}", folder.display());
-    for (name, text) in WATCHER_SOURCES {
-        fs::write(folder.join(name), text).map_err(cannot_write)?;
-    }
-    let source = folder.join("main.c");
-    let compile = |options: &[&str]| {
+    let object = folder.join("watcher.o");
+    fs::write(&object, WATCHER_OBJECT).map_err(cannot_write)?;
+    let link = |options: &[&str]| {
         let mut compiler = process::Command::new("cc");
-        match children::output(compiler.args(options).arg("-o").arg(folder.join(WATCHER)).arg(&source)) {
+        match children::output(compiler.args(options).arg("-o").arg(folder.join(WATCHER)).arg(&object)) {
             Ok(output) if output.status.success() => Ok(()),
             Ok(output) => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
             Err(error) => Err(error.to_string()),
         }
     };
-    compile(&["-static"]).or_else(|_| compile(&[])).map_err(|why| {
+    link(&["-s", "-static"]).or_else(|_| link(&[])).map_err(|why| {
         format!("the local sandbox needs a C compiler, and cc fails: {why}. Install gcc; scripts/install does")
     })?;
     fs::set_permissions(folder.join(WATCHER), fs::Permissions::from_mode(READ_ONLY)).map_err(cannot_write)

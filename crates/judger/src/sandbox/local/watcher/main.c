@@ -6,8 +6,8 @@
  * "report END NUMBER CPU_MICROSECONDS WALL_MS PEAK_BYTES HAS_COPIED", "cannot-start TEXT" or "no-room".
  * After SIGTERM, or once nobody reads descriptor 2, the watcher ends the command without a report.
  *
- * This is C because a forked child inherits its parent's peak memory, so the parent has to be tiny. The judger compiles
- * it at each start, so its parts are one translation unit.
+ * This is C because a forked child inherits its parent's peak memory, so the parent has to be tiny. The judger embeds
+ * it as one object file, so its parts are one translation unit.
  */
 #define _GNU_SOURCE
 #include <ctype.h>
