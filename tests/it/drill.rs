@@ -70,12 +70,12 @@ fn every_actor_fails_under_load_and_works_again_and_nothing_is_lost() {
 #[test]
 #[ignore = "slow"]
 fn real_programs_get_their_verdicts_once_while_the_judger_a_sandbox_and_a_replica_are_killed() {
-    let output = drill(&["real-programs", "--count", "80", "--short", "--json"]).output().unwrap();
+    let output = drill(&["real-programs", "--count", "120", "--short", "--json"]).output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
     let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}; {said}"));
     let drill = &report["drills"][0];
     // The drill itself checks that all have a verdict, apart from the hanging ones that it cancels.
-    assert!(output.status.success() && drill["submissions"] == 235, "{drill:#}\n{said}");
+    assert!(output.status.success() && drill["submissions"] == 275, "{drill:#}\n{said}");
     assert_eq!(drill["faults"].as_array().unwrap().len(), 14);
     assert!(drill["duplicates_of_judging"].as_u64() > Some(0), "the judger died with jobs: {drill:#}");
 }
