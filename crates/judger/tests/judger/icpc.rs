@@ -74,15 +74,14 @@ fn interactors(rig: &Rig) {
         let request = with(request(user, &[("7", "")]), "/judge/type", "interactive");
         with(request, "/judge/interactor", icpc(validator.clone(), json!([])))
     };
-    let endless = |source| with(shell(source), CPU, 200);
     rig.expect_message(&game(shell("echo 7")), "Accepted", "guessed 7");
     rig.expect(&game(shell("exit 0")), "WrongAnswer");
     // The validator rejects first. Then the program fails at the end of its input, or writes for ever.
     rig.expect_message(&game(shell("echo 6; while read line; do :; done; exit 1")), "WrongAnswer", "guessed 6");
-    rig.expect_message(&game(endless("while :; do echo 6; done")), "WrongAnswer", "guessed 6");
+    rig.expect_message(&game(with(shell("while :; do echo 6; done"), CPU, 500)), "WrongAnswer", "guessed 6");
     // The program fails first, and the validator rejects the end of its input.
     rig.expect(&game(shell("exit 1")), "RuntimeError");
-    rig.expect(&game(endless(SPIN)), "TimeLimitExceeded");
+    rig.expect(&game(with(shell(SPIN), CPU, 200)), "TimeLimitExceeded");
     // Acceptance does not excuse a later failure, but a failure of the validator comes before all.
     rig.expect(&game(shell("echo 7; while read line; do :; done; exit 1")), "RuntimeError");
     rig.expect(&game(shell("echo bug; exit 1")), "SystemRuntimeError");

@@ -31,7 +31,8 @@ fn go_judge() {
 #[test]
 fn a_job_is_judged_once() {
     let rig = Rig::new(Sandbox::Local, "shell", &["--slots", "1"]);
-    let large = three(&format!("echo 3 ##{}", "\"".repeat(SOURCE_BYTES_MAX - 9)));
+    let start = "sleep 0.01; echo 3 #";
+    let large = three(&format!("{start}{}", "\"".repeat(SOURCE_BYTES_MAX - start.len())));
     let result = rig.expect(&large, "Accepted");
     assert_eq!(result["sandbox"], "local");
     assert_eq!(result["cases"][0]["name"], "secret/1");
