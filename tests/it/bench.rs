@@ -171,7 +171,7 @@ fn a_run_can_be_compared_with_an_earlier_one_and_renews_its_page() {
     let (table, errors) = (said(&output), String::from_utf8_lossy(&output.stderr));
     assert!(table.contains("now/then") && table.contains("clients: 64 now, 4 then"), "{table}");
     assert!(!table.contains("end to end, verdicts/s") && !table.contains("idle, submit"), "{table}");
-    assert_eq!(table.contains("say nothing about speed"), cfg!(debug_assertions), "{table}");
+    assert_eq!(table.contains("say nothing about speed"), judge_relay_base::version::PROFILE == "debug", "{table}");
     assert!(errors.contains("relay, events, round 1"), "{errors}");
 }
 

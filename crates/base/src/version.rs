@@ -2,6 +2,9 @@
 
 use std::sync::OnceLock;
 
+/// `debug`, or `release` for every optimised build.
+pub const PROFILE: &str = env!("PROFILE");
+
 static VERSION: OnceLock<&str> = OnceLock::new();
 
 /// The first call counts.

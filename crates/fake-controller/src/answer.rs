@@ -117,7 +117,7 @@ impl Answer {
                 )
             }
         };
-        debug_assert!(written.is_ok(), "writing into memory cannot fail");
+        assert!(written.is_ok(), "writing into memory cannot fail");
         bytes
     }
 }

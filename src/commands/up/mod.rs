@@ -97,7 +97,7 @@ fn start(options: &UpOptions) -> anyhow::Result<(DataFolder, PrivateStack)> {
     if let Some(warning) = warning {
         err!("\n{warning}");
     }
-    if cfg!(debug_assertions) {
+    if judge_relay_base::version::PROFILE == "debug" {
         err!("\n{UNOPTIMISED}");
     }
     // This output may go to a journal, so it only says where the token is.

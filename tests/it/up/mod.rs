@@ -195,7 +195,7 @@ fn a_start_checks_its_settings_and_its_disk() {
 
     let log = installation.log();
     assert_eq!(log.matches("JUDGE_RELAY_SLOTS is not a known").count(), 1);
-    assert_eq!(log.matches("not optimised").count(), usize::from(cfg!(debug_assertions)));
+    assert_eq!(log.matches("not optimised").count(), usize::from(judge_relay_base::version::PROFILE == "debug"));
     assert!(!installation.shell("judge-relay check || true").contains("not a known variable"));
     let is_measured = "sql 'select bytes between 1 and capacity from storage_samples'";
     eventually("the disk is measured", || installation.shell(is_measured) == "t");

@@ -48,7 +48,7 @@ impl Machine {
             kernel: read("/proc/sys/kernel/osrelease").trim().to_owned(),
             postgresql,
             redis,
-            profile: if cfg!(debug_assertions) { "debug" } else { "release" }.to_owned(),
+            profile: judge_relay_base::version::PROFILE.to_owned(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             built_at: built_at.map_or(0, seconds),
             measured_at: seconds(std::time::SystemTime::now()),

@@ -127,7 +127,7 @@ impl DrillRunReport {
         DrillRunReport {
             version: env!("CARGO_PKG_VERSION"),
             made_at: clock::now().format("%Y-%m-%d %H:%M").to_string(),
-            profile: if cfg!(debug_assertions) { "debug" } else { "release" },
+            profile: judge_relay_base::version::PROFILE,
             cores: std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
             ok: drills.iter().all(|drill| drill.ok),
             drills,
