@@ -4,13 +4,13 @@ use judge_relay_protocol::job::result::{DIFFERENCE_BYTES, EXCERPT_BYTES, Explana
 use serde_json::{Value, json};
 
 use crate::cases::run_cases;
-use crate::harness::{Rig, Sandbox, kinds_of, program, sum, with};
+use crate::harness::{NO_ISOLATION, Rig, Sandbox, kinds_of, program, sum, with};
 use crate::typed::{CPU, job};
 
 #[test]
 fn of_wrong_answers() {
     run_cases(
-        &Rig::new(Sandbox::Local, "plaintext", &[]),
+        &Rig::new(Sandbox::Local, "plaintext", &NO_ISOLATION),
         &[&only_failures, &each_failed_group_is_explained, &a_late_sample_is_explained, &the_first_difference],
     );
 }

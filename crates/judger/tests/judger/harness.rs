@@ -28,6 +28,8 @@ pub const LIMIT: Duration = Duration::from_secs(120);
 const LANGUAGES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/judger/languages.toml");
 /// The flags for the languages exactly as users get them.
 pub const BUILT_IN_LANGUAGES: [&str; 2] = ["--languages", "/dev/null"];
+/// The flags for many short runs in which the isolation has no part. bubblewrap would cost more than the programs.
+pub const NO_ISOLATION: [&str; 2] = ["--isolation", "none"];
 
 /// Returns the first value for which the condition holds. A failure shows the last value.
 #[track_caller]

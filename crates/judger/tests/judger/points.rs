@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::cases::run_cases;
-use crate::harness::{Rig, Sandbox, with};
+use crate::harness::{NO_ISOLATION, Rig, Sandbox, with};
 use crate::typed::{job, jury};
 
 /// Executes the input of the case. `log` writes so many bytes of notes.
@@ -16,7 +16,7 @@ const FAULT: &str = "SystemRuntimeError";
 #[test]
 fn local() {
     run_cases(
-        &Rig::new(Sandbox::Local, "plaintext,python,shell", &[]),
+        &Rig::new(Sandbox::Local, "plaintext,python,shell", &NO_ISOLATION),
         &[
             &testlib_gives_points,
             &the_lesser_of_interactor_and_checker,

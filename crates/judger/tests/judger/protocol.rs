@@ -180,7 +180,9 @@ fn a_wrong_configuration_names_its_flag() {
         (&["--sandbox", "local"], "[lua]\nsource = 'a.lua'\nrun = ['a']", "missing field `test`"),
     ] {
         std::fs::write(path, toml).unwrap();
-        let error = Rig::start(&[flags, &["--languages", path]].concat(), TOKEN).err().unwrap();
+        let error = Rig::start(&[flags, &["--languages", path, "--only-languages", "plaintext"]].concat(), TOKEN)
+            .err()
+            .unwrap();
         assert!(error.contains(message) && !error.contains("hidden"), "{error}");
     }
 }

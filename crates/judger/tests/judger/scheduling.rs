@@ -3,7 +3,7 @@
 use judge_relay_protocol::judger_status::JobState;
 use serde_json::{Value, json};
 
-use crate::harness::{JOBS, JUDGES, Rig, Sandbox, job_id, kinds_of, program, request, until, with};
+use crate::harness::{JOBS, JUDGES, NO_ISOLATION, Rig, Sandbox, job_id, kinds_of, program, request, until, with};
 use crate::typed::{CPU, SLEEP, job, obeying, three};
 
 #[test]
@@ -110,7 +110,7 @@ fn own_failures_empty_no_slot() {
 #[test]
 fn many_jobs_run_each_case_once() {
     let flags = ["--slots", "4", "--parallel-cases", "false", "--download-allow", "loopback"];
-    let rig = Rig::new(Sandbox::Local, "plaintext,shell", &flags);
+    let rig = Rig::new(Sandbox::Local, "plaintext,shell", &[&flags[..], &NO_ISOLATION].concat());
     // Behind these, so many jobs gather that plans are delayed.
     let blockers = [(); 4].map(|()| rig.submit(&endless()));
     let by_url = json!({"remote": {"url": rig.web.file("/second", "")}});
