@@ -76,18 +76,17 @@ impl Template {
     /// plain thread, outside every asynchronous runtime, so that it may block and start a runtime of its own.
     pub fn made_by(migrate: impl FnOnce(&str) + Send) -> Self {
         outside_every_runtime(|| {
-            let database = Database::create("judge_relay_template", "");
+            let database = Database::create("judge_relay_template", None);
             migrate(&database.url());
             // A connection to the template would make the next copy of it fail.
-            administer(&format!("ALTER DATABASE {} WITH ALLOW_CONNECTIONS false", database.0)).unwrap();
+            administer(|_| format!("ALTER DATABASE {} WITH ALLOW_CONNECTIONS false", database.0)).unwrap();
             Self(database)
         })
     }
 
     /// A fresh database and prefix, for one test.
     pub fn fresh(&self) -> TestStores {
-        let database =
-            outside_every_runtime(|| Database::create("judge_relay_test", &format!("TEMPLATE {}", self.0.0)));
+        let database = outside_every_runtime(|| Database::create("judge_relay_test", Some(&self.0)));
         TestStores {
             database_url: database.url(),
             redis_url: REDIS.url(PrivateRedis::url),
@@ -102,9 +101,15 @@ impl Template {
 struct Database(String);
 
 impl Database {
-    fn create(kind: &str, options: &str) -> Self {
+    fn create(kind: &str, template: Option<&Database>) -> Self {
         let name = unique(kind);
-        administer(&format!("CREATE DATABASE {name} {options}")).unwrap();
+        let template = template.map_or("DEFAULT", |template| &template.0);
+        let statement = |server_version: &str| {
+            // Copying files takes half the time of the default strategy. PostgreSQL 14 knows no other way.
+            let strategy = if server_version.starts_with("14") { "" } else { "STRATEGY file_copy" };
+            format!("CREATE DATABASE {name} TEMPLATE {template} {strategy}")
+        };
+        administer(statement).unwrap();
         Self(name)
     }
 
@@ -117,7 +122,7 @@ impl Database {
 
 impl Drop for Database {
     fn drop(&mut self) {
-        let dropped = outside_every_runtime(|| administer(&format!("DROP DATABASE {} WITH (FORCE)", self.0)));
+        let dropped = outside_every_runtime(|| administer(|_| format!("DROP DATABASE {} WITH (FORCE)", self.0)));
         // A second panic during a failed test's cleanup would abort all tests and hide the first.
         assert!(dropped.is_ok() || thread::panicking(), "{}: {dropped:?}", self.0);
     }
@@ -130,13 +135,14 @@ pub async fn connect_redis(url: &str) -> RedisResult<MultiplexedConnection> {
     redis::Client::open(url)?.get_multiplexed_async_connection_with_config(&config).await
 }
 
-/// Runs one statement in the server's own database.
-fn administer(statement: &str) -> Result<(), tokio_postgres::Error> {
+/// Runs one statement in the server's own database. `statement` gets the server's version.
+fn administer(statement: impl FnOnce(&str) -> String) -> Result<(), tokio_postgres::Error> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime starts");
     runtime.block_on(async {
         let (client, connection) = tokio_postgres::connect(&POSTGRES.url(PrivatePostgres::url), NoTls).await?;
+        let statement = statement(connection.parameter("server_version").unwrap_or_default());
         tokio::select! {
-            done = client.batch_execute(statement) => done,
+            done = client.batch_execute(&statement) => done,
             closed = connection => closed,
         }
     })
