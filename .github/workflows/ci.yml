@@ -47,7 +47,7 @@ jobs:
         with:
           tool: cargo-nextest
       - if: env.RUNS_ALL == 'false'
-        run: scripts/test
+        run: .ci/run
       - if: env.RUNS_ALL == 'true'
         uses: azure/setup-helm@v4
       - if: env.RUNS_ALL == 'true'

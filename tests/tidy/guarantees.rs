@@ -34,10 +34,18 @@ fn every_claim_names_drills_and_tests_that_exist_and_every_drill_is_named() {
 #[test]
 fn the_main_test_of_every_guarantee_always_runs() {
     assert!(is_slow("it::interleaving::promises_are_kept_at_every_cut_point"));
+    assert!(is_system_test("it::up::open_submissions_survive_a_kill_of_everything"));
     let page = text_of("docs/testing.md");
     let guarantees = page.split("\n## ").find(|section| section.starts_with("Guarantees\n")).expect("the section");
     let tests: Vec<&str> = quoted(guarantees).filter(|name| name.contains("::")).collect();
     assert!(tests.len() > 20, "only {} tests were found", tests.len());
-    let slow = tests.into_iter().filter(|test| is_slow(test));
-    assert_none(&slow.map(|test| format!("{test} runs only with --all")).collect::<Vec<_>>());
+    let left_out = tests.into_iter().filter(|test| is_slow(test) || is_system_test(test));
+    assert_none(&left_out.map(|test| format!("scripts/test leaves out {test}")).collect::<Vec<_>>());
+}
+
+/// Whether `scripts/test` leaves this test to `--system`. The runners see its path without the name of its binary.
+fn is_system_test(test: &str) -> bool {
+    let (_binary, name) = test.split_once("::").expect("a path");
+    let list = text_of(".config/system-tests.txt");
+    list.lines().any(|line| !line.is_empty() && !line.starts_with('#') && name.contains(line))
 }
