@@ -4,12 +4,12 @@ use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{Listen, PrivatePostgres, PrivateRedis, StoreOptions};
 use serde_json::Value;
 
-use crate::harness::app::{Processes, TestApp};
+use crate::harness::app::TestApp;
 use crate::harness::command::run_on;
 use crate::harness::database::{TestDatabase, connect, rows, until};
 
 /// The results with these changes of the service's environment, as `outcome check: message`.
-fn check(service: &TestApp<Processes>, changes: &[(&str, &str)]) -> Vec<String> {
+fn check<Actors>(service: &TestApp<Actors>, changes: &[(&str, &str)]) -> Vec<String> {
     let output = service.command(&["check", "--json"]).envs(changes.iter().copied()).output().unwrap();
     let result: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
     assert!(!result.to_string().contains("s3cret"), "{result}");
@@ -28,7 +28,7 @@ fn failures(lines: &[String]) -> Vec<&str> {
 }
 
 /// The only failure, which has this name and these words.
-fn fails(service: &TestApp<Processes>, changes: &[(&str, &str)], name: &str, words: &str) -> String {
+fn fails<Actors>(service: &TestApp<Actors>, changes: &[(&str, &str)], name: &str, words: &str) -> String {
     let lines = check(service, changes);
     let [failure] = failures(&lines)[..] else { panic!("{changes:?}: {lines:#?}") };
     assert!(failure.starts_with(name) && failure.contains(words), "{changes:?}: {failure}");
@@ -71,15 +71,12 @@ async fn a_working_configuration_passes_and_each_wrong_value_is_named() {
 
 #[actix::test]
 async fn a_role_that_cannot_migrate_gets_a_command_that_helps() {
-    let service = TestApp::builder().serve().await;
+    let service = TestApp::builder().without_actors().await;
     let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
     let owner = connect(&postgres.url()).await;
     rows(&owner, "create role relay login; revoke all on schema public from public").await;
     let url = postgres.url().replace("postgres@", "relay@");
-    let changes = [
-        ("DATABASE_URL", &*url),
-        ("JUDGE_RELAY_REDIS_PREFIX", &*format!("{}own", service.database.stores.redis_prefix)),
-    ];
+    let changes = [("DATABASE_URL", &*url)];
     fails(&service, &changes, "tables", "CREATE SCHEMA relay AUTHORIZATION relay;");
 
     rows(&owner, "grant usage on schema public to public").await;
@@ -89,7 +86,7 @@ async fn a_role_that_cannot_migrate_gets_a_command_that_helps() {
     assert!(refused.status.code() == Some(1) && String::from_utf8_lossy(&refused.stderr).contains(fix), "{refused:?}");
     rows(&owner, fix).await;
     assert_eq!(failures(&check(&service, &changes)), [""; 0]);
-    fails(&service, &[changes[0], changes[1], ("JUDGE_RELAY_MIGRATE", "false")], "tables", "judge-relay migrate");
+    fails(&service, &[changes[0], ("JUDGE_RELAY_MIGRATE", "false")], "tables", "judge-relay migrate");
     assert_eq!(rows(&owner, "select count(*) from pg_tables where schemaname = 'public'").await, ["0"]);
     assert!(run_on(&url, &["migrate"]).status.success());
 }

@@ -5,25 +5,39 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use judge_relay::app::pools::Shares;
 use judge_relay_config::CONNECTIONS_MIN;
-use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_store::Pool;
 use judge_relay_store::connect::Connector;
 use judge_relay_store::pool::{Part, PoolOptions};
+use uuid::Uuid;
 
-use super::{connect, judges_one, until};
+use super::{judges_one, until};
 use crate::harness::app::TestApp;
-use crate::harness::database::rows;
+use crate::harness::database::TestDatabase;
 use crate::harness::engine::PATIENCE;
 use crate::harness::wait::Wait;
 
-/// A server, and the URL of a role with this connection limit.
-async fn limited_to(limit: u32) -> (PrivatePostgres, String) {
-    let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
-    let role = format!("create role relay login connection limit {limit}; grant all on schema public to relay");
-    rows(&connect(&postgres.url()).await, &role).await;
-    let url = postgres.url().replace("postgres@", "relay@");
-    (postgres, url)
+/// A role with a connection limit and the rights of the tables' owner.
+struct LimitedRole {
+    name: String,
+    url: String,
+}
+
+impl LimitedRole {
+    async fn create(database: &TestDatabase, limit: u32) -> LimitedRole {
+        let name = format!("role_{}", Uuid::new_v4().simple());
+        let options = format!("login password 'secret' connection limit {limit} in role current_user");
+        database.execute(&format!("create role {name} {options}")).await;
+        let mut url = url::Url::parse(&database.stores.database_url).unwrap();
+        url.set_username(&name).unwrap();
+        url.set_password(Some("secret")).unwrap();
+        LimitedRole { name, url: url.into() }
+    }
+
+    /// Roles belong to the shared server, so they outlive the test's database.
+    async fn remove(self, database: &TestDatabase) {
+        database.execute(&format!("drop role {}", self.name)).await;
+    }
 }
 
 #[test]
@@ -64,9 +78,12 @@ async fn the_smallest_maximum_holds_with_many_threads() {
 
 #[actix::test]
 async fn a_role_with_fewer_connections_than_configured_is_reported_and_works() {
-    let (postgres, url) = limited_to(8).await;
-    let service = TestApp::builder().database_url(&url).log("info").serve().await;
-    judges_one(&service, &postgres.url()).await;
+    let database = TestDatabase::fresh().await;
+    let role = LimitedRole::create(&database, 8).await;
+    let service = TestApp::builder().database(database).database_url(&role.url).log("info").serve().await;
+    judges_one(&service, service.database_url()).await;
+    service.kill();
+    role.remove(&service.database).await;
     let log = service.log();
     assert!(
         log.contains("8 of 8 connections available") && log.contains("lower JUDGE_RELAY_DATABASE_CONNECTIONS"),
@@ -76,8 +93,9 @@ async fn a_role_with_fewer_connections_than_configured_is_reported_and_works() {
 
 #[tokio::test]
 async fn background_work_gives_a_connection_up_for_intake_and_does_not_get_it_back() {
-    let (_postgres, url) = limited_to(1).await;
-    let connector = Connector::new(&url).unwrap();
+    let database = TestDatabase::fresh().await;
+    let role = LimitedRole::create(&database, 1).await;
+    let connector = Connector::new(&role.url).unwrap();
     let pool = |connect_limit, is_reserved| {
         let options = PoolOptions { application_name: "test", size: 2, connect_limit, statement_limit: PATIENCE };
         Pool::divided(&connector, vec![Part::new(&connector, options, is_reserved)], None)
@@ -87,4 +105,5 @@ async fn background_work_gives_a_connection_up_for_intake_and_does_not_get_it_ba
     let late = pool(Duration::from_millis(500), false);
     super::until_contains("too many connections", async || late.get().await.err().expect("none is free").to_string())
         .await;
+    role.remove(&database).await;
 }

@@ -104,10 +104,3 @@ async fn hidden_catalogues_cost_only_their_figures() {
     judge_relay_store::statistics::count(&crate::harness::database::pool(&url, 1)).await.unwrap();
     assert!(!service.log().contains("42501") && !service.log().contains("fsync"), "{}", service.log());
 }
-
-#[actix::test]
-async fn fsync_off_is_an_error_until_it_is_accepted() {
-    let postgres = PrivatePostgres::start(&StoreOptions::disposable().setting("fsync", "off")).unwrap();
-    let service = TestApp::builder().database_url(&postgres.url()).log("error").serve().await;
-    assert!(service.log().contains("JUDGE_RELAY_ACCEPT_FSYNC_OFF=true"), "{}", service.log());
-}

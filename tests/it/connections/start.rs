@@ -36,7 +36,7 @@ async fn the_first_start_on_an_empty_database_logs_no_warning() {
 
 #[actix::test]
 async fn a_process_is_ready_from_the_first_writable_migrated_database_on() {
-    let mut postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    let mut postgres = PrivatePostgres::start(&StoreOptions::disposable().setting("fsync", "off")).unwrap();
     postgres.reconfigure(&[("default_transaction_read_only", "on")]).unwrap();
     postgres.stop().unwrap();
     let service = TestApp::builder()
@@ -57,6 +57,8 @@ async fn a_process_is_ready_from_the_first_writable_migrated_database_on() {
     judges_one(&service, &postgres.url()).await;
     assert!(is_healthy());
     assert_eq!(service.log().matches("ready: judge-relay ").count(), 1, "{}", service.log());
+    let reports_fsync = |line: &str| line.contains(" ERROR ") && line.contains("JUDGE_RELAY_ACCEPT_FSYNC_OFF=true");
+    assert!(service.log().lines().any(reports_fsync), "fsync off must be logged as an error: {}", service.log());
     postgres.kill().unwrap();
     assert_eq!(service.get("/v1/submissions", ADMIN_TOKEN).await.status, 503);
     assert_eq!(service.get("/readyz", ADMIN_TOKEN).await.status, 200);
@@ -114,13 +116,13 @@ fn migrate_waits_for_postgresql_but_not_for_a_wrong_login() {
 
 #[actix::test]
 async fn another_encoding_and_a_redis_cluster_are_refused() {
-    let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
-    rows(
-        &connect(&postgres.url()).await,
-        "create database postgres_ascii template template0 encoding 'SQL_ASCII' locale 'C'",
-    )
-    .await;
-    is_refused(&[("DATABASE_URL", &format!("{}_ascii", postgres.url()))], "SQL_ASCII, but UTF-8 is required").await;
+    let database = TestDatabase::fresh().await;
+    let name = database.row("select current_database() || '_ascii'").await;
+    database.execute(&format!("create database {name} template template0 encoding 'SQL_ASCII' locale 'C'")).await;
+    let mut url = url::Url::parse(&database.stores.database_url).unwrap();
+    url.set_path(&name);
+    is_refused(&[("DATABASE_URL", url.as_str())], "SQL_ASCII, but UTF-8 is required").await;
+    database.execute(&format!("drop database {name} with (force)")).await;
 
     let options =
         on_loopback().setting("cluster-enabled", "yes").setting("cluster-port", &free_port().unwrap().to_string());

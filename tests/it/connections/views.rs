@@ -8,7 +8,8 @@ use crate::harness::database::rows;
 
 #[tokio::test]
 async fn views_and_grants_of_users_survive_all_migrations_since_the_first_view() {
-    let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    // PostgreSQL would compile the queries of the empty views, which takes seconds.
+    let postgres = PrivatePostgres::start(&StoreOptions::disposable().setting("jit", "off")).unwrap();
     let (admin, url) = (connect(&postgres.url()).await, postgres.url().replace("postgres@", "relay@"));
     let roles = "create role relay login; create role jury; create role reader;
                  grant all on schema public to relay; create schema site authorization jury";

@@ -173,13 +173,18 @@ async fn no_new_migration_stops_writes_while_it_reads_a_large_table() {
 
 #[tokio::test]
 async fn the_diesel_table_of_a_back_end_is_left_alone() {
-    for place in ["create schema authorization relay", "grant create on schema public to relay"] {
-        let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
-        let back_end = connect(&postgres.url()).await;
+    let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
+    let admin = connect(&postgres.url()).await;
+    rows(&admin, "create role relay login").await;
+    let places = [("own", "create schema authorization relay"), ("public", "grant create on schema public to relay")];
+    for (suffix, place) in places {
+        rows(&admin, &format!("create database postgres_{suffix}")).await;
+        let back_end_url = format!("{}_{suffix}", postgres.url());
+        let back_end = connect(&back_end_url).await;
         let its_table = format!("create table __diesel_schema_migrations as select '{}' as version", ALL[0].version());
-        rows(&back_end, &format!("create role relay login; {place}; {its_table}")).await;
+        rows(&back_end, &format!("{place}; {its_table}")).await;
 
-        let url = postgres.url().replace("postgres@", "relay@");
+        let url = back_end_url.replace("postgres@", "relay@");
         let mut session = pool::single(&url).await.unwrap();
         assert!(!migrations::are_applied(&mut session).await.unwrap());
         assert_eq!(migrations::run(&url).await.unwrap().len(), ALL.len());

@@ -13,6 +13,7 @@ use super::{command, replica, until_contains};
 use crate::harness::app::{InProcess, Processes, TestApp};
 use crate::harness::database::{connect, pool, rows, until};
 use crate::harness::process::PRODUCTION_TIMEOUTS;
+use crate::harness::wait::until_equal;
 use crate::http::token_row;
 
 /// A service with servers of its own, and a role that is no superuser.
@@ -72,6 +73,10 @@ impl DrillEnvironment {
     }
 
     async fn recovers(&self) {
+        // The metrics cost no query, so they are polled first.
+        let is_refusal = |line: &str| line.contains("submissions_refused{") && line.ends_with(" 1");
+        until_equal("submissions are refused", false, async || self.get("/metrics").await.lines().any(is_refusal))
+            .await;
         let has_code = async || self.get("/v1/status").await.contains("\"code\"").to_string();
         until_contains("false", has_code).await;
     }

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use crate::harness::app::{Processes, TestApp};
-use crate::harness::course::{course_site, judge_echo};
 use crate::harness::database::{rows, until};
+use crate::http::token_row;
 
 fn notices(site: &TestApp<Processes>) -> Vec<Value> {
     let output = site.command(&["status", "--json"]).output().unwrap();
@@ -14,11 +14,15 @@ fn notices(site: &TestApp<Processes>) -> Vec<Value> {
 
 #[actix::test]
 async fn a_cancelled_rejudge_is_named() {
-    let site = course_site("python").await;
-    let id = judge_echo(&site, "").await;
-    let other = judge_echo(&site, "").await;
+    let site = TestApp::builder().serve().await;
+    for role in ["client", "viewer"] {
+        token_row(&site.database.pool, role, "default", role).await.unwrap();
+    }
+    let id = site.submit("one", "// verdict: wa").await;
+    let other = site.submit("other", "// verdict: wa").await;
+    until(&site.database.client, "select count(*) from submissions where state = 'judged'", "2").await;
     site.print(&["lanes", "pause", "rejudge"]);
-    site.print(&["rejudge", "batch", "--problem", "echo"]);
+    site.print(&["rejudge", "batch", "--problem", "p"]);
     until(&site.database.client, "select min(generation) from submissions", "2").await;
     let cancel = format!("/v1/submissions/{id}:cancel");
     site.act("client", &format!("{cancel}?only_unjudged=yes"), &json!({})).await.json_with(422);

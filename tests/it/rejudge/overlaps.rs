@@ -1,6 +1,7 @@
 //! Rejudges that overlap: the newer decision wins, whichever reaches a submission first.
 
-use judge_relay_store::rejudge_batches::differences;
+use judge_relay_store::operator::Answered;
+use judge_relay_store::rejudge_batches::{Control, control, differences};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -34,13 +35,14 @@ pub(super) fn rejudge(relay: &TestApp<ByHand>, words: &str, patch: &Value) -> Uu
 }
 
 /// A batch for the problem that starts nothing until it is resumed.
-pub(super) fn paused(relay: &TestApp<ByHand>, options: &str, patch: &Value) -> Uuid {
+pub(super) async fn paused(relay: &TestApp<ByHand>, options: &str, patch: &Value) -> Uuid {
     let id = rejudge(relay, &format!("batch --problem p {options}"), patch);
-    rejudge(relay, &format!("pause {id}"), &Value::Null)
+    assert_eq!(control(&relay.engine().pool, TENANT, id, Control::Pause, "ann").await.unwrap(), Answered::Done(()));
+    id
 }
 
-pub(super) fn resume(relay: &TestApp<ByHand>, id: Uuid) {
-    rejudge(relay, &format!("resume {id}"), &Value::Null);
+pub(super) async fn resume(relay: &TestApp<ByHand>, id: Uuid) {
+    assert_eq!(control(&relay.engine().pool, TENANT, id, Control::Resume, "ann").await.unwrap(), Answered::Done(()));
 }
 
 #[actix::test]
@@ -48,7 +50,7 @@ async fn an_older_batch_patches_only_what_no_newer_rejudge_has_patched() {
     let relay = &TestApp::builder().by_hand().await;
     let ids = judged(relay, "p", 6).await;
     let both = |name| json!({"dynamicFiles": file(name)["dynamicFiles"], "test": case(name)["test"]});
-    let older = paused(relay, "", &both("old"));
+    let older = paused(relay, "", &both("old")).await;
     let newer = rejudge(relay, &format!("batch --id {}", ids[0]), &both("new"));
     run_until(relay, newer, "done").await;
     for (at, patch) in [(1, both("new")), (2, file("new")), (3, Value::Null), (4, both("new"))] {
@@ -57,7 +59,7 @@ async fn an_older_batch_patches_only_what_no_newer_rejudge_has_patched() {
     relay.database.cancel(ids[4]).await;
     // A further rejudge keeps what the one before it has decided.
     relay.database.rejudge(ids[0]).await;
-    resume(relay, older);
+    resume(relay, older).await;
     let batch = run_until(relay, older, "done").await;
     let expected = ["3 new new", "2 new new", "3 new old", "3 old old", "3 old old", "2 old old"];
     assert_eq!(relay.database.rows(TESTS).await, expected);
@@ -70,9 +72,12 @@ async fn an_older_batch_patches_only_what_no_newer_rejudge_has_patched() {
 async fn the_batch_that_was_created_last_wins_in_any_order_of_execution() {
     let relay = &TestApp::builder().by_hand().await;
     judged(relay, "p", 1).await;
-    let batches = ["first", "second", "third"].map(|name| paused(relay, "", &file(name)));
+    let mut batches = Vec::new();
+    for name in ["first", "second", "third"] {
+        batches.push(paused(relay, "", &file(name)).await);
+    }
     for (at, expected) in [(0, "2 first -"), (2, "3 third -"), (1, "3 third -")] {
-        resume(relay, batches[at]);
+        resume(relay, batches[at]).await;
         run_until(relay, batches[at], "done").await;
         assert_eq!(relay.database.rows(TESTS).await, [expected]);
     }
@@ -101,17 +106,18 @@ async fn an_older_batch_neither_slows_a_newer_rejudge_nor_revives_a_cancelled_su
 async fn comparisons_take_their_place_in_the_order_of_decisions() {
     let relay = &TestApp::builder().by_hand().await;
     let ids = judged(relay, "p", 3).await;
-    let [oldest, older] = ["--shadow", ""].map(|options| paused(relay, options, &file("old")));
+    let oldest = paused(relay, "--shadow", &file("old")).await;
+    let older = paused(relay, "", &file("old")).await;
     let newer = rejudge(relay, "batch --problem p --shadow", &file("new"));
     run_until(relay, newer, "compared").await;
     // The older batch changes a verdict that is not among the newer one's differences.
     changes_its_mind(relay, &ids[..1], "ac").await;
-    resume(relay, older);
+    resume(relay, older).await;
     run_until(relay, older, "done").await;
     apply(relay, newer, &[]).await;
     assert_eq!(run_until(relay, newer, "done").await.overtaken, [ids[0].0]);
     assert_eq!(relay.database.rows(TESTS).await, ["2 old -", "3 new -", "3 new -"]);
-    resume(relay, oldest);
+    resume(relay, oldest).await;
     assert_eq!(run_until(relay, oldest, "compared").await.items.overtaken, 3);
 }
 
@@ -120,10 +126,10 @@ async fn a_comparison_does_not_drop_what_an_older_batch_has_patched_beside_it() 
     let relay = &TestApp::builder().by_hand().await;
     let ids = judged(relay, "p", 1).await;
     changes_its_mind(relay, &ids, "ac").await;
-    let older = paused(relay, "", &case("old"));
+    let older = paused(relay, "", &case("old")).await;
     let newer = rejudge(relay, "batch --problem p --shadow", &file("new"));
     run_until(relay, newer, "compared").await;
-    resume(relay, older);
+    resume(relay, older).await;
     run_until(relay, older, "done").await;
     let listed = differences::list(&relay.engine().pool, TENANT, newer, &Default::default(), None, 9).await.unwrap();
     assert_eq!(listed[0].state.as_str(), "overtaken", "the list says so before it is applied");
@@ -137,9 +143,9 @@ async fn each_single_limit_is_a_decision_of_its_own() {
     let relay = &TestApp::builder().by_hand().await;
     let id = judged(relay, "p", 1).await[0];
     let runtime = |limits| json!({"limits": {"user": {"runtime": limits}}});
-    let older = paused(relay, "", &runtime(json!({"cpuTime": 2_000, "memory": 5_000_000})));
+    let older = paused(relay, "", &runtime(json!({"cpuTime": 2_000, "memory": 5_000_000}))).await;
     rejudge(relay, &format!("submission {id}"), &runtime(json!({"cpuTime": 3_000})));
-    resume(relay, older);
+    resume(relay, older).await;
     run_until(relay, older, "done").await;
     let limits =
         "select cpu_time_ms, body::json #> '{judge,user,limit,runtime}' from judge_requests where generation = 3";

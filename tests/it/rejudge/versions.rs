@@ -108,12 +108,13 @@ async fn a_comparison_does_not_move_a_submission_back_to_an_older_version() {
     upload(relay, 1);
     let ids = [submit(relay, "a").await, submit(relay, "b").await];
     relay.run_until_settled().await;
-    let [early, late] = ids.map(|id| paused(relay, &format!("--id {id}"), &Value::Null));
+    let early = paused(relay, &format!("--id {}", ids[0]), &Value::Null).await;
+    let late = paused(relay, &format!("--id {}", ids[1]), &Value::Null).await;
     upload(relay, 2);
     let comparison = rejudge(relay, "batch --problem p --shadow", &Value::Null);
     run_until(relay, comparison, "compared").await;
     for (older, next_version) in [(early, 3), (late, 4)] {
-        resume(relay, older);
+        resume(relay, older).await;
         run_until(relay, older, "done").await;
         upload(relay, next_version);
     }
