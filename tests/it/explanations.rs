@@ -4,6 +4,8 @@ use judge_relay_api::endpoints;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
+use crate::harness::app::{Processes, TestApp};
+use crate::harness::cases::run_cases;
 use crate::harness::course::{SECRET, course_site, judge_echo, upload_echo};
 use crate::harness::database::rows;
 use crate::webhooks::receiver::Receiver;
@@ -72,11 +74,16 @@ async fn secret_cases_stay_secret() {
     assert!(!events.concat().contains(SECRET) && !site.log().contains(SECRET));
 }
 
+/// Each case uploads the version of `echo` that it needs.
 #[actix::test]
-async fn open_problems_explain_all_cases() {
+async fn failures_are_explained() {
     let site = course_site("python").await;
+    run_cases(&site, &[&open_problems_explain_all_cases, &the_command_line_explains]).await;
+}
+
+async fn open_problems_explain_all_cases(site: &TestApp<Processes>) {
     upload_echo(&site.database, json!({"open": true})).await;
-    let id = judge_echo(&site, "print('hello hello')").await;
+    let id = judge_echo(site, "print('hello hello')").await;
     let difference = json!({"line": 1, "expected": format!("{SECRET} {SECRET}"), "received": "hello hello"});
     for path in [format!("/v1/submissions/{id}"), format!("/v1/submissions/{id}/results/1")] {
         let read = site.read(&path, "client").await;
@@ -85,10 +92,9 @@ async fn open_problems_explain_all_cases() {
     }
 }
 
-#[actix::test]
-async fn the_command_line_explains() {
-    let site = course_site("python").await;
-    let id = judge_echo(&site, r"print('hello\x1b[2J')").await;
+async fn the_command_line_explains(site: &TestApp<Processes>) {
+    upload_echo(&site.database, json!({"policy": "all"})).await;
+    let id = judge_echo(site, r"print('hello\x1b[2J')").await;
     let shown = site.print(&["submissions", "show", &id]);
     for part in ["case sample1: wrong_answer", r#"expected "hello hello""#, "output:\n    hello\\u{1b}[2J"] {
         assert!(shown.contains(part), "{part} in {shown}");

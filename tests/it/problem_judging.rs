@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::harness::app::{Builder, Processes, TestApp};
+use crate::harness::cases::run_cases;
 use crate::harness::command::run_on;
 use crate::harness::database::{rows, until};
 use crate::harness::seed::TENANT;
@@ -23,8 +24,8 @@ fn builder() -> Builder {
     TestApp::builder().variable("JUDGE_RELAY_ADMIN_TENANT", TENANT).log("debug")
 }
 
-/// Uploads `lines`, whose answer is the number of lines. Its zip has several chunks.
-fn upload(service: &TestApp<Processes>, options: &[&str]) {
+/// Uploads a problem whose answer is the number of lines. Its zip has several chunks.
+fn upload(service: &TestApp<Processes>, problem: &str, options: &[&str]) {
     let folder = tempfile::tempdir().unwrap();
     let lines = 3 * CHUNK_BYTES / 32;
     let random: String = (0..lines).map(|line| format!("{}\n", FileHash::of(&line.to_le_bytes()))).collect();
@@ -32,14 +33,14 @@ fn upload(service: &TestApp<Processes>, options: &[&str]) {
     files.extend([("2.in", random), ("2.out", format!("{lines}\n"))]);
     files.extend(options.contains(&"--checker").then(|| ("validator.py", VALIDATOR.to_owned())));
     files.iter().for_each(|(name, text)| fs::write(folder.path().join(name), text).unwrap());
-    let command = [&["problems", "upload", "lines", folder.path().to_str().unwrap()], options].concat();
+    let command = [&["problems", "upload", problem, folder.path().to_str().unwrap()], options].concat();
     let output = run_on(service.database_url(), &command);
     assert!(output.status.success(), "{output:?}");
 }
 
 /// Returns the query for its state and verdict.
-async fn submit(service: &TestApp<Processes>, source: &str) -> String {
-    let body = json!({"problem_id": "lines", "user_id": "u", "language": "python3", "source": source}).to_string();
+async fn submit(service: &TestApp<Processes>, problem: &str, source: &str) -> String {
+    let body = json!({"problem_id": problem, "user_id": "u", "language": "python3", "source": source}).to_string();
     let key = Uuid::new_v4().to_string();
     let headers = [("Idempotency-Key", &*key), ("Content-Type", "application/json")];
     let answer = service.send("POST", "/v1/submissions", ADMIN_TOKEN, &headers, &body).await;
@@ -48,17 +49,27 @@ async fn submit(service: &TestApp<Processes>, source: &str) -> String {
     format!("select state, counted_verdict from submissions where id = '{id}'")
 }
 
+/// Each case has a problem of its own.
 #[actix::test]
-async fn the_judger_downloads_an_uploaded_problem_and_gives_real_verdicts() {
+async fn real_programs_are_judged() {
     // The judger has no --download-allow, and the service is on loopback.
     let service = builder().judger("python").serve().await;
+    run_cases(
+        &service,
+        &[&the_judger_downloads_an_uploaded_problem_and_gives_real_verdicts, &real_programs_get_scores],
+    )
+    .await;
+}
+
+async fn the_judger_downloads_an_uploaded_problem_and_gives_real_verdicts(service: &TestApp<Processes>) {
     let database = &service.database.client;
     until(database, "select model ->> 'knows_icpc_rules' from controller_state", "true").await;
     let limits = ["--time-limit-ms", "200", "--time-factors", "python=50"];
-    upload(&service, &[&limits[..], &["--checker", "validator.py", "--convention", "icpc"]].concat());
+    upload(service, "lines", &[&limits[..], &["--checker", "validator.py", "--convention", "icpc"]].concat());
 
     let slow = "import sys, time\nwhile time.process_time() < 0.3: pass\nprint(hex(len(sys.stdin.readlines())))";
-    let (right, wrong) = (submit(&service, slow).await, submit(&service, "print(2)").await);
+    let right = submit(service, "lines", slow).await;
+    let wrong = submit(service, "lines", "print(2)").await;
     until(database, &right, "judged accepted").await;
     until(database, &wrong, "judged wrong_answer").await;
     assert!(!service.log().contains("ticket="), "{}", service.log());
@@ -68,7 +79,7 @@ async fn the_judger_downloads_an_uploaded_problem_and_gives_real_verdicts() {
 async fn a_signed_url_opens_one_file_until_it_expires() {
     let service = builder().variable("JUDGE_RELAY_CALLBACK_KEYS", &format!("{NEW_KEY},{OLD_KEY}")).serve().await;
     let database = &service.database.client;
-    upload(&service, &[]);
+    upload(&service, "lines", &[]);
     let found = rows(database, "select id, definition ->> 'data' from problem_versions").await.remove(0);
     let (version, hash) = found.split_once(' ').unwrap();
     let (version, hash): (Uuid, FileHash) = (version.parse().unwrap(), hash.parse().unwrap());
@@ -93,31 +104,30 @@ async fn a_signed_url_opens_one_file_until_it_expires() {
 async fn heng_controller_gets_pairs_with_a_deadline_that_fits_but_never_the_icpc_rules() {
     let service = builder().serve().await;
     let database = &service.database.client;
-    upload(&service, &["--time-limit-ms", "1000", "--time-factors", "python=30"]);
-    until(database, &submit(&service, "# verdict: ac").await, "judged accepted").await;
+    upload(&service, "lines", &["--time-limit-ms", "1000", "--time-factors", "python=30"]);
+    until(database, &submit(&service, "lines", "# verdict: ac").await, "judged accepted").await;
     assert_eq!(rows(database, "select running_limit_ms from judge_attempts").await, ["210000"]);
 
     // As if it had been uploaded for another judge.
     let icpc = r#"update problem_versions set definition = definition || '{"judging": {"icpc_comparison": {"arguments": []}}}'"#;
     database.batch_execute(icpc).await.unwrap();
-    until(database, &submit(&service, "# verdict: ac").await, "parked ∅").await;
+    until(database, &submit(&service, "lines", "# verdict: ac").await, "parked ∅").await;
     let parked = rows(database, "select cause_class, message from dead_letters").await;
     assert!(parked[0].starts_with("unusable_problem the problem needs the ICPC rules"), "{parked:?}");
     assert_eq!(service.fake().with_journal(|journal| journal.jobs().len()), 1);
 }
 
-#[actix::test]
-async fn real_programs_get_scores() {
-    let service = builder().judger("python").serve().await;
+async fn real_programs_get_scores(service: &TestApp<Processes>) {
     let database = &service.database.client;
-    upload(&service, &["--time-limit-ms", "10000", "--points", "1=40,2=60"]);
+    upload(service, "scored", &["--time-limit-ms", "10000", "--points", "1=40,2=60"]);
     let programs = [
         ("print(2)", "judged wrong_answer"),
         ("print(max(3, len(open(0).readlines())))", "judged wrong_answer"),
         ("print(len(open(0).readlines()))", "judged accepted"),
     ];
     for (source, expected) in programs {
-        until(database, &submit(&service, source).await, expected).await;
+        until(database, &submit(service, "scored", source).await, expected).await;
     }
-    assert_eq!(rows(database, "select score from submissions order by id").await, ["40", "60", "100"]);
+    let scores = "select score from submissions where problem_id = 'scored' order by id";
+    assert_eq!(rows(database, scores).await, ["40", "60", "100"]);
 }

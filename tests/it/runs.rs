@@ -7,6 +7,7 @@ use judge_relay_store::retention::{self, Keep};
 use serde_json::{Value, json};
 
 use crate::harness::app::{Processes, TestApp};
+use crate::harness::cases::run_cases;
 use crate::harness::course::{SECRET, course_site, judge_echo, upload_echo};
 use crate::harness::database::{rows, until};
 
@@ -63,22 +64,35 @@ async fn one_request_returns_everything() {
     assert_eq!(rows(&site.database.client, events).await, ["0"]);
 }
 
+/// Each case uploads the version of `echo` that it needs.
 #[actix::test]
-async fn line_ends_are_those_of_an_upload() {
+async fn runs_follow_their_problem() {
     let site = course_site("python").await;
+    run_cases(
+        &site,
+        &[
+            &line_ends_are_those_of_an_upload,
+            &a_client_gets_only_public_cases,
+            &a_problem_gives_samples_and_limits,
+            &bad_runs_are_refused,
+        ],
+    )
+    .await;
+}
+
+async fn line_ends_are_those_of_an_upload(site: &TestApp<Processes>) {
     upload_echo(&site.database, json!({"keep_bytes": true, "memory_limit_mib": 64})).await;
     for (mut fields, bytes) in
         [(json!({}), "2\n"), (json!({"keep_bytes": true}), "6\n"), (json!({"problem_id": "echo"}), "6\n")]
     {
         fields["cases"] = json!([{"input": "\u{feff}a\r\n"}]);
-        let ended = run(&site, python("print(len(open(0, 'rb').read()))", fields)).await;
+        let ended = run(site, python("print(len(open(0, 'rb').read()))", fields)).await;
         assert_eq!(ended["cases"][0]["output"]["text"], bytes);
     }
 }
 
-#[actix::test]
-async fn a_client_gets_only_public_cases() {
-    let site = course_site("python").await;
+async fn a_client_gets_only_public_cases(site: &TestApp<Processes>) {
+    upload_echo(&site.database, json!({"policy": "all"})).await;
     let chosen = |number| python("print(input())", json!({"problem_id": "echo", "case_numbers": [number]}));
     let problem = site.read("/v1/problems/echo", "client").await;
     assert_eq!(problem["cases"][0]["answer"]["text"], "hello hello\n");
@@ -89,7 +103,7 @@ async fn a_client_gets_only_public_cases() {
     upload_echo(&site.database, json!({"open": true})).await;
     let input = format!("{SECRET}\n");
     assert_eq!(site.read("/v1/problems/echo?after=1", "client").await["cases"][0]["input"]["text"], input);
-    assert_eq!(run(&site, chosen(2)).await["cases"][0]["output"]["text"], input);
+    assert_eq!(run(site, chosen(2)).await["cases"][0]["output"]["text"], input);
     for missing in [0, 3] {
         site.act("client", "/v1/runs", &chosen(missing)).await.json_with(422);
     }
@@ -98,23 +112,20 @@ async fn a_client_gets_only_public_cases() {
     assert_eq!(site.read("/v1/problems/echo", "client").await["languages"], json!([]));
 }
 
-#[actix::test]
-async fn a_problem_gives_samples_and_limits() {
-    let site = course_site("python").await;
+async fn a_problem_gives_samples_and_limits(site: &TestApp<Processes>) {
     upload_echo(&site.database, json!({"memory_limit_mib": 64, "points": "100"})).await;
-    let samples = run(&site, python("print(*[input()] * 2)", json!({"problem_id": "echo"}))).await;
+    let samples = run(site, python("print(*[input()] * 2)", json!({"problem_id": "echo"}))).await;
     assert_eq!([&samples["verdict"], &samples["cases"][0]["name"]], ["accepted", "sample1"], "{samples}");
     assert!(samples["cases"][1].is_null() && !samples.to_string().contains(SECRET), "{samples}");
 
     let own = json!({"problem_id": "echo", "cases": [{"input": "1"}, {"input": "128"}]});
-    let ended = run(&site, python("table = b'x' * (int(input()) << 20)", own)).await;
+    let ended = run(site, python("table = b'x' * (int(input()) << 20)", own)).await;
     assert_eq!([0, 1].map(|index| &ended["cases"][index]["verdict"]), ["accepted", "memory_limit_exceeded"]);
 }
 
-#[actix::test]
-async fn bad_runs_are_refused() {
-    let site = course_site("python").await;
+async fn bad_runs_are_refused(site: &TestApp<Processes>) {
     upload_echo(&site.database, json!({"samples": "none"})).await;
+    let began = site.database.row("select now()").await;
     let half = "x".repeat((128 << 10) + 1);
     for (path, fields) in [
         ("$.language", json!({"language": "cobol"})),
@@ -137,7 +148,8 @@ async fn bad_runs_are_refused() {
         );
     }
     site.act("client", "/v1/runs?wait=true", &python("", json!({}))).await.json_with(422);
-    assert_eq!(rows(&site.database.client, "select count(*) from submissions").await, ["0"]);
+    let stored = format!("select count(*) from submissions where created_at >= '{began}'");
+    assert_eq!(site.database.row(&stored).await, "0");
 }
 
 #[actix::test]

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::harness::app::{Processes, TestApp};
+use crate::harness::cases::run_cases;
 use crate::harness::database::{rows, until};
 use crate::harness::problems::{upload_zip, zip_of_pairs};
 use crate::harness::seed::TENANT;
@@ -45,15 +46,24 @@ async fn until_running(site: &TestApp<Processes>, id: &str) {
 }
 
 async fn judges(site: &TestApp<Processes>, lane: &str, source: &str) {
-    let id = submit(site, lane, source).await;
+    until_wrong(site, &submit(site, lane, source).await).await;
+}
+
+async fn until_wrong(site: &TestApp<Processes>, id: &str) {
     until(&site.database.client, &format!("select verdict from submissions where id = '{id}'"), "wrong_answer").await;
 }
 
+/// Each case cancels its slow jobs, so that the next one gets the slot.
 #[actix::test]
-async fn progress_is_shown_everywhere() {
+async fn jobs_of_one_user() {
     let site = start().await;
-    let id = submit(&site, "default", SLOW).await;
-    until_running(&site, &id).await;
+    run_cases(&site, &[&progress_is_shown_everywhere, &obsolete_jobs_free_their_slot, &the_largest_source_is_judged])
+        .await;
+}
+
+async fn progress_is_shown_everywhere(site: &TestApp<Processes>) {
+    let id = submit(site, "default", SLOW).await;
+    until_running(site, &id).await;
     let read = site.read(&format!("/v1/submissions/{id}"), ADMIN_TOKEN).await;
     let case = read["progress"]["cases_done"].as_u64().unwrap() + 1;
     assert!(read["where"]["holder"].as_str().unwrap().ends_with(&format!("case {case} of 2000")), "{read}");
@@ -66,18 +76,17 @@ async fn progress_is_shown_everywhere() {
 
     let page = site.visit(&format!("/dashboard/submissions/{id}"), ADMIN_TOKEN).await;
     assert!(page.text.contains(r#" max="2000" aria-labelledby="current-case""#));
+    post(site, &format!("/v1/admin/submissions/{id}:cancel"), json!({})).await;
 }
 
-#[actix::test]
-async fn obsolete_jobs_free_their_slot() {
-    let site = start().await;
-    let id = submit(&site, "default", SLOW).await;
-    until_running(&site, &id).await;
+async fn obsolete_jobs_free_their_slot(site: &TestApp<Processes>) {
+    let id = submit(site, "default", SLOW).await;
+    until_running(site, &id).await;
     // A job does not yield to its user's next one.
-    post(&site, &format!("/v1/admin/submissions/{id}:rejudge"), json!({"lane": "default"})).await;
-    until_running(&site, &id).await;
-    post(&site, &format!("/v1/admin/submissions/{id}:cancel"), json!({})).await;
-    judges(&site, "default", WRONG).await;
+    post(site, &format!("/v1/admin/submissions/{id}:rejudge"), json!({"lane": "default"})).await;
+    until_running(site, &id).await;
+    post(site, &format!("/v1/admin/submissions/{id}:cancel"), json!({})).await;
+    judges(site, "default", WRONG).await;
     until(&site.database.client, "select count(*) from withdrawn_jobs", "0").await;
 }
 
@@ -115,13 +124,12 @@ async fn a_user_passes_anothers_backlog() {
     until(&site.database.client, "select verdict from submissions where user_id = 'ann'", "wrong_answer").await;
 }
 
-#[actix::test]
-async fn the_largest_source_is_judged() {
+async fn the_largest_source_is_judged(site: &TestApp<Processes>) {
     let source = "\n".repeat(SOURCE_BYTES_MAX - WRONG.len()) + WRONG;
-    let site = start().await;
-    judges(&site, "default", &source).await;
-    let enqueue = "select enqueue_source('p', 'u', 'python', $1, md5($1), tenant => $2)";
-    site.database.client.execute(enqueue, &[&source, &TENANT]).await.unwrap();
+    judges(site, "default", &source).await;
+    let enqueue = "select enqueue_source('p', 'u', 'python', $1, md5($1), tenant => $2)::text";
+    let id: String = site.database.client.query_one(enqueue, &[&source, &TENANT]).await.unwrap().get(0);
+    until_wrong(site, &id).await;
 
     let larger = source.replacen('\n', "é", 1);
     let rule = "must have at most 262144 bytes (256 KiB)";

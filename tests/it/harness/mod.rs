@@ -1,6 +1,7 @@
 //! The shared setup of the integration tests. The stores are real servers, not mocks.
 
 pub mod app;
+pub mod cases;
 pub mod command;
 pub mod course;
 pub mod database;

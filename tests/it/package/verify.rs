@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::folder;
 use super::properties::files_of;
 use crate::harness::app::{Processes, TestApp};
+use crate::harness::cases::run_cases;
 use crate::harness::command::run_on;
 use crate::harness::database::{connect, rows};
 use crate::harness::seed::TENANT;
@@ -58,30 +59,41 @@ async fn verify_compares_verdicts_with_folders_and_counts_nothing() {
     }
 }
 
+/// Each case has a problem of its own.
 #[actix::test]
-async fn verify_derives_the_limit_and_checks_points() {
+async fn limits_points_and_warnings() {
     let service = start("python").await;
+    run_cases(
+        &service,
+        &[
+            &verify_derives_the_limit_and_checks_points,
+            &a_strict_checker_and_a_misspelt_language_get_warnings,
+            &a_part_of_the_points_gives_a_limit,
+        ],
+    )
+    .await;
+}
+
+async fn verify_derives_the_limit_and_checks_points(service: &TestApp<Processes>) {
     let files = "@problem.yaml\nproblem_format_version: 2025-09\ntype: scoring\nlimits: {time_resolution: 20}\n\
                  @data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n2\n\
                  @submissions/accepted/slow.py\nimport time\nn = input()\n\
                  while n == '1' and time.process_time() < 2.2: sum(range(9999))\nprint(n)\n\
                  @submissions/partially_accepted/half.py\nprint(2)\n@submissions/partially_accepted/none.py\nprint(0)\n";
     let folder = folder(&files_of(files.as_bytes()));
-    let uploaded = problems(&service, &["upload", "p", folder.path().to_str().unwrap()]).await;
+    let uploaded = problems(service, &["upload", "derived", folder.path().to_str().unwrap()]).await;
     assert_eq!(uploaded["time_limit_guessed"], true, "{uploaded:#}");
 
-    let report = problems(&service, &["verify", "p", "--store-time-limit"]).await;
+    let report = problems(service, &["verify", "derived", "--store-time-limit"]).await;
     let solutions = report["solutions"].as_array().unwrap().iter();
     let outcomes: Value = solutions.map(|one| json!([one["score"], one["agrees"]])).collect();
     assert_eq!(outcomes, json!([[100.0, true], [50.0, true], [0.0, false]]), "{report:#}");
-    let shown = problems(&service, &["show", "p"]).await;
+    let shown = problems(service, &["show", "derived"]).await;
     let facts = ["version", "time_limit_ms", "time_limit_guessed"].map(|name| &shown[name]);
     assert_eq!(json!(facts), json!([2, 20_000, false]));
 }
 
-#[actix::test]
-async fn a_strict_checker_and_a_misspelt_language_get_warnings() {
-    let service = start("python").await;
+async fn a_strict_checker_and_a_misspelt_language_get_warnings(service: &TestApp<Processes>) {
     for (expected, warnings) in [("open(sys.argv[3]).read()", 0), ("'yes\\n'", 1)] {
         let files = format!(
             "@1.in\n@1.out\n\"é\" \\n\n@submissions/accepted/a.py\nprint('yes')\n\
@@ -90,10 +102,10 @@ async fn a_strict_checker_and_a_misspelt_language_get_warnings() {
         let folder = folder(&files_of(files.as_bytes()));
         let path = folder.path().to_str().unwrap();
         let uploaded =
-            problems(&service, &["upload", "p", path, "--checker=c.py", "--time-factors=pyhton=2,py=2"]).await;
+            problems(service, &["upload", "strict", path, "--checker=c.py", "--time-factors=pyhton=2,py=2"]).await;
         let text = uploaded["warnings"].to_string();
         assert!(text.contains("names pyhton") && !text.contains("names python"), "{text}");
-        let report = problems(&service, &["verify", "p"]).await;
+        let report = problems(service, &["verify", "strict"]).await;
         assert_eq!(report["passed"], true, "{report:#}");
         assert_eq!(report["warnings"].as_array().unwrap().len(), warnings, "{report:#}");
     }
@@ -113,17 +125,15 @@ async fn a_failing_checker_is_quoted() {
     assert!(warnings.contains("not tried") && !warnings.contains("check the checker"), "{warnings}");
 }
 
-#[actix::test]
-async fn a_part_of_the_points_gives_a_limit() {
-    let service = start("python").await;
+async fn a_part_of_the_points_gives_a_limit(service: &TestApp<Processes>) {
     let package = "@problem.yaml\nproblem_format_version: 2025-09\ntype: scoring\n\
                    @data/secret/1.in\n1\n@data/secret/1.ans\n1\n@data/secret/2.in\n2\n@data/secret/2.ans\n1\n\
                    @output_validator/v.py\nif input() != '1': exit(43)\n\
                    print(0.9, file=open('score_multiplier.txt', 'w'), flush=True)\nexit(42)\n";
     for (solution, score, passes) in [("print(input())", 45.0, false), ("print(1)", 90.0, true)] {
         let folder = folder(&files_of(format!("{package}@submissions/accepted/a.py\n{solution}\n").as_bytes()));
-        problems(&service, &["upload", "p", folder.path().to_str().unwrap()]).await;
-        let report = problems(&service, &["verify", "p", "--store-time-limit"]).await;
+        problems(service, &["upload", "partial", folder.path().to_str().unwrap()]).await;
+        let report = problems(service, &["verify", "partial", "--store-time-limit"]).await;
         assert_eq!(report["solutions"][0]["score"], score, "{report:#}");
         assert_eq!(report["stored_version"].is_number(), passes, "{report:#}");
         assert_eq!(report["passed"], passes, "{report:#}");

@@ -1,10 +1,11 @@
-//! The routes of problems, on a real process.
+//! The routes of problems. Tests of variables and of the judge use a real process.
 
 use judge_relay_lab::variables::ADMIN_TOKEN;
+use judge_relay_protocol::token::hash_of;
 use serde_json::{Value, json};
 
 use super::{MIB, STORED, large_zip};
-use crate::harness::app::{Processes, TestApp};
+use crate::harness::app::{HasApi, Processes, TestApp};
 use crate::harness::database::{connect, pool, rows};
 use crate::harness::problems::{zip_of, zip_of_pairs};
 use crate::harness::socket::patient_client;
@@ -12,14 +13,14 @@ use crate::harness::socket::{Socket, status_of};
 use crate::harness::wait::Wait;
 
 /// `target` is the problem's id with the query.
-async fn put(service: &TestApp<Processes>, target: &str, zip: Vec<u8>) -> (u16, Value) {
+async fn put(service: &TestApp<impl HasApi>, target: &str, zip: Vec<u8>) -> (u16, Value) {
     let client = patient_client();
     let request = client.put(format!("{}/v1/admin/problems/{target}", service.base)).bearer_auth(ADMIN_TOKEN);
     let mut answer = request.send_body(zip).await.unwrap();
     (answer.status().as_u16(), serde_json::from_slice(&answer.body().await.unwrap()).unwrap())
 }
 
-async fn get(service: &TestApp<Processes>, target: &str) -> (u16, Value) {
+async fn get(service: &TestApp<impl HasApi>, target: &str) -> (u16, Value) {
     let answer = service.get(&format!("/v1/admin/problems{target}"), ADMIN_TOKEN).await;
     (answer.status, serde_json::from_str(&answer.text).unwrap())
 }
@@ -43,7 +44,7 @@ async fn until(what: &str, is_reached: impl AsyncFn() -> bool) {
 
 #[actix::test]
 async fn problems_are_uploaded_listed_and_shown_whatever_their_id() {
-    let service = TestApp::builder().serve().await;
+    let service = TestApp::builder().api_only(|options| options.admin_token_hashes = vec![hash_of(ADMIN_TOKEN)]).await;
     let odd = "2030%2F%E9%A2%98%20%3Cb%3E";
     let (status, first) = put(&service, odd, pair()).await;
     assert_eq!((status, &first["problem_id"]), (201, &json!("2030/题 <b>")), "{first}");

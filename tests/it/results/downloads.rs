@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::harness::app::{Processes, TestApp};
+use crate::harness::cases::run_cases;
 use crate::harness::command::run;
 use crate::harness::course::course_site;
 use crate::harness::database::TestDatabase;
@@ -44,8 +45,12 @@ fn pattern_in_manual(platform: &str) -> &'static str {
 }
 
 #[actix::test]
-async fn each_platform_gives_a_student_one_row() {
+async fn downloads_are_graded() {
     let site = course_site("python").await;
+    run_cases(&site, &[&each_platform_gives_a_student_one_row, &a_hand_in_without_a_grade_is_named]).await;
+}
+
+async fn each_platform_gives_a_student_one_row(site: &TestApp<Processes>) {
     let moodle = [
         "Zoe\u{308} 李_51_assignsubmission_file/a_test.py",
         "Zoe\u{308} 李_51_assignsubmission_file/src/echo.py",
@@ -64,24 +69,22 @@ async fn each_platform_gives_a_student_one_row() {
         ("Blackboard", blackboard, json!(["a.lee", null, 1])),
     ] {
         let pattern = pattern_in_manual(platform);
-        let hint = grade(&site, &files[2..], &[]).messages;
+        let hint = grade(site, &files[2..], &[]).messages;
         assert!(hint.contains(platform) && hint.contains(&format!("--pattern '{pattern}'")), "{hint}");
 
         let only_echo = format!(r"{}.*echo.*\.py", pattern.strip_suffix(".+").unwrap());
         for pattern in [pattern, &only_echo] {
-            let graded = grade(&site, &files, &["--pattern", pattern]);
+            let graded = grade(site, &files, &["--pattern", pattern]);
             assert_eq!((graded.exit_code, graded.rows), (Some(0), json!([row])), "{}", graded.messages);
         }
     }
 }
 
-#[actix::test]
-async fn a_hand_in_without_a_grade_is_named() {
-    let site = course_site("python").await;
+async fn a_hand_in_without_a_grade_is_named(site: &TestApp<Processes>) {
     let check = |pattern: &str, graded_file: &str, ungraded: &[&str]| {
         let litter = [".DS_Store", "__MACOSX/._a.py", "Thumbs.db"];
         let files = [ungraded, &litter[..], &[graded_file][..]].concat();
-        let Graded { exit_code, rows, messages } = grade(&site, &files, &["--pattern", pattern]);
+        let Graded { exit_code, rows, messages } = grade(site, &files, &["--pattern", pattern]);
         assert_eq!((exit_code, rows.as_array().unwrap().len()), (Some(1), 1), "{messages}");
         assert!(ungraded.iter().all(|file| messages.contains(&format!("skipped {file}: "))), "{messages}");
         assert!(messages.contains("ignored hidden and system files: 3 ("), "{messages}");

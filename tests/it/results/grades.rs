@@ -6,108 +6,128 @@ use std::fs;
 use serde_json::{Value, json};
 
 use crate::harness::app::{Processes, TestApp};
+use crate::harness::cases::run_cases;
 use crate::harness::command::run;
 use crate::harness::course::{SECRET, course_site, upload_echo};
-use crate::harness::database::{TestDatabase, pool, rows, until};
+use crate::harness::database::{TestDatabase, until};
 use crate::harness::problems::{upload_zip, zip_of};
 use crate::harness::seed::new_submission;
 
 const RIGHT: &str = "print(*[input()] * 2)";
 
-async fn judge(site: &TestApp<Processes>, user: &str, language: &str, source: &str) {
-    let sql = format!(
-        "select enqueue_source('echo', '{user}', '{language}', $${source}$$, gen_random_uuid()::text,
-                               course_id => 'cs1')"
-    );
-    rows(&site.database.client, &sql).await;
-    until(&site.database.client, "select bool_and(state = 'judged') from submissions", "t").await;
+struct Course<'a> {
+    site: &'a TestApp<Processes>,
+    id: &'a str,
 }
 
-/// Standard output, followed by standard error.
-fn results(site: &TestApp<Processes>, options: &[&str]) -> String {
-    let output = site.command(&["results", "--course", "cs1"]).args(options).output().unwrap();
-    assert!(output.status.success(), "{output:?}");
-    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+impl Course<'_> {
+    async fn judge(&self, user: &str, language: &str, source: &str) {
+        let course = self.id;
+        let sql = format!(
+            "select enqueue_source('echo', '{user}', '{language}', $${source}$$, gen_random_uuid()::text,
+                                   course_id => '{course}')"
+        );
+        let id = self.site.database.row(&sql).await;
+        until(&self.site.database.client, &format!("select state from submissions where id = '{id}'"), "judged").await;
+    }
+
+    /// Standard output, followed by standard error.
+    fn results(&self, options: &[&str]) -> String {
+        let output = self.site.command(&["results", "--course", self.id]).args(options).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    }
+
+    fn feedback(&self, user: &str) -> String {
+        let folder = tempfile::tempdir().unwrap();
+        self.results(&["--feedback", folder.path().to_str().unwrap()]);
+        fs::read_to_string(folder.path().join(format!("{user}.txt"))).unwrap()
+    }
 }
 
-fn feedback(site: &TestApp<Processes>, user: &str) -> String {
-    let folder = tempfile::tempdir().unwrap();
-    results(site, &["--feedback", folder.path().to_str().unwrap()]);
-    fs::read_to_string(folder.path().join(format!("{user}.txt"))).unwrap()
-}
-
+/// Each case has a course of its own, and uploads the versions of `echo` that it needs.
 #[actix::test]
-async fn the_offered_rejudge_updates_old_results() {
-    let site = course_site("python").await;
-    upload_echo(&site.database, json!({"points": "12"})).await;
-    judge(&site, "ann", "python", RIGHT).await;
-    upload_echo(&site.database, json!({"points": "3.125"})).await;
-    judge(&site, "b.b,=1", "python", RIGHT).await;
+async fn grades_and_feedback() {
+    let site = course_site("python,c").await;
+    run_cases(
+        &site,
+        &[
+            &the_offered_rejudge_updates_old_results,
+            &feedback_has_the_best_try_and_no_secret_case,
+            &feedback_hides_cases_that_are_no_longer_open,
+            &feedback_quotes_no_secret_driver,
+        ],
+    )
+    .await;
+}
 
-    let table: Value = results(&site, &["--json"]).parse().unwrap();
+async fn the_offered_rejudge_updates_old_results(site: &TestApp<Processes>) {
+    let course = Course { site, id: "cs1" };
+    upload_echo(&site.database, json!({"points": "12"})).await;
+    course.judge("ann", "python", RIGHT).await;
+    upload_echo(&site.database, json!({"points": "3.125"})).await;
+    course.judge("b.b,=1", "python", RIGHT).await;
+
+    let table: Value = course.results(&["--json"]).parse().unwrap();
     assert_eq!(table["items"][0]["cells"]["echo"]["outdated"], true);
     assert_eq!(table["items"][1]["cells"]["echo"]["outdated"], false);
     let command = "judge-relay rejudge batch --problem echo --course cs1 --outdated --wait";
-    assert!(results(&site, &[]).contains(command));
-    assert!(results(&site, &["--csv", "-"]).contains(command));
-    let cut = results(&site, &["--deadline", "2020-01-31"]);
+    assert!(course.results(&[]).contains(command));
+    assert!(course.results(&["--csv", "-"]).contains(command));
+    let cut = course.results(&["--deadline", "2020-01-31"]);
     assert!(cut.ends_with("before 2020-01-31T00:00:00Z (UTC) count. Left out as late: 2.\n"), "{cut}");
 
     let words: Vec<&str> = command.split(' ').skip(1).collect();
     assert!(site.command(&words).output().unwrap().status.success());
-    let csv = results(&site, &["--csv", "-", "--decimal-comma"]);
+    let csv = course.results(&["--csv", "-", "--decimal-comma"]);
     assert!(csv.contains(r#""ann";"";"1";"3,125";"3,125";"#) && csv.contains(r#""b.b,'=1";"#), "{csv}");
     assert!(csv.ends_with(";\"\"\r\n"), "{csv}");
 }
 
-#[actix::test]
-async fn feedback_has_the_best_try_and_no_secret_case() {
-    let site = course_site("python").await;
+async fn feedback_has_the_best_try_and_no_secret_case(site: &TestApp<Processes>) {
+    let course = Course { site, id: "best" };
     upload_echo(&site.database, json!({"points": "10"})).await;
-    judge(&site, "ann", "python", RIGHT).await;
+    course.judge("ann", "python", RIGHT).await;
     for user in ["ann", "bob"] {
-        judge(&site, user, "python", "int(input())").await;
+        course.judge(user, "python", "int(input())").await;
     }
-    assert!(feedback(&site, "ann").contains("points: 10 of 10\nverdict: accepted"));
+    assert!(course.feedback("ann").contains("points: 10 of 10\nverdict: accepted"));
 
-    let text = feedback(&site, "bob");
+    let text = course.feedback("bob");
     assert!(text.contains("ValueError") && text.contains("hello hello"), "{text}");
     assert!(!text.contains(SECRET) && !text.contains("secret1"), "{text}");
     assert!(text.lines().any(|line| line.split_whitespace().eq(["2", "(secret)", "runtime_error"])), "{text}");
 }
 
-#[actix::test]
-async fn feedback_hides_cases_that_are_no_longer_open() {
-    let site = course_site("python").await;
+async fn feedback_hides_cases_that_are_no_longer_open(site: &TestApp<Processes>) {
+    let course = Course { site, id: "closed" };
     upload_echo(&site.database, json!({"policy": "all", "open": true})).await;
-    judge(&site, "ann", "python", "int(input())").await;
-    assert!(feedback(&site, "ann").contains(SECRET));
+    course.judge("ann", "python", "int(input())").await;
+    assert!(course.feedback("ann").contains(SECRET));
 
     upload_echo(&site.database, json!({"policy": "all"})).await;
-    let text = feedback(&site, "ann");
+    let text = course.feedback("ann");
     assert!(text.contains("hello hello") && !text.contains(SECRET), "{text}");
 }
 
-#[actix::test]
-async fn feedback_quotes_no_secret_driver() {
-    let site = course_site("python,c").await;
+async fn feedback_quotes_no_secret_driver(site: &TestApp<Processes>) {
+    let course = Course { site, id: "driver" };
     let zip = zip_of(&[
         ("sample1.in", "1\n"),
         ("sample1.out", "1\n"),
         ("include/python/main.py", "import solution\nprint(solution.one('password'))\n"),
         ("include/c/main.c", "#include \"solution.c\"\nint main(void) { return one(\"password\"); }\n"),
     ]);
-    let pool = pool(site.database_url(), 2);
     for is_public in [true, false] {
         let options = serde_json::from_value(json!({"include_in_runs": is_public})).unwrap();
-        upload_zip(&pool, "default", "echo", &zip, options).await.unwrap();
+        upload_zip(&site.database.pool, "default", "echo", &zip, options).await.unwrap();
         for (user, language, source, kept) in [
             ("ann", "python", "def one(): pass", "runtime_error"),
             ("bob", "python", "def one(word): return word", "expected output"),
             ("cy", "c", "int one(void) { return misspelt; }", "misspelt"),
         ] {
-            judge(&site, user, language, source).await;
-            let text = feedback(&site, user);
+            course.judge(user, language, source).await;
+            let text = course.feedback(user);
             assert_eq!((text.contains("password"), text.contains(kept)), (is_public, true), "{text}");
         }
     }

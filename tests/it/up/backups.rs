@@ -5,6 +5,7 @@ use std::fs;
 use rustix::process::Signal;
 
 use super::installation::DataFolder;
+use crate::harness::cases::run_cases;
 
 #[test]
 fn a_backup_keeps_data_roles_and_files() {
@@ -54,10 +55,14 @@ fn a_backup_made_by_hand_becomes_a_copy() {
     assert!(fs::read_to_string(installation.path("current.env")).unwrap().contains("JUDGER_SANDBOX=local\n"));
 }
 
-#[test]
-fn a_refusal_leaves_nothing_behind() {
+#[tokio::test]
+async fn failures_leave_no_files() {
     let mut installation = DataFolder::new();
     installation.start(&["--stores-only"]);
+    run_cases(&installation, &[&a_refusal_leaves_nothing_behind, &a_killed_backup_leaves_no_file]).await;
+}
+
+async fn a_refusal_leaves_nothing_behind(installation: &DataFolder) {
     installation.shell(
         r#"judge-relay backup whole.tar
         mkdir unpacked && tar -xf whole.tar -C unpacked
@@ -83,10 +88,7 @@ fn a_refusal_leaves_nothing_behind() {
     }
 }
 
-#[test]
-fn a_killed_backup_leaves_no_file() {
-    let mut installation = DataFolder::new();
-    installation.start(&["--stores-only"]);
+async fn a_killed_backup_leaves_no_file(installation: &DataFolder) {
     // The table's lock holds the dump. The two files are those of backups on NFS, of which one still runs.
     let left = installation.shell(
         r#"mkdir out && echo part | tee out/.judge-relay-unfinished-{killed,running} >&2
