@@ -6,14 +6,12 @@ mod lanes;
 mod limit;
 mod outages;
 
-use std::time::Duration;
-
 use judge_relay_fake_controller::{DuplicateFinish, LoseAnswer, Restart, When};
 use judge_relay_protocol::{Destination, SubmissionId};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::harness::app::{ByHand, TestApp};
-use crate::harness::engine::with_source;
+use crate::harness::engine::{PATIENCE, with_source};
 
 const ATTEMPTS: &str = "select state, close_reason, http_status from judge_attempts order by started_at";
 
@@ -140,13 +138,7 @@ async fn a_refusal_with_a_zero_byte_in_its_text_is_recorded_like_any_other() {
     let dispatcher_state = relay.dispatcher_state_for(&url);
     let id = relay.submit("// verdict: ac").await;
     relay.publish().await;
-    assert_eq!(
-        tokio::time::timeout(Duration::from_secs(20), dispatcher_state.pass())
-            .await
-            .expect("it is written down")
-            .unwrap(),
-        1
-    );
+    assert_eq!(tokio::time::timeout(PATIENCE, dispatcher_state.pass()).await.expect("it is written down").unwrap(), 1);
     assert_eq!(relay.standing(id).await, "parked 1 ∅");
     assert_eq!(relay.database.row("select message from dead_letters").await, "no\u{fffd}reason");
 }
