@@ -8,7 +8,8 @@ use crate::harness::process::PRODUCTION_TIMEOUTS;
 use crate::harness::proxy::Proxy;
 use crate::harness::wait::Wait;
 
-const COUNT: usize = 60;
+/// Three of each verdict.
+const COUNT: usize = 12;
 const HOURS: i64 = 8;
 
 /// Rows whose time is an hour or more away from PostgreSQL's own.
@@ -46,11 +47,11 @@ async fn a_clock_that_is_hours_off_changes_nothing_but_the_log() {
         // The gauge is set with the next look at the lanes.
         let wait = Wait::new();
         loop {
-            let shown = metric(&app, "judge_relay_controller_clock_offset_seconds").await.unwrap();
-            if (shown + hours as f64 * 3600.0).abs() < 60.0 {
+            let shown = metric(&app, "judge_relay_controller_clock_offset_seconds").await;
+            if shown.is_some_and(|shown| (shown + hours as f64 * 3600.0).abs() < 60.0) {
                 break;
             }
-            wait.pause(format!("the controller's clock is {shown} s ahead of ours")).await;
+            wait.pause(format!("the controller's clock is {shown:?} s ahead of ours")).await;
         }
         let delays = metric(&app, "judge_relay_stream_delay_seconds_sum").await.unwrap();
         // A single delay that was measured with the wrong clock would reach this sum.

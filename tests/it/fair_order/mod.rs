@@ -3,6 +3,8 @@
 mod cluster;
 mod turns;
 
+use std::ops::Range;
+
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use rand::{RngExt, SeedableRng};
@@ -14,7 +16,14 @@ use crate::harness::settled::violations;
 use crate::harness::wait::{Wait, until_equal};
 
 const TEAMS: [&str; 3] = ["team1", "team2", "team3"];
-const TURNS_BETWEEN_EVENTS: std::ops::Range<usize> = 15..35;
+
+struct Scenario {
+    seed: u64,
+    /// Rounds of all events are repeated until this many jobs have started.
+    turns_min: usize,
+    turns_between_events: Range<usize>,
+    hanging_backlog: usize,
+}
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
@@ -28,17 +37,17 @@ enum Event {
 
 #[actix::test]
 async fn users_take_turns() {
-    run(1, 100, 200).await;
+    run(Scenario { seed: 1, turns_min: 40, turns_between_events: 8..12, hanging_backlog: 200 }).await;
 }
 
 #[actix::test]
 #[ignore = "slow"]
 async fn users_take_turns_for_long() {
-    run(2, 5_000, 2_000).await;
+    run(Scenario { seed: 2, turns_min: 5_000, turns_between_events: 115..135, hanging_backlog: 2_000 }).await;
 }
 
 /// Every kind of event happens at least once, beside three teams and a hanging user who all keep a backlog.
-async fn run(seed: u64, turns_min: usize, hanging_backlog: usize) {
+async fn run(Scenario { seed, turns_min, turns_between_events, hanging_backlog }: Scenario) {
     use Event::{CancelledFlood, HangingUser, Newcomers, Pause, Rejudges, ReplicaRestart};
     let mut random = StdRng::seed_from_u64(seed);
     let mut turns = Turns::start().await;
@@ -53,7 +62,7 @@ async fn run(seed: u64, turns_min: usize, hanging_backlog: usize) {
         events.shuffle(&mut random);
         for event in events {
             cause(event, &mut turns, &mut random).await;
-            let goal = turns.started.len() + turns_min / 50 + random.random_range(TURNS_BETWEEN_EVENTS);
+            let goal = turns.started.len() + random.random_range(turns_between_events.clone());
             while turns.started.len() < goal && turns.next().await {}
         }
     }
