@@ -67,7 +67,7 @@ impl Speech {
     pub fn client_says(&mut self, bytes: &[u8]) {
         self.from_client.extend(bytes);
         while let Some(length) = self.length(&self.from_client, !self.has_begun) {
-            let message: Vec<u8> = self.from_client.drain(..length).collect();
+            let message = take_front(&mut self.from_client, length);
             match self.language {
                 Language::Postgresql => self.statement(&message),
                 Language::Redis => {
@@ -117,7 +117,7 @@ impl Speech {
     pub fn server_says(&mut self, bytes: &[u8]) {
         self.from_server.extend(bytes);
         while let Some(length) = self.length(&self.from_server, false) {
-            let message: Vec<u8> = self.from_server.drain(..length).collect();
+            let message = take_front(&mut self.from_server, length);
             // PostgreSQL says Z when it has answered everything up to a Sync.
             let is_end = self.language != Language::Postgresql || message[0] == b'Z';
             self.owed = self.owed.saturating_sub(usize::from(is_end));
@@ -135,6 +135,12 @@ impl Speech {
         };
         (bytes.len() >= length).then_some(length)
     }
+}
+
+/// Copies in bulk: without optimisation, collecting a `drain` costs several calls for each byte.
+fn take_front(bytes: &mut Vec<u8>, length: usize) -> Vec<u8> {
+    let rest = bytes.split_off(length);
+    std::mem::replace(bytes, rest)
 }
 
 fn number(bytes: &[u8]) -> u32 {
@@ -171,7 +177,8 @@ fn beginning(message: &[u8]) -> String {
     let text = String::from_utf8_lossy(&message[..message.len().min(10 * BEGINNING)]).into_owned();
     let words = text.split_ascii_whitespace().filter(|word| !word.starts_with(['*', '$']) || word.len() == 1);
     let words = words.map(|word| if Uuid::try_parse(word).is_ok() { "(id)".to_owned() } else { without_time(word) });
-    words.collect::<Vec<_>>().join(" ").chars().take(BEGINNING).collect()
+    // A word and its space are at least two characters.
+    words.take(BEGINNING / 2 + 1).collect::<Vec<_>>().join(" ").chars().take(BEGINNING).collect()
 }
 
 /// Ids of entries begin with milliseconds.

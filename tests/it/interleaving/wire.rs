@@ -22,10 +22,13 @@ use crate::harness::engine::PATIENCE;
 
 /// The number of yields without a new request after which the clients count as idle.
 const CALM: usize = 3;
-/// A statement without an answer for this long may be waiting for a lock.
-const LOCK_CHECK_AFTER: Timespec = Timespec { tv_sec: 0, tv_nsec: 4_000_000 };
-/// Between two looks for an answer to ourselves.
-const NAP: Duration = Duration::from_micros(20);
+/// A statement without an answer for this long may be waiting for a lock. The check costs more than most statements.
+const LOCK_CHECK_AFTER: Timespec = Timespec { tv_sec: 0, tv_nsec: 25_000_000 };
+/// The same while a statement is known to wait for a lock: every step of the story then needs a check.
+const LOCK_RECHECK_AFTER: Timespec = Timespec { tv_sec: 0, tv_nsec: 4_000_000 };
+/// The pause between two looks for an answer to ourselves grows from this length with the wait.
+const NAP_MIN: Duration = Duration::from_micros(200);
+const NAP_MAX: Duration = Duration::from_millis(1);
 const AT_ONCE: Timespec = Timespec { tv_sec: 0, tv_nsec: 0 };
 /// Statements that wait for somebody else's transaction.
 const LOCKED_OUT: &str = "
@@ -35,12 +38,13 @@ const LOCKED_OUT: &str = "
 /// Waits without ever letting the runtime rest: it would take the story's clock forward to whatever comes next.
 pub async fn awake<F: Future>(work: F) -> F::Output {
     let mut work = pin!(work);
+    let begun = Instant::now();
     loop {
         if let Poll::Ready(done) = futures_util::poll!(work.as_mut()) {
             return done;
         }
         tokio::task::yield_now().await;
-        std::thread::sleep(NAP);
+        std::thread::sleep((begun.elapsed() / 8).clamp(NAP_MIN, NAP_MAX));
     }
 }
 
@@ -370,6 +374,8 @@ impl Wire {
     /// Waits until every request is answered or waits for a lock.
     async fn answered(&mut self) {
         let begun = Instant::now();
+        let is_locked_out = self.lines.iter().any(|line| line.is_locked_out);
+        let check_after = if is_locked_out { LOCK_RECHECK_AFTER } else { LOCK_CHECK_AFTER };
         loop {
             self.lines.retain_mut(|line| !line.is_open() || line.is_answered());
             let mut open: Vec<PollFd<'_>> = self.lines.iter().filter(|line| line.is_open()).map(waiting).collect();
@@ -377,7 +383,7 @@ impl Wire {
                 return;
             }
             let count = open.len();
-            let heard = poll(&mut open, Some(&LOCK_CHECK_AFTER)).unwrap_or(0);
+            let heard = poll(&mut open, Some(&check_after)).unwrap_or(0);
             if heard == 0 && awake(rows(&self.observer, LOCKED_OUT)).await == [count.to_string()] {
                 self.lines.iter_mut().for_each(|line| line.is_locked_out = line.is_open());
                 return;

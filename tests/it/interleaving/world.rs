@@ -20,7 +20,7 @@ use uuid::Uuid;
 use super::wire::{Wire, awake};
 use crate::harness::database::{TestDatabase, connect};
 use crate::harness::engine::{PATIENCE, STREAMS};
-use crate::harness::process::{config, engine, prefix, reborn};
+use crate::harness::process::{config, controller, engine, prefix, reborn};
 
 /// As many processes live at once; each has pools of its own, which the next one in its place takes over.
 pub const PROCESSES: usize = 2;
@@ -58,7 +58,6 @@ pub struct Simulation {
     pub wire: Wire,
     redis: MultiplexedConnection,
     config: Arc<Config>,
-    tls: Arc<rustls::ClientConfig>,
     engines: Vec<Arc<Engine>>,
     /// What is still wrong after so long stays wrong.
     pub patience: Duration,
@@ -87,32 +86,19 @@ impl Simulation {
         variables.push(("JUDGE_RELAY_RESERVE_MIN".to_owned(), "8".to_owned()));
         let config = Arc::new(config(&variables));
         let engines: Vec<Arc<Engine>> = (0..PROCESSES).map(|_| engine(&config)).collect();
-        let tls = Arc::new(judge_relay_base::tls::client_config(None).expect("the system's authorities can be read"));
-        let controller = Controller::new(Arc::clone(&config), Arc::clone(&tls));
+        let controller = controller(&engines[0]);
         let patient =
             AsyncConnectionConfig::new().set_connection_timeout(Some(PATIENCE)).set_response_timeout(Some(PATIENCE));
         let redis = redis::Client::open(&*stores.redis_url).expect("a Redis URL");
         let redis = redis.get_multiplexed_async_connection_with_config(&patient).await.expect("Redis is there");
         let reset_tables = reset_tables(&database).await;
-        Simulation {
-            database,
-            fake,
-            controller,
-            wire,
-            redis,
-            config,
-            tls,
-            engines,
-            patience: PATIENCE,
-            since,
-            reset_tables,
-        }
+        Simulation { database, fake, controller, wire, redis, config, engines, patience: PATIENCE, since, reset_tables }
     }
 
     /// Everything is as it was at the beginning, and every connection new.
     pub async fn begin(&mut self) {
         self.engines = (0..PROCESSES).map(|_| engine(&self.config)).collect();
-        self.controller = Controller::new(Arc::clone(&self.config), Arc::clone(&self.tls));
+        self.controller = controller(&self.engines[0]);
         self.wire.settle().await;
         let since = self.since.duration_since(SystemTime::UNIX_EPOCH).expect("after 1970").as_micros();
         awake(self.database.execute(&format!("{}; select setval('story.clock', {since})", self.reset_tables))).await;
