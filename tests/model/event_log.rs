@@ -104,17 +104,33 @@ impl Model for Feed {
         vec![World { standby: Some(Database::default()), seconds: 3_600, ..World::default() }]
     }
 
-    fn actions(&self, _: &World, steps: &mut Vec<Step>) {
-        steps.extend((0..SUBMISSIONS.len()).flat_map(|event| [Step::Write(event), Step::Commit(event)]));
-        steps.extend([
-            Step::Repair,
-            Step::Append,
-            Step::Expire,
-            Step::Replicate,
-            Step::FailOver,
-            Step::Read,
-            Step::ReadAndCrash,
-        ]);
+    /// Leaves out the steps that cannot change anything: each step costs a copy of the world and its hash.
+    fn actions(&self, world: &World, steps: &mut Vec<Step>) {
+        let database = &world.primary;
+        let row = |event| database.outbox.iter().find(|row| row.event == event);
+        for (event, submission) in SUBMISSIONS.iter().enumerate() {
+            let mut earlier = (0..event).filter(|other| SUBMISSIONS[*other] == *submission);
+            match row(event) {
+                None if earlier.all(|other| row(other).is_some_and(|row| row.is_committed)) => {
+                    steps.push(Step::Write(event));
+                }
+                Some(row) if !row.is_committed => steps.push(Step::Commit(event)),
+                _ => {}
+            }
+        }
+        if !database.is_repaired {
+            steps.push(Step::Repair);
+        }
+        if self.next_to_log(database).is_some() {
+            steps.push(Step::Append);
+        }
+        if !database.log.is_empty() {
+            steps.push(Step::Expire);
+        }
+        if world.standby.is_some() {
+            steps.extend([Step::Replicate, Step::FailOver]);
+        }
+        steps.extend([Step::Read, Step::ReadAndCrash]);
     }
 
     fn next_state(&self, before: &World, step: Step) -> Option<World> {
@@ -123,11 +139,6 @@ impl Model for Feed {
         let head = *database.log.last().unwrap_or(&database.start);
         match step {
             Step::Write(event) => {
-                let row = |event| database.outbox.iter().find(|row| row.event == event);
-                let mut earlier = (0..event).filter(|other| SUBMISSIONS[*other] == SUBMISSIONS[event]);
-                if row(event).is_some() || !earlier.all(|other| row(other).is_some_and(|row| row.is_committed)) {
-                    return None;
-                }
                 // A second judging after the failover is a new event.
                 let id = Uuid::from_u64_pair(world.standby.is_none().into(), event as u64 + 1);
                 database.outbox.push(Row { event, id, is_committed: false, is_logged: false });
@@ -141,7 +152,6 @@ impl Model for Feed {
                 let logged_at = head.logged_at.max(DateTime::UNIX_EPOCH + TimeDelta::seconds(world.seconds));
                 database.log.push(Cursor { position: head.position + 1, id: database.outbox[at].id, logged_at });
             }
-            Step::Expire if database.log.is_empty() => return None,
             Step::Expire => database.start = database.log.remove(0),
             Step::Replicate => {
                 let standby = world.standby.as_mut()?;
@@ -167,7 +177,7 @@ impl Model for Feed {
                 }
             },
         }
-        Some(world)
+        (world != *before).then_some(world)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {

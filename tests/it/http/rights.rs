@@ -1,12 +1,13 @@
 //! Every route, with every role and a foreign tenant, against the tables of `docs/security.md`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
 use hmac::{Hmac, KeyInit, Mac};
 use judge_relay_api::endpoints;
 use judge_relay_protocol::SubmissionId;
 use serde_json::{Value, json};
-use tokio_postgres::Client;
+use tokio_postgres::{Client, Statement};
 use uuid::Uuid;
 
 use super::{ADMIN, SOURCE, api_with, submission};
@@ -117,8 +118,8 @@ async fn store_tokens(database: &Client) {
 
 impl Caller {
     fn may(self, needs: &str) -> bool {
-        let (_, roles) = table("permission").find(|(permission, _)| *permission == needs).unwrap();
-        roles.split(", ").any(|role| role == self.role) && (needs != "control" || self.shared_controls)
+        static ROLES: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| table("permission").collect());
+        ROLES[needs].split(", ").any(|role| role == self.role) && (needs != "control" || self.shared_controls)
     }
 
     /// The status with which the manual says that the route refuses this caller.
@@ -185,11 +186,13 @@ fn test_data() -> Vec<u8> {
 
 /// Makes one object of each kind in the tenant `judge`, all with the same id.
 pub async fn objects(database: &Client) -> Uuid {
+    static TEMPLATE: LazyLock<String> = LazyLock::new(|| {
+        let sql = include_str!("rights.sql").replace("$request", &super::request().to_string());
+        sql.replace("$zip", &hex::encode(test_data()))
+    });
     let id = Uuid::now_v7();
-    let sql =
-        include_str!("rights.sql").replace("$id", &id.to_string()).replace("$request", &super::request().to_string());
-    let sql = sql.replace("$run", &SubmissionId::of_run(id).to_string());
-    database.batch_execute(&sql.replace("$zip", &hex::encode(test_data()))).await.unwrap();
+    let sql = TEMPLATE.replace("$id", &id.to_string()).replace("$run", &SubmissionId::of_run(id).to_string());
+    database.batch_execute(&sql).await.unwrap();
     id
 }
 
@@ -356,26 +359,49 @@ async fn assert_live(scene: &TestApp<ApiOnly>, route: Route, path: &str, caller:
 }
 
 /// Changes with every write to the objects, and with every action on record for their tenant.
-async fn versions(database: &Client, id: Uuid) -> Vec<String> {
-    let by_id = ["submissions", "dead_letters", "rejudge_batches", "event_replays", "webhook_endpoints"]
-        .map(|table| format!("select xmin from {table} where id = '{id}';"));
-    let rest = format!(
-        "select xmin from outbox_events where aggregate_id = '{id}'; select xmin from api_tokens where name = '{DATA}-{id}';
-         select count(*) from operator_actions where tenant = 'judge'; select count(*) from submissions where tenant = 'judge';
-         select count(*), max(updated_at) from submissions where tenant = '~shadow:~shadow:judge';
-         select count(*) from own_events where tenant = 'judge'; select count(old_verdict) from submission_keys"
-    );
-    rows(database, &(by_id.concat() + &rest)).await
+const VERSIONS: &str = "
+    select row(
+        (select xmin from submissions where id = $1::text::uuid),
+        (select xmin from dead_letters where id = $1::text::uuid),
+        (select xmin from rejudge_batches where id = $1::text::uuid),
+        (select xmin from event_replays where id = $1::text::uuid),
+        (select xmin from webhook_endpoints where id = $1::text::uuid),
+        array(select xmin from outbox_events where aggregate_id = $1::text::uuid order by event_id),
+        array(select xmin from api_tokens where name = $2 order by token_hash),
+        (select count(*) from operator_actions where tenant = 'judge'),
+        (select count(*) from submissions where tenant = 'judge'),
+        (select row(count(*), max(updated_at))::text from submissions where tenant = '~shadow:~shadow:judge'),
+        (select count(*) from own_events where tenant = 'judge'),
+        (select count(old_verdict) from submission_keys)
+    )::text";
+
+/// The [`objects`] with one id, and their [`VERSIONS`] at one moment.
+struct Snapshot {
+    id: Uuid,
+    versions: String,
+}
+
+impl Snapshot {
+    async fn take(database: &Client, versions: &Statement, id: Uuid) -> Snapshot {
+        let row = database.query_one(versions, &[&id.to_string(), &format!("{DATA}-{id}")]).await.unwrap();
+        Snapshot { id, versions: row.get(0) }
+    }
 }
 
 #[actix::test]
 async fn every_write_is_done_only_for_the_callers_that_the_manual_allows() {
     let (scene, database) = scene().await;
+    let versions = database.prepare(VERSIONS).await.unwrap();
     for route in routes().filter(|route| route.is_plain() && route.method != "GET") {
-        let mut id = route.prepare(&database).await;
+        // A refused call leaves its objects to the next one.
+        let mut untouched = None;
         for (caller, mount) in CALLERS.into_iter().flat_map(|caller| [(caller, 0), (caller, 1)]) {
-            let (path, body) = (&route.addresses(id)[mount], route.body(caller, id));
-            let before = versions(&database, id).await;
+            let before = match untouched.take() {
+                Some(snapshot) => snapshot,
+                None => Snapshot::take(&database, &versions, route.prepare(&database).await).await,
+            };
+            let path = &route.addresses(before.id)[mount];
+            let body = route.body(caller, before.id);
             let answer = caller.call(&scene, route.method, path, &body).await;
             let refusal = Some(answer.status).filter(|status| *status >= 300);
             assert_eq!(refusal, caller.refusal(route), "{path} {caller:?}: {answer:?}");
@@ -384,10 +410,9 @@ async fn every_write_is_done_only_for_the_callers_that_the_manual_allows() {
                 caller.call(&scene, route.method, &format!("{path}?tenant=judge"), &body).await.problem(403);
             }
             let acts = refusal.is_none() && caller.tenant == "judge" && route.needs != "control";
-            assert_eq!(versions(&database, id).await != before, acts, "{path} {caller:?}: {answer:?}");
-            if refusal.is_none() {
-                id = route.prepare(&database).await;
-            }
+            let after = Snapshot::take(&database, &versions, before.id).await;
+            assert_eq!(after.versions != before.versions, acts, "{path} {caller:?}: {answer:?}");
+            untouched = refusal.is_some().then_some(after);
         }
     }
 }
