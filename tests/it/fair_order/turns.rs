@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use judge_relay_judger::stand_in::HeldEnd;
+use tokio_postgres::Statement;
 
 use super::cluster::{Cluster, LONG, SHORT, SLOTS};
 use crate::harness::wait::Wait;
@@ -43,6 +44,8 @@ struct Waiting {
 
 pub struct Turns {
     pub cluster: Cluster,
+    /// [`OPEN_JOBS`] runs many times in each turn, so it is planned only once.
+    open_jobs: Statement,
     /// The jobs that have had a slot.
     pub started: BTreeSet<String>,
     /// The jobs that have had a slot of this judger.
@@ -54,7 +57,17 @@ pub struct Turns {
 impl Turns {
     pub async fn start() -> Turns {
         let cluster = Cluster::start().await;
-        Turns { cluster, started: BTreeSet::new(), seen: BTreeSet::new(), waiting: BTreeMap::new(), submitted: 0 }
+        let client = &cluster.app.database.client;
+        client.batch_execute("set enable_seqscan = off").await.unwrap();
+        let open_jobs = client.prepare(OPEN_JOBS).await.unwrap();
+        Turns {
+            cluster,
+            open_jobs,
+            started: BTreeSet::new(),
+            seen: BTreeSet::new(),
+            waiting: BTreeMap::new(),
+            submitted: 0,
+        }
     }
 
     /// Returns the names of the jobs.
@@ -107,7 +120,7 @@ impl Turns {
     }
 
     async fn read_open(&self) -> Vec<Open> {
-        let rows = self.cluster.app.database.client.query(OPEN_JOBS, &[]).await.unwrap();
+        let rows = self.cluster.app.database.client.query(&self.open_jobs, &[]).await.unwrap();
         let open = rows.iter().map(|row| Open {
             user: row.get(0),
             unsent: row.get::<_, i64>(1) as usize,
