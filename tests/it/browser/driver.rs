@@ -39,7 +39,7 @@ fn start() -> Option<(Child, String)> {
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
         .spawn()
-        .expect("chromedriver is missing: scripts/install --tests installs it");
+        .expect("chromedriver is missing: scripts/install --system installs it");
     let mut lines = BufReader::new(driver.stdout.take().unwrap()).lines().map_while(Result::ok);
     let port =
         lines.find_map(|line| Some(line.split_once("successfully on port ")?.1.trim_end_matches('.').to_owned()));

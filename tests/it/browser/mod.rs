@@ -72,7 +72,7 @@ impl Dashboard {
     async fn faults(&self) -> Vec<String> {
         if self.browser.run("return !window.axe").await == true {
             let axe = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/clients/node_modules/axe-core/axe.min.js");
-            self.browser.run(&std::fs::read_to_string(axe).expect("scripts/install --tests installs axe")).await;
+            self.browser.run(&std::fs::read_to_string(axe).expect("scripts/install --system installs axe")).await;
         }
         serde_json::from_value(self.browser.run(include_str!("checks.js")).await).unwrap()
     }

@@ -29,7 +29,7 @@ impl PgBouncer {
         std::fs::write(&file, text).unwrap();
         let path = format!("{}:/usr/sbin", std::env::var("PATH").unwrap());
         let process = Command::new("pgbouncer").env("PATH", path).arg(file.path()).stderr(Stdio::null()).spawn();
-        let process = process.expect("PgBouncer is installed; see scripts/install --tests");
+        let process = process.expect("PgBouncer is installed; see scripts/install --system");
         let pooler = PgBouncer { process, url: format!("postgres://postgres@127.0.0.1:{port}/postgres") };
         until_contains("Ok", async || format!("{:?}", std::net::TcpStream::connect(("127.0.0.1", port)))).await;
         pooler

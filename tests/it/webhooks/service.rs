@@ -51,7 +51,7 @@ fn verifies(received: &Received, endpoint: &Value) -> bool {
             &json!(received.headers).to_string(),
         ])
         .output()
-        .expect("scripts/install --tests has run");
+        .expect("scripts/install --system has run");
     assert!(
         output.status.success() || String::from_utf8_lossy(&output.stderr).contains("No matching signature"),
         "{output:?}"
