@@ -261,6 +261,19 @@ fn no_read_of_a_stream_blocks() {
 }
 
 #[test]
+fn no_unit_test_is_skipped() {
+    const ATTRIBUTES: [&str; 4] = ["#[test]", "#[cfg(test)]", "#[tokio::test", "#[actix::test"];
+    let mut problems = Vec::new();
+    for (path, text) in files("crates", "toml") {
+        if text.lines().any(|line| line == "test = false") {
+            let why = format!("it never runs, because {path} has test = false; move it to tests/it");
+            problems.extend(absent(&path.replace("Cargo.toml", "src"), &ATTRIBUTES, &why));
+        }
+    }
+    assert_none(&problems);
+}
+
+#[test]
 fn the_judger_starts_children_in_one_place() {
     for (path, text) in sources("crates/judger/src") {
         let starts = [".spawn()", ".output()", ".status()"].iter().any(|call| text.contains(call));

@@ -26,7 +26,12 @@ impl DatabaseClock {
     pub async fn read(pool: &Pool) -> StoreResult<DatabaseClock> {
         let statement = sql!("select (extract(epoch from clock_timestamp()) * 1000)::bigint");
         let then_ms = statement.get_result(&mut pool.get().await?).await?;
-        Ok(DatabaseClock { read_at: Instant::now(), then_ms })
+        Ok(DatabaseClock::starting_at(then_ms))
+    }
+
+    /// A clock that shows `then_ms` (Unix milliseconds) now.
+    pub fn starting_at(then_ms: i64) -> DatabaseClock {
+        DatabaseClock { read_at: Instant::now(), then_ms }
     }
 
     /// The time since `then_ms` (Unix milliseconds) by PostgreSQL's clock; zero for a future time.
@@ -37,18 +42,5 @@ impl DatabaseClock {
             Ok(ago_ms) => elapsed + Duration::from_millis(ago_ms),
             Err(_) => elapsed.saturating_sub(Duration::from_millis(ago_ms.unsigned_abs())),
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_future_time_has_age_zero() {
-        let clock = DatabaseClock { read_at: Instant::now(), then_ms: 1_000_000 };
-        assert!(clock.since(990_000) >= Duration::from_secs(10));
-        assert_eq!(clock.since(i64::MAX), Duration::ZERO);
-        assert!(clock.since(i64::MIN) > Duration::from_secs(1_000_000));
     }
 }

@@ -44,7 +44,7 @@ impl<T: Named> OrUnknown<T> {
     }
 
     /// The value for a decision about `owner`, such as "submission 1".
-    pub(crate) fn required(&self, owner: fmt::Arguments<'_>) -> StoreResult<T> {
+    pub fn required(&self, owner: fmt::Arguments<'_>) -> StoreResult<T> {
         let unknown = || format!("{owner} has a state or verdict that this version does not know: {self}");
         self.known().ok_or_else(|| StoreError::Refused(unknown()))
     }
@@ -75,23 +75,5 @@ impl<T> SqlTyped for OrUnknown<T> {
 impl<T: Named> FromSql<Text, Pg> for OrUnknown<T> {
     fn from_sql(value: PgValue<'_>) -> deserialize::Result<Self> {
         Ok(OrUnknown::named(std::str::from_utf8(value.as_bytes())?))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use judge_relay_protocol::states::ActorState;
-
-    use super::*;
-
-    #[test]
-    fn known_and_unknown_names_are_read_and_written_unchanged() {
-        for (name, known) in [("backing_off", Some(ActorState::BackingOff)), ("hibernating", None)] {
-            let from_column = OrUnknown::<ActorState>::named(name);
-            assert_eq!(from_column, serde_json::from_value::<OrUnknown<ActorState>>(name.into()).unwrap());
-            assert_eq!((from_column.known(), from_column.as_str()), (known, name));
-            assert_eq!(serde_json::to_value(&from_column).unwrap(), name);
-            assert_eq!(from_column.required(format_args!("it")).ok(), known);
-        }
     }
 }

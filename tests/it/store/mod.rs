@@ -11,6 +11,7 @@ mod open_transactions;
 mod outbox;
 mod page_room;
 mod pool;
+mod pure;
 mod reads;
 mod results;
 mod search;

@@ -28,7 +28,7 @@ pub use self::requirements::ServerFacts;
 use self::session::Login;
 pub(super) use self::session::Purpose;
 pub use self::session::ReadyConnection;
-use self::target::Target;
+pub use self::target::Target;
 
 /// Opens connections to one database. Clones share what they know.
 #[derive(Clone)]

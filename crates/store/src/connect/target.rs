@@ -35,10 +35,10 @@ impl std::fmt::Display for Endpoint {
 }
 
 /// What a URL says.
-pub(super) struct Target {
+pub struct Target {
     pub(super) endpoints: Vec<Endpoint>,
     /// Everything that is the same for all hosts, without a host.
-    pub(super) common: Config,
+    pub common: Config,
     pub(super) tls: StoreTls,
     /// The settings in `options`. They are applied after connecting, because poolers refuse that parameter.
     pub(super) settings: Vec<(String, String)>,
@@ -47,7 +47,7 @@ pub(super) struct Target {
 
 impl Target {
     /// The error continues a sentence that begins with the variable's name.
-    pub(super) fn parse(url: &str) -> Result<Target, String> {
+    pub fn parse(url: &str) -> Result<Target, String> {
         let mut parameters = connection_string::parse(url)?;
         let password = parameters.remove("password");
         let (pairs, tls) = translate(&parameters)?;
@@ -178,15 +178,4 @@ fn split_options(options: &str) -> (Vec<(String, String)>, Vec<String>) {
         }
     }
     (settings, others)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn tcp_user_timeout_is_in_milliseconds() {
-        let target = Target::parse("postgres://db/relay?tcp_user_timeout=1500").expect("readable");
-        assert_eq!(target.common.get_tcp_user_timeout(), Some(&Duration::from_millis(1500)));
-    }
 }

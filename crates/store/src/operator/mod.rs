@@ -103,7 +103,7 @@ pub enum Creation {
 }
 
 /// The SHA-256 of a command's content. JSON fields are sorted, so their order does not matter.
-pub(super) fn hash_of(content: &serde_json::Value) -> [u8; 32] {
+pub fn hash_of(content: &serde_json::Value) -> [u8; 32] {
     Sha256::digest(content.to_string()).into()
 }
 
@@ -123,17 +123,4 @@ pub(super) async fn find_by_key(
     );
     let (id, known): (Uuid, Vec<u8>) = statement.get_result(connection).await?;
     Ok(if known == hash { Creation::Known(id) } else { Creation::KeyTaken(id) })
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn the_hash_depends_on_field_values_but_not_on_their_order() {
-        assert_eq!(hash_of(&json!({"a": 1, "b": 2})), hash_of(&json!({"b": 2, "a": 1})));
-        assert_ne!(hash_of(&json!({"a": 1})), hash_of(&json!({"a": 2})));
-    }
 }

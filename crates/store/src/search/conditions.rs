@@ -1,7 +1,7 @@
 //! Generates the text of the SQL conditions that find words. All arguments are SQL expressions, never input.
 
 /// Folded letters and marks that have no accent to drop, and their plain ASCII spelling.
-const ASCII: [(&str, &str); 20] = [
+pub const ASCII: [(&str, &str); 20] = [
     ("Æ", "AE"),
     ("Œ", "OE"),
     ("Þ", "TH"),
@@ -91,17 +91,4 @@ pub(crate) fn submission_has_words(tenant: &str, id: &str, words: &str) -> Strin
 
 fn every_word(words: &str, condition: &str) -> String {
     format!("not exists (select from (select unnest({words}::text[]) as word) typed where ({condition}) is not true)")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::search::fold;
-
-    #[test]
-    fn the_letters_to_replace_are_folded() {
-        for (letters, _) in ASCII {
-            assert_eq!(fold(letters), letters);
-        }
-    }
 }

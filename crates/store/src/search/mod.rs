@@ -17,8 +17,10 @@ use std::time::{Duration, Instant};
 use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
+pub use self::conditions::ASCII;
 pub use self::counts::Counts;
 pub use self::text::fold;
+pub use self::words::words_of;
 pub(crate) use self::words::{submission_has_words, words_for_list};
 use super::selection::windows::{self, Range};
 use super::selection::{self, Found, Page, Selection};

@@ -25,7 +25,7 @@ pub(crate) fn typed_words(text: &str) -> Vec<String> {
 }
 
 /// The same words as the search compares them; none without a text.
-pub(crate) fn words_of(text: Option<&str>) -> Vec<String> {
+pub fn words_of(text: Option<&str>) -> Vec<String> {
     let folded = |word: String| Some(fold(&word)).filter(|folded| !folded.is_empty()).unwrap_or(word);
     text.into_iter().flat_map(typed_words).map(folded).collect()
 }
@@ -64,16 +64,4 @@ pub(crate) fn submission_has_word<'a>(tenant: &'a str, words: &'a [String]) -> S
 pub(crate) fn submission_has_words<'a>(tenant: &'a str, id: Sql<'a>, words: &[String]) -> Sql<'a> {
     let arguments = [tenant.into(), id.into(), words.to_vec().into()];
     Sql::new(arguments, |[tenant, id, words]| conditions::submission_has_words(tenant, id, words))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_text_has_between_one_and_eight_words() {
-        assert_eq!(words_of(Some("zola \u{200b} “Team 4”émile")), ["ZOLA", "TEAM4", "EMILE"]);
-        assert_eq!(words_of(Some("\"\"")), ["\"\""]);
-        assert_eq!(words_of(Some("1 2 3 4 5 6 7 8 9")).last().map(String::as_str), Some("89"));
-    }
 }

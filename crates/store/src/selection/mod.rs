@@ -14,8 +14,8 @@ use chrono::{DateTime, TimeDelta, Utc};
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::submission::State;
 pub use pages::{Page, page};
-pub use preview::{COUNTED_MAX, Count, Group, Preview, count, preview};
-pub use search::{Found, look_up, short_id, typed_id};
+pub use preview::{COUNTED_MAX, Count, Group, Preview, count, preview, rows_of};
+pub use search::{Found, ids_beginning_with, look_up, short_id, typed_id};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 

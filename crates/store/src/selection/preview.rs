@@ -106,17 +106,6 @@ pub(super) async fn count_without_request(pool: &Pool, tenant: &str, selection: 
 }
 
 /// The number of rows that a line of a plan expects.
-fn rows_of(line: &str) -> Option<i64> {
+pub fn rows_of(line: &str) -> Option<i64> {
     line.split_once("rows=")?.1.split(' ').next()?.parse().ok()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_first_line_of_a_plan_says_how_many_rows_are_expected() {
-        assert_eq!(rows_of("Seq Scan on submissions  (cost=0.00..1.50 rows=1234567 width=4)"), Some(1_234_567));
-        assert_eq!(rows_of("nothing of the kind"), None);
-    }
 }

@@ -98,7 +98,7 @@ pub fn typed_id(text: &str) -> String {
 }
 
 /// The lowest and the highest id with this prefix, or `None` if the text is not a prefix of an id.
-pub(super) fn ids_beginning_with(text: &str) -> Option<(Uuid, Uuid)> {
+pub fn ids_beginning_with(text: &str) -> Option<(Uuid, Uuid)> {
     let digits: String = typed_id(text).chars().filter(|character| *character != '-').collect();
     if !(DIGITS_MIN..=32).contains(&digits.len()) || !digits.chars().all(|digit| digit.is_ascii_hexdigit()) {
         return None;
@@ -108,21 +108,4 @@ pub(super) fn ids_beginning_with(text: &str) -> Option<(Uuid, Uuid)> {
         Uuid::try_parse(&text).ok()
     };
     Some((filled('0')?, filled('f')?))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_id_is_known_by_its_beginning_with_and_without_dashes() {
-        let (first, last) = ids_beginning_with(" 0192F3a4-5b ").expect("a beginning");
-        assert_eq!(first.to_string(), "0192f3a4-5b00-0000-0000-000000000000");
-        assert_eq!(last.to_string(), "0192f3a4-5bff-ffff-ffff-ffffffffffff");
-        let whole = Uuid::from_u128(7);
-        assert_eq!(ids_beginning_with(&whole.simple().to_string()), Some((whole, whole)));
-        for text in ["", "01234", "a-user", "0123456789abcdef0123456789abcdef0"] {
-            assert_eq!(ids_beginning_with(text), None, "{text}");
-        }
-    }
 }
