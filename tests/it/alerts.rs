@@ -11,7 +11,7 @@ fn each_alert_fires_for_its_reason_and_none_while_all_is_well() {
             .args(arguments)
             .current_dir(&directory)
             .output()
-            .expect("promtool is there: scripts/install brings it with Debian's package prometheus");
+            .expect("promtool is there: scripts/install --system brings it with Debian's package prometheus");
         assert!(output.status.success(), "{arguments:?}: {output:?}");
     }
 }

@@ -57,7 +57,7 @@ async fn until_wrong(site: &TestApp<Processes>, id: &str) {
 #[actix::test]
 async fn jobs_of_one_user() {
     let site = start().await;
-    run_cases(&site, &[&progress_is_shown_everywhere, &obsolete_jobs_free_their_slot, &the_largest_source_is_judged])
+    run_cases(&site, &[&the_largest_source_is_judged, &obsolete_jobs_free_their_slot, &progress_is_shown_everywhere])
         .await;
 }
 

@@ -37,7 +37,7 @@ enum Event {
 
 #[actix::test]
 async fn users_take_turns() {
-    run(Scenario { seed: 1, turns_min: 40, turns_between_events: 8..12, hanging_backlog: 200 }).await;
+    run(Scenario { seed: 1, turns_min: 40, turns_between_events: 17..20, hanging_backlog: 200 }).await;
 }
 
 #[actix::test]

@@ -2,8 +2,8 @@
 //! Not the schema: the caller of [`Template::made_by`] brings the migrations, which run once.
 //!
 //! The servers are private ones, which end with the test process however it ends. With `TEST_DATABASE_URL` or
-//! `TEST_REDIS_URL` the tests use those servers instead: then the user must be allowed to create databases, and one
-//! template per test process stays there unless `TEST_DATABASE_TEMPLATE` names one. `scripts/test` sets all three.
+//! `TEST_REDIS_URL` the tests use those servers instead: then the user must be a superuser, and one template per test
+//! process stays there unless `TEST_DATABASE_TEMPLATE` names one. `scripts/test` sets all three.
 
 use std::sync::LazyLock;
 use std::{env, thread};

@@ -74,9 +74,9 @@ async fn logical_server() -> PrivatePostgres {
 
 #[test]
 fn the_drill_keeps_the_four_invariants() {
-    let (report, faults) = crate::drill::clean(&["own-events", "--short", "--count", "600", "--replicas", "2"]);
+    let (report, faults) = crate::drill::clean(&["own-events", "--short", "--replicas", "2"]);
     let figures: Vec<f64> =
         report["figures"].as_array().unwrap().iter().map(|one| one["value"].as_f64().unwrap()).collect();
-    assert_eq!(figures[..8], [960.0, 960.0, 96.0, 0.0, 960.0, 960.0, 0.0, 40.0], "{report:#}");
+    assert_eq!(figures[..8], [1360.0, 1360.0, 136.0, 0.0, 1360.0, 1360.0, 0.0, 40.0], "{report:#}");
     assert_eq!(faults.len(), 13, "{faults:#?}");
 }

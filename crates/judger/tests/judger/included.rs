@@ -10,18 +10,18 @@ const SOURCE: &str = "/program/source/text";
 
 #[test]
 fn local() {
-    run_cases(
-        &Rig::new(Sandbox::Local, "c,python", &[]),
-        &[&a_script_with_a_driver, &a_function_in_c, &a_broken_driver, &a_leftover_main, &warnings_quote_no_driver],
-    );
+    check(Sandbox::Local);
 }
 
-/// These cases have all that a sandbox does with included files.
 #[test]
 fn go_judge() {
+    check(Sandbox::GoJudge);
+}
+
+fn check(sandbox: Sandbox) {
     run_cases(
-        &Rig::new(Sandbox::GoJudge, "c,python", &[]),
-        &[&a_script_with_a_driver, &a_function_in_c, &a_broken_driver],
+        &Rig::new(sandbox, "c,python", &[]),
+        &[&a_script_with_a_driver, &a_function_in_c, &a_broken_driver, &a_leftover_main, &warnings_quote_no_driver],
     );
 }
 

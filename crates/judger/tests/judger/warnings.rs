@@ -10,12 +10,16 @@ const WRONG_FORMAT: &str = "printf(\"%d\", 1.5);\n";
 
 #[test]
 fn local() {
-    run_cases(&Rig::new(Sandbox::Local, "c,cpp", &[]), &[&mistakes_are_named, &a_flood_hides_no_error]);
+    check(Sandbox::Local);
 }
 
 #[test]
 fn go_judge() {
-    a_flood_hides_no_error(&Rig::new(Sandbox::GoJudge, "c", &[]));
+    check(Sandbox::GoJudge);
+}
+
+fn check(sandbox: Sandbox) {
+    run_cases(&Rig::new(sandbox, "c,cpp", &[]), &[&mistakes_are_named, &a_flood_hides_no_error]);
 }
 
 /// A program that prints nothing, because it never calls the function with this body.
