@@ -103,8 +103,12 @@ pub(super) fn backlog(samples: &[Sample], after: f64, replicas: usize, report: &
     let top = samples.iter().enumerate().max_by_key(|(_, sample)| open(sample)).map_or(0, |(at, _)| at);
     let height = samples.get(top).map(open).unwrap_or_default();
     report.figures.push(DrillFigure::new("submissions that waited at once", height as f64, ""));
+    if height <= 4 * usual + 100 {
+        report.violations.push(format!("no backlog arose: at most {height} waited (usual: {usual}); raise --count"));
+        return;
+    }
     let drained = samples[top..].iter().position(|sample| open(sample) <= 2 * usual + 50);
-    let Some(length) = drained.filter(|_| height > 4 * usual + 100) else {
+    let Some(length) = drained else {
         report.missed_limits.push(MissedLimit(format!(
             "of a backlog of {height} (usual: {usual}), {} still waited when the last submission came",
             samples.last().map(open).unwrap_or_default()

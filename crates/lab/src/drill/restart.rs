@@ -26,6 +26,7 @@ use super::fault::Plan;
 use super::replica_set::ReplicaSet;
 use super::report::{DrillReport, Injected};
 use super::run::Course;
+use super::speed::MissedLimit;
 use super::waiting::PATIENCE;
 use super::watch::{Seen, Watcher};
 
@@ -33,6 +34,8 @@ use super::watch::{Seen, Watcher};
 const HANG_AFTER: Duration = Duration::from_secs(6);
 /// With less load than this, each actor fails in one way only, and one of them hangs.
 const WHOLE_SECONDS: f64 = 20.0;
+/// An actor that takes longer to work again is too slow.
+const RECOVERY_LIMIT: Duration = Duration::from_secs(60);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 const DEEDS: [ActorAction; 3] = [ActorAction::Panic, ActorAction::Stop, ActorAction::Hang];
 
@@ -85,6 +88,11 @@ pub(super) async fn run(course: &Course<'_>) -> anyhow::Result<DrillReport> {
     report.violations.splice(..0, standstill);
     report.faults = saboteur.faults.take();
     report.recoveries = saboteur.recoveries.take();
+    for slow in report.recoveries.iter().filter(|recovery| recovery.seconds > RECOVERY_LIMIT.as_secs_f64()) {
+        let sentence =
+            format!("{} took {:.0} s to work again; the limit is {RECOVERY_LIMIT:?}", slow.actor, slow.seconds);
+        report.missed_limits.push(MissedLimit(sentence));
+    }
     Ok(report)
 }
 

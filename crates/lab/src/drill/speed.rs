@@ -82,7 +82,11 @@ async fn measure_with(
             Decision::TooSlow => {
                 report.violations.extend(missed_limits.iter().map(|missed| too_slow(&missed.0, steal_percent)));
             }
-            Decision::Keep => {}
+            Decision::Keep => {
+                for missed in &missed_limits {
+                    (course.say)(&format!("too slow, which fails no short drill: {}", missed.0));
+                }
+            }
         }
         report.repeated_runs.extend(repeated_runs);
         return report;
