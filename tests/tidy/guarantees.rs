@@ -47,5 +47,5 @@ fn the_main_test_of_every_guarantee_always_runs() {
 fn is_system_test(test: &str) -> bool {
     let (_binary, name) = test.split_once("::").expect("a path");
     let list = text_of(".config/system-tests.txt");
-    list.lines().any(|line| !line.is_empty() && !line.starts_with('#') && name.contains(line))
+    !name.contains("::tests::") && list.lines().any(|line| !line.is_empty() && name.starts_with(line))
 }
