@@ -1,10 +1,8 @@
 //! Single POSTs in trouble: what they hold, how long, and what becomes of their submissions.
 
 use judge_relay_fake_controller::When;
-use judge_relay_protocol::SubmissionId;
 
-use crate::harness::app::{ByHand, TestApp};
-use crate::harness::wait::Wait;
+use crate::harness::app::TestApp;
 
 #[actix::test]
 async fn a_post_that_hangs_holds_its_own_permit_and_nobody_elses() {
@@ -31,31 +29,16 @@ async fn a_post_that_hangs_holds_its_own_permit_and_nobody_elses() {
     relay.run_until_settled().await;
 }
 
-/// Sends submissions until one goes over the connection of the one before, and returns it.
-/// The client keeps an idle connection for only two seconds, which a busy host can exceed.
-async fn send_on_used_connection(relay: &TestApp<ByHand>, source: &str) -> SubmissionId {
-    let connections = || relay.fake().with_journal(|journal| journal.counters.connections);
-    let wait = Wait::new();
-    loop {
-        let before = connections();
-        let id = relay.send(source).await;
-        if connections() == before {
-            return id;
-        }
-        wait.pause("each POST opens a connection").await;
-    }
-}
-
 #[actix::test]
 async fn a_connection_that_is_reset_when_it_is_used_again_is_an_unknown_outcome_and_its_deadline_ends_it() {
     let relay = &TestApp::builder().by_hand().await;
+    relay.send("// verdict: ac").await;
     relay.fake().set(|s| s.create_reset_reused = When::Next(1).into());
-    let id = send_on_used_connection(relay, "// verdict: wa").await;
+    let id = relay.send("// verdict: wa").await;
     assert_eq!(relay.standing(id).await, "judging 1 ∅");
     let attempt = format!("select state, http_status from judge_attempts where submission_id = '{}'", id.0);
     assert_eq!(relay.database.row(&attempt).await, "ambiguous ∅");
-    let earlier = relay.database.row("select count(*) - 1 from submissions").await;
-    assert_eq!(relay.jobs().to_string(), earlier, "it was never read");
+    assert_eq!(relay.jobs(), 1, "it was never read");
     relay.deadlines_pass(true).await;
     relay.run_until_settled().await;
     assert_eq!(relay.standing(id).await, "judged 2 wrong_answer");
