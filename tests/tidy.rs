@@ -56,9 +56,10 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
     ("bb8_redis::", &["crates/stream/src/"], "Redis is spoken in the streams only"),
     // The self-test, the health check, the demo, the bench and the drills are clients of this service.
     (
-        "awc::",
+        "trusted_client(",
         &[
-            "crates/controller/src/lib.rs",
+            "crates/http-client/",
+            "crates/controller/",
             "crates/operations/src/delivery/self_test.rs",
             "src/commands/health.rs",
             "crates/operations/src/common/api_client.rs",
@@ -207,7 +208,7 @@ fn every_actor_says_what_happens_when_it_dies_and_has_its_place_in_the_book() {
 
 #[test]
 fn the_rules_find_what_they_are_for() {
-    assert!(names("use diesel::prelude::*;", "diesel::") && names("    awc::Client::new()", "awc::"));
+    assert!(names("use diesel::prelude::*;", "diesel::") && names("    redis::cmd(name)", "redis::"));
     assert!(!names("use self::redis::PrivateRedis;", "redis::") && !names("bb8_redis::x", "redis::"));
     assert_eq!(code("// diesel::\nlet x = 1;\n").collect::<Vec<_>>(), [(2, "let x = 1;")]);
 }

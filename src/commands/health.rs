@@ -1,16 +1,19 @@
 //! `health`: one request to `/readyz`, for an image that has no other HTTP client.
 
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{anyhow, ensure};
 use clap::Args;
 use judge_relay_base::environment::{clean, from_process};
-use judge_relay_base::visible;
+use judge_relay_base::{tls, visible};
 use judge_relay_cli::output::fail;
 use judge_relay_config::VARIABLES;
+use judge_relay_http_client::{read_whole, send, trusted_client};
 
 const LIMIT: Duration = Duration::from_secs(3);
+const ANSWER_BYTES_MAX: usize = 64 << 10;
 const LISTEN: &str = "JUDGE_RELAY_LISTEN";
 
 #[derive(Args)]
@@ -42,11 +45,13 @@ fn readyz_at(listen: Option<String>) -> String {
 }
 
 async fn ask(url: &str) -> anyhow::Result<()> {
-    let client = awc::Client::builder().disable_redirects().finish();
-    let mut response = client.get(url).send().await.map_err(|error| anyhow!("{error}"))?;
-    let body: serde_json::Value = response.json().await.unwrap_or_default();
+    let client = trusted_client(LIMIT, Arc::new(tls::system_client_config()));
+    let response = send(&client, hyper::Request::get(url), "", LIMIT).await?;
+    let status = response.status();
+    let body = read_whole(response.into_body(), ANSWER_BYTES_MAX, LIMIT).await.unwrap_or_default();
+    let body: serde_json::Value = serde_json::from_slice(&body).unwrap_or_default();
     let reasons = body.get("reasons").map(|reasons| format!(" {reasons}")).unwrap_or_default();
-    ensure!(response.status().is_success(), "{}{reasons}", response.status());
+    ensure!(status.is_success(), "{status}{reasons}");
     Ok(())
 }
 

@@ -3,8 +3,8 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use actix_web::http::Method;
 use anyhow::{Context, bail, ensure};
+use hyper::Method;
 use judge_relay_base::visible;
 use judge_relay_cli::err;
 use judge_relay_protocol::states::ActorState;

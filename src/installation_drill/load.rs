@@ -4,9 +4,9 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
-use actix_web::http::Method;
 use anyhow::{Context, ensure};
 use futures_util::{StreamExt, TryStreamExt, stream};
+use hyper::Method;
 use judge_relay_base::visible;
 use judge_relay_cli::err;
 use serde::Deserialize;

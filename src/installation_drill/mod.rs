@@ -11,8 +11,8 @@ mod report;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use actix_web::http::Method;
 use anyhow::{Context, anyhow, ensure};
+use hyper::Method;
 
 use chrono::{DateTime, TimeDelta, Utc};
 use clap::{Args, value_parser};

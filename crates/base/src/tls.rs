@@ -40,6 +40,14 @@ pub fn client_config(ca_file: Option<&Path>) -> anyhow::Result<ClientConfig> {
     Ok(trusting(SYSTEM_ROOTS.clone(), listed, false)?.with_no_client_auth())
 }
 
+/// Trusts only the system's certificate authorities.
+pub fn system_client_config() -> ClientConfig {
+    let builder = ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
+    #[expect(clippy::expect_used, reason = "a fact of the build, which no input changes")]
+    let builder = builder.expect("ring supports the default versions of TLS");
+    builder.with_root_certificates(SYSTEM_ROOTS.clone()).with_no_client_auth()
+}
+
 /// The certificates of a PEM file: at least one, and all usable.
 pub fn certificates(path: &Path) -> anyhow::Result<Vec<CertificateDer<'static>>> {
     let name = path.display();

@@ -7,11 +7,11 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use awc::error::{ConnectError, SendRequestError};
-use awc::http::Method;
-use awc::http::header::{DATE, HeaderMap, RETRY_AFTER};
 use bytes::Bytes;
+use hyper::Method;
+use hyper::header::{DATE, HeaderMap, RETRY_AFTER};
 use judge_relay_config::Config;
+use judge_relay_http_client::{ExchangeError, HttpClient, read_whole, send, trusted_client};
 use judge_relay_protocol::controller::answer::{Answer, Forbidden, Latency, RequestFault, Response};
 use judge_relay_protocol::controller::report::read_judger_status;
 use judge_relay_protocol::heng::request::with_callback_urls;
@@ -22,8 +22,8 @@ use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use tokio::time::Instant;
 use url::form_urlencoded;
 
-/// The controller closes idle connections after five seconds; a POST on a connection that it is closing has an unknown outcome.
-const IDLE_MAX: Duration = Duration::from_secs(2);
+/// Busy connections are replaced this often, so that they follow a change in DNS.
+const CONNECTION_AGE_MAX: Duration = Duration::from_secs(300);
 /// Maximum size of an answer; enough for the status of several thousand judgers.
 const ANSWER_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// How much of an answer is stored.
@@ -44,7 +44,8 @@ pub enum Request {
 /// A client of the controller; it lives on one thread.
 #[derive(Clone)]
 pub struct Controller {
-    client: awc::Client,
+    connections: Rc<RefCell<Connections>>,
+    tls: Arc<rustls::ClientConfig>,
     config: Arc<Config>,
     /// The controller's clock minus ours, milliseconds; corrects the timestamp that is signed and nothing else.
     clock_offset_ms: Rc<Cell<Option<i64>>>,
@@ -53,21 +54,25 @@ pub struct Controller {
     features: Rc<RefCell<Option<Features>>>,
 }
 
+struct Connections {
+    client: HttpClient,
+    since: Instant,
+}
+
+impl Connections {
+    fn new(config: &Config, tls: &Arc<rustls::ClientConfig>) -> Connections {
+        // Connecting gives up before the request does. Only then is it known that nothing was sent.
+        let connect_limit = config.controller.timeout * 9 / 10;
+        Connections { client: trusted_client(connect_limit, Arc::clone(tls)), since: Instant::now() }
+    }
+}
+
 impl Controller {
     /// A client that connects when first used, on the thread that makes it.
     pub fn new(config: Arc<Config>, tls: Arc<rustls::ClientConfig>) -> Controller {
-        // TCP and TLS together give up before the request does. Only then is it known that nothing was sent.
-        let connect_limit = config.controller.timeout * 9 / 20;
-        let connector = awc::Connector::new()
-            .rustls_0_23(tls)
-            .timeout(connect_limit)
-            .handshake_timeout(connect_limit)
-            .conn_keep_alive(IDLE_MAX)
-            .conn_lifetime(Duration::from_secs(300))
-            .limit(config.controller.concurrency + 1);
-        let client = awc::Client::builder().connector(connector).disable_redirects().no_default_headers().finish();
         Controller {
-            client,
+            connections: Rc::new(RefCell::new(Connections::new(&config, &tls))),
+            tls,
             config,
             clock_offset_ms: Rc::default(),
             latency: Rc::default(),
@@ -209,7 +214,7 @@ impl Controller {
         method: Method,
         route: &str,
         body: &str,
-    ) -> Result<(Response, Bytes), SendRequestError> {
+    ) -> Result<(Response, Bytes), ExchangeError> {
         match self.request_once(key, method.clone(), route, body).await? {
             (Response { status: 403, .. }, _) => self.request_once(key, method, route, body).await,
             answer => Ok(answer),
@@ -222,7 +227,7 @@ impl Controller {
         method: Method,
         route: &str,
         body: &str,
-    ) -> Result<(Response, Bytes), SendRequestError> {
+    ) -> Result<(Response, Bytes), ExchangeError> {
         let config = &self.config.controller;
         let timestamp = judge_relay_base::clock::now().timestamp_millis().saturating_add(self.clock_offset_ms()) / 1000;
         // Digits only: a letter's case is not signed, so a nonce with letters could be replayed.
@@ -240,11 +245,11 @@ impl Controller {
         };
         let headers = unsigned.sign(key);
         let timeout = self.latency.get().timeout(config.timeout);
-        let mut request = self.client.request(method, format!("{}{route}", config.base_url)).timeout(timeout);
-        for header in headers.pairs().into_iter().filter(|(_, value)| !value.is_empty()) {
-            request = request.insert_header(header);
+        let mut request = hyper::Request::builder().method(method).uri(format!("{}{route}", config.base_url));
+        for (name, value) in headers.pairs().into_iter().filter(|(_, value)| !value.is_empty()) {
+            request = request.header(name, value);
         }
-        let mut response = if body.is_empty() { request.send() } else { request.send_body(body.to_owned()) }.await?;
+        let response = send(&self.client(), request, body.to_owned(), timeout).await?;
         self.learn_clock(response.headers());
         let (status, retry_after) = (response.status().as_u16(), retry_after(response.headers()));
         let is_judger = response.headers().contains_key(START_ID_HEADER);
@@ -255,12 +260,17 @@ impl Controller {
         }
         let body = match status {
             201 => Bytes::new(),
-            _ => {
-                let read = tokio::time::timeout(config.timeout, response.body().limit(ANSWER_BYTES_MAX)).await;
-                read.ok().and_then(Result::ok).unwrap_or_default()
-            }
+            _ => read_whole(response.into_body(), ANSWER_BYTES_MAX, config.timeout).await.unwrap_or_default(),
         };
         Ok((Response { status, text: storable(&body), retry_after }, body))
+    }
+
+    fn client(&self) -> HttpClient {
+        let mut connections = self.connections.borrow_mut();
+        if connections.since.elapsed() > CONNECTION_AGE_MAX {
+            *connections = Connections::new(&self.config, &self.tls);
+        }
+        connections.client.clone()
     }
 
     fn learn_clock(&self, headers: &HeaderMap) {
@@ -294,14 +304,14 @@ fn retry_after(headers: &HeaderMap) -> Option<Duration> {
 }
 
 /// An error before the connection is established means that nothing was sent. After that, the outcome is unknown.
-fn by_error(error: &SendRequestError) -> Answer {
+fn by_error(error: &ExchangeError) -> Answer {
     let why = error.to_string();
     match error {
-        SendRequestError::Connect(ConnectError::Disconnected) => Answer::Unknown { why, timed_out: false },
-        SendRequestError::Connect(_) | SendRequestError::Url(_) => Answer::NotSent(why),
-        SendRequestError::Http(_) => {
+        ExchangeError::Invalid(_) => {
             Answer::NotSent(format!("{why}: HENG_AK or HENG_BASE_URL has an invalid character"))
         }
-        _ => Answer::Unknown { why, timed_out: matches!(error, SendRequestError::Timeout) },
+        ExchangeError::NoConnection(_) => Answer::NotSent(why),
+        ExchangeError::Broken(_) => Answer::Unknown { why, timed_out: false },
+        ExchangeError::TimedOut(_) => Answer::Unknown { why, timed_out: true },
     }
 }

@@ -1,6 +1,7 @@
-//! The HTTP client of the webhooks and the judger. It connects only to allowed addresses, and knows no redirects or proxies.
+//! The one HTTP client. It connects only to allowed addresses, and knows no redirects or proxies.
 
 mod connector;
+mod exchange;
 
 use std::error::Error;
 use std::net::IpAddr;
@@ -9,6 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 pub use connector::{NoAddress, Resolver, resolve};
+pub use exchange::{ExchangeError, read_whole, send};
 use http_body_util::Full;
 use hyper_util::client::legacy;
 pub use hyper_util::client::legacy::Error as RequestError;
@@ -19,6 +21,9 @@ use judge_relay_protocol::webhook::address::AddressPolicy;
 pub const USER_AGENT: &str = concat!("judge-relay/", env!("CARGO_PKG_VERSION"));
 /// Shorter than the idle timeouts of common servers: a request on a connection that the server is closing fails.
 const KEEP_ALIVE: Duration = Duration::from_secs(1);
+/// heng-controller closes idle connections after five seconds, and a POST on one that it is closing has an unknown outcome.
+/// This still lets a poll in every second keep its connection.
+const TRUSTED_KEEP_ALIVE: Duration = Duration::from_secs(2);
 
 /// Its clones share one pool of connections. Dropping a request closes its connection.
 pub type HttpClient = legacy::Client<connector::Connector, Full<Bytes>>;
@@ -30,14 +35,23 @@ pub fn http_client(
     tls: Arc<rustls::ClientConfig>,
     resolver: Resolver,
 ) -> HttpClient {
+    pooled(connector::connector(policy, connect_limit, tls, resolver), KEEP_ALIVE)
+}
+
+/// A client for a server that the operator has named, at any address. `connect_limit` is as in [`http_client`].
+pub fn trusted_client(connect_limit: Duration, tls: Arc<rustls::ClientConfig>) -> HttpClient {
+    pooled(connector::connector(AddressPolicy::any(), connect_limit, tls, resolve), TRUSTED_KEEP_ALIVE)
+}
+
+fn pooled(connector: connector::Connector, keep_alive: Duration) -> HttpClient {
     legacy::Client::builder(TokioExecutor::new())
         .pool_timer(TokioTimer::new())
-        .pool_idle_timeout(KEEP_ALIVE)
+        .pool_idle_timeout(keep_alive)
         // Like browsers, the client accepts an answer in spite of a malformed header line.
         .http1_allow_obsolete_multiline_headers_in_responses(true)
         .http1_allow_spaces_after_header_name_in_responses(true)
         .http1_ignore_invalid_headers_in_responses(true)
-        .build(connector::connector(policy, connect_limit, tls, resolver))
+        .build(connector)
 }
 
 /// The address that an answer came from.

@@ -10,6 +10,8 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
+use crate::harness::app::post_to;
+
 /// Only ends a test that has failed.
 const PATIENCE: Duration = Duration::from_secs(180);
 /// So often a driver is started that finds its port taken.
@@ -19,7 +21,6 @@ const ELEMENT: &str = "element-6066-11e4-a52e-4f735466cecf";
 
 pub struct Browser {
     driver: Child,
-    client: awc::Client,
     session: String,
     clicks: Cell<u32>,
 }
@@ -56,10 +57,7 @@ impl Browser {
     pub async fn open() -> Browser {
         // It takes a free port of one address family and then asks for the same of the other, which somebody else may have: then it ends.
         let (driver, port) = (0..STARTS_MAX).find_map(|_| start()).expect("chromedriver says where it listens");
-        let connector = awc::Connector::new().timeout(PATIENCE);
-        let client = awc::Client::builder().connector(connector).timeout(PATIENCE).finish();
-        let mut browser =
-            Browser { driver, client, clicks: Cell::new(0), session: format!("http://127.0.0.1:{port}/session") };
+        let mut browser = Browser { driver, clicks: Cell::new(0), session: format!("http://127.0.0.1:{port}/session") };
         // As root Chromium runs without its sandbox only; containers have little shared memory.
         let arguments =
             ["--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu", "--remote-debugging-pipe"];
@@ -72,9 +70,9 @@ impl Browser {
     }
 
     async fn ask(&self, path: &str, body: &Value) -> Value {
-        let mut answer = self.client.post(format!("{}{path}", self.session)).send_json(body).await.unwrap();
-        let said: Value = answer.json().limit(64 << 20).await.unwrap();
-        assert!(answer.status().is_success(), "{path}: {}", said["value"]["message"]);
+        let answer = post_to(&format!("{}{path}", self.session), body.to_string()).await;
+        let said = answer.json();
+        assert_eq!(answer.status, 200, "{path}: {}", said["value"]["message"]);
         said["value"].clone()
     }
 

@@ -31,7 +31,6 @@ use crate::delivery::journey::{read_until, submit};
 use crate::harness::app::{InProcess, TestApp};
 use crate::harness::database::connect;
 use crate::harness::seed::request_text;
-use crate::harness::socket::patient_client;
 
 const ACCEPTED: &str = "int main(){} // verdict: accepted";
 
@@ -39,7 +38,6 @@ struct Dashboard {
     app: TestApp<InProcess>,
     /// Where the browser finds the service.
     dashboard_url: String,
-    client: awc::Client,
     browser: Browser,
 }
 
@@ -51,7 +49,7 @@ impl Dashboard {
     }
 
     async fn open_at(dashboard_url: String, app: TestApp<InProcess>, token: &str) -> Dashboard {
-        let dashboard = Dashboard { app, dashboard_url, client: patient_client(), browser: Browser::open().await };
+        let dashboard = Dashboard { app, dashboard_url, browser: Browser::open().await };
         dashboard.browser.size(1280, 900).await;
         dashboard.sign_in(token).await;
         dashboard

@@ -2,6 +2,9 @@
 
 use actix_web::http::header;
 use actix_web::{App, HttpRequest, HttpResponse, HttpServer, web};
+use http_body_util::BodyExt;
+
+use crate::harness::app::open;
 
 const PREFIX: &str = "/judge";
 
@@ -19,20 +22,19 @@ pub fn before(upstream: String) -> String {
 async fn forward(request: HttpRequest, body: web::Bytes, upstream: web::Data<String>) -> HttpResponse {
     let path = request.uri().path_and_query().unwrap().as_str();
     let Some(path) = path.strip_prefix(PREFIX) else { return HttpResponse::NotFound().body("not below the prefix") };
-    let client = awc::Client::builder().disable_redirects().disable_timeout().finish();
-    let mut forwarded =
-        client.request(request.method().clone(), format!("{}{path}", upstream.as_str())).no_decompress();
-    for (name, value) in request.headers() {
-        if name != header::HOST && name != header::CONTENT_LENGTH {
-            forwarded = forwarded.append_header((name.clone(), value.clone()));
-        }
-    }
-    let answer = forwarded.send_body(body).await.unwrap();
-    let mut response = HttpResponse::build(answer.status());
+    let headers: Vec<_> = request
+        .headers()
+        .iter()
+        .filter(|(name, _)| ![header::HOST, header::CONTENT_LENGTH].contains(name))
+        .map(|(name, value)| (name.as_str(), value.to_str().unwrap()))
+        .collect();
+    let url = format!("{}{path}", upstream.as_str());
+    let answer = open(request.method().as_str(), &url, &headers, &body).await.unwrap();
+    let mut response = HttpResponse::build(answer.status().as_u16().try_into().unwrap());
     for (name, value) in answer.headers() {
-        if ![header::CONNECTION, header::TRANSFER_ENCODING, header::CONTENT_LENGTH].contains(name) {
-            response.append_header((name.clone(), value.clone()));
+        if !["connection", "transfer-encoding", "content-length"].contains(&name.as_str()) {
+            response.append_header((name.as_str(), value.as_bytes()));
         }
     }
-    response.streaming(answer)
+    response.streaming(answer.into_body().into_data_stream())
 }

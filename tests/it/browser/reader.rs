@@ -92,8 +92,8 @@ fn a_revoked_token_does_not_discard_typed_text() {
         browser.write("[name='selection.problem_id']", "1000").await;
         browser.write("[name=reason]", "a long explanation").await;
 
-        let revoke = dashboard.client.delete(format!("{}/v1/admin/tokens/first", dashboard.app.base));
-        assert_eq!(revoke.bearer_auth(ADMIN_TOKEN).send().await.unwrap().status(), 204);
+        let revoked = dashboard.app.send("DELETE", "/v1/admin/tokens/first", ADMIN_TOKEN, &[], "").await;
+        assert_eq!(revoked.status, 204);
         browser.until("document.querySelector('dialog#sign-in')").await;
         dashboard.check("session-ended").await;
         browser.write("dialog [name=token]", &format!("{}\n", dashboard.token("second", "operator").await)).await;

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use actix_web::test::{TestRequest, call_service, init_service};
 use actix_web::{App, web};
-use awc::http::header::RETRY_AFTER;
 use futures_util::future::{join_all, try_join};
 use judge_relay_api::{Api, configure};
 use judge_relay_protocol::CallbackKind;
@@ -14,10 +13,10 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use super::until;
+use crate::harness::app::post_to;
 use crate::harness::app::{ByHand, TestApp};
 use crate::harness::database::{TestDatabase, connect, rows};
 use crate::harness::seed::{CASES, finish_body};
-use crate::harness::socket::patient_client;
 use crate::harness::wait::{Wait, until_ok};
 use crate::http::{ADMIN, submission};
 
@@ -102,24 +101,22 @@ async fn callbacks_beyond_their_permits_are_asked_to_retry_and_a_slow_one_ends_a
     // As soon as the slow one has the only permit.
     let wait = Wait::new();
     loop {
-        let client = patient_client();
-        let answer = client.post(quick_url.as_str()).send_body("not a finish").await.unwrap();
-        if answer.status().as_u16() == 503 {
-            assert_eq!(answer.headers().get(RETRY_AFTER).unwrap(), "30");
+        let answer = post_to(quick_url.as_str(), "not a finish").await;
+        if answer.status == 503 {
+            assert_eq!(answer.header("retry-after"), Some("30"));
             break;
         }
-        wait.pause(answer.status()).await;
+        wait.pause(answer.status).await;
     }
     // What is not authentic needs no permit to be refused.
     let forged = format!("{quick_url}0");
-    assert_eq!(patient_client().post(forged).send().await.unwrap().status().as_u16(), 404);
+    assert_eq!(post_to(&forged, "").await.status, 404);
     stream.write_all(&body[10..]).await.unwrap();
     let mut answer = [0; 12];
     stream.read_exact(&mut answer).await.unwrap();
     assert_eq!(&answer, b"HTTP/1.1 200");
     assert_eq!(relay.standing(slow).await, "judged 1 accepted");
-    let answer = patient_client().post(quick_url.as_str()).send_body(body).await.unwrap();
-    assert_eq!(answer.status().as_u16(), 200);
+    assert_eq!(post_to(quick_url.as_str(), body).await.status, 200);
     assert_eq!(relay.standing(quick).await, "judged 1 accepted");
 }
 

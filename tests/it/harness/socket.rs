@@ -68,8 +68,3 @@ pub async fn follow(base: &str, path: &str, token: &str) -> Socket {
     );
     Socket::open(base, &head).await
 }
-
-/// An HTTP client that waits long enough for a busy machine.
-pub fn patient_client() -> awc::Client {
-    awc::Client::builder().connector(awc::Connector::new().timeout(PATIENCE)).timeout(PATIENCE).finish()
-}

@@ -2,14 +2,15 @@
 //! `tests/it/browser`.
 
 use futures_util::StreamExt;
+use http_body_util::BodyExt;
 use judge_relay_lab::sql::baseline;
 use judge_relay_store::delivery::instances;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::operators::{OPERATOR, RECORD, scene};
-use super::{ADMIN, CLIENT, PATIENCE, SOURCE, api_without_stores, token_row};
-use crate::harness::app::{Answer, ApiOnly, TestApp};
+use super::{ADMIN, CLIENT, SOURCE, api_without_stores, token_row};
+use crate::harness::app::{Answer, ApiOnly, TestApp, open};
 use crate::harness::wait::until_equal;
 
 const VIEWER: &str = "viewer-secret-token";
@@ -307,9 +308,9 @@ async fn without_postgresql_the_page_says_so() {
 async fn a_followed_page_comes_as_events_that_end_with_the_drain() {
     let scene = scene().await;
     let session = scene.session(OPERATOR).await;
-    let client = awc::Client::builder().timeout(PATIENCE).finish();
-    let request = client.get(scene.url("/dashboard/lanes")).insert_header(("Cookie", session));
-    let mut events = request.insert_header(("Accept", "text/event-stream")).send().await.expect("an answer");
+    let headers = [("Cookie", &*session), ("Accept", "text/event-stream")];
+    let answer = open("GET", &scene.url("/dashboard/lanes"), &headers, b"").await.expect("an answer");
+    let mut events = answer.into_body().into_data_stream();
     let first = events.next().await.expect("an event").expect("whole");
     let first = String::from_utf8_lossy(&first);
     assert!(first.starts_with("event: page\ndata: ") && first.contains("default"), "{first}");

@@ -1,8 +1,6 @@
 //! What HTTP clients do to bodies and queries is accepted, or refused with the real reason.
 
-use serde_json::Value;
-
-use super::{ADMIN, CLIENT, PATIENCE, api, submission};
+use super::{ADMIN, CLIENT, api, submission};
 
 #[actix::test]
 async fn a_body_is_accepted_or_refused_with_its_real_fault() {
@@ -20,11 +18,8 @@ async fn a_body_is_accepted_or_refused_with_its_real_fault() {
         (b"{\"user_id\":\"\xd6\xd0\"}".to_vec(), "identity", 400, "not valid UTF-8 (byte 12)"),
         (Vec::new(), "identity", 400, "empty"),
     ] {
-        let request = awc::Client::new().post(scene.url("/v1/submissions")).timeout(PATIENCE).bearer_auth(CLIENT);
-        let request = request.insert_header(("Idempotency-Key", "k")).insert_header(("Content-Encoding", encoding));
-        let mut response = request.content_type("application/json").send_body(body).await.unwrap();
-        let answer: Value = response.json().await.unwrap();
-        assert_eq!(response.status().as_u16(), status, "{answer}");
+        let headers = [("Idempotency-Key", "k"), ("Content-Encoding", encoding)];
+        let answer = scene.send("POST", "/v1/submissions", CLIENT, &headers, body).await.json_with(status);
         assert!(answer["detail"].as_str().unwrap_or_default().contains(reason), "{answer}");
     }
 }

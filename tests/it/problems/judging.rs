@@ -86,8 +86,7 @@ async fn a_signed_url_opens_one_file_until_it_expires() {
     let url =
         |version, hash, expires| CallbackKeys::parse(OLD_KEY).unwrap().file_url(&service.base, version, hash, expires);
 
-    let client = awc::Client::builder().disable_timeout().finish();
-    let zip = client.get(url(version, hash, i64::MAX)).send().await.unwrap().body().limit(16 << 20).await.unwrap();
+    let zip = hex::decode(service.get(&url(version, hash, i64::MAX), "").await.text).unwrap();
     assert!(zip.len() > 2 * CHUNK_BYTES && FileHash::of(&zip) == hash);
     for (url, status) in [
         (url(version, hash, 1), 410),

@@ -15,12 +15,12 @@ use judge_relay_supervision::Progress;
 use uuid::Uuid;
 
 use super::{publish_events, until_contains};
+use crate::harness::app::post_to;
 use crate::harness::app::{ByHand, TestApp};
 use crate::harness::command::json_of;
 use crate::harness::database::TestDatabase;
 use crate::harness::process::{Timer, reborn};
 use crate::harness::seed::{CASES, TENANT, finish_body, new_submission};
-use crate::harness::socket::patient_client;
 use crate::http::{ADMIN, api, token_row};
 
 const LOSSES: &str = "select count(*) from data_losses where is_confirmed";
@@ -63,8 +63,8 @@ async fn rise_to(relay: &TestApp<ByHand>, engine: &Arc<Engine>, number: u32) {
 }
 
 async fn finish(url: String) {
-    let answer = patient_client().post(url).send_body(finish_body(&["Accepted"; CASES])).await.unwrap();
-    assert_eq!(answer.status(), 200);
+    let answer = post_to(&url, finish_body(&["Accepted"; CASES])).await;
+    assert_eq!(answer.status, 200);
 }
 
 async fn url_of(relay: &TestApp<ByHand>, id: SubmissionId) -> String {

@@ -8,17 +8,19 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use awc::error::SendRequestError;
-use awc::http::Method;
 use bytes::Bytes;
+use hyper::Method;
+use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
 use judge_relay_base::tls;
+use judge_relay_http_client::{ExchangeError, HttpClient, read_whole, send, trusted_client};
 use serde_json::Value;
+use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
+use url::form_urlencoded;
 
 const REMOTE_CONNECT_LIMIT: Duration = Duration::from_secs(3);
 const REMOTE_REQUEST_LIMIT: Duration = Duration::from_secs(15);
-/// Shorter than the idle timeouts of common proxies: a request on a connection that is being closed fails.
-const REMOTE_KEEP_ALIVE: Duration = Duration::from_secs(2);
+const REMOTE_CONNECTIONS_MAX: usize = 100;
 const ANSWER_BYTES_MAX: usize = 8 << 20;
 /// A message quotes this many characters of an answer.
 const QUOTED_MAX: usize = 500;
@@ -106,6 +108,16 @@ pub enum Unanswered {
     NoAnswer(String),
 }
 
+impl From<ExchangeError> for Unanswered {
+    fn from(error: ExchangeError) -> Unanswered {
+        match error {
+            ExchangeError::Invalid(why) | ExchangeError::NoConnection(why) => Unanswered::NoConnection(why),
+            ExchangeError::Broken(why) => Unanswered::NoAnswer(why),
+            ExchangeError::TimedOut(limit) => Unanswered::NoAnswer(format!("none within {limit:?}")),
+        }
+    }
+}
+
 /// The result of one try.
 pub type Outcome = Result<Answer, Unanswered>;
 
@@ -121,7 +133,9 @@ pub struct Retry {
 /// A client with one token. Its connections belong to the actix system of the thread that created it.
 #[derive(Clone)]
 pub struct ApiClient {
-    http: awc::Client,
+    http: HttpClient,
+    /// Each request holds a permit.
+    permits: Arc<Semaphore>,
     replicas: Vec<String>,
     turn: Cell<usize>,
     token: String,
@@ -131,19 +145,21 @@ pub struct ApiClient {
 impl ApiClient {
     /// A client of replicas on this machine. `connections` limits the concurrent requests.
     pub fn local(replicas: Vec<String>, token: &str, connections: Option<usize>, request_limit: Duration) -> ApiClient {
-        let connector = awc::Connector::new().limit(connections.unwrap_or(0)).timeout(request_limit);
-        let http = awc::Client::builder().connector(connector).disable_timeout().finish();
-        ApiClient { http, replicas, turn: Cell::new(0), token: token.to_owned(), request_limit }
+        ApiClient {
+            http: trusted_client(request_limit, Arc::new(tls::system_client_config())),
+            permits: Arc::new(Semaphore::new(connections.unwrap_or(Semaphore::MAX_PERMITS))),
+            replicas,
+            turn: Cell::new(0),
+            token: token.to_owned(),
+            request_limit,
+        }
     }
 
     /// A client of a real installation, which may be behind TLS and a proxy. It follows no redirect.
     pub fn remote(url: &str, token: &str, ca_file: Option<&Path>) -> anyhow::Result<ApiClient> {
-        let connector = awc::Connector::new()
-            .rustls_0_23(Arc::new(tls::client_config(ca_file)?))
-            .timeout(REMOTE_CONNECT_LIMIT)
-            .conn_keep_alive(REMOTE_KEEP_ALIVE);
         Ok(ApiClient {
-            http: awc::Client::builder().connector(connector).disable_redirects().disable_timeout().finish(),
+            http: trusted_client(REMOTE_CONNECT_LIMIT, Arc::new(tls::client_config(ca_file)?)),
+            permits: Arc::new(Semaphore::new(REMOTE_CONNECTIONS_MAX)),
             replicas: vec![url.trim_end_matches('/').to_owned()],
             turn: Cell::new(0),
             token: token.to_owned(),
@@ -175,35 +191,33 @@ impl ApiClient {
     /// Sends the request once.
     pub async fn send(&self, request: &Request) -> Outcome {
         let outcome = timeout(self.request_limit, self.exchange(request)).await;
-        outcome.map_err(|_| Unanswered::NoAnswer(format!("none within {:?}", self.request_limit)))?
+        outcome.map_err(|_| ExchangeError::TimedOut(self.request_limit))?
     }
 
     async fn exchange(&self, request: &Request) -> Outcome {
-        let url = if request.target.starts_with('/') {
+        let mut url = if request.target.starts_with('/') {
             self.url(self.turn.replace(self.turn.get() + 1), &request.target)
         } else {
             request.target.clone()
         };
-        let mut http = self.http.request(request.method.clone(), url).bearer_auth(&self.token);
         if !request.query.is_empty() {
-            http = http.query(&request.query).map_err(|error| Unanswered::NoConnection(error.to_string()))?;
+            let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(&request.query).finish();
+            url = format!("{url}?{query}");
         }
+        let mut http = hyper::Request::builder().method(request.method.clone()).uri(url);
+        http = http.header(AUTHORIZATION, format!("Bearer {}", self.token));
         for (name, value) in &request.headers {
-            http = http.insert_header((*name, value.as_str()));
+            http = http.header(*name, value);
         }
-        let sent = match &request.body {
-            Some(body) => http.content_type("application/json").send_body(body.clone()),
-            None => http.send(),
-        };
-        let mut response = sent.await.map_err(|error| match error {
-            SendRequestError::Connect(error) => Unanswered::NoConnection(error.to_string()),
-            error => Unanswered::NoAnswer(error.to_string()),
-        })?;
-        let body = response.body().limit(ANSWER_BYTES_MAX).await;
+        if request.body.is_some() {
+            http = http.header(CONTENT_TYPE, "application/json");
+        }
+        let _permit = self.permits.acquire().await;
+        let response = send(&self.http, http, request.body.clone().unwrap_or_default(), self.request_limit).await?;
         Ok(Answer {
             status: response.status().as_u16(),
             is_replay: response.headers().contains_key("Idempotency-Replayed"),
-            body: body.map_err(|error| Unanswered::NoAnswer(error.to_string()))?,
+            body: read_whole(response.into_body(), ANSWER_BYTES_MAX, self.request_limit).await?,
         })
     }
 }

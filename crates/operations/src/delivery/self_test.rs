@@ -9,9 +9,11 @@ use std::cell::Cell;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use awc::http::StatusCode;
+use hyper::{Request, StatusCode};
 use judge_relay_base::telemetry::METRICS;
+use judge_relay_base::tls;
 use judge_relay_config::Config;
+use judge_relay_http_client::{HttpClient, read_whole, send, trusted_client};
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -45,7 +47,7 @@ pub fn found() -> Arrival {
 
 /// The periodic probe. It stays on one thread.
 pub struct SelfTest {
-    client: awc::Client,
+    client: HttpClient,
     config: Arc<Config>,
     due: Cell<Instant>,
     failures: Cell<u32>,
@@ -55,15 +57,11 @@ impl SelfTest {
     /// The first probe is due at once.
     pub fn new(config: &Arc<Config>) -> SelfTest {
         METRICS.callbacks_would_arrive.set(-1);
-        let connector = awc::Connector::new().timeout(LIMIT);
-        let connector = match judge_relay_base::tls::client_config(config.controller.ca_file.as_deref()) {
-            Ok(tls) => connector.rustls_0_23(Arc::new(tls)),
-            Err(error) => {
-                log::warn!("BASE_URL is tried without the certificates of HENG_CA_FILE: {error:#}");
-                connector
-            }
-        };
-        let client = awc::Client::builder().connector(connector).disable_redirects().timeout(LIMIT).finish();
+        let tls = tls::client_config(config.controller.ca_file.as_deref()).unwrap_or_else(|error| {
+            log::warn!("BASE_URL is tried without the certificates of HENG_CA_FILE: {error:#}");
+            tls::system_client_config()
+        });
+        let client = trusted_client(LIMIT, Arc::new(tls));
         SelfTest { client, config: Arc::clone(config), due: Cell::new(Instant::now()), failures: Cell::new(0) }
     }
 
@@ -102,14 +100,14 @@ impl SelfTest {
         let question = Uuid::new_v4();
         let key = callbacks.keys.ids().next().unwrap_or_default();
         let url = format!("{}/heng/proof/{key}/{question}", callbacks.base_url);
-        let sent = self.client.post(url).send().await;
-        let mut response = sent.map_err(|error| {
+        let sent = send(&self.client, Request::post(url), "", LIMIT).await;
+        let response = sent.map_err(|error| {
             format!(
                 "BASE_URL cannot be called from here ({error}); it must lead to this service's port, for the judge, too"
             )
         })?;
         let status = response.status();
-        let answer = response.body().limit(ANSWER_BYTES_MAX).await.unwrap_or_default();
+        let answer = read_whole(response.into_body(), ANSWER_BYTES_MAX, LIMIT).await.unwrap_or_default();
         let expected = callbacks.keys.proof(key, question);
         if status == StatusCode::OK && expected.is_some_and(|proof| proof.as_bytes() == &answer[..]) {
             return Ok(());

@@ -76,6 +76,11 @@ impl AddressPolicy {
         AddressPolicy { rules }
     }
 
+    /// Allows every address.
+    pub fn any() -> AddressPolicy {
+        AddressPolicy { rules: Vec::new() }
+    }
+
     fn allows(&self, address: IpAddr) -> bool {
         let matching = self.rules.iter().filter(|(range, _)| range.contains(&address));
         matching.max_by_key(|(range, _)| range.prefix_len()).is_none_or(|(_, is_allowed)| *is_allowed)

@@ -6,25 +6,17 @@ mod outages;
 mod self_test;
 mod storm;
 
-use awc::http::StatusCode;
 use judge_relay_protocol::{CallbackKind, SubmissionId};
 
-use crate::harness::app::{ByHand, TestApp};
+use crate::harness::app::{ByHand, TestApp, post_to};
 use crate::harness::database::{connect, rows};
-use crate::harness::engine::PATIENCE;
 use crate::harness::seed::{CASES, finish_body};
 use crate::harness::wait::Wait;
 
-/// A client that waits longer than any answer may take, so that a late answer is seen as one.
-fn client() -> awc::Client {
-    awc::Client::builder().timeout(PATIENCE).disable_redirects().finish()
-}
-
 /// Status and body of an answer.
 async fn post(url: &str, body: impl Into<actix_web::web::Bytes>) -> (u16, String) {
-    let mut response = client().post(url).send_body(body.into()).await.unwrap();
-    let text = response.body().limit(1 << 20).await.unwrap();
-    (response.status().as_u16(), String::from_utf8_lossy(&text).into_owned())
+    let answer = post_to(url, body.into()).await;
+    (answer.status, answer.text)
 }
 
 /// Posts until it is stored, as the controller does: on a busy machine a long body may take longer than an answer.
@@ -118,7 +110,7 @@ async fn eight_identical_finishes_at_once_have_one_effect() {
     let relay = &TestApp::builder().by_hand().await;
     let (id, url) = at_controller(relay).await;
     let all = futures_util::future::join_all((0..8).map(|_| post(&url, accepted()))).await;
-    assert!(all.iter().all(|(status, _)| *status == StatusCode::OK.as_u16()), "{all:?}");
+    assert!(all.iter().all(|(status, _)| *status == 200), "{all:?}");
     assert_eq!(relay.standing(id).await, "judged 1 accepted");
     assert_eq!(relay.database.row("select submits, accepts from user_stats_now").await, "1 1");
     assert_eq!(relay.database.row("select count(*) from results where disposition = 'applied'").await, "1");

@@ -4,8 +4,8 @@ use futures_util::StreamExt;
 use futures_util::stream::iter;
 use judge_relay_protocol::CallbackKind;
 
-use super::{at_controller, client, deliver};
-use crate::harness::app::{ByHand, TestApp};
+use super::{at_controller, deliver};
+use crate::harness::app::{ByHand, TestApp, post_to};
 use crate::harness::seed::finish_body;
 use crate::harness::wait::until_equal;
 
@@ -16,8 +16,7 @@ const KEPT: &str = "select count(*), count(*) filter (where disposition = 'appli
 async fn storm(url: &str, body: impl Fn(usize) -> Vec<u8>) {
     let one = async |number: usize| {
         let body = body(number);
-        until_equal("the status", 200, async || client().post(url).send_body(body.clone()).await.unwrap().status())
-            .await;
+        until_equal("the status", 200, async || post_to(url, &body).await.status).await;
     };
     iter((0..COUNT).map(one)).buffer_unordered(32).collect::<Vec<()>>().await;
 }

@@ -5,10 +5,10 @@ use judge_relay_protocol::{CallbackKind, Destination, SubmissionId};
 use judge_relay_store::delivery::controller::in_flight;
 
 use super::hold_judging;
+use crate::harness::app::post_to;
 use crate::harness::app::{Builder, ByHand, TestApp};
 use crate::harness::engine::with_source;
 use crate::harness::seed::{CASES, finish_body};
-use crate::harness::socket::patient_client;
 
 fn limited() -> Builder {
     TestApp::builder().variable("JUDGE_RELAY_RESERVE_MIN", "1")
@@ -26,7 +26,7 @@ async fn call_back(relay: &TestApp<ByHand>, id: SubmissionId, kind: CallbackKind
         CallbackKind::Finish => finish_body(&["Accepted"; CASES]),
     };
     let url = relay.callback_url(id, kind).await;
-    assert_eq!(patient_client().post(url).send_body(body).await.unwrap().status(), 200);
+    assert_eq!(post_to(&url, body).await.status, 200);
 }
 
 #[actix::test]

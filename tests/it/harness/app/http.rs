@@ -1,6 +1,11 @@
 //! Requests to a test's service, and their answers. `harness::socket` has requests that stop halfway.
 
-use awc::http::header::HeaderValue;
+use std::sync::Arc;
+
+use hyper::body::Incoming;
+use hyper::header::{HeaderName, HeaderValue};
+use judge_relay_base::tls;
+use judge_relay_http_client::{read_whole, send, trusted_client};
 use serde_json::{Value, json};
 
 use super::{ApiOnly, InProcess, Processes, TestApp};
@@ -80,20 +85,35 @@ impl<Actors: HasApi> TestApp<Actors> {
 
 /// Each request has a connection of its own. One that is kept alive would count against the service's limits, and the
 /// service might close it just when the next request is sent.
-pub(super) async fn exchange(method: &str, url: &str, headers: &[(&str, &str)], body: &[u8]) -> Result<Answer, String> {
-    let connector = awc::Connector::new().timeout(PATIENCE);
-    let client = awc::Client::builder().connector(connector).timeout(PATIENCE).disable_redirects().finish();
-    let mut request = client.request(method.parse().expect("a method"), url);
-    for header in headers {
-        request = request.insert_header(*header);
+pub async fn open(
+    method: &str,
+    url: &str,
+    headers: &[(&str, &str)],
+    body: &[u8],
+) -> Result<hyper::Response<Incoming>, String> {
+    let client = trusted_client(PATIENCE, Arc::new(tls::system_client_config()));
+    let mut request = hyper::Request::builder().method(method).uri(url);
+    let all = request.headers_mut().expect("a method and a URL");
+    for (name, value) in headers {
+        let name: HeaderName = name.parse().expect("the name of a header");
+        all.insert(name, HeaderValue::from_bytes(value.as_bytes()).map_err(|error| error.to_string())?);
     }
-    let mut response = request.send_body(body.to_vec()).await.map_err(|error| error.to_string())?;
+    send(&client, request, body.to_vec(), PATIENCE).await.map_err(|error| error.to_string())
+}
+
+pub(super) async fn exchange(method: &str, url: &str, headers: &[(&str, &str)], body: &[u8]) -> Result<Answer, String> {
+    let (head, body) = open(method, url, headers, body).await?.into_parts();
     let text = |value: &HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
-    let headers = response.headers().iter().map(|(name, value)| (name.to_string(), text(value))).collect();
-    let body = response.body().limit(usize::MAX).await.map_err(|error| error.to_string())?;
+    let headers = head.headers.iter().map(|(name, value)| (name.to_string(), text(value))).collect();
+    let body = read_whole(body, usize::MAX, PATIENCE).await.map_err(|error| error.to_string())?;
     let is_zip = body.starts_with(b"PK\x03\x04");
     let text = if is_zip { hex::encode(body) } else { String::from_utf8(body.to_vec()).expect("UTF-8") };
-    Ok(Answer { url: url.to_owned(), status: response.status().as_u16(), headers, text })
+    Ok(Answer { url: url.to_owned(), status: head.status.as_u16(), headers, text })
+}
+
+/// Posts without a token or a content type.
+pub async fn post_to(url: &str, body: impl AsRef<[u8]>) -> Answer {
+    exchange("POST", url, &[], body.as_ref()).await.unwrap_or_else(|error| panic!("POST {url}: {error}"))
 }
 
 /// What came back.

@@ -19,7 +19,7 @@ use judge_relay_lab::ports::free_port;
 pub use self::api_only::{ADMIN, ApiOnly, OLD_ADMIN, api_options};
 pub use self::builder::Builder;
 pub use self::by_hand::ByHand;
-pub use self::http::{Answer, HasApi, paths_of};
+pub use self::http::{Answer, HasApi, open, paths_of, post_to};
 pub use self::in_process::InProcess;
 use self::judge::Judge;
 pub use self::processes::{Processes, ServeProcess};

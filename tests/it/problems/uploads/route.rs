@@ -8,16 +8,14 @@ use super::{MIB, STORED, large_zip};
 use crate::harness::app::{HasApi, Processes, TestApp};
 use crate::harness::database::{connect, pool, rows};
 use crate::harness::problems::{zip_of, zip_of_pairs};
-use crate::harness::socket::patient_client;
 use crate::harness::socket::{Socket, status_of};
 use crate::harness::wait::Wait;
 
 /// `target` is the problem's id with the query.
 async fn put(service: &TestApp<impl HasApi>, target: &str, zip: Vec<u8>) -> (u16, Value) {
-    let client = patient_client();
-    let request = client.put(format!("{}/v1/admin/problems/{target}", service.base)).bearer_auth(ADMIN_TOKEN);
-    let mut answer = request.send_body(zip).await.unwrap();
-    (answer.status().as_u16(), serde_json::from_slice(&answer.body().await.unwrap()).unwrap())
+    let path = format!("/v1/admin/problems/{target}");
+    let answer = service.send("PUT", &path, ADMIN_TOKEN, &[("Content-Type", "application/zip")], zip).await;
+    (answer.status, answer.json())
 }
 
 async fn get(service: &TestApp<impl HasApi>, target: &str) -> (u16, Value) {

@@ -1,0 +1,59 @@
+//! One request with a limit of time, and why it got no answer.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::Incoming;
+use hyper::header::CONTENT_LENGTH;
+use hyper::http::request::Builder;
+use hyper::{Method, Response};
+
+use crate::{HttpClient, root_cause};
+
+/// Why a request has no answer. It never quotes the URL or a header, which may be secret.
+#[derive(Debug, thiserror::Error)]
+pub enum ExchangeError {
+    /// The URL or a header is malformed, so nothing was sent.
+    #[error("invalid request: {0}")]
+    Invalid(String),
+    /// Nothing was sent.
+    #[error("cannot connect: {0}")]
+    NoConnection(String),
+    /// The server may have received the request.
+    #[error("no valid answer: {0}")]
+    Broken(String),
+    /// The server may have received the request.
+    #[error("no answer within {0:?}")]
+    TimedOut(Duration),
+}
+
+/// Sends the request once, and waits up to `limit` for the head of the answer.
+pub async fn send(
+    client: &HttpClient,
+    mut request: Builder,
+    body: impl Into<Bytes>,
+    limit: Duration,
+) -> Result<Response<Incoming>, ExchangeError> {
+    let body = body.into();
+    // hyper states no length for an empty body, and some proxies refuse such a POST with 411.
+    if body.is_empty() && request.method_ref() == Some(&Method::POST) {
+        request = request.header(CONTENT_LENGTH, 0);
+    }
+    let request = request.body(Full::new(body)).map_err(|error| ExchangeError::Invalid(error.to_string()))?;
+    match tokio::time::timeout(limit, client.request(request)).await {
+        Ok(Ok(answer)) => Ok(answer),
+        Ok(Err(error)) if error.is_connect() => Err(ExchangeError::NoConnection(root_cause(&error).to_string())),
+        Ok(Err(error)) => Err(ExchangeError::Broken(root_cause(&error).to_string())),
+        Err(_) => Err(ExchangeError::TimedOut(limit)),
+    }
+}
+
+/// The whole body of an answer. One that is longer than `bytes_max`, or that was cut short, is an error.
+pub async fn read_whole(body: Incoming, bytes_max: usize, limit: Duration) -> Result<Bytes, ExchangeError> {
+    match tokio::time::timeout(limit, Limited::new(body, bytes_max).collect()).await {
+        Ok(Ok(collected)) => Ok(collected.to_bytes()),
+        Ok(Err(error)) => Err(ExchangeError::Broken(root_cause(&*error).to_string())),
+        Err(_) => Err(ExchangeError::TimedOut(limit)),
+    }
+}
