@@ -18,7 +18,7 @@ async fn a_body_is_accepted_or_refused_with_its_real_fault() {
         (b"{\"user_id\":\"\xd6\xd0\"}".to_vec(), "identity", 400, "not valid UTF-8 (byte 12)"),
         (Vec::new(), "identity", 400, "empty"),
     ] {
-        let headers = [("Idempotency-Key", "k"), ("Content-Encoding", encoding)];
+        let headers = [("Idempotency-Key", "k"), ("Content-Type", "application/json"), ("Content-Encoding", encoding)];
         let answer = scene.send("POST", "/v1/submissions", CLIENT, &headers, body).await.json_with(status);
         assert!(answer["detail"].as_str().unwrap_or_default().contains(reason), "{answer}");
     }
