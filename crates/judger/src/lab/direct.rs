@@ -47,6 +47,6 @@ pub async fn judge_directly(options: &Options, request: &str, jobs: usize) -> an
     stream::iter(0..jobs).map(Ok).try_for_each_concurrent(found.slots, judge_one).await?;
     let took = began.elapsed();
     runner.forget_files();
-    runner.sandbox.check().await?;
+    runner.sandbox.close().await?;
     Ok(took)
 }

@@ -34,6 +34,11 @@ pub trait Sandbox: Send + Sync {
     /// Checks that it answers and may be used, and deletes the files that nobody holds. Called every second.
     async fn check(&self) -> Result<(), SandboxError>;
 
+    /// The last check, which also deletes what the judger keeps there for itself.
+    async fn close(&self) -> Result<(), SandboxError> {
+        self.check().await
+    }
+
     /// The names of the protections that a test at the start has shown to work. Only the local sandbox has that test.
     fn protections(&self) -> Vec<String> {
         Vec::new()

@@ -99,7 +99,7 @@ pub struct Rig {
     jobs: Cell<u32>,
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
-    /// The stand-in, or the turn on the real server, which two judgers must not share.
+    /// The stand-in, or the turn on the real server, which two tests must not share.
     _sandbox: (Option<GoJudge>, Option<MutexGuard<'static, ()>>),
 }
 

@@ -1,5 +1,6 @@
 //! Sandboxes that die, hang, lack a language or must not be used, and the files that stay in them.
 
+use std::collections::BTreeSet;
 use std::{fs, thread};
 
 use judge_relay_judger::stand_in::{Impairment, Traits};
@@ -162,22 +163,30 @@ fn a_checker_is_compiled_once_and_again_after_the_sandbox_has_lost_it() {
     assert_eq!(rig.updates(3).iter().filter(|state| *state == "preparing").count(), 1);
 }
 
+fn leave_file(sandbox: &GoJudge, name: &str) {
+    let form =
+        format!("--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"{name}\"\r\n\r\nx\r\n--b--\r\n");
+    assert_eq!(sandbox.call("POST", "/file", &form).word(), "200");
+}
+
 #[test]
-fn nothing_stays_in_a_file_cache_without_a_bound() {
+fn judgers_delete_only_orphans() {
     let sandbox = GoJudge::start();
-    for name in ["judge-relay-output", "foreign"] {
-        let form =
-            format!("--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"{name}\"\r\n\r\nx\r\n--b--\r\n");
-        assert_eq!(sandbox.call("POST", "/file", &form).word(), "200");
-    }
     // Room for two files.
     let rig = judger(&[&sandbox], "plaintext", &["--sandbox-cache-bytes", "131072"]);
     rig.expect(
         &request(program("plaintext", ""), &["a", "b", "c", "d"].map(|input| (input, ""))),
         &["Accepted"; 4].join(" "),
     );
-    until(|| ["judge-relay-output", "judge-relay-"].map(|name| sandbox.files(name).len()), |counts| *counts == [0, 2]);
-    drop(rig);
+    let standby = judger(&[&sandbox], "plaintext", &["--sandbox-cache-bytes", "0"]).ready();
+    let uploads = || sandbox.files("judger-upload").into_iter().collect::<BTreeSet<_>>();
+    let cached = until(uploads, |files| files.len() == 2);
+    // Both judgers have seen the cached files before they see this orphan.
+    leave_file(&sandbox, "judge-relay-output");
+    leave_file(&sandbox, "foreign");
+    until(|| sandbox.files("judge-relay-output"), Vec::is_empty);
+    assert_eq!(uploads(), cached);
+    drop((rig, standby));
     assert_eq!(sandbox.files(""), sandbox.files("foreign"));
     assert_eq!(sandbox.files("foreign").len(), 1);
 }
@@ -205,7 +214,7 @@ fn a_slow_self_test_delays_no_other_language() {
     let sandbox = GoJudge::start();
     let rig = judger(&[&sandbox], "heavy,plaintext", &["--languages", languages.to_str().unwrap()]);
     // The source of the slow test.
-    until(|| sandbox.files("judge-relay-upload"), |files| !files.is_empty());
+    until(|| sandbox.files("judger-upload"), |files| !files.is_empty());
     rig.expect(&plain(), "Accepted");
     assert_eq!(sandbox.server.runs_of("a.sh"), 0);
 }

@@ -229,7 +229,7 @@ impl Handler<Close> for JobScheduler {
             tokio::task::yield_now().await;
             let close = async |state: &SandboxState| {
                 state.runner.forget_files();
-                state.runner.sandbox.check().await
+                state.runner.sandbox.close().await
             };
             join_all(sandboxes.values().map(close)).await;
         }))

@@ -1,18 +1,19 @@
 //! The client of one go-judge server.
 
+mod files;
 mod long_errors;
 mod placement;
 mod signals;
 mod silence;
 mod wire;
 
-use std::collections::{HashMap, HashSet};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use files::{CLAIMS, Files, UPLOAD};
 use futures_util::{StreamExt, stream};
 use hyper::body::Body;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
@@ -28,13 +29,6 @@ use super::{Beginning, Command, File, Outcome, Sandbox, SandboxError};
 use crate::content::Content;
 use crate::{http_client, memory};
 
-/// The names of our files in the server's cache begin so, except the named output files of problems.
-const OURS: &str = "judge-relay-";
-const UPLOAD: &str = "judge-relay-upload";
-/// A file of ours that nobody holds for this long is from an earlier judger, or from a run whose answer was lost.
-const ORPHAN_AGE: Duration = Duration::from_secs(10);
-/// How often the server's files are listed. The list grows with its cache, so not every check reads it.
-const LISTING_INTERVAL: Duration = Duration::from_secs(5);
 /// The wait for an answer that needs no work.
 const QUICK: Duration = Duration::from_secs(5);
 /// The wait for the transfer of a file, and for a run beyond its wall limit.
@@ -62,18 +56,6 @@ pub struct GoJudge {
     cores: Mutex<Option<Cores>>,
 }
 
-/// Ids in the server's cache, which deletes nothing by itself.
-#[derive(Default)]
-struct Files {
-    held: HashSet<String>,
-    to_delete: Vec<String>,
-    /// The names of the output files that problems have asked for. A cancelled run leaves such a file behind.
-    output_names: HashSet<String>,
-    /// With the time at which each was first seen.
-    orphans: HashMap<String, Instant>,
-    listed_at: Option<Instant>,
-}
-
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -88,6 +70,12 @@ impl Sandbox for GoJudge {
             // The server keeps answering other requests, so the next check asks again.
             () = sleep_excluding_stalls(SLOW) => {}
         }
+        self.delete_released().await;
+        Ok(())
+    }
+
+    async fn close(&self) -> Result<(), SandboxError> {
+        locked(&self.files).close();
         self.delete_released().await;
         Ok(())
     }
@@ -112,13 +100,7 @@ impl Sandbox for GoJudge {
 
     async fn put(&self, content: &Content) -> Result<File, SandboxError> {
         let _reservation = memory::reserve(2 * content.size).await;
-        // No content contains its own hash.
-        let boundary = &content.hash;
-        let head =
-            format!("--{boundary}\r\nContent-Disposition: form-data; name=\"file\"; filename=\"{UPLOAD}\"\r\n\r\n");
-        let body = [head.as_bytes(), &content.read().await?, format!("\r\n--{boundary}--\r\n").as_bytes()].concat();
-        let form = (format!("multipart/form-data; boundary={boundary}"), body);
-        Ok(self.hold(parsed(&self.call(Method::POST, "/file", Some(form), SLOW).await?)?))
+        Ok(self.hold(self.upload(UPLOAD, content).await?))
     }
 
     async fn get(&self, file: &File, bytes_max: u64) -> Result<Beginning, SandboxError> {
@@ -152,12 +134,22 @@ impl GoJudge {
         } else if let Some(flaw) = flaw(&parsed(&self.call(Method::GET, "/config", None, LONGEST_WAIT).await?)?) {
             return Err(SandboxError::Failed(format!("{flaw}, or pass --allow-unsafe-go-judge to the judger")));
         }
-        let listed_at = locked(&self.files).listed_at;
-        if listed_at.is_none_or(|at| at.elapsed() >= LISTING_INTERVAL) {
-            // This route also checks the token.
-            self.find_orphans(parsed(&self.call(Method::GET, "/file", None, LONGEST_WAIT).await?)?);
+        if locked(&self.files).is_listing_due(Instant::now()) {
+            self.find_orphans().await?;
+            self.renew_claims().await;
         }
         Ok(())
+    }
+
+    /// Returns the file's id.
+    async fn upload(&self, name: &str, content: &Content) -> Result<String, SandboxError> {
+        // No content contains its own hash.
+        let boundary = &content.hash;
+        let head =
+            format!("--{boundary}\r\nContent-Disposition: form-data; name=\"file\"; filename=\"{name}\"\r\n\r\n");
+        let body = [head.as_bytes(), &content.read().await?, format!("\r\n--{boundary}--\r\n").as_bytes()].concat();
+        let form = (format!("multipart/form-data; boundary={boundary}"), body);
+        parsed(&self.call(Method::POST, "/file", Some(form), SLOW).await?)
     }
 
     async fn post_run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
@@ -245,17 +237,26 @@ impl GoJudge {
         File { id, release: Box::new(release) }
     }
 
-    fn find_orphans(&self, names: HashMap<String, String>) {
-        let Files { held, to_delete, output_names, orphans, listed_at } = &mut *locked(&self.files);
-        let is_ours = |name: &String| name.starts_with(OURS) || output_names.contains(name);
-        let unheld = names.into_iter().filter(|(id, name)| is_ours(name) && !held.contains(id));
-        let with_time = |(id, _)| {
-            let seen = orphans.get(&id).copied().unwrap_or_else(Instant::now);
-            (id, seen)
-        };
-        *orphans = unheld.map(with_time).collect();
-        to_delete.extend(orphans.extract_if(|_, seen| seen.elapsed() >= ORPHAN_AGE).map(|(id, _)| id));
-        *listed_at = Some(Instant::now());
+    async fn find_orphans(&self) -> Result<(), SandboxError> {
+        // This route also checks the token.
+        let names = parsed(&self.call(Method::GET, "/file", None, LONGEST_WAIT).await?)?;
+        let neighbours = locked(&self.files).note_listing(names, Instant::now());
+        let mut claimed = Vec::new();
+        for id in neighbours {
+            // Its judger may just have replaced it. The next listing has the new one.
+            let Ok(claims) = self.call(Method::GET, &format!("/file/{id}"), None, QUICK).await else { return Ok(()) };
+            claimed.push(String::from_utf8_lossy(&claims).into_owned());
+        }
+        locked(&self.files).release_orphans(&claimed);
+        Ok(())
+    }
+
+    /// A failure is no fault of the sandbox: a full store can still delete files, and the earlier claims stay.
+    async fn renew_claims(&self) {
+        let claims = Content::from(locked(&self.files).claims());
+        if let Ok(id) = self.upload(CLAIMS, &claims).await {
+            locked(&self.files).replace_claims(id);
+        }
     }
 
     /// A file that is not deleted now is found as an orphan later.
