@@ -285,6 +285,16 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayDifferentJudgers"}', value: 1 }
+  - name: JudgeRelayStandbyLost
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="standby_lost"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayStandbyLost"}', value: 1 }
   - name: JudgeRelayCallbacksUndelivered
     interval: 1m
     input_series:

@@ -206,8 +206,16 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: The replicas reach more than one judger
-          action: Run exactly one judger, and give all replicas the same HENG_BASE_URL.
+          summary: More than one judger gets jobs
+          action: Give each judger an address of its own, and all replicas the same HENG_BASE_URL.
+
+      - alert: JudgeRelayStandbyLost
+        expr: max(judge_relay_controller_problem{problem="standby_lost"}) == 1
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: No judger stands by any more
+          action: Start another judger, or check its log. If the active one fails too, verdicts stop.
 
       - alert: JudgeRelayCallbacksUndelivered
         expr: max(judge_relay_controller_problem{problem="undelivered_pile_up"}) == 1

@@ -73,6 +73,7 @@ CREATE TABLE controller_reports (
     polled_at timestamp with time zone,
     report jsonb,
     error text COLLATE "C",
+    roster jsonb,
     CONSTRAINT controller_reports_pkey PRIMARY KEY (only_row),
     CONSTRAINT controller_reports_only_row_check CHECK (only_row)
 ) WITH (fillfactor=25);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use actix::{Actor, Addr, Context, Supervised};
 use actix_rt::{Arbiter, ArbiterHandle};
-use judge_relay_controller::Controller;
+use judge_relay_controller::{Controller, Route, SharedRoute};
 use judge_relay_store::Pool;
 use judge_relay_supervision::{ActorHandle, CheckedPolicy, PolicyError, Registry, Watchdog, supervise};
 
@@ -57,8 +57,9 @@ pub(crate) fn all(
     let starter = Starter { engine, registry };
     let tls = Arc::new(judge_relay_base::tls::client_config(engine.config.controller.ca_file.as_deref())?);
     let config = Arc::clone(&engine.config);
+    let route = SharedRoute::new(Route::Undecided);
     // An HTTP client belongs to the thread that makes it.
-    let controller = move || Controller::new(Arc::clone(&config), Arc::clone(&tls));
+    let controller = move || Controller::new(Arc::clone(&config), Arc::clone(&tls)).following(route.clone());
 
     let reconciler = starter.periodic(&relay, Reconciler::new)?;
     let publisher = starter.actor(&relay, stream_publisher::supervised()?, |_, engine| StreamPublisher::new(engine))?;

@@ -95,6 +95,8 @@ pub struct Config {
 pub struct ControllerConfig {
     /// Its address with the prefix, without a trailing slash.
     pub base_url: String,
+    /// Each `host:port` to connect to instead of the host of `base_url`.
+    pub addresses: Vec<String>,
     /// Access key and secret key.
     pub credentials: Credentials,
     /// A second key, of role `observer`.
@@ -249,6 +251,11 @@ pub const VARIABLES: &[Variable] = &[
     optional("HENG_CA_FILE", "", "PEM file of certificate authorities for the judge, beside the system's"),
     optional("HENG_OBSERVER_AK", "", "second access key, role observer: shows the workers and finds lost jobs sooner"),
     optional("HENG_OBSERVER_SK", "", "secret key of that access key"),
+    optional(
+        "HENG_ADDRESSES",
+        "",
+        "judgers as host:port,host:port, to connect to instead of the host of HENG_BASE_URL; all but one stand by",
+    ),
     optional(
         "HENG_SIGNED_PREFIX",
         "",
@@ -517,6 +524,7 @@ impl Config {
 
 fn read_controller(reader: &mut Reader<'_>) -> Option<ControllerConfig> {
     let base_url = reader.url("HENG_BASE_URL", &["http", "https"]);
+    let addresses = reader.authorities("HENG_ADDRESSES");
     let access_key = reader.text("HENG_AK");
     let secret_key = reader.text("HENG_SK");
     let ca_file = reader.text("HENG_CA_FILE");
@@ -543,6 +551,7 @@ fn read_controller(reader: &mut Reader<'_>) -> Option<ControllerConfig> {
     }
     Some(ControllerConfig {
         base_url: base_url.trim_end_matches('/').to_owned(),
+        addresses,
         credentials: Credentials::new(access_key, &secret_key),
         observer: (!observer_key.is_empty()).then(|| Credentials::new(observer_key, &observer_secret)),
         signed_prefix: prefix.trim_end_matches('/').to_owned(),

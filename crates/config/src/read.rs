@@ -77,6 +77,17 @@ impl<'a> Reader<'a> {
         text
     }
 
+    /// A list of `host:port` with commas between them.
+    pub(super) fn authorities(&mut self, name: &'static str) -> Vec<String> {
+        let text = self.text(name);
+        let all: Vec<String> = text.split_terminator(',').map(|authority| authority.trim().to_owned()).collect();
+        let is_valid = |(host, port): (&str, &str)| url::Host::parse(host).is_ok() && port.parse::<u16>().is_ok();
+        if !all.iter().all(|authority| authority.rsplit_once(':').is_some_and(is_valid)) {
+            self.problem(name, "must be a list of host:port, such as 10.0.0.7:8180,[fd00::8]:8180,judger-c:8180");
+        }
+        all
+    }
+
     pub(super) fn number<T: FromStr + PartialOrd + std::fmt::Display + Copy>(
         &mut self,
         name: &'static str,

@@ -2,7 +2,11 @@
 //!
 //! It never repeats a POST whose outcome is unknown, and it knows no table and no stream.
 
+mod judgers;
+mod route;
+
 use std::cell::{Cell, RefCell};
+use std::net::SocketAddr;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +15,7 @@ use bytes::Bytes;
 use hyper::Method;
 use hyper::header::{DATE, HeaderMap, RETRY_AFTER};
 use judge_relay_config::Config;
-use judge_relay_http_client::{ExchangeError, HttpClient, read_whole, send, trusted_client};
+use judge_relay_http_client::{ExchangeError, HttpClient, read_whole, send, trusted_client, trusted_client_at};
 use judge_relay_protocol::controller::answer::{Answer, Forbidden, Latency, RequestFault, Response};
 use judge_relay_protocol::controller::report::read_judger_status;
 use judge_relay_protocol::heng::request::with_callback_urls;
@@ -21,6 +25,9 @@ use judge_relay_protocol::judger_status::{self, ICPC_HEADER, JudgerStatus, START
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use tokio::time::Instant;
 use url::form_urlencoded;
+
+pub use self::judgers::{Judgers, POLL_LIMIT};
+pub use self::route::{Route, SharedRoute};
 
 /// Busy connections are replaced this often, so that they follow a change in DNS.
 const CONNECTION_AGE_MAX: Duration = Duration::from_secs(300);
@@ -44,6 +51,7 @@ pub enum Request {
 /// A client of the controller; it lives on one thread.
 #[derive(Clone)]
 pub struct Controller {
+    route: SharedRoute,
     connections: Rc<RefCell<Connections>>,
     tls: Arc<rustls::ClientConfig>,
     config: Arc<Config>,
@@ -56,14 +64,24 @@ pub struct Controller {
 
 struct Connections {
     client: HttpClient,
+    route: Route,
     since: Instant,
 }
 
 impl Connections {
-    fn new(config: &Config, tls: &Arc<rustls::ClientConfig>) -> Connections {
+    fn new(route: Route, config: &Config, tls: Arc<rustls::ClientConfig>) -> Connections {
         // Connecting gives up before the request does. Only then is it known that nothing was sent.
         let connect_limit = config.controller.timeout * 9 / 10;
-        Connections { client: trusted_client(connect_limit, Arc::clone(tls)), since: Instant::now() }
+        let authorities = match &route {
+            Route::Judger(addresses) => addresses.iter().map(SocketAddr::to_string).collect(),
+            _ => config.controller.addresses.clone(),
+        };
+        let client = if authorities.is_empty() {
+            trusted_client(connect_limit, tls)
+        } else {
+            trusted_client_at(authorities, connect_limit, tls)
+        };
+        Connections { client, route, since: Instant::now() }
     }
 }
 
@@ -71,13 +89,35 @@ impl Controller {
     /// A client that connects when first used, on the thread that makes it.
     pub fn new(config: Arc<Config>, tls: Arc<rustls::ClientConfig>) -> Controller {
         Controller {
-            connections: Rc::new(RefCell::new(Connections::new(&config, &tls))),
+            route: SharedRoute::default(),
+            connections: Rc::new(RefCell::new(Connections::new(Route::default(), &config, Arc::clone(&tls)))),
             tls,
             config,
             clock_offset_ms: Rc::default(),
             latency: Rc::default(),
             is_judger: Rc::default(),
             features: Rc::default(),
+        }
+    }
+
+    /// The same client with this route instead of its own.
+    pub fn following(self, route: SharedRoute) -> Controller {
+        Controller { route, ..self }
+    }
+
+    /// May it send jobs?
+    pub fn has_route(&self) -> bool {
+        *self.route.borrow() != Route::Undecided
+    }
+
+    /// Awaits a request of this client, unless the route leaves the judger to which it went. That one may never answer.
+    pub async fn unless_abandoned<T>(&self, request: impl Future<Output = T>) -> Option<T> {
+        let mut routes = self.route.subscribe();
+        let earlier = routes.borrow().clone();
+        tokio::select! {
+            biased;
+            answer = request => Some(answer),
+            _ = routes.wait_for(|route| route.abandons(&earlier)) => None,
         }
     }
 
@@ -156,6 +196,14 @@ impl Controller {
 
     /// Sends the check request, which creates no job, and says what is wrong with the controller.
     pub async fn check(&self) -> Option<RequestFault> {
+        loop {
+            if let Some(fault) = self.unless_abandoned(self.check_once()).await {
+                return fault;
+            }
+        }
+    }
+
+    async fn check_once(&self) -> Option<RequestFault> {
         let mut answer = self.create(JUDGES, "{}").await;
         if matches!(answer, Answer::Unknown { .. }) {
             // A slow controller gets the longer wait, and one broken connection is no outage.
@@ -190,7 +238,10 @@ impl Controller {
 
     /// The status of `judge-relay judger`. The error is a message for operators.
     pub async fn judger_status(&self) -> Result<JudgerStatus, String> {
-        let route = judger_status::ROUTE;
+        self.status_at(judger_status::ROUTE).await
+    }
+
+    async fn status_at(&self, route: &str) -> Result<JudgerStatus, String> {
         let answer = self.request(&self.config.controller.credentials, Method::GET, route, "").await;
         let (response, body) = answer.map_err(|error| error.to_string())?;
         read_judger_status(&body).ok_or_else(|| format!("{} without a status for GET {route}", response.status))
@@ -249,7 +300,7 @@ impl Controller {
         for (name, value) in headers.pairs().into_iter().filter(|(_, value)| !value.is_empty()) {
             request = request.header(name, value);
         }
-        let response = send(&self.client(), request, body.to_owned(), timeout).await?;
+        let response = send(&self.client()?, request, body.to_owned(), timeout).await?;
         self.learn_clock(response.headers());
         let (status, retry_after) = (response.status().as_u16(), retry_after(response.headers()));
         let is_judger = response.headers().contains_key(START_ID_HEADER);
@@ -265,12 +316,16 @@ impl Controller {
         Ok((Response { status, text: storable(&body), retry_after }, body))
     }
 
-    fn client(&self) -> HttpClient {
-        let mut connections = self.connections.borrow_mut();
-        if connections.since.elapsed() > CONNECTION_AGE_MAX {
-            *connections = Connections::new(&self.config, &self.tls);
+    fn client(&self) -> Result<HttpClient, ExchangeError> {
+        let route = self.route.borrow();
+        if *route == Route::CutOff {
+            return Err(ExchangeError::NoConnection("only a standby answers, not the active judger".to_owned()));
         }
-        connections.client.clone()
+        let mut connections = self.connections.borrow_mut();
+        if connections.route != *route || connections.since.elapsed() > CONNECTION_AGE_MAX {
+            *connections = Connections::new(route.clone(), &self.config, Arc::clone(&self.tls));
+        }
+        Ok(connections.client.clone())
     }
 
     fn learn_clock(&self, headers: &HeaderMap) {

@@ -1,11 +1,12 @@
 //! Opens a connection: resolves the host, checks its addresses, and connects only to those that passed.
 
 use std::collections::HashMap;
-use std::net::{IpAddr, ToSocketAddrs};
+use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures_util::StreamExt;
+use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use hyper::Uri;
 use hyper_rustls::{HttpsConnector, MaybeHttpsStream};
@@ -28,6 +29,11 @@ pub type Resolver = fn(&str) -> Vec<IpAddr>;
 /// The system's resolver.
 pub fn resolve(host: &str) -> Vec<IpAddr> {
     (host, 0).to_socket_addrs().into_iter().flatten().map(|address| address.ip()).collect()
+}
+
+/// The addresses of all these `host:port`, without those whose lookup fails.
+pub async fn addresses_of(authorities: &[String]) -> Vec<SocketAddr> {
+    join_all(authorities.iter().map(tokio::net::lookup_host)).await.into_iter().flatten().flatten().collect()
 }
 
 /// The host has no address that may be used.
@@ -53,6 +59,35 @@ pub(super) fn connector(
     BoxCloneSyncService::new(ServiceBuilder::new().timeout(timeout).service(HttpsConnector::from((tcp, tls))))
 }
 
+/// Connects to one of these `host:port`, whatever the URL's host is. TLS still verifies that host.
+pub(super) fn redirected(authorities: Vec<String>, timeout: Duration, tls: Arc<rustls::ClientConfig>) -> Connector {
+    let tcp = tower::service_fn(move |_: Uri| {
+        let authorities = authorities.clone();
+        async move { connect_any(addresses_of(&authorities).await).await }
+    });
+    BoxCloneSyncService::new(ServiceBuilder::new().timeout(timeout).service(HttpsConnector::from((tcp, tls))))
+}
+
+async fn connect_any(addresses: Vec<SocketAddr>) -> Result<TokioIo<TcpStream>, BoxError> {
+    let mut untried = addresses.into_iter();
+    let mut connecting = FuturesUnordered::new();
+    let mut error = BoxError::from(NoAddress::Unresolved);
+    loop {
+        if let Some(address) = untried.next() {
+            connecting.push(TcpStream::connect(address));
+        }
+        match tokio::time::timeout(HEAD_START, connecting.next()).await {
+            Ok(Some(Ok(stream))) => {
+                stream.set_nodelay(true)?;
+                return Ok(TokioIo::new(stream));
+            }
+            Ok(Some(Err(cause))) => error = cause.into(),
+            Ok(None) => return Err(error),
+            Err(_silent) => {}
+        }
+    }
+}
+
 type Resolved = HashMap<String, (Instant, Vec<IpAddr>)>;
 
 struct Hosts {
@@ -68,22 +103,7 @@ impl Hosts {
         let found = self.lookup(&url).await.unwrap_or_default();
         let allowed = self.policy.check(&url, |_| found).map_err(NoAddress::Refused)?;
         let port = url.port_or_known_default().unwrap_or_default();
-        let (mut untried, mut connecting) = (allowed.into_iter(), FuturesUnordered::new());
-        let mut error = BoxError::from(NoAddress::Unresolved);
-        loop {
-            if let Some(address) = untried.next() {
-                connecting.push(TcpStream::connect((address, port)));
-            }
-            match tokio::time::timeout(HEAD_START, connecting.next()).await {
-                Ok(Some(Ok(stream))) => {
-                    stream.set_nodelay(true)?;
-                    return Ok(TokioIo::new(stream));
-                }
-                Ok(Some(Err(cause))) => error = cause.into(),
-                Ok(None) => return Err(error),
-                Err(_silent) => {}
-            }
-        }
+        connect_any(allowed.into_iter().map(|address| SocketAddr::new(address, port)).collect()).await
     }
 
     async fn lookup(&self, url: &Url) -> Option<Vec<IpAddr>> {

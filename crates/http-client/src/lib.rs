@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-pub use connector::{NoAddress, Resolver, resolve};
+pub use connector::{NoAddress, Resolver, addresses_of, resolve};
 pub use exchange::{ExchangeError, read_whole, send};
 use http_body_util::Full;
 use hyper_util::client::legacy;
@@ -41,6 +41,15 @@ pub fn http_client(
 /// A client for a server that the operator has named, at any address. `connect_limit` is as in [`http_client`].
 pub fn trusted_client(connect_limit: Duration, tls: Arc<rustls::ClientConfig>) -> HttpClient {
     pooled(connector::connector(AddressPolicy::any(), connect_limit, tls, resolve), TRUSTED_KEEP_ALIVE)
+}
+
+/// Like [`trusted_client`], but it connects to one of these `host:port` instead of a URL's host.
+pub fn trusted_client_at(
+    authorities: Vec<String>,
+    connect_limit: Duration,
+    tls: Arc<rustls::ClientConfig>,
+) -> HttpClient {
+    pooled(connector::redirected(authorities, connect_limit, tls), TRUSTED_KEEP_ALIVE)
 }
 
 fn pooled(connector: connector::Connector, keep_alive: Duration) -> HttpClient {

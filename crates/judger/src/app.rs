@@ -11,7 +11,7 @@ use anyhow::{Context, anyhow};
 use judge_relay_base::environment::clean;
 use judge_relay_protocol::heng::signing::Credentials;
 use judge_relay_supervision::{Registry, Watchdog, exit_process_hook, exit_stuck_process};
-use tokio::time::{sleep, timeout};
+use tokio::time::{sleep, sleep_until, timeout};
 
 use crate::actors::job_scheduler::{Close, Drain};
 use crate::server::{self, Api};
@@ -88,6 +88,7 @@ impl Judger {
 /// Finishes the running jobs and delivers their results. The service sends the queued ones to the next judger.
 async fn drain(api: &Api) {
     log::info!("draining");
+    let earliest_exit = api.farewell.earliest_exit();
     let limit = Duration::from_millis(api.settings.options.drain_ms);
     let finished = async {
         while api.actors.scheduler.send(Drain).await.is_err()
@@ -100,7 +101,8 @@ async fn drain(api: &Api) {
         Ok(()) => log::info!("drained"),
         Err(_) => log::warn!("jobs or results are left after {limit:?}; the service will send those jobs again"),
     }
+    sleep_until(earliest_exit).await;
     if timeout(CLOSE_LIMIT, api.actors.scheduler.send(Close)).await.is_err() {
-        log::debug!("a sandbox does not answer; the next judger will delete the files there");
+        log::debug!("a sandbox does not answer; another judger will delete the files there");
     }
 }

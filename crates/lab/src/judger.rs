@@ -69,6 +69,11 @@ impl PrivateJudger {
         self.process.process_id()
     }
 
+    /// Where it listens.
+    pub fn address(&self) -> SocketAddr {
+        self.address
+    }
+
     /// The value for `HENG_BASE_URL`.
     pub fn base_url(&self) -> String {
         format!("http://{}/c/v1", self.address)
@@ -110,6 +115,16 @@ impl PrivateJudger {
     /// Suspends it with SIGSTOP.
     pub fn freeze(&self) -> std::io::Result<()> {
         self.process.freeze()
+    }
+
+    /// Resumes it.
+    pub fn thaw(&self) -> std::io::Result<()> {
+        self.process.thaw()
+    }
+
+    /// Ends it with SIGTERM. Errors: it did not end in time, or not with 0.
+    pub async fn terminate(&mut self) -> anyhow::Result<()> {
+        self.process.terminate().await
     }
 
     /// Starts it again at the same address, and does not wait for it.

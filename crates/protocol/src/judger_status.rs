@@ -10,6 +10,8 @@ use crate::job::Features;
 
 /// The route below the prefix. It takes a GET signed with `HENG_AK`; heng-controller answers 404.
 pub const ROUTE: &str = "/judger/status";
+/// The query of [`ROUTE`] while the service hears several judgers. A judger then says that it drains before it exits.
+pub const BESIDE_OTHERS: &str = "beside=others";
 /// The value of [`JudgerStatus::kind`].
 pub const KIND: &str = "judge-relay-judger";
 /// The header with the start id, in each answer of the judger.

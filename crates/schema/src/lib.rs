@@ -48,6 +48,7 @@ diesel::table! {
         polled_at -> Nullable<Timestamptz>,
         report -> Nullable<Jsonb>,
         error -> Nullable<Text>,
+        roster -> Nullable<Jsonb>,
     }
 }
 

@@ -178,6 +178,7 @@ fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
         ("undelivered_pile_up", controller.undelivered_pile_up),
         ("observer_error", controller.observer_error.is_some()),
         ("different_judgers", controller.different_judgers),
+        ("standby_lost", controller.has_lost_standby),
         ("sandbox_failing", controller.sandboxes.iter().flatten().any(|sandbox| sandbox.fault.is_some())),
     ] {
         metrics.controller_problem.with_label_values(&[problem]).set(i64::from(is_so));

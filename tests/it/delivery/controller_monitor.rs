@@ -6,6 +6,7 @@ use judge_relay::actors::periodic::Periodic;
 use judge_relay_base::telemetry::{Metrics, by_label};
 use judge_relay_fake_controller::{Config as Fake, Flush, When};
 use judge_relay_operations::reports::status::Facts;
+use judge_relay_store::delivery::controller;
 use judge_relay_store::operator::dead_letters::TenantScope;
 
 use crate::harness::app::{Builder, ByHand, TestApp};
@@ -103,6 +104,17 @@ async fn a_controller_that_hangs_is_unreachable_and_the_post_is_not_repeated() {
     relay.fake().set(|s| s.create_delay = When::Never.with(0.0));
     relay.rounds_until(STATE, "available").await;
     assert_eq!(relay.database.rows("select state from judge_attempts").await, ["ambiguous"]);
+}
+
+#[actix::test]
+async fn a_late_check_hides_no_outage() {
+    let relay = &TestApp::builder().by_hand().await;
+    relay.to_controller.cut();
+    relay.send("// verdict: ac").await;
+    assert_eq!(relay.database.row(STATE).await, "unreachable");
+    // The result of a check that passed just before the outage.
+    controller::change(&relay.database.pool, |model, now| model.requests.end(now)).await.unwrap();
+    relay.rounds_until(STATE, "unreachable").await;
 }
 
 #[actix::test]

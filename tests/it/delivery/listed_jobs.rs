@@ -1,6 +1,7 @@
 //! What the service makes of a judger's status. The tests store the status, and the fake controller holds the jobs.
 
 use judge_relay_operations::reports::status::Facts;
+use judge_relay_protocol::controller::roster::{Heard, Poll};
 use judge_relay_store::delivery::controller;
 use judge_relay_store::delivery::submissions::NewSubmission;
 use judge_relay_store::operator::dead_letters::TenantScope;
@@ -19,11 +20,22 @@ async fn with_held_jobs(reserve: &'static str, test: impl AsyncFnOnce(&TestApp<B
     test(relay).await;
 }
 
-async fn report(relay: &TestApp<ByHand>, mut status: Value) {
+async fn report(relay: &TestApp<ByHand>, status: Value) {
+    report_all(relay, vec![status]).await;
+}
+
+async fn report_all(relay: &TestApp<ByHand>, statuses: Vec<Value>) {
     let pool = &relay.database.pool;
-    status["features"] = json!(["jobs"]);
     let now = controller::read(pool).await.unwrap().now;
-    controller::store_judger_status(pool, serde_json::from_value(status).unwrap(), now).await.unwrap();
+    controller::store_judgers(pool, &poll_of(statuses), now).await.unwrap();
+}
+
+fn poll_of(statuses: Vec<Value>) -> Poll {
+    let heard = |mut status: Value| {
+        status["features"] = json!(["jobs"]);
+        Heard { status: serde_json::from_value(status).unwrap(), is_listed: true }
+    };
+    Poll { heard: statuses.into_iter().map(heard).collect(), is_cut_off: false }
 }
 
 /// Reports all jobs in this state, and returns how many more the dispatcher sends then.
@@ -119,6 +131,39 @@ async fn only_the_cause_of_crashes_is_parked() {
         let parked = relay.database.row("select submission_id, cause_class from dead_letters").await;
         assert_eq!(parked, format!("{cause} judger_crashed"));
         assert_eq!(relay.database.row("select count(*) from crash_suspects").await, "0", "a redrive starts anew");
+    })
+    .await;
+}
+
+/// A standby appears beside the active judger, which then stops answering. Returns how many jobs the standby gets.
+async fn fail_over(relay: &TestApp<ByHand>, number: usize) -> usize {
+    let judger = |number: usize, uptime_ms: u32| {
+        let sandboxes = json!([{"slots": 1, "languages": ["c"]}]);
+        json!({"start_id": number.to_string(), "uptime_ms": uptime_ms, "running": 1, "sandboxes": sandboxes})
+    };
+    report_all(relay, vec![judger(number - 1, 3_600_000), judger(number, 0)]).await;
+    let silent = "update controller_reports set roster = jsonb_set(roster, '{active}', roster -> 'active'
+                  || jsonb_build_object('confirmed_at', now() - interval '15 s', 'doubted_at', now() - interval '15 s'))";
+    relay.database.execute(silent).await;
+    report(relay, judger(number, 0)).await;
+    resend(relay).await
+}
+
+#[actix::test]
+async fn only_repeated_failovers_make_a_suspect() {
+    with_held_jobs("8", async |relay| {
+        let id = relay.send("").await;
+        assert_eq!(fail_over(relay, 1).await, 1);
+        assert_eq!(relay.standing(id).await, "judging 1 ∅");
+        assert_eq!(relay.database.row("select count(*) from crash_suspects").await, "0");
+        let whose = TenantScope { tenant: TENANT, include_unowned: false };
+        let problems = Facts::read(&relay.database.pool, whose, Some(0.0)).await.unwrap().problems();
+        assert!(problems.iter().any(|problem| problem.code == "standby_lost"));
+
+        for number in 2..=6 {
+            assert_eq!(fail_over(relay, number).await, usize::from(number < 6));
+        }
+        assert_eq!(relay.database.row("select cause_class from dead_letters").await, "judger_crashed");
     })
     .await;
 }

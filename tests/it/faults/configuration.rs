@@ -47,6 +47,8 @@ fn what_would_fail_at_the_first_submission_or_callback_is_found_at_the_start() {
         ("HENG_OBSERVER_AK", "without-a-secret"),
         ("HENG_OBSERVER_SK", "without-a-key"),
         ("HENG_SIGNED_PREFIX", "c/v1"),
+        ("HENG_ADDRESSES", "judger-a:8180,judger-b"),
+        ("HENG_ADDRESSES", "http://judger-a:8180"),
         ("JUDGE_RELAY_RESERVE_MIN", "0"),
         ("HENG_CA_FILE", "/does/not/exist.pem"),
     ];

@@ -137,7 +137,7 @@ async fn the_status_shows_the_lanes_to_those_who_may_see_it() {
         "state": "available", "since": null, "cause": null, "last_heard_at": null, "failing_since": null, "failing": 0, "held": 0,
         "judgers_at_fault": false, "no_judger": false, "updates_missing": false, "unstarted": 0, "judgers": null, "queued": null,
         "undelivered": null, "undelivered_pile_up": false, "observer_error": null,
-        "sandboxes": null, "different_judgers": false, "waiting_languages": {},
+        "sandboxes": null, "standbys": null, "different_judgers": false, "waiting_languages": {},
     });
     assert_eq!(status["controller"], well);
     scene.get("/v1/status", CLIENT).await.problem(403);

@@ -81,6 +81,12 @@ fn real_programs_get_their_verdicts_once_while_the_judger_a_sandbox_and_a_replic
 }
 
 #[test]
+fn a_standby_takes_over() {
+    let (_, faults) = clean(&["standby", "--short", "--count", "20", "--duration", "10"]);
+    assert_eq!(faults.len(), 4);
+}
+
+#[test]
 fn the_run_starts_nothing_if_software_is_missing() {
     let empty = tempfile::tempdir().unwrap();
     let output = drill(&["--all"]).env("PATH", empty.path()).output().unwrap();

@@ -1,5 +1,6 @@
 //! The judger's HTTP server: jobs in its own format and in heng-controller's, the status, health checks and metrics.
 
+mod farewell;
 mod guard;
 
 use std::net::TcpListener;
@@ -11,13 +12,14 @@ use actix_web::http::StatusCode;
 use actix_web::http::header::RETRY_AFTER;
 use actix_web::middleware::DefaultHeaders;
 use actix_web::{App, HttpRequest, HttpResponse, HttpServer, ResponseError, web};
+use farewell::Farewell;
 use guard::Guard;
 use judge_relay_protocol::heng::json::{Violation, stringify};
 use judge_relay_protocol::heng::request::{Expected, validate};
 use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials};
 use judge_relay_protocol::job::{self, FEATURES_HEADER, Features, JOB_BYTES_MAX, Job, Origin};
 use judge_relay_protocol::judger_status::{
-    HeldJob, ICPC_HEADER, JobState, JudgerStatus, KIND, ROUTE, START_ID_HEADER, SandboxStatus,
+    BESIDE_OTHERS, HeldJob, ICPC_HEADER, JobState, JudgerStatus, KIND, ROUTE, START_ID_HEADER, SandboxStatus,
 };
 use judge_relay_supervision::Registry;
 use serde_json::{Value, json};
@@ -40,6 +42,7 @@ pub struct Api {
     pub settings: Arc<Settings>,
     pub actors: Actors,
     pub registry: Registry,
+    pub farewell: Farewell,
     guard: Guard,
     start_id: String,
     started: Instant,
@@ -81,7 +84,7 @@ impl ResponseError for Rejection {
 impl Api {
     pub fn new(settings: Arc<Settings>, credentials: Credentials, actors: Actors, registry: Registry) -> Api {
         let (guard, start_id) = (Guard::new(credentials), Uuid::new_v4().simple().to_string());
-        Api { settings, actors, registry, guard, start_id, started: Instant::now() }
+        Api { settings, actors, registry, farewell: Farewell::default(), guard, start_id, started: Instant::now() }
     }
 
     /// `None` while an actor does not answer.
@@ -188,6 +191,9 @@ async fn delete_job(api: web::Data<Api>, request: HttpRequest, id: web::Path<Uui
 
 async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, Rejection> {
     api.guard.admit(&request, &[])?;
+    if request.query_string() == BESIDE_OTHERS {
+        api.farewell.note_poll();
+    }
     Ok(HttpResponse::Ok().json(api.status().await.ok_or_else(Rejection::not_now)?))
 }
 

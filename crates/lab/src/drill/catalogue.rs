@@ -43,6 +43,8 @@ pub(super) enum Kind {
     Cutover,
     /// `judge-relay judger` with two sandboxes instead of the fake controller.
     RealPrograms,
+    /// Two judgers, of which the active one fails.
+    Standby,
     /// Load, and actors that fail one after the other.
     Restart,
     /// Scripted scenarios of the controller side.
@@ -233,6 +235,7 @@ pub const DRILLS: &[Drill] = &[
     super::own_events::DRILL,
     super::cutover::DRILL,
     super::real_programs::DRILL,
+    super::standby::DRILL,
     failover::POSTGRES,
     failover::REDIS,
     drill(

@@ -131,6 +131,11 @@ impl Client {
         Ok(serde_json::from_slice(&answer.body)?)
     }
 
+    /// Reads the text at any URL.
+    pub(super) async fn text(&self, url: &str) -> anyhow::Result<String> {
+        Ok(String::from_utf8_lossy(&self.api.send(&Request::get(url)).await?.body).into_owned())
+    }
+
     /// Sends until the answer is the expected one; the key makes that safe.
     pub(super) async fn send(
         &self,

@@ -29,6 +29,7 @@ mod restart;
 mod run;
 mod scenarios;
 mod speed;
+mod standby;
 pub mod trace;
 mod waiting;
 mod watch;
@@ -138,6 +139,7 @@ fn run_kind<'a>(kind: Kind, parameters: &'a DrillParameters<'a>) -> LocalBoxFutu
         Kind::Webhooks => Box::pin(webhooks::run(parameters)),
         Kind::Cutover => Box::pin(cutover::run(parameters)),
         Kind::RealPrograms => Box::pin(real_programs::run(parameters)),
+        Kind::Standby => Box::pin(standby::run(parameters)),
         Kind::OwnEvents => Box::pin(own_events::run(parameters)),
         Kind::Scenarios(variants) => Box::pin(scenarios::run(variants, parameters)),
         Kind::Failover(store) => Box::pin(failover::run(store, parameters)),

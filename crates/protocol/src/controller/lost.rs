@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::answer::RequestFault;
 use super::report::SystemStatus;
+use super::starts::Succession;
 use super::{Availability, ControllerModel, Time, is_recent};
 
 /// With this many callbacks in the controller's queue, callbacks in general are late.
@@ -12,6 +13,8 @@ const CALLBACK_BACKLOG: usize = 100;
 const BUFFERED: Duration = Duration::from_secs(5);
 /// A request that the judger has received is in its list after this.
 const LISTED_WITHIN: Duration = Duration::from_secs(2);
+/// All replicas follow a change of judgers within this.
+const FOLLOWED_WITHIN: Duration = Duration::from_secs(5);
 
 /// The times that separate lost jobs from the others; none: that rule finds nothing now.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -22,10 +25,19 @@ pub struct Lost {
     pub deadline_before: Option<Time>,
     /// A job is lost if the controller accepted it before this: at that time it held no job.
     pub accepted_before: Option<Time>,
-    /// A job is lost if it was sent before this, with or without an answer: `judge-relay judger` started then.
+    /// A job is lost if it was sent before this, with or without an answer: the active judger began then.
     pub sent_before: Option<Time>,
+    /// How that judger began.
+    pub succession: Succession,
     /// A job is lost if its POST ended without an answer before this: the judger would have listed or started it.
     pub unanswered_before: Option<Time>,
+}
+
+impl Lost {
+    /// May a job that was sent then have gone to a judger that a standby has replaced?
+    pub fn may_have_gone_astray(&self, sent_at: Time) -> bool {
+        self.succession != Succession::Restart && self.sent_before.is_some_and(|at| sent_at < at + FOLLOWED_WITHIN)
+    }
 }
 
 /// The context in which jobs are checked for loss.
@@ -65,6 +77,7 @@ impl ControllerModel {
             deadline_before: self.started_until.min(long_ago),
             accepted_before: proof(watch.report.and_then(|report| report.empty_at)),
             sent_before: proof(watch.report.and_then(|report| report.starts.changed_at)),
+            succession: watch.report.map(|report| report.starts.succession).unwrap_or_default(),
             unanswered_before: proof(listing.map(|report| report.at - LISTED_WITHIN)),
         }
     }

@@ -9,6 +9,7 @@ pub mod lost;
 pub mod lost_judgers;
 pub mod places;
 pub mod report;
+pub mod roster;
 #[cfg(test)]
 mod simulation;
 pub mod starts;
@@ -175,8 +176,8 @@ impl ControllerModel {
         self.outages().iter().all(|outage| !outage.is_active() && outage.changed_at <= Some(then))
     }
 
-    /// Records a replica's check request. `was_well`: its previous request had succeeded. A replica that keeps failing
-    /// after another has ended the outage is at fault itself, and does not stop the others again.
+    /// Records a replica's check request. `was_well`: it has reached the judge since its last failed check. A replica
+    /// that keeps failing after another has ended the outage is at fault itself, and does not stop the others again.
     pub fn checked(&mut self, fault: Option<RequestFault>, was_well: bool, backoff: Backoff, now: Time) {
         if fault.is_none() {
             self.harmless_status = None;

@@ -8,7 +8,8 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::lost_judgers::{LostJudgers, REMEMBERED};
-use super::starts::Starts;
+use super::roster::{Poll, Roster};
+use super::starts::{Starts, Succession};
 use super::waiting_jobs::WaitingJobs;
 use super::{Time, elapsed, is_recent};
 use crate::job::Feature;
@@ -83,6 +84,17 @@ impl SystemStatus {
             pile_since: before.pile_with(undelivered, at),
             ..SystemStatus::default()
         })
+    }
+
+    /// Adds a poll to the roster, and returns the report that follows this one; none unless the active judger has
+    /// answered. What the others report proves nothing about its jobs.
+    pub fn with_poll(mut self, roster: &mut Roster, poll: &Poll, at: Time, now: Time) -> Option<SystemStatus> {
+        let succession = roster.follow(poll, now);
+        let status = poll.of(roster.active()?)?.status.clone();
+        if let Some(succession) = succession.filter(|succession| *succession != Succession::Restart) {
+            self.starts.take_over(&status.start_id, succession, now);
+        }
+        Some(self.with_judger(status, at, now))
     }
 
     /// The report that follows this one, from a status that was requested after `at` and arrived before `now`.

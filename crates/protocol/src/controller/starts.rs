@@ -1,4 +1,5 @@
-//! The starts of `judge-relay judger` that the replicas have seen. Each start forgets all jobs, and two at once are a mistake.
+//! The starts of `judge-relay judger` that the replicas have seen. Each start forgets all jobs, and two at one address
+//! are a mistake. Only the active judger's answers count.
 
 use std::time::Duration;
 
@@ -11,6 +12,19 @@ const KNOWN_MAX: usize = 16;
 /// Two judgers count as running for this long after their answers last alternated.
 const ALTERNATION: Duration = Duration::from_secs(15);
 
+/// How a judger has followed the one before it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Succession {
+    /// It is a new process in the other's place.
+    #[default]
+    Restart,
+    /// It stood by, and the other has drained or still answers.
+    Handover,
+    /// It stood by, and the other has stopped answering.
+    Failover,
+}
+
 /// What the start ids in the judger's answers have shown.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -21,6 +35,8 @@ pub struct Starts {
     alternated_at: Option<Time>,
     /// A job that was sent before this may have gone to an earlier start.
     pub changed_at: Option<Time>,
+    /// What happened at that time.
+    pub succession: Succession,
 }
 
 impl Starts {
@@ -36,11 +52,24 @@ impl Starts {
                 let began_at = now - uptime.min(super::elapsed(Time::UNIX_EPOCH, now));
                 // A predecessor that answered after that may have taken jobs until now.
                 self.changed_at = Some(if self.answered_at > Some(began_at) { now } else { began_at });
-                self.known.push(id.to_owned());
-                self.known.drain(..self.known.len().saturating_sub(KNOWN_MAX));
+                self.succession = Succession::Restart;
+                self.remember(id);
             }
         }
         self.answered_at = Some(now);
+    }
+
+    /// Records that a standby has taken over. It may have been active before.
+    pub(super) fn take_over(&mut self, id: &str, succession: Succession, now: Time) {
+        self.changed_at = Some(now);
+        self.succession = succession;
+        self.remember(id);
+    }
+
+    fn remember(&mut self, id: &str) {
+        self.known.retain(|known| known != id);
+        self.known.push(id.to_owned());
+        self.known.drain(..self.known.len().saturating_sub(KNOWN_MAX));
     }
 
     /// Do several judgers answer? After a restart the earlier id never returns.

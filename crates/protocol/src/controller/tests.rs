@@ -298,6 +298,33 @@ fn the_jobs_of_an_earlier_start_of_the_judger_are_lost() {
 }
 
 #[test]
+fn only_the_active_judger_reports() {
+    use super::roster::{Heard, Poll, Roster};
+    use super::starts::Succession;
+
+    let mut roster = Roster::default();
+    let mut poll = |before: &SystemStatus, judgers: &[(&str, usize)], second: f64| {
+        let heard = judgers.iter().map(|(id, running)| {
+            let status = json!({ "start_id": id, "running": running, "sandboxes": [{ "languages": ["c"] }] });
+            Heard { status: serde_json::from_value(status).unwrap(), is_listed: true }
+        });
+        let poll = Poll { heard: heard.collect(), is_cut_off: false };
+        before.clone().with_poll(&mut roster, &poll, at(second), at(second))
+    };
+    let mut report = poll(&SystemStatus::default(), &[("a", 1)], 0.0).unwrap();
+    for (second, former, next) in [(10.0, "a", "b"), (20.0, "b", "a")] {
+        report = poll(&report, &[(former, 1), (next, 0)], second).unwrap();
+        assert_eq!(report.empty_at, None);
+        assert_eq!(poll(&report, &[(next, 0)], second + 1.0), None);
+        report = poll(&report, &[(next, 1)], second + 5.0).unwrap();
+        let lost = ControllerModel::default().lost(&watch(Some(&report), 99.0));
+        assert_eq!((lost.sent_before, lost.succession), (Some(at(second + 5.0)), Succession::Failover));
+        assert!(lost.may_have_gone_astray(at(second + 9.0)) && !lost.may_have_gone_astray(at(second + 10.0)));
+        assert!(!report.starts.are_concurrent(at(second + 5.0)));
+    }
+}
+
+#[test]
 fn two_judgers_at_once_are_noticed_and_make_no_job_lost_again_and_again() {
     let mut report = judger(&judger(&SystemStatus::default(), "a", 0.0, 1, 5.0), "b", 0.0, 0, 6.0);
     let lost = ControllerModel::default().lost(&watch(Some(&report), 99.0));

@@ -21,12 +21,16 @@ pub(super) const PARKED_FROM: i32 = 5;
 pub(super) const HOLD: Duration = Duration::from_secs(3600);
 
 /// Counts a crash against the submissions of these attempts, and returns their totals. Jobs that were known to wait
-/// for a slot are left out.
-pub(super) async fn count(connection: &mut AsyncPgConnection, judge_ids: &[Uuid]) -> StoreResult<HashMap<Uuid, i32>> {
-    if judge_ids.is_empty() {
+/// for a slot are left out, and so are those of `failed_over` that are lost for the first time.
+pub(super) async fn count(
+    connection: &mut AsyncPgConnection,
+    restarted: &[Uuid],
+    failed_over: &[Uuid],
+) -> StoreResult<HashMap<Uuid, i32>> {
+    if restarted.is_empty() && failed_over.is_empty() {
         return Ok(HashMap::new());
     }
-    let count = sql_file!("crash_suspects_count.sql", judge_ids);
+    let count = sql_file!("crash_suspects_count.sql", restarted, failed_over);
     let totals: Vec<(Uuid, i32)> = count.load(connection).await?;
     Ok(totals.into_iter().collect())
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::controller::lost::Lost;
+use judge_relay_protocol::controller::starts::Succession;
 use judge_relay_protocol::controller::{ControllerModel, Time};
 use judge_relay_protocol::retry::{Backoff, Retry};
 use judge_relay_protocol::submission::Budget;
@@ -37,6 +38,8 @@ pub enum Loss {
     Uncounted,
     /// No attempt, but the judger's process has ended, and the job may be the cause.
     Restart,
+    /// Nothing the first time. A job that is lost again may be ending each judger that takes over.
+    Failover,
 }
 
 impl LostJob {
@@ -85,8 +88,12 @@ pub async fn find(
     let rows: Vec<((Uuid, Uuid, i32), Time, bool)> = statement.load(&mut pool.get().await?).await?;
     let loss = |sent_at: Time, is_proven: bool| {
         if Some(sent_at) < lost.sent_before {
-            Loss::Restart
-        } else if is_proven || !model.is_available_since(sent_at) {
+            match lost.succession {
+                Succession::Restart => Loss::Restart,
+                Succession::Failover => Loss::Failover,
+                Succession::Handover => Loss::Uncounted,
+            }
+        } else if is_proven || lost.may_have_gone_astray(sent_at) || !model.is_available_since(sent_at) {
             Loss::Uncounted
         } else {
             Loss::Counted
@@ -136,9 +143,11 @@ pub async fn give_up(
                 submissions = column(jobs, |job| job.submission.0)
             );
             let locked: Vec<(Uuid, i32)> = lock.load(connection).await?;
-            let is_restart = |id: &Uuid| jobs.iter().any(|job| job.judge_id.0 == *id && job.loss == Loss::Restart);
-            let restarted: Vec<Uuid> = locked.iter().map(|(judge_id, _)| *judge_id).filter(is_restart).collect();
-            let crashes = crash_suspects::count(connection, &restarted).await?;
+            let lost_by = |loss: Loss| {
+                let is_so = |id: &Uuid| jobs.iter().any(|job| job.judge_id.0 == *id && job.loss == loss);
+                locked.iter().map(|(judge_id, _)| *judge_id).filter(is_so).collect::<Vec<Uuid>>()
+            };
+            let crashes = crash_suspects::count(connection, &lost_by(Loss::Restart), &lost_by(Loss::Failover)).await?;
             let mut plan = Plan::default();
             for (judge_id, used) in &locked {
                 let Some(job) = jobs.iter().find(|job| job.judge_id.0 == *judge_id) else { continue };
@@ -146,7 +155,7 @@ pub async fn give_up(
                 match job.loss {
                     Loss::Counted if used >= budget.attempts_max => plan.parks.push(park(job)),
                     Loss::Counted => plan.retry(job, backoff.counted_retry(used, budget.attempts_max, random)),
-                    Loss::Uncounted | Loss::Restart => match crashes.get(&job.submission.0).copied() {
+                    Loss::Uncounted | Loss::Restart | Loss::Failover => match crashes.get(&job.submission.0).copied() {
                         Some(crash_suspects::PARKED_FROM..) => plan.parks.push(park_for_crashes(job)),
                         Some(crash_suspects::ISOLATED_FROM..) => plan.retry(job, Retry::after(crash_suspects::HOLD)),
                         _ => plan.retry(job, Retry::after(Duration::ZERO)),
@@ -176,7 +185,7 @@ impl Plan {
     fn retry(&mut self, job: &LostJob, retry: Retry) {
         let (closed, budget) = match job.loss {
             Loss::Counted => (&mut self.counted, BudgetChange::Keep),
-            Loss::Uncounted | Loss::Restart => (&mut self.uncounted, BudgetChange::Refund),
+            Loss::Uncounted | Loss::Restart | Loss::Failover => (&mut self.uncounted, BudgetChange::Refund),
         };
         closed.push(job.judge_id.0);
         self.again.push(Requeue { submission: job.submission.0, cause: OutboxCause::Deadline, budget, retry });

@@ -44,7 +44,7 @@ impl DispatcherState {
             places.total = places.total.min(usize::from(self.faults.borrow().is_trial_due()));
         }
         let requested = places.total;
-        if requested == 0 || self.engine.awaits_decision() {
+        if requested == 0 || self.engine.awaits_decision() || !self.controller.has_route() {
             return Ok(None);
         }
         let Ok(mut permits) = Arc::clone(&self.permits).try_acquire_many_owned(u32::try_from(requested)?) else {

@@ -22,6 +22,7 @@ use judge_relay_store::delivery::dead_letters::{self, DeadEntry};
 use judge_relay_store::{StoreError, StoreResult};
 use judge_relay_stream::{Entry, JudgeRequested, Undecodable};
 use judge_relay_supervision::catch_item;
+use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::{Batch, DispatcherState, NAME};
@@ -137,9 +138,19 @@ impl DispatcherState {
             self.faults.borrow_mut().tried_at = None;
         }
         self.ack(&needless).await;
-        while let Some(first) = sends.next().await {
-            self.settle(gathered(first, &mut sends).await).await;
-        }
+        // The sends go on while outcomes are recorded: one of them may hold the connection that this needs.
+        let (ended, mut outcomes) = mpsc::unbounded_channel();
+        let sending = async move {
+            while let Some(outcome) = sends.next().await {
+                drop(ended.send(outcome));
+            }
+        };
+        let settling = async {
+            while let Some(first) = outcomes.recv().await {
+                self.settle(gathered(first, &mut outcomes).await).await;
+            }
+        };
+        tokio::join!(sending, settling);
     }
 
     /// Records the outcomes of POSTs, then acknowledges the entries whose outcome is recorded.
@@ -219,7 +230,10 @@ impl DispatcherState {
         let features = self.controller.features();
         let known_fault = self.faults.borrow().blocking().cloned();
         KillPoint::Begun.pass();
-        let answer = catch_item(self.controller.send(&request)).await;
+        let Some(answer) = self.controller.unless_abandoned(catch_item(self.controller.send(&request))).await else {
+            let why = "the judger was replaced, or this replica has lost its way to it".to_owned();
+            return ended(SendOutcome::Unavailable(why), None, started.elapsed());
+        };
         let answer = answer.unwrap_or_else(|panic| Answer::Unknown { why: panic.to_string(), timed_out: false });
         KillPoint::Posted.pass();
         let took = started.elapsed();
@@ -372,7 +386,7 @@ impl DispatcherState {
 /// Collects the first outcome and those that come right after it, so that they are recorded and acked together.
 async fn gathered<'a>(
     first: (&'a Entry, Sent),
-    sends: &mut FuturesUnordered<impl Future<Output = (&'a Entry, Sent)>>,
+    outcomes: &mut mpsc::UnboundedReceiver<(&'a Entry, Sent)>,
 ) -> Posted<'a> {
     let mut entries = vec![first.0];
     let mut sent = vec![first.1];
@@ -380,7 +394,7 @@ async fn gathered<'a>(
     while sent.len() < RECORD_MAX {
         let next = tokio::select! {
             biased;
-            next = sends.next() => next,
+            next = outcomes.recv() => next,
             () = &mut time_is_up => None,
         };
         let Some((entry, outcome)) = next else { break };

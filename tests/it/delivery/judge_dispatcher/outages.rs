@@ -1,15 +1,19 @@
 //! JudgeDispatcher: outages and crashes, at every await.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::poll_immediate;
+use judge_relay::actors::Engine;
+use judge_relay::actors::delivery::judge_dispatcher::DispatcherState;
 use judge_relay_fake_controller::{LoseAnswer, When};
 use judge_relay_protocol::Destination;
 
 use super::{ATTEMPTS, hold_judging, let_judging_begin, settles_as};
 use crate::harness::app::TestApp;
+use crate::harness::database::{connect, pool, rows, until};
 use crate::harness::engine::PATIENCE;
-use crate::harness::process::Timer;
+use crate::harness::process::{Timer, controller};
 use crate::harness::sweep::{cut_points, polled};
 use crate::harness::wait::{Wait, until_equal};
 
@@ -157,4 +161,32 @@ async fn a_crash_at_any_await_of_a_dispatch_is_survived_by_the_same_process_and_
             break;
         }
     }
+}
+
+#[actix::test]
+async fn one_connection_records_a_fault_and_its_outcomes() {
+    let relay = &TestApp::builder().by_hand().await;
+    relay.database.submit(2).await;
+    relay.publish().await;
+    let refusing = tokio::net::TcpSocket::new_v4().unwrap();
+    refusing.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    let mut config = relay.config_towards(&format!("http://{}/c/v1", refusing.local_addr().unwrap()));
+    config.pace.in_flight = relay.engine().config.pace.in_flight;
+    let url = &relay.database.stores.database_url;
+    let streams = relay.engine().streams.clone();
+    let engine = Arc::new(Engine::new(Arc::new(config), pool(url, 1), streams, relay.engine().instance));
+    let dispatcher = DispatcherState::new(Arc::clone(&engine), controller(&engine));
+
+    // The first POST's fault waits for this lock, with the only connection, while the second one's outcome is ready.
+    let holder = connect(url).await;
+    rows(&holder, "begin; select from controller_state for update").await;
+    let release = async {
+        let waiting = "select count(*) from pg_stat_activity where datname = current_database()
+                       and wait_event_type = 'Lock' and query_start < clock_timestamp() - interval '100 ms'";
+        until(&relay.database.client, waiting, "1").await;
+        rows(&holder, "commit").await;
+    };
+    let (handled, ()) = tokio::join!(tokio::time::timeout(PATIENCE, dispatcher.pass()), release);
+    assert_eq!(handled.unwrap().unwrap(), 2);
+    assert_eq!(relay.database.row("select state from controller_state").await, "unreachable");
 }

@@ -205,6 +205,9 @@ impl Facts {
             let problem = Notice::note("judgers_lost", text, values, T::LostJudgersAdvice);
             found.push(if lost.are_many() { Notice { harm: Harm::Many, ..problem } } else { problem });
         }
+        if controller.has_lost_standby {
+            found.push(Notice::note("standby_lost", T::StandbyIsLost, [], T::LostStandbyAdvice));
+        }
         if controller.different_judgers {
             found.push(Notice::urgent("different_judgers", T::JudgersDiffer, [], T::JudgersDifferAdvice));
         }

@@ -1,22 +1,33 @@
 //! What follows from the list of jobs in the status of `judge-relay judger`.
 
-use diesel_async::RunQueryDsl;
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::judger_status::{HeldJob, JobState};
 use uuid::Uuid;
 
-use crate::db::sql::sql_file;
+use crate::db::sql::{sql, sql_file};
 use crate::delivery::transitions;
 use crate::{Pool, StoreResult};
 
 /// Keeps jobs that wait for a slot from being taken for lost or overdue.
-pub async fn confirm_waiting(pool: &Pool, judge_ids: &[Uuid]) -> StoreResult<()> {
-    let confirm = sql_file!("listed_jobs_confirm.sql", judge_ids);
-    confirm.execute(&mut pool.get().await?).await?;
+pub(super) async fn confirm_waiting(connection: &mut AsyncPgConnection, jobs: &[HeldJob]) -> StoreResult<()> {
+    let waiting = jobs.iter().filter(|job| matches!(job.state, JobState::Queued | JobState::Blocked));
+    let judge_ids: Vec<Uuid> = waiting.map(|job| job.id).collect();
+    if !judge_ids.is_empty() {
+        sql_file!("listed_jobs_confirm.sql", judge_ids = &judge_ids).execute(connection).await?;
+    }
     Ok(())
 }
 
 /// Those of these jobs whose result can no longer count.
 pub async fn obsolete(pool: &Pool, judge_ids: &[Uuid]) -> StoreResult<Vec<Uuid>> {
     let find = sql_file!("listed_jobs_obsolete.sql", judge_ids);
+    Ok(find.load(&mut pool.get().await?).await?)
+}
+
+/// Those of these jobs that the service has given up. A replaced judger must leave its slots to their next attempts.
+pub async fn closed(pool: &Pool, judge_ids: &[Uuid]) -> StoreResult<Vec<Uuid>> {
+    let find =
+        sql!("select judge_id from judge_attempts where judge_id = any({judge_ids}) and state = 'closed'", judge_ids);
     Ok(find.load(&mut pool.get().await?).await?)
 }
 

@@ -8,12 +8,12 @@ pub mod status;
 use diesel::QueryDsl;
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::report::SystemStatus;
+use judge_relay_protocol::controller::roster::{Poll, Roster};
 use judge_relay_protocol::controller::{ControllerModel, Time};
 use judge_relay_protocol::job::Features;
-use judge_relay_protocol::judger_status::JudgerStatus;
 use serde_json::{Value, json};
 
-use crate::db::sql::{Sql, row, sql};
+use crate::db::sql::{Sql, row, sql, sql_file};
 use crate::schema::controller_reports;
 use crate::{Pool, StoreResult};
 
@@ -143,34 +143,67 @@ pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(SystemStatus, Time)>
 
 /// Stores what a poll found.
 pub async fn store_poll(pool: &Pool, polled: &Result<SystemStatus, String>) -> StoreResult<()> {
-    write_poll(&mut *pool.get().await?, polled).await
-}
-
-/// Stores a status of `judge-relay judger` that was requested after `at`. All replicas do that, so the row is locked. Returns whether
-/// its start id is new.
-pub async fn store_judger_status(pool: &Pool, status: JudgerStatus, at: Time) -> StoreResult<bool> {
-    let mut connection = pool.get().await?;
-    connection
-        .transaction(async |connection| {
-            let statement =
-                sql!("update controller_reports set polled_at = clock_timestamp() returning report, polled_at");
-            let (before, now) = statement.get_result(connection).await?;
-            let before = report_of(before).unwrap_or_default();
-            let report = before.with_judger(status, at, now);
-            let is_new = report.starts.changed_at != before.starts.changed_at;
-            write_poll(connection, &Ok(report)).await?;
-            Ok(is_new)
-        })
-        .await
-}
-
-async fn write_poll(connection: &mut AsyncPgConnection, polled: &Result<SystemStatus, String>) -> StoreResult<()> {
     let statement = sql!(
         "update controller_reports set report = coalesce({report}, report), error = {error}
          where (select set_config('synchronous_commit', 'off', true)) is not null",
         report = polled.as_ref().ok().map(|report| json!(report)),
         error = polled.as_ref().err()
     );
-    statement.execute(connection).await?;
+    statement.execute(&mut pool.get().await?).await?;
     Ok(())
+}
+
+/// The judgers that the replicas have heard.
+pub async fn roster(pool: &Pool) -> StoreResult<Roster> {
+    let stored = controller_reports::table.select(controller_reports::roster);
+    Ok(roster_of(stored.get_result(&mut pool.get().await?).await?))
+}
+
+/// An unreadable roster is learned again.
+fn roster_of(stored: Option<Value>) -> Roster {
+    stored.and_then(|stored| serde_json::from_value(stored).ok()).unwrap_or_default()
+}
+
+/// What follows from a poll of the judgers.
+#[derive(Debug, Default)]
+pub struct Choice {
+    /// The start id of the active judger.
+    pub active: Option<String>,
+    /// Whether the jobs that were sent until now are lost.
+    pub is_new: bool,
+}
+
+row! {
+    struct ReportRow {
+        report: Option<Value>,
+        roster: Option<Value>,
+        now: Time,
+    }
+}
+
+/// Stores what the judgers have answered after `at`. All replicas do that, so the row is locked.
+pub async fn store_judgers(pool: &Pool, poll: &Poll, at: Time) -> StoreResult<Choice> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let lock = sql!(
+                "select report, roster, clock_timestamp() as now
+                 from (select report, roster from controller_reports for update) locked"
+            );
+            let ReportRow { report, roster, now } = lock.get_result(connection).await?;
+            let before = report_of(report).unwrap_or_default();
+            let changed_at = before.starts.changed_at;
+            let mut roster = roster_of(roster);
+            let report = before.with_poll(&mut roster, poll, at, now);
+            if let Some(heard) = roster.active().and_then(|active| poll.of(active)) {
+                // With the report, because that makes the unconfirmed jobs of unanswered POSTs lost.
+                listed_jobs::confirm_waiting(connection, &heard.status.jobs).await?;
+            }
+            let write =
+                sql_file!("store_judgers.sql", roster = json!(roster), report = report.as_ref().map(|new| json!(new)));
+            write.execute(connection).await?;
+            let is_new = report.is_some_and(|report| report.starts.changed_at != changed_at);
+            Ok(Choice { active: roster.active().map(str::to_owned), is_new })
+        })
+        .await
 }

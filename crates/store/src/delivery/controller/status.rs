@@ -71,7 +71,13 @@ pub struct ControllerStatus {
     /// The sandboxes of `judge-relay judger`. Null with heng-controller, or without a current status. Only the environment's
     /// administrator sees error texts here.
     pub sandboxes: Option<Vec<SandboxStatus>>,
-    /// The replicas reach more than one `judge-relay judger`.
+    /// Further `judge-relay judger`s that have tested a sandbox and could take over. Null with heng-controller, or
+    /// without a current status.
+    pub standbys: Option<usize>,
+    /// Callers see it as a problem of the status.
+    #[serde(skip)]
+    pub has_lost_standby: bool,
+    /// Several `judge-relay judger`s get jobs: they share an address, or the replicas are set to different ones.
     pub different_judgers: bool,
     /// The number of jobs that wait for a sandbox with their language, by language.
     pub waiting_languages: BTreeMap<String, usize>,
@@ -84,6 +90,8 @@ pub struct ControllerStatus {
 pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     let super::CurrentModel { model, now } = super::read(pool).await?;
     let report = super::report(pool).await?.filter(|report| report.is_fresh(now));
+    let roster = super::roster(pool).await?;
+    let judger_heard_at = report.as_ref().filter(|report| report.sandboxes.is_some()).map(|report| report.at);
     let starts_in_order = report.as_ref().is_none_or(|report| report.waiting.is_none());
     let jobs = in_flight::count(pool, true, model.started_until.filter(|_| starts_in_order)).await?;
     let (held, observer_error) = sql_file!("status.sql").get_result(&mut pool.get().await?).await?;
@@ -116,6 +124,8 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         queued: report.as_ref().map(|report| report.queued),
         undelivered: report.as_ref().map(|report| report.undelivered),
         undelivered_pile_up: report.as_ref().is_some_and(|report| report.has_pile()),
+        standbys: judger_heard_at.map(|at| roster.ready_standbys(at)),
+        has_lost_standby: judger_heard_at.is_some_and(|at| roster.has_lost_standby(at)),
         different_judgers: report.as_ref().is_some_and(|report| report.starts.are_concurrent(now)),
         sandboxes: report.as_ref().and_then(|report| report.sandboxes.clone()),
         waiting_languages: report.as_ref().map(|report| report.waiting_languages.clone()).unwrap_or_default(),

@@ -1,31 +1,32 @@
-//! ControllerMonitor: probes the judge with the check request, reads its status, and ends obsolete jobs.
+//! ControllerMonitor: probes the judge with the check request, reads its status, chooses the active judger, and
+//! ends obsolete jobs.
 //!
 //! Boundary: the judge's condition → the shared model.
 //! Takes: the start of the process, idle periods, POSTs that timed out, outages whose probe is due, and one poll a
 //! second: of all replicas together with heng-controller, and of each with `judge-relay judger`.
-//! Leaves: `unreachable` or `rejecting` set or cleared, the judge's report, and one log line for each change.
+//! Leaves: `unreachable` or `rejecting` set or cleared, the judge's report, the roster of judgers, this replica's route
+//! to the active one, and one log line for each change.
 //! If it dies here: each of its requests can be repeated; it checks again when it restarts.
 //! Poison: none; an answer that cannot be read is reported as such.
+
+mod judgers;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
-use judge_relay_controller::Controller;
-use judge_relay_protocol::JudgeId;
+use judge_relay_controller::{Controller, Judgers, POLL_LIMIT};
 use judge_relay_protocol::controller::answer::RequestFault;
 use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::controller::{CHECKS, ControllerModel, JUDGER_CHECKS, Time};
 use judge_relay_protocol::job::Features;
-use judge_relay_protocol::judger_status::{HeldJob, JobState};
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_store::StoreResult;
 use judge_relay_store::delivery::controller as stored;
-use judge_relay_store::delivery::controller::{CurrentModel, listed_jobs};
+use judge_relay_store::delivery::controller::CurrentModel;
 use judge_relay_supervision::Progress;
 use tokio::time::{Instant, timeout};
-use uuid::Uuid;
 
 use crate::actors::periodic::{Periodic, Schedule};
 use crate::actors::{ControllerFault, DispatcherStatus, Engine, PostTimedOut, Receives};
@@ -38,13 +39,12 @@ const EVERY: Duration = Duration::from_secs(1);
 const CHECK_SLICE: Duration = Duration::from_millis(250);
 /// Without callbacks the check request is repeated after this, so that an idle service notices an outage.
 const IDLE_CHECK: Duration = Duration::from_secs(15);
-/// A report that takes longer is too old to use.
-const POLL_LIMIT: Duration = Duration::from_secs(3);
 
 /// The actor.
 pub struct ControllerMonitor {
     engine: Arc<Engine>,
     controller: Controller,
+    judgers: Judgers,
     /// As last read.
     model: ControllerModel,
     /// Why this replica's last request failed, as the dispatcher or the last check said.
@@ -55,6 +55,9 @@ pub struct ControllerMonitor {
     checking: Option<LocalBoxFuture<'static, Option<RequestFault>>>,
     /// A check result that is not yet in the model.
     checked: Option<CheckResult>,
+    /// Whether a request has succeeded since this replica last stored a failed check. Its last good check may have been
+    /// stored after an outage began, and ended that. So the next bad one counts, whatever the dispatcher met in between.
+    was_well: bool,
     /// Since when this replica waits for its next probe.
     waiting_since: Option<Instant>,
     /// When a check last ended, or a new callback was noticed.
@@ -69,8 +72,6 @@ pub struct ControllerMonitor {
 #[derive(Clone)]
 struct CheckResult {
     fault: Option<RequestFault>,
-    /// The request before the check had succeeded.
-    was_well: bool,
 }
 
 impl Periodic for ControllerMonitor {
@@ -85,8 +86,9 @@ impl Periodic for ControllerMonitor {
             self.log();
         }
         let now = synced?;
-        let is_judger = self.controller.is_judger();
-        if is_judger { self.poll_judger(now).await } else { self.poll_controller().await }?;
+        // The first check may hang at a judger that has been replaced.
+        let is_judger = self.controller.is_judger() || self.model.is_judger && self.controller.features().is_none();
+        if is_judger { self.poll_judgers(now).await } else { self.poll_controller().await }?;
         let is_watching = self.logged.is_some() || is_judger || self.engine.config.controller.observer.is_some();
         Ok(if self.checking.is_some() {
             Progress::More
@@ -122,6 +124,7 @@ impl ControllerMonitor {
     pub fn new(engine: Arc<Engine>, controller: Controller) -> ControllerMonitor {
         ControllerMonitor {
             engine,
+            judgers: Judgers::new(controller.clone()),
             controller,
             model: ControllerModel::default(),
             own_fault: None,
@@ -129,6 +132,7 @@ impl ControllerMonitor {
             needs_check: false,
             checking: None,
             checked: None,
+            was_well: true,
             waiting_since: None,
             confirmed_at: Instant::now(),
             idle_check: Duration::MAX,
@@ -155,18 +159,22 @@ impl ControllerMonitor {
         let is_idle = self.logged.is_none() && self.confirmed_at.elapsed() >= self.idle_check;
         let is_requested = std::mem::take(&mut self.needs_check) || is_idle;
         if self.checking.is_none() && (is_due || is_requested && self.waiting_since.is_none()) {
-            let controller = self.controller.clone();
-            self.checking = Some(async move { controller.check().await }.boxed_local());
+            self.begin_check();
         }
         let Some(checking) = &mut self.checking else { return };
         if let Ok(fault) = timeout(CHECK_SLICE, checking).await {
             self.confirmed_at = Instant::now();
-            let was_well = self.own_fault.is_none();
+            self.was_well |= self.own_fault.is_none();
             self.set_own_fault(fault.clone().filter(|fault| !fault.is_disproved(self.model.harmless_status)));
             self.checking = None;
             self.waiting_since = None;
-            self.checked = Some(CheckResult { fault, was_well });
+            self.checked = Some(CheckResult { fault });
         }
+    }
+
+    fn begin_check(&mut self) {
+        let controller = self.controller.clone();
+        self.checking = Some(async move { controller.check().await }.boxed_local());
     }
 
     fn set_own_fault(&mut self, fault: Option<RequestFault>) {
@@ -179,7 +187,7 @@ impl ControllerMonitor {
         let backoff = self.backoff();
         let features = self.controller.features();
         // A replica that does not reach the judge may remember an earlier one.
-        let is_confirmed = matches!(self.checked, Some(CheckResult { fault: None, .. }));
+        let is_confirmed = matches!(self.checked, Some(CheckResult { fault: None }));
         if let Some(named) = features.as_ref().filter(|_| is_confirmed || features != self.features) {
             stored::store_features(&self.engine.pool, named).await?;
             if self.features.is_some() && features != self.features {
@@ -188,14 +196,17 @@ impl ControllerMonitor {
             }
             self.features.clone_from(&features);
         }
-        if let Some(CheckResult { fault, was_well }) = self.checked.clone() {
+        if let Some(CheckResult { fault }) = self.checked.clone() {
             let is_judger = self.own_fault.is_none().then(|| self.controller.is_judger());
+            let was_well = self.was_well;
+            let is_well = fault.as_ref().is_none_or(|fault| fault.is_disproved(self.model.harmless_status));
             stored::change(&self.engine.pool, |model, now| {
                 model.is_judger = is_judger.unwrap_or(model.is_judger);
                 model.checked(fault, was_well, backoff, now);
             })
             .await?;
             self.checked = None;
+            self.was_well = is_well;
         }
         let CurrentModel { model, now } = stored::read(&self.engine.pool).await?;
         // While a status counts as harmless, the checks go on: one that passes makes it a fault again.
@@ -233,6 +244,7 @@ impl ControllerMonitor {
     }
 
     async fn poll_controller(&mut self) -> StoreResult<()> {
+        self.judgers.follow_none();
         let Some(observer) = &self.engine.config.controller.observer else { return Ok(()) };
         let Some((before, at)) = stored::claim_poll(&self.engine.pool).await? else { return Ok(()) };
         let polled = in_time(self.controller.system_status(observer)).await.and_then(|body| {
@@ -240,66 +252,6 @@ impl ControllerMonitor {
         });
         self.log_poll(polled.as_ref().err());
         stored::store_poll(&self.engine.pool, &polled).await
-    }
-
-    /// Every replica polls, because only that shows whether all reach the same judger.
-    async fn poll_judger(&mut self, at: Time) -> StoreResult<()> {
-        let polled = in_time(self.controller.judger_status()).await;
-        self.log_poll(polled.as_ref().err());
-        match polled {
-            Ok(status) => {
-                let start_id = status.start_id.clone();
-                let jobs = status.jobs.clone();
-                // First, because the stored status makes the unconfirmed jobs of unanswered POSTs lost.
-                self.confirm_waiting(&jobs).await?;
-                if stored::store_judger_status(&self.engine.pool, status, at).await? {
-                    log::info!("{NAME}: the judger has the new start id {start_id}; earlier jobs are sent again");
-                    self.engine.addresses.reconciler.wake();
-                }
-                self.withdraw_obsolete(&jobs).await?;
-            }
-            Err(why) => {
-                self.needs_check = true;
-                // Not while other replicas get a status.
-                if stored::claim_poll(&self.engine.pool).await?.is_some() {
-                    stored::store_poll(&self.engine.pool, &Err(why)).await?;
-                }
-            }
-        }
-        Ok(())
-    }
-
-    async fn confirm_waiting(&self, jobs: &[HeldJob]) -> StoreResult<()> {
-        let waiting = ids(jobs, |state| matches!(state, JobState::Queued | JobState::Blocked));
-        if waiting.is_empty() {
-            return Ok(());
-        }
-        listed_jobs::confirm_waiting(&self.engine.pool, &waiting).await
-    }
-
-    /// Ends the jobs whose result can no longer count. Those that remain are in the next status again.
-    async fn withdraw_obsolete(&self, jobs: &[HeldJob]) -> StoreResult<()> {
-        let unfinished = ids(jobs, |state| state != JobState::Undelivered);
-        if unfinished.is_empty() {
-            return Ok(());
-        }
-        let obsolete = listed_jobs::obsolete(&self.engine.pool, &unfinished).await?;
-        let mut ended = Vec::new();
-        let withdraw_all = async {
-            for judge_id in obsolete {
-                self.controller.withdraw(JudgeId(judge_id)).await?;
-                ended.push(judge_id);
-            }
-            Ok(())
-        };
-        if let Err(why) = in_time(withdraw_all).await {
-            log::warn!("{NAME}: the judger still has cancelled or superseded jobs: {why}");
-        }
-        if !ended.is_empty() {
-            listed_jobs::forget(&self.engine.pool, &ended).await?;
-            self.engine.addresses.dispatcher.wake();
-        }
-        Ok(())
     }
 
     fn log_poll(&mut self, error: Option<&String>) {
@@ -310,10 +262,6 @@ impl ControllerMonitor {
         }
         self.logged_poll = error.cloned();
     }
-}
-
-fn ids(jobs: &[HeldJob], is_wanted: fn(JobState) -> bool) -> Vec<Uuid> {
-    jobs.iter().filter(|job| is_wanted(job.state)).map(|job| job.id).collect()
 }
 
 async fn in_time<T>(poll: impl Future<Output = Result<T, String>>) -> Result<T, String> {

@@ -1,0 +1,1 @@
+alter table controller_reports drop column roster;
