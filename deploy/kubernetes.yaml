@@ -26,6 +26,7 @@ metadata:
     app.kubernetes.io/part-of: judge-relay
 spec:
   type: ClusterIP
+  ipFamilyPolicy: PreferDualStack
   selector: { app.kubernetes.io/name: judge-relay }
   ports:
     - { name: http, port: 8080, targetPort: http }
@@ -75,6 +76,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app.kubernetes.io/name: judge-relay }
+          matchLabelKeys: [pod-template-hash]
       containers:
         - name: judge-relay
           image: "judge-relay:0.5.0"
@@ -91,7 +93,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - { name: BASE_URL, value: "http://judge-relay.$(POD_NAMESPACE).svc:8080" }
             - { name: JUDGE_RELAY_DATABASE_CONNECTIONS, value: "20" }
-            - { name: JUDGE_RELAY_LISTEN, value: "0.0.0.0:8080" }
+            - { name: JUDGE_RELAY_LISTEN, value: "[::]:8080" }
           ports:
             - { name: http, containerPort: 8080 }
           resources:

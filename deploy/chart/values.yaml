@@ -23,6 +23,10 @@ secretKeys: {}
 # database: {secret: postgres-ca, key: ca.crt}
 caFiles: {}
 
+# Passwords for database and redis that can be rotated without a restart, such as
+# database: {secret: postgres-app, key: password}
+passwordFiles: {}
+
 database:
   connectionsPerReplica: 20
   # The connections that PostgreSQL has for this installation; 97 with its defaults. The chart refuses replicas that do not fit.
@@ -88,6 +92,8 @@ networkPolicy:
 # `judge-relay judger` with go-judge sandboxes, in place of heng-controller.
 judger:
   enabled: false
+  # One judges, and the others stand by. They do not share the work: for more speed, add sandboxes.
+  replicas: 2
   # By default `image`. With its own, an upgrade of the service does not restart the judger.
   image: ""
   # Its flags as variables, such as JUDGER_ONLY_LANGUAGES; see docs/judges.md.
@@ -108,6 +114,15 @@ sandbox:
   # Built from deploy/go-judge.
   image: judge-relay-sandbox:0.5.0
   replicas: 2
+  # Sets the number of sandboxes in place of `replicas`. It needs the cluster's metrics server.
+  autoscaling:
+    enabled: false
+    minReplicas: 2
+    maxReplicas: 8
+    # Of resources.requests.cpu. A busy slot uses one core.
+    cpuPercent: 60
+    # Metrics of a HorizontalPodAutoscaler, in place of the processor's.
+    metrics: []
   # Jobs at once in each.
   slots: 2
   # go-judge's flags as variables. ES_SILENT keeps the token out of the log with any image.

@@ -48,6 +48,30 @@ imagePullSecrets:
 {{- end }}
 {{- end }}
 
+{{/* The name of the pods to put on different nodes. Those of an earlier rollout do not count, since they are about to go. */}}
+{{- define "judge-relay.spread" -}}
+topologySpreadConstraints:
+  - maxSkew: 1
+    topologyKey: kubernetes.io/hostname
+    whenUnsatisfiable: ScheduleAnyway
+    labelSelector:
+      matchLabels: { app.kubernetes.io/name: {{ . }} }
+    matchLabelKeys: [pod-template-hash]
+{{- end }}
+
+{{/* root, name */}}
+{{- define "judge-relay.disruptionBudget" -}}
+# A drain takes one pod at a time, also if it is the only one.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+{{ include "judge-relay.metadata" . }}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: { app.kubernetes.io/name: {{ .name }} }
+{{- end }}
+
 {{/* root; image, by default the service's. */}}
 {{- define "judge-relay.container" -}}
 image: {{ .image | default .root.Values.image | quote }}
@@ -65,7 +89,7 @@ resources:
   limits: { memory: 1Gi }
 {{- end }}
 
-{{/* root, name, port, portName; optionally isHeadless. */}}
+{{/* root, name, port, portName; optionally isHeadless, and the name of its pods if that is another. */}}
 {{- define "judge-relay.innerService" -}}
 apiVersion: v1
 kind: Service
@@ -74,7 +98,7 @@ spec:
   {{- if .isHeadless }}
   clusterIP: None
   {{- end }}
-  selector: { app.kubernetes.io/name: {{ .name }} }
+  selector: { app.kubernetes.io/name: {{ .pods | default .name }} }
   ports:
     - { name: {{ .portName }}, port: {{ .port }} }
 {{- end }}

@@ -50,13 +50,13 @@
 {{/* The variables that the chart sets for the service, as YAML. A judge may need the dot in BASE_URL. */}}
 {{- define "judge-relay.ownVariables" }}
 {{- $name := include "judge-relay.name" . }}
-JUDGE_RELAY_LISTEN: 0.0.0.0:8080
+JUDGE_RELAY_LISTEN: "[::]:8080"
 JUDGE_RELAY_DATABASE_CONNECTIONS: {{ int .Values.database.connectionsPerReplica }}
 {{- if or .Values.trial.enabled (not (hasKey (merge dict .Values.env .Values.secrets .Values.secretKeys) "BASE_URL")) }}
 BASE_URL: http://{{ $name }}.$(POD_NAMESPACE).svc:8080
 {{- end }}
 {{- if .Values.judger.enabled }}
-HENG_BASE_URL: http://{{ $name }}-judger:8180/c/v1
+HENG_BASE_URL: http://{{ $name }}-judgers:8180/c/v1
 {{- else if .Values.trial.enabled }}
 HENG_BASE_URL: http://{{ $name }}-controller:8080/c/v1
 {{- end }}
@@ -70,5 +70,8 @@ JUDGE_RELAY_ARCHIVE_DIRECTORY: /var/lib/judge-relay/archive
 {{- $caVariables := dict "database" "JUDGE_RELAY_DATABASE_CA_FILE" "redis" "JUDGE_RELAY_REDIS_CA_FILE" "controller" "HENG_CA_FILE" "webhooks" "JUDGE_RELAY_WEBHOOK_CA_FILE" }}
 {{- range $peer, $_ := .Values.caFiles }}
 {{ get $caVariables $peer }}: /etc/judge-relay/ca/{{ $peer }}.pem
+{{- end }}
+{{- range $store, $_ := .Values.passwordFiles }}
+JUDGE_RELAY_{{ upper $store }}_PASSWORD_FILE: /etc/judge-relay/passwords/{{ $store }}
 {{- end }}
 {{- end }}

@@ -5,12 +5,12 @@
 
 {{- range $variable, $_ := $own }}
 {{- if hasKey $given $variable }}
-{{- fail (printf "%s must not be in env, secrets or secretKeys: the chart sets it, from the values database, archive, caFiles, judger or trial. Remove it." $variable) }}
+{{- fail (printf "%s must not be in env, secrets or secretKeys: the chart sets it, from the values database, archive, caFiles, passwordFiles, judger or trial. Remove it." $variable) }}
 {{- end }}
 {{- end }}
 
-{{- if and $values.trial.enabled (or $values.existingSecret $values.secretKeys) }}
-{{- fail "A trial has its own stores and secrets. Remove existingSecret and secretKeys, or trial.enabled." }}
+{{- if and $values.trial.enabled (or $values.existingSecret $values.secretKeys $values.passwordFiles) }}
+{{- fail "A trial has its own stores and secrets. Remove existingSecret, secretKeys and passwordFiles, or trial.enabled." }}
 {{- end }}
 {{- if and $values.secrets (eq $values.existingSecret (include "judge-relay.name" .)) }}
 {{- fail (printf "existingSecret is %s, the name of the Secret that the chart makes for `secrets`. Move those into it, or rename it." $values.existingSecret) }}

@@ -3,7 +3,7 @@
 {{- $name := print (include "judge-relay.name" .) "-judger" }}
 {{- $this := dict "root" . "name" $name }}
 {{- $secrets := dict "root" . "variables" (list "HENG_AK" "HENG_SK" "JUDGER_SANDBOX_TOKEN") }}
-{{- $own := dict "JUDGER_LISTEN" "0.0.0.0:8180" "JUDGER_SLOTS" .Values.sandbox.slots "JUDGER_SANDBOX" (printf "http://%s-sandbox:5050" (include "judge-relay.name" .)) }}
+{{- $own := dict "JUDGER_LISTEN" "[::]:8180" "JUDGER_SLOTS" .Values.sandbox.slots "JUDGER_SANDBOX" (printf "http://%s-sandbox:5050" (include "judge-relay.name" .)) }}
 {{- range $variable, $_ := $judger.files }}
 {{- $_ := set $own $variable (print "/etc/judger/" $variable) }}
 {{- end }}
@@ -16,9 +16,13 @@ apiVersion: apps/v1
 kind: Deployment
 {{ include "judge-relay.metadata" $this }}
 spec:
-  # Two judgers must not share a sandbox. After a restart, the service sends the lost jobs again.
-  replicas: 1
-  strategy: { type: Recreate }
+  {{- /* `helm upgrade --reuse-values` does not bring the defaults of a newer chart. */}}
+  replicas: {{ dig "replicas" 2 $judger }}
+  strategy:
+    type: RollingUpdate
+    rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
+  # Before an old judger goes, the new one must have passed the 30 s of DNS's cache, and have tested its sandboxes.
+  minReadySeconds: 40
   selector:
     matchLabels: { app.kubernetes.io/name: {{ $name }} }
   template:
@@ -32,6 +36,7 @@ spec:
         checksum/files: {{ toJson $judger.files | sha256sum | quote }}
     spec:
       {{- include "judge-relay.pod" (dict "root" . "user" 10001 "placement" $judger) | nindent 6 }}
+      {{- include "judge-relay.spread" $name | nindent 6 }}
       terminationGracePeriodSeconds: {{ div ($judger.env.JUDGER_DRAIN_MS | default 25000) 1000 | add 10 }}
       containers:
         - name: judger
@@ -65,5 +70,11 @@ kind: ConfigMap
 {{ include "judge-relay.metadata" $this }}
 data: {{ toJson $judger.files }}
 ---
+# Headless: the replicas find each judger by this name, and choose the active one.
+{{ include "judge-relay.innerService" (dict "root" . "name" (print $name "s") "pods" $name "port" 8180 "portName" "http" "isHeadless" true) }}
+---
+# For Prometheus, and for replicas of 0.5.0 during their upgrade.
 {{ include "judge-relay.innerService" (merge (dict "port" 8180 "portName" "http") $this) }}
+---
+{{ include "judge-relay.disruptionBudget" $this }}
 {{- end }}

@@ -18,7 +18,9 @@ apiVersion: apps/v1
 kind: Deployment
 {{ include "judge-relay.metadata" $this }}
 spec:
+  {{- if not (dig "autoscaling" "enabled" false $sandbox) }}
   replicas: {{ $sandbox.replicas }}
+  {{- end }}
   # Their nodes may have no room for one more.
   strategy:
     rollingUpdate: { maxUnavailable: 1, maxSurge: 0 }
@@ -32,6 +34,8 @@ spec:
         checksum/secrets: {{ include "judge-relay.checksum" (dict "root" . "variables" (list "JUDGER_SANDBOX_TOKEN")) | quote }}
     spec:
       {{- include "judge-relay.pod" (dict "root" . "placement" $sandbox) | nindent 6 }}
+      {{- include "judge-relay.spread" $name | nindent 6 }}
+      terminationGracePeriodSeconds: 60
       containers:
         - name: go-judge
           image: {{ quote $sandbox.image }}
@@ -52,6 +56,10 @@ spec:
             {{- toYaml $resources | nindent 12 }}
           volumeMounts:
             - { name: cache, mountPath: /dev/shm }
+          # A sandbox outlives its address in the caches of DNS. The judger then knows that it was removed, not lost.
+          lifecycle:
+            preStop:
+              exec: { command: [sleep, "45"] }
           readinessProbe:
             httpGet: { path: /version, port: http }
             periodSeconds: 3
@@ -65,4 +73,6 @@ spec:
 ---
 # Headless: the judger finds each sandbox by this name, and keeps a job on one.
 {{ include "judge-relay.innerService" (merge (dict "port" 5050 "portName" "http" "isHeadless" true) $this) }}
+---
+{{ include "judge-relay.disruptionBudget" $this }}
 {{- end }}

@@ -31,12 +31,7 @@ spec:
       {{- include "judge-relay.pod" (dict "root" . "user" 10001) | nindent 6 }}
       # For preStop and JUDGE_RELAY_DRAIN_MS.
       terminationGracePeriodSeconds: {{ div (.Values.env.JUDGE_RELAY_DRAIN_MS | default 25000) 1000 | add 15 }}
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: { app.kubernetes.io/name: {{ $name }} }
+      {{- include "judge-relay.spread" $name | nindent 6 }}
       containers:
         - name: judge-relay
           {{- include "judge-relay.container" $this | nindent 10 }}
@@ -64,6 +59,9 @@ spec:
             {{- end }}
             {{- if .Values.caFiles }}
             - { name: ca, mountPath: /etc/judge-relay/ca }
+            {{- end }}
+            {{- if .Values.passwordFiles }}
+            - { name: passwords, mountPath: /etc/judge-relay/passwords }
             {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
           # Shows the cause of an exit in `kubectl describe pod`.
@@ -105,6 +103,16 @@ spec:
                   items: [{ key: {{ quote $file.key }}, path: {{ $peer }}.pem }]
               {{- end }}
         {{- end }}
+        {{- with .Values.passwordFiles }}
+        - name: passwords
+          projected:
+            sources:
+              {{- range $store, $file := . }}
+              - secret:
+                  name: {{ quote $file.secret }}
+                  items: [{ key: {{ quote $file.key }}, path: {{ $store }} }]
+              {{- end }}
+        {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
 ---
 apiVersion: v1
@@ -115,16 +123,9 @@ kind: Service
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
+  ipFamilyPolicy: PreferDualStack
   selector: { app.kubernetes.io/name: {{ $name }} }
   ports:
     - { name: http, port: 8080, targetPort: http }
 ---
-# A drain takes one pod at a time, also if it is the only one.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-{{ include "judge-relay.metadata" $this }}
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels: { app.kubernetes.io/name: {{ $name }} }
+{{ include "judge-relay.disruptionBudget" $this }}

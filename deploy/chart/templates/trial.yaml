@@ -20,7 +20,7 @@
 {{- if not .Values.judger.enabled }}
 {{- include "judge-relay.trialServer" (dict
   "root" . "part" "controller" "port" 8080 "user" 10001 "image" $trial.controllerImage
-  "args" (list "fake-controller" "--listen" "0.0.0.0:8080" "--judgers" "32" "--callback-workers" "8")
+  "args" (list "fake-controller" "--listen" "[::]:8080" "--judgers" "32" "--callback-workers" "8")
   "secrets" (list "HENG_AK" "HENG_SK" "HENG_OBSERVER_AK" "HENG_OBSERVER_SK")
 ) }}
 {{- end }}

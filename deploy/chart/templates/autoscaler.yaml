@@ -1,0 +1,27 @@
+{{- $scaling := .Values.sandbox.autoscaling | default dict }}
+{{- if and .Values.judger.enabled $scaling.enabled }}
+{{- $name := print (include "judge-relay.name" .) "-sandbox" }}
+{{- if gt (int $scaling.minReplicas) (int $scaling.maxReplicas) }}
+{{- fail "sandbox.autoscaling.minReplicas is above maxReplicas. Lower the first, or raise the second." }}
+{{- end }}
+{{- $resources := .Values.sandbox.resources | default dict }}
+{{- if not (or $scaling.metrics (dig "requests" "cpu" "" $resources) (dig "limits" "cpu" "" $resources)) }}
+{{- fail "sandbox.autoscaling measures a share of sandbox.resources.requests.cpu, which is missing. Set it to the number of slots." }}
+{{- end }}
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+{{ include "judge-relay.metadata" (dict "root" . "name" $name) }}
+spec:
+  scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: {{ $name }} }
+  minReplicas: {{ $scaling.minReplicas }}
+  maxReplicas: {{ $scaling.maxReplicas }}
+  metrics:
+    {{- with $scaling.metrics }}
+    {{- toYaml . | nindent 4 }}
+    {{- else }}
+    - type: Resource
+      resource:
+        name: cpu
+        target: { type: Utilization, averageUtilization: {{ $scaling.cpuPercent }} }
+    {{- end }}
+{{- end }}
