@@ -93,7 +93,7 @@ class Both(unittest.IsolatedAsyncioTestCase):
                 handler = answer_with(relay, answers)
                 await first_result(relay, method, **arguments)
                 timeout = handler.call_args.args[0].extensions["timeout"]
-                self.assertEqual(timeout, {"connect": 7, "pool": 7, "read": seconds, "write": seconds})
+                self.assertEqual(timeout, {"connect": 2, "pool": 7, "read": seconds, "write": seconds})
 
     async def test_a_silent_server_times_out(self) -> None:
         server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
@@ -104,6 +104,8 @@ class Both(unittest.IsolatedAsyncioTestCase):
             self.assertIsNone(kind(url, "token", timeout_seconds=math.inf).http.timeout.read)
             for seconds in 0, -1, math.nan:
                 self.assertRaisesRegex(ValueError, "timeout_seconds", kind, url, "token", timeout_seconds=seconds)
+                self.assertRaisesRegex(ValueError, "connect_seconds", kind, url, "token", connect_seconds=seconds)
+            self.assertEqual(kind(url, "token", connect_seconds=9).http.timeout.connect, 9)
 
     async def test_temporary_failures_are_repeated(self) -> None:
         for relay in self.relays:

@@ -12,7 +12,7 @@ from . import _calls
 from ._calls import Call, Result
 from ._errors import RelayError
 from ._problem_zip import ProblemFiles, problem_zip
-from ._transport import RETRY_SECONDS, TIMEOUT_SECONDS, Request, Retries, answer_in, client_options
+from ._transport import CONNECT_SECONDS, RETRY_SECONDS, TIMEOUT_SECONDS, Request, Retries, answer_in, client_options
 from .schema import (
     AcceptedSubmission,
     CancelAnswer,
@@ -35,14 +35,20 @@ from .schema import (
 class AsyncRelay:
     """One tenant's access, for one event loop. To stop a wait or the feed, cancel its task.
 
-    A try fails if the service is silent for `timeout_seconds`, plus the time that it was asked to wait. After temporary
-    failures, a request is repeated for up to `retry_seconds`.
+    A try fails if the service is silent for `timeout_seconds`, plus the time that it was asked to wait, or if
+    connecting takes `connect_seconds`. After temporary failures, a request is repeated for up to `retry_seconds`.
     """
 
     def __init__(
-        self, url: str, token: str, *, retry_seconds: float = RETRY_SECONDS, timeout_seconds: float = TIMEOUT_SECONDS
+        self,
+        url: str,
+        token: str,
+        *,
+        retry_seconds: float = RETRY_SECONDS,
+        timeout_seconds: float = TIMEOUT_SECONDS,
+        connect_seconds: float = CONNECT_SECONDS,
     ) -> None:
-        self.http = httpx.AsyncClient(**client_options(url, token, timeout_seconds))
+        self.http = httpx.AsyncClient(**client_options(url, token, timeout_seconds, connect_seconds))
         self.retry_seconds = retry_seconds
 
     async def __aenter__(self) -> Self:

@@ -14,23 +14,31 @@ from ._errors import RelayError
 
 RETRY_SECONDS = 60
 TIMEOUT_SECONDS = 15
+# A load balancer may choose a dead replica. The next try gets another chance.
+CONNECT_SECONDS = 2
 
 _TEMPORARY_STATUSES = {408, 429, 500, 502, 503, 504}
 _TEMPORARY_ERRORS = (httpx.TimeoutException, httpx.NetworkError, httpx.RemoteProtocolError, httpx.ProxyError)
 _log = logging.getLogger("judge_relay")
 
 
-def client_options(url: str, token: str, timeout_seconds: float) -> dict[str, Any]:
+def client_options(url: str, token: str, timeout_seconds: float, connect_seconds: float) -> dict[str, Any]:
     """The arguments of an httpx client."""
-    if not timeout_seconds > 0:
-        raise ValueError(f"timeout_seconds must be above 0, not {timeout_seconds}; pass math.inf for no limit")
+    timeout = _limit("timeout_seconds", timeout_seconds)
+    connect = _limit("connect_seconds", min(connect_seconds, timeout_seconds))
     return {
         "base_url": url,
         "headers": {"Authorization": f"Bearer {token.strip()}"},
-        "timeout": None if math.isinf(timeout_seconds) else timeout_seconds,
+        "timeout": httpx.Timeout(timeout, connect=connect),
         # Each wait holds a connection. With httpx's limit, 100 waits would block every other request.
         "limits": httpx.Limits(max_connections=None, max_keepalive_connections=20),
     }
+
+
+def _limit(name: str, seconds: float) -> float | None:
+    if not seconds > 0:
+        raise ValueError(f"{name} must be above 0, not {seconds}; pass math.inf for no limit")
+    return None if math.isinf(seconds) else seconds
 
 
 @dataclass(frozen=True)
