@@ -57,7 +57,7 @@ impl App {
     pub fn build(config: Config) -> anyhow::Result<App> {
         judge_relay_base::version::set(crate::VERSION);
         let config = Arc::new(config);
-        let listener = TcpListener::bind(&config.listen)
+        let listener = judge_relay_base::listener::listen(&config.listen)
             .with_context(|| format!("JUDGE_RELAY_LISTEN: cannot listen on {}", config.listen))?;
         let registry = Registry::new(exit_process_hook());
         let watchdog = Watchdog::start(STUCK_AFTER, exit_stuck_process).context("the watchdog cannot start")?;

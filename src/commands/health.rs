@@ -32,14 +32,13 @@ pub(super) fn health(options: &HealthOptions) -> ExitCode {
     }
 }
 
-/// A server that listens on all addresses is asked on the loopback address.
+/// A server that listens on all addresses is asked on the loopback address of IPv4, which every host has.
 fn readyz_at(listen: Option<String>) -> String {
     let listen = listen.and_then(|listen| clean(&listen).ok()).filter(|listen| !listen.is_empty());
     let default = VARIABLES.iter().find(|variable| variable.name == LISTEN).and_then(|variable| variable.default);
     let listen = listen.as_deref().or(default).unwrap_or_default();
     match listen.rsplit_once(':') {
-        Some(("0.0.0.0", port)) => format!("http://127.0.0.1:{port}/readyz"),
-        Some(("[::]", port)) => format!("http://[::1]:{port}/readyz"),
+        Some(("0.0.0.0" | "[::]", port)) => format!("http://127.0.0.1:{port}/readyz"),
         _ => format!("http://{listen}/readyz"),
     }
 }
@@ -62,7 +61,7 @@ mod tests {
     #[test]
     fn the_url_follows_the_address_that_the_service_listens_on() {
         assert_eq!(readyz_at(None), "http://127.0.0.1:8080/readyz");
-        assert_eq!(readyz_at(Some("[::]:81\n".to_owned())), "http://[::1]:81/readyz");
+        assert_eq!(readyz_at(Some("[::]:81\n".to_owned())), "http://127.0.0.1:81/readyz");
         assert_eq!(readyz_at(Some("10.0.0.0:82".to_owned())), "http://10.0.0.0:82/readyz");
     }
 }

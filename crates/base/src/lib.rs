@@ -4,6 +4,8 @@ pub mod clock;
 pub mod environment;
 pub mod jitter;
 pub mod kill_point;
+pub mod listener;
+pub mod password_file;
 pub mod per_thread;
 pub mod retries;
 pub mod stale_connections;

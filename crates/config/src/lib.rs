@@ -233,6 +233,16 @@ pub const VARIABLES: &[Variable] = &[
     ),
     optional("PGPASSWORD", "", "password for PostgreSQL, unless DATABASE_URL has one"),
     optional(
+        "JUDGE_RELAY_DATABASE_PASSWORD_FILE",
+        "",
+        "file with the password for PostgreSQL, read for each new connection; it replaces any other password",
+    ),
+    optional(
+        "JUDGE_RELAY_REDIS_PASSWORD_FILE",
+        "",
+        "file with the password for Redis, read for each new connection; it replaces the one in REDIS_URL",
+    ),
+    optional(
         "JUDGE_RELAY_ACCEPT_FSYNC_OFF",
         "false",
         "log no error for PostgreSQL's fsync=off; for providers that make commits durable in another way",
@@ -304,7 +314,7 @@ pub const VARIABLES: &[Variable] = &[
         "longest wait for the headers of a new connection, and for a body without a token",
     ),
     optional("JUDGE_RELAY_WAITS_MAX", "10000", "open long polls and live status streams; one tenant gets at most half"),
-    optional("JUDGE_RELAY_LISTEN", "0.0.0.0:8080", "address of the HTTP server"),
+    optional("JUDGE_RELAY_LISTEN", "0.0.0.0:8080", "address of the HTTP server; [::]:8080 takes IPv6 and IPv4"),
     optional("JUDGE_RELAY_HTTP_WORKERS", "2", "threads of the HTTP server"),
     optional("JUDGE_RELAY_REDIS_PREFIX", "{judge-relay}", "prefix of every Redis key"),
     optional("JUDGE_RELAY_MIGRATE", "true", "apply pending migrations at start"),

@@ -63,10 +63,9 @@ impl Port {
 
 /// Binds with `SO_REUSEADDR`, which lets sockets share an address as long as at most one of them listens.
 fn bind(address: SocketAddr) -> io::Result<TcpSocket> {
-    let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    socket.set_reuseaddr(true)?;
-    socket.bind(address)?;
-    Ok(socket)
+    let socket = judge_relay_base::listener::bound_socket(address)?;
+    socket.set_nonblocking(true)?;
+    Ok(TcpSocket::from_std_stream(socket.into()))
 }
 
 #[cfg(test)]

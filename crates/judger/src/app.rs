@@ -1,6 +1,6 @@
 //! Starts the judger's actors and its HTTP server, and drains them.
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ impl Judger {
         let key = |name: &str| secret(name)?.with_context(|| format!("{name} must be set, to the service's value"));
         let credentials = Credentials::new(key("HENG_AK")?, &key("HENG_SK")?);
         let settings = Arc::new(Settings::new(options, secret("JUDGER_SANDBOX_TOKEN")?)?);
-        let listener = TcpListener::bind(options.listen)
+        let listener = judge_relay_base::listener::listen(options.listen)
             .with_context(|| format!("--listen: cannot listen on {}", options.listen))?;
         let address = listener.local_addr()?;
 

@@ -38,7 +38,7 @@ pub struct Options {
     #[arg(long, env = "JUDGER_PARALLEL_CASES", default_value_t = true, value_name = "true|false")]
     #[arg(action = ArgAction::Set, value_parser = BoolishValueParser::new(), hide_possible_values = true)]
     pub parallel_cases: bool,
-    /// Address of the HTTP server
+    /// Address of the HTTP server; `[::]:8180` takes IPv6 and IPv4
     #[arg(long, env = "JUDGER_LISTEN", default_value = "127.0.0.1:8180", value_name = "IP:PORT")]
     pub listen: SocketAddr,
     /// TOML file that adds or changes languages

@@ -3,7 +3,7 @@
 //!
 //! A part is left out if `DATABASE_URL`, `REDIS_URL` or `HENG_BASE_URL` names another server for it.
 
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
@@ -251,14 +251,14 @@ fn choose_address(variables: &mut Variables, name: &str) -> anyhow::Result<Socke
     };
     variables.set(name, address.to_string());
     if address.ip().is_unspecified() {
-        address.set_ip(if address.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() });
+        address.set_ip(Ipv4Addr::LOCALHOST.into());
     }
     Ok(address)
 }
 
 /// Tries to listen there, so that another program's answer is not taken for ours later.
 pub(crate) fn available_address(name: &str, listen: &str) -> anyhow::Result<SocketAddr> {
-    match TcpListener::bind(listen) {
+    match judge_relay_base::listener::listen(listen) {
         Ok(listener) => Ok(listener.local_addr()?),
         Err(error) => bail!("cannot listen on {listen}: {error}. Set {name} to a free address, such as 127.0.0.1:8081"),
     }

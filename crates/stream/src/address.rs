@@ -5,6 +5,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Context, anyhow, bail, ensure};
+use judge_relay_base::password_file::{self, PasswordFile};
 use judge_relay_base::tls::StoreTls;
 use percent_encoding::percent_decode_str;
 use redis::{ConnectionAddr, ConnectionInfo, IntoConnectionInfo, RedisConnectionInfo, RedisResult};
@@ -16,6 +17,10 @@ const ESCAPES: &str = "in a password, write / as %2F, ? as %3F and # as %23";
 pub(super) struct Address {
     pub(super) route: Route,
     pub(super) tls: StoreTls,
+    /// It replaces the servers' password.
+    pub(super) password_file: Option<PasswordFile>,
+    /// It replaces the Sentinels' password.
+    pub(super) sentinel_password_file: Option<PasswordFile>,
 }
 
 pub(super) enum Route {
@@ -49,8 +54,25 @@ impl Address {
             "must begin with rediss, because sslrootcert, sslcert, sslkey or JUDGE_RELAY_REDIS_CA_FILE is set"
         );
         tls.check().context("cannot be used")?;
-        Ok(Address { route, tls })
+        let file = |name: &str| {
+            let file = parameter(name).map(|path| PasswordFile::checked(&path)).transpose();
+            file.map_err(|error| anyhow!("has a {name} that {error}"))
+        };
+        Ok(Address {
+            route,
+            tls,
+            password_file: file(password_file::PARAMETER)?,
+            sentinel_password_file: file("sentinel_password_file")?,
+        })
     }
+}
+
+/// The server with the password that the file holds now, if there is a file.
+pub(super) fn with_password(server: ConnectionInfo, file: Option<&PasswordFile>) -> Result<ConnectionInfo, String> {
+    let Some(file) = file else { return Ok(server) };
+    let password = file.read().map_err(|error| format!("{}: its password file {error}", server.addr()))?;
+    let login = server.redis_settings().clone().set_password(password);
+    Ok(server.set_redis_settings(login))
 }
 
 pub(super) fn tcp(host: &str, port: u16, has_tls: bool, login: &RedisConnectionInfo) -> RedisResult<ConnectionInfo> {

@@ -13,7 +13,7 @@ use judge_relay_base::stale_connections::monotonic_ms;
 use redis::aio::{ConnectionLike, MultiplexedConnection};
 use redis::{Cmd, ConnectionInfo, Pipeline, RedisFuture, RedisResult, Value};
 
-use super::address::{Address, Route, tcp};
+use super::address::{Address, Route, tcp, with_password};
 use super::diagnosis::explain;
 use super::error::{NO_WRITES, unless_forbidden};
 use super::scripts;
@@ -81,7 +81,7 @@ impl Connections {
             Route::Server(server) => return Ok((*server.clone(), self.known().generation)),
             Route::Sentinels { sentinels, master, login, has_tls } => (sentinels, master, login, *has_tls),
         };
-        let named = self.0.sentinels.master(sentinels, name, &self.0.address.tls).await;
+        let named = self.0.sentinels.master(sentinels, name, &self.0.address).await;
         let mut known = self.known();
         // Without any Sentinel there is no failover either.
         let master = named.or_else(|failure| known.master.clone().ok_or(failure))?;
@@ -106,6 +106,7 @@ impl Connections {
     async fn open(&self) -> Result<Pooled, String> {
         let made_at = monotonic_ms();
         let (server, generation) = self.server().await?;
+        let server = with_password(server, self.0.address.password_file.as_ref())?;
         let exchange = async {
             let (mut connection, driver) = transport::connect(&server, &self.0.address.tls).await?;
             connection.set_response_timeout(self.0.response_limit);

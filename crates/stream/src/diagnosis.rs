@@ -23,9 +23,9 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
     } else if let Some(fault) = &fault {
         fault.as_str()
     } else if error.kind() == ErrorKind::AuthenticationFailed || says(&["WRONGPASS"]) {
-        "wrong user or password; correct REDIS_URL"
+        "wrong user or password; correct REDIS_URL, or the password file if you use one"
     } else if says(&["NOAUTH"]) {
-        "it requires a password; add it to REDIS_URL"
+        "it requires a password; add it to REDIS_URL, or set JUDGE_RELAY_REDIS_PASSWORD_FILE"
     } else if says(&["cluster mode"]) {
         "it is a Redis Cluster, which has only the database number 0"
     } else if says(&["switch database", "DB index"]) {

@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use judge_relay_base::tls::StoreTls;
+use redis::ConnectionInfo;
 use redis::aio::MultiplexedConnection;
-use redis::{ConnectionInfo, RedisResult};
 use tokio::sync::Mutex;
 
+use super::address::{Address, with_password};
 use super::diagnosis::explain;
 use super::transport::{self, Driver};
 
@@ -27,8 +27,8 @@ pub(super) type Master = (String, u16);
 pub(super) struct Sentinels(Mutex<HashMap<usize, (MultiplexedConnection, Driver)>>);
 
 impl Sentinels {
-    pub(super) async fn master(&self, all: &[ConnectionInfo], name: &str, tls: &StoreTls) -> Result<Master, String> {
-        let ask = |at: usize| async move { (at, self.ask(at, &all[at], name, tls).await) };
+    pub(super) async fn master(&self, all: &[ConnectionInfo], name: &str, address: &Address) -> Result<Master, String> {
+        let ask = |at: usize| self.ask(at, &all[at], name, address);
         let mut asking: FuturesUnordered<_> = (0..all.len()).map(ask).collect();
         let (mut answers, mut failures) = (Vec::new(), Vec::new());
         loop {
@@ -38,8 +38,8 @@ impl Sentinels {
                 tokio::time::timeout(OTHERS_LIMIT, asking.next()).await.unwrap_or_default()
             };
             match next {
-                Some((_, Ok(answer))) => answers.push(answer),
-                Some((at, Err(error))) => failures.push(format!("Sentinel {}", explain(&all[at], &error))),
+                Some(Ok(answer)) => answers.push(answer),
+                Some(Err(failure)) => failures.push(format!("Sentinel {failure}")),
                 None => break,
             }
         }
@@ -52,18 +52,23 @@ impl Sentinels {
         at: usize,
         sentinel: &ConnectionInfo,
         name: &str,
-        tls: &StoreTls,
-    ) -> RedisResult<(u64, Master)> {
+        address: &Address,
+    ) -> Result<(u64, Master), String> {
+        let explained = |error| explain(sentinel, &error);
         // It is put back only after it has answered.
         let open = self.0.lock().await.remove(&at);
         let (mut connection, driver) = match open {
             Some(open) => open,
-            None => transport::connect(sentinel, tls).await?,
+            None => {
+                let sentinel = with_password(sentinel.clone(), address.sentinel_password_file.as_ref())?;
+                transport::connect(&sentinel, &address.tls).await.map_err(explained)?
+            }
         };
         // During a failover only the second command names the promoted replica.
         let mut questions = redis::pipe();
         questions.cmd("SENTINEL").arg("MASTER").arg(name).cmd("SENTINEL").arg("GET-MASTER-ADDR-BY-NAME").arg(name);
-        let (state, master): (HashMap<String, String>, Master) = questions.query_async(&mut connection).await?;
+        let (state, master): (HashMap<String, String>, Master) =
+            questions.query_async(&mut connection).await.map_err(explained)?;
         self.0.lock().await.insert(at, (connection, driver));
         Ok((state.get("config-epoch").and_then(|epoch| epoch.parse().ok()).unwrap_or_default(), master))
     }

@@ -1,7 +1,10 @@
 //! The stores as operators have them: behind TLS and poolers, with limits, not yet started, hanging, or replaced.
 
+mod dead_clients;
 mod hanging;
+mod ipv6;
 mod limits;
+mod passwords;
 mod poolers;
 mod reports;
 mod restricted;

@@ -72,6 +72,9 @@ impl From<tokio_postgres::Error> for ConnectError {
             Some(SqlState::TOO_MANY_CONNECTIONS) => {
                 (ConnectCause::TooManyConnections, "; raise that limit or lower JUDGE_RELAY_DATABASE_CONNECTIONS")
             }
+            Some(SqlState::INVALID_PASSWORD) => {
+                (ConnectCause::Rejected, "; check DATABASE_URL, and PGPASSWORD or the password file if you use one")
+            }
             Some(code) if ["22", "28", "3D", "42"].iter().any(|class| code.code().starts_with(class)) => {
                 (ConnectCause::Rejected, "; check DATABASE_URL")
             }
@@ -85,9 +88,10 @@ impl From<tokio_postgres::Error> for ConnectError {
             _ if text.contains("does not support TLS") => {
                 (ConnectCause::Rejected, "; turn it on there, or change sslmode")
             }
-            _ if text.contains("password missing") => {
-                (ConnectCause::Rejected, "; add it to DATABASE_URL, or set PGPASSWORD")
-            }
+            _ if text.contains("password missing") => (
+                ConnectCause::Rejected,
+                "; add it to DATABASE_URL, or set PGPASSWORD or JUDGE_RELAY_DATABASE_PASSWORD_FILE",
+            ),
             _ => (ConnectCause::Unreachable, ""),
         };
         ConnectError::new(cause, text + advice)

@@ -21,6 +21,17 @@ use crate::db::wal_timeline;
 /// The error for a standby under `target_session_attrs=read-write`.
 pub(super) const REFUSED_STANDBY: &str = "the database does not allow writes: it is a standby";
 
+/// Makes the server end the session of a client whose host has died. By default, that takes over two hours.
+///
+/// Keepalives end an idle connection after 40 s, and the user timeout one with unacknowledged data. The check lets a
+/// running statement notice that; some operating systems do not support it. Any role may set all of these, and
+/// PostgreSQL ignores the TCP settings on a Unix socket.
+const END_WITH_CLIENT: &str = "\
+    SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 10; SET tcp_keepalives_count = 3; \
+    SET tcp_user_timeout = 40000; \
+    DO $$ BEGIN SET client_connection_check_interval = 10000; \
+    EXCEPTION WHEN invalid_parameter_value THEN NULL; END $$;";
+
 /// What a connection is opened for.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Purpose {
@@ -137,7 +148,7 @@ fn options(target: &Target, purpose: Purpose) -> String {
     format!(
         "SET statement_timeout = {limit}; SET lock_timeout = {limit}; SET idle_in_transaction_session_timeout = 10000; \
          SET default_transaction_isolation = 'read committed'; SET jit = off; SET enable_seqscan = off; \
-         SET plan_cache_mode = force_generic_plan; {from_url}\
+         SET plan_cache_mode = force_generic_plan; {END_WITH_CLIENT} {from_url}\
          SELECT (1000 * extract(epoch FROM current_setting('statement_timeout')::interval))::bigint"
     )
 }

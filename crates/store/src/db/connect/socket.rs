@@ -31,6 +31,10 @@ pub(super) fn open<'a>(
 async fn connect(target: &Target, server: Server, application_name: &str) -> Result<Opened, ConnectError> {
     let (endpoint, mut config) = (&target.endpoints[server.endpoint], target.common.clone());
     config.application_name(application_name);
+    if let Some(file) = &target.password_file {
+        let unusable = |error| ConnectError::new(ConnectCause::Rejected, format!("PostgreSQL's password file {error}"));
+        config.password(file.read().map_err(unusable)?);
+    }
     let unreachable =
         |error| ConnectError::new(ConnectCause::Unreachable, format!("error connecting to server: {error}"));
     let stream = match (server.address, &endpoint.host) {

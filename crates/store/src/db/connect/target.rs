@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use judge_relay_base::password_file::{self, PasswordFile};
 use judge_relay_base::tls::StoreTls;
 use judge_relay_protocol::connection_string::{self, Parameters};
 use tokio_postgres::Config;
@@ -40,6 +41,8 @@ pub struct Target {
     /// Everything that is the same for all hosts, without a host.
     pub common: Config,
     pub(super) tls: StoreTls,
+    /// It replaces the password of `common`.
+    pub(super) password_file: Option<PasswordFile>,
     /// The settings in `options`. They are applied after connecting, because poolers refuse that parameter.
     pub(super) settings: Vec<(String, String)>,
     pub(super) connect_limit: Duration,
@@ -50,6 +53,11 @@ impl Target {
     pub fn parse(url: &str) -> Result<Target, String> {
         let mut parameters = connection_string::parse(url)?;
         let password = parameters.remove("password");
+        let password_file = parameters
+            .remove(password_file::PARAMETER)
+            .map(|path| PasswordFile::checked(&String::from_utf8_lossy(&path)))
+            .transpose()
+            .map_err(|error| format!("has a password_file that {error}"))?;
         let (pairs, tls) = translate(&parameters)?;
         let parsed: Config = pairs.parse().map_err(|error: tokio_postgres::Error| {
             let cause = std::error::Error::source(&error).map(ToString::to_string).unwrap_or_default();
@@ -68,7 +76,7 @@ impl Target {
             common.options(others.join(" "));
         }
         let connect_limit = parsed.get_connect_timeout().copied().unwrap_or(CONNECT_LIMIT).min(Duration::from_hours(1));
-        Ok(Target { endpoints: endpoints(&parsed)?, common, tls, settings, connect_limit })
+        Ok(Target { endpoints: endpoints(&parsed)?, common, tls, password_file, settings, connect_limit })
     }
 }
 
@@ -88,6 +96,13 @@ fn translate(parameters: &Parameters) -> Result<(String, StoreTls), String> {
             ("sslmode", _) => {
                 return Err(
                     "has an unsupported sslmode; use disable, prefer, require, verify-ca or verify-full".to_owned()
+                );
+            }
+            ("passfile", _) => {
+                return Err(
+                    "has the unsupported option `passfile`; write only the password into a file, and name that \
+                            with JUDGE_RELAY_DATABASE_PASSWORD_FILE"
+                        .to_owned(),
                 );
             }
             ("sslrootcert", _) => tls.ca_file = Some(PathBuf::from(value)),
