@@ -45,6 +45,11 @@ impl Entry {
             .ok_or_else(|| Undecodable::Broken(format!("field {name} is unreadable")))
     }
 
+    /// The submission that it names, for the log. The rest of the entry may be unreadable.
+    pub fn submission_id(&self) -> Option<String> {
+        self.parsed::<Uuid>("submission_id").ok().map(|id| id.to_string())
+    }
+
     /// The version comes first: what a newer process wrote need not make sense to this one.
     fn check_version(&self) -> Result<(), Undecodable> {
         let version: i16 = self.parsed("schema_version")?;

@@ -256,11 +256,16 @@ impl VerifierState {
             .unwrap_or_else(|_| Err(StreamError::Unavailable("no answer".to_owned())));
         match buffered {
             Ok(()) => {
-                log::debug!("finish of attempt {} is buffered in Redis: {why}", finish.judge_id);
+                log::debug!(
+                    submission_id:% = finish.submission, attempt_id:% = finish.judge_id;
+                    "finish of attempt {} is buffered in Redis: {why}",
+                    finish.judge_id
+                );
                 Ok(Stored::Buffered)
             }
             Err(error) => {
                 log::warn!(
+                    submission_id:% = finish.submission, attempt_id:% = finish.judge_id;
                     "finish of attempt {} is not stored, the judge has to retry: {why}; {error}",
                     finish.judge_id
                 );

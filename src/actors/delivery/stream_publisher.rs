@@ -77,7 +77,14 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
     let mut unpublished = Vec::new();
     for row in batch.rows {
         match unpublishable(row.destination.as_str(), &row.payload) {
-            Some(why) => unpublished.push(to_quarantine(&row, why)),
+            Some(why) => {
+                log::error!(
+                    submission_id:% = row.aggregate_id, event_id:% = row.event_id;
+                    "outbox event {} is quarantined: {why}",
+                    row.event_id
+                );
+                unpublished.push(to_quarantine(&row, why));
+            }
             None => rows.push(row),
         }
     }
@@ -159,9 +166,6 @@ async fn record_outcomes(
             Ok(_) => {
                 report.quarantined = unpublished.iter().filter(|row| row.is_poison).count();
                 METRICS.outbox_quarantined_total.inc_by(report.quarantined as u64);
-                for row in unpublished.iter().filter(|row| row.is_poison) {
-                    log::error!("outbox event {} is quarantined: {}", row.event_id, row.error);
-                }
             }
             Err(error) => outage = Some(error.to_string()),
         }

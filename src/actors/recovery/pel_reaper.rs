@@ -264,7 +264,12 @@ impl PelReaper {
         requested: Option<JudgeRequested>,
     ) -> anyhow::Result<()> {
         METRICS.stream_reclaimed_total.with_label_values(&["dead_letter"]).inc();
-        log::error!("{NAME}: entry {} of {} is a dead letter: {why}", entry.id, entry.key);
+        log::error!(
+            submission_id = entry.submission_id();
+            "{NAME}: entry {} of {} is a dead letter: {why}",
+            entry.id,
+            entry.key
+        );
         let dead_letter = DeadEntry {
             boundary: NAME,
             cause_class,

@@ -90,7 +90,11 @@ impl DispatcherState {
                     requests.push((entry, request(entry, &requested)));
                 }
                 Err(Undecodable::Newer(version)) => {
-                    log::warn!("entry {} has schema version {version}: left for a newer process", entry.id);
+                    log::warn!(
+                        submission_id = entry.submission_id();
+                        "entry {} has schema version {version}: left for a newer process",
+                        entry.id
+                    );
                     too_new.push(entry);
                 }
                 Err(Undecodable::Broken(why)) => self.write_dead_letter(entry, "undecodable_entry", why, None).await,
@@ -126,7 +130,7 @@ impl DispatcherState {
                 }
                 Some(Begun::Parked(why)) => {
                     METRICS.dispatch_skipped_total.with_label_values(&["parked"]).inc();
-                    log::warn!("entry {} cannot be dispatched: {why}", entry.id);
+                    log::warn!(submission_id:% = request.submission; "entry {} cannot be dispatched: {why}", entry.id);
                     needless.push(*entry);
                 }
                 None => {}
@@ -196,7 +200,11 @@ impl DispatcherState {
                     None
                 }
                 Err(error) => {
-                    log::warn!("{NAME}: entry {} stays pending: {error}", entry.id);
+                    log::warn!(
+                        submission_id:% = request.submission;
+                        "{NAME}: entry {} stays pending: {error}",
+                        entry.id
+                    );
                     self.note_left_pending();
                     // Attempts that are committed must be sent before more time goes into waiting for locks.
                     if error.is_outage() || all.iter().any(Option::is_some) {
@@ -220,6 +228,11 @@ impl DispatcherState {
         let ToSend { judge_id, submission, generation, .. } = to_send;
         let ended = |outcome: SendOutcome, http_status, took| {
             METRICS.dispatch_total.with_label_values(&[outcome_name(&outcome)]).inc();
+            log::debug!(
+                submission_id:% = submission, attempt_id:% = judge_id;
+                "{NAME}: sending attempt {judge_id} ends as {}",
+                outcome_name(&outcome)
+            );
             (entry, Sent { judge_id, submission, generation, outcome, http_status, took })
         };
         let request = match self.build_request(&to_send, &entry.key).await {
@@ -313,7 +326,11 @@ impl DispatcherState {
         let alone = async |one: &Sent| {
             let written = self.record_together(std::slice::from_ref(one)).await;
             if let Err(why) = &written {
-                log::error!("{NAME}: the outcome of attempt {} cannot be recorded: {why}", one.judge_id);
+                log::error!(
+                    submission_id:% = one.submission, attempt_id:% = one.judge_id;
+                    "{NAME}: the outcome of attempt {} cannot be recorded: {why}",
+                    one.judge_id
+                );
                 self.note_left_pending();
             }
             written.is_ok()
@@ -365,7 +382,12 @@ impl DispatcherState {
         why: String,
         request: Option<&JudgingRequest>,
     ) {
-        log::error!("{NAME}: entry {} of {} is a dead letter: {why}", entry.id, entry.key);
+        log::error!(
+            submission_id = entry.submission_id();
+            "{NAME}: entry {} of {} is a dead letter: {why}",
+            entry.id,
+            entry.key
+        );
         let dead_letter = DeadEntry {
             boundary: NAME,
             cause_class,

@@ -52,6 +52,7 @@ impl ApplyQueue {
             }
             Err(error) if !error.is_outage() => {
                 log::warn!(
+                    submission_id:% = incoming.submission, attempt_id:% = incoming.judge_id;
                     "{NAME}: the finish of attempt {} will be tried again: {}",
                     incoming.judge_id,
                     error.message()
@@ -102,8 +103,15 @@ impl ApplyQueue {
         let ended = applied.iter().filter(|applied| applied.has_effect()).count();
         for (finish, effect) in incoming.iter().zip(applied) {
             METRICS.results_total.with_label_values(&[effect.disposition()]).inc();
+            log::debug!(
+                submission_id:% = finish.submission, attempt_id:% = finish.judge_id;
+                "{NAME}: the finish of attempt {} is stored as `{}`",
+                finish.judge_id,
+                effect.disposition()
+            );
             if matches!(effect, Applied::Future | Applied::Unknown) && !finish.submission.is_run() {
                 log::error!(
+                    submission_id:% = finish.submission, attempt_id:% = finish.judge_id;
                     "a result for a judging that PostgreSQL does not know was stored as `{}`; \
                      see `judge-relay data-loss list`",
                     effect.disposition()
@@ -116,7 +124,11 @@ impl ApplyQueue {
     /// Writes one dead letter per finish, however often and by whichever path it arrives. It is written even if the
     /// submission cannot be parked; the attempt's deadline then causes a new judging.
     async fn write_dead_letter(&self, incoming: &Incoming, why: String) -> StoreResult<()> {
-        log::error!("{NAME}: the finish of attempt {} is a dead letter: {why}", incoming.judge_id);
+        log::error!(
+            submission_id:% = incoming.submission, attempt_id:% = incoming.judge_id;
+            "{NAME}: the finish of attempt {} is a dead letter: {why}",
+            incoming.judge_id
+        );
         let dead_letter = DeadEntry {
             boundary: NAME,
             cause_class: "result_refused",

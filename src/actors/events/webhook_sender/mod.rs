@@ -186,12 +186,14 @@ fn report(step: &Step) {
             DeliveryDecision::Retry(_) => "failed",
             DeliveryDecision::Park => {
                 log::warn!(
+                    tenant:% = tenant, webhook:% = name, event_id:% = event;
                     "webhook {name} of tenant {tenant:?} keeps rejecting event {event}: parked; see `webhooks deliveries`"
                 );
                 "parked"
             }
             DeliveryDecision::Disable(reason) => {
                 log::warn!(
+                    tenant:% = tenant, webhook:% = name, event_id:% = event;
                     "webhook {name} of tenant {tenant:?} is disabled ({reason}); repair it, then run `webhooks enable`"
                 );
                 "failed"

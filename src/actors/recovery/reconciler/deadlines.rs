@@ -162,7 +162,14 @@ async fn end_alone(engine: &Engine, memory: &mut Memory, one: &LostJob) -> Store
     memory.aside.insert(one.submission, Instant::now() + memory.aside_for);
     match error {
         StoreError::Refused(why) => write_dead_letter(engine, one, why).await?,
-        error => log::warn!("{NAME}: attempt {} will be closed later: {}", one.judge_id, error.message()),
+        error => {
+            log::warn!(
+                submission_id:% = one.submission, attempt_id:% = one.judge_id;
+                "{NAME}: attempt {} will be closed later: {}",
+                one.judge_id,
+                error.message()
+            )
+        }
     }
     Ok(0)
 }
@@ -175,7 +182,11 @@ async fn transaction(engine: &Engine, lost: &[LostJob]) -> StoreResult<usize> {
 
 /// Writes one dead letter for each attempt, however often it is called.
 async fn write_dead_letter(engine: &Engine, one: &LostJob, why: String) -> StoreResult<()> {
-    log::error!("{NAME}: attempt {} cannot be closed and is dead-lettered: {why}", one.judge_id);
+    log::error!(
+        submission_id:% = one.submission, attempt_id:% = one.judge_id;
+        "{NAME}: attempt {} cannot be closed and is dead-lettered: {why}",
+        one.judge_id
+    );
     let dead_letter = DeadEntry {
         boundary: NAME,
         cause_class: "deadline_refused",

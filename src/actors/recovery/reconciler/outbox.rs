@@ -4,15 +4,15 @@ use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::Destination;
 use judge_relay_store::StoreResult;
 use judge_relay_store::delivery::outbox::Scan;
-use judge_relay_store::events::quarantine;
+use judge_relay_store::events::quarantine::{self, Swept};
 
 use crate::actors::{Engine, OutboxScanned};
 
 /// Quarantines and reports the rows whose destination does not exist.
 pub(super) async fn quarantine_unknown(engine: &Engine) -> StoreResult<()> {
-    for (event_id, reason) in quarantine::sweep(&engine.pool).await? {
+    for Swept { event_id, submission_id, reason } in quarantine::sweep(&engine.pool).await? {
         METRICS.outbox_quarantined_total.inc();
-        log::error!("outbox event {event_id} is quarantined: {reason}");
+        log::error!(submission_id:%, event_id:%; "outbox event {event_id} is quarantined: {reason}");
     }
     Ok(())
 }

@@ -61,11 +61,14 @@ pub async fn park_with(connection: &mut AsyncPgConnection, parks: &[Park], with_
         let Some(park) = parks.iter().find(|park| park.submission.0 == id) else { continue };
         let Park { submission, generation, boundary, cause_class, summary, .. } = park;
         if submission.is_run() {
-            log::warn!("{boundary}: run {id} has failed as {cause_class}: {summary}");
+            log::warn!(submission_id:% = id; "{boundary}: run {id} has failed as {cause_class}: {summary}");
             let left = Cancelled { state: State::Cancelled, generation: *generation };
             super::cancel(connection, &[(*submission, Withdrawn { generation: *generation, left })], boundary).await?;
         } else {
-            log::warn!("{boundary}: parking submission {id} of problem {problem:?} as {cause_class}: {summary}");
+            log::warn!(
+                submission_id:% = id;
+                "{boundary}: parking submission {id} of problem {problem:?} as {cause_class}: {summary}"
+            );
         }
     }
     Ok(())

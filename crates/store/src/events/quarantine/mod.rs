@@ -86,8 +86,17 @@ pub async fn read(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<(Qu
     rows.into_iter().next().map(|(text, payload)| Ok((decoded(&text)?, payload.0))).transpose()
 }
 
-/// Quarantines rows whose destination is neither `events` nor a lane, which no claim would find. Returns each with the reason.
-pub async fn sweep(pool: &Pool) -> StoreResult<Vec<(Uuid, String)>> {
+row! {
+    /// A row that [`sweep`] has quarantined.
+    pub struct Swept {
+        pub event_id: Uuid,
+        pub submission_id: Uuid,
+        pub reason: String,
+    }
+}
+
+/// Quarantines rows whose destination is neither `events` nor a lane, which no claim would find.
+pub async fn sweep(pool: &Pool) -> StoreResult<Vec<Swept>> {
     Ok(sql_file!("sweep.sql").load(&mut pool.get().await?).await?)
 }
 

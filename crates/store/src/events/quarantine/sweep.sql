@@ -1,4 +1,4 @@
--- Quarantines unpublished rows whose destination has no stream. Returns their ids and the reason.
+-- Quarantines unpublished rows whose destination has no stream. Returns their ids, submissions and the reason.
 
 with known as (
     select 'judge:' || name as destination
@@ -71,4 +71,4 @@ where event_id = any(array(
         ))
     for update skip locked
 ))
-returning event_id, last_error
+returning event_id, aggregate_id as submission_id, last_error as reason
