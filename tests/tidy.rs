@@ -6,6 +6,8 @@
 mod alerts;
 #[path = "tidy/guarantees.rs"]
 mod guarantees;
+#[path = "tidy/logs.rs"]
+mod logs;
 #[path = "tidy/manual.rs"]
 mod manual;
 #[path = "tidy/packaging.rs"]

@@ -12,6 +12,7 @@ use hyper::Uri;
 use hyper_rustls::{HttpsConnector, MaybeHttpsStream};
 use hyper_util::rt::TokioIo;
 use judge_relay_protocol::webhook::address::{AddressPolicy, AddressRefused};
+use socket2::{SockRef, TcpKeepalive};
 use tokio::net::TcpStream;
 use tokio::time::Instant;
 use tower::util::BoxCloneSyncService;
@@ -22,6 +23,17 @@ use url::Url;
 const DNS_TTL: Duration = Duration::from_secs(10);
 /// The next address is tried beside one that has been silent for this long.
 const HEAD_START: Duration = Duration::from_millis(250);
+/// A quiet connection with a silence limit is probed this often.
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// How a client avoids the dead ones of several servers behind one address. By default, it does not.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Failover {
+    /// The addresses are tried again until there have been this many tries.
+    pub tries: usize,
+    /// A connection fails when the server's kernel has acknowledged nothing for this long.
+    pub silence_limit: Option<Duration>,
+}
 
 /// The addresses of a host name; none if the lookup fails. It may block.
 pub type Resolver = fn(&str) -> Vec<IpAddr>;
@@ -53,8 +65,9 @@ pub(super) fn connector(
     timeout: Duration,
     tls: Arc<rustls::ClientConfig>,
     resolver: Resolver,
+    failover: Failover,
 ) -> Connector {
-    let hosts = Arc::new(Hosts { policy, resolver, resolved: Mutex::default() });
+    let hosts = Arc::new(Hosts { policy, resolver, failover, resolved: Mutex::default() });
     let tcp = tower::service_fn(move |origin: Uri| Arc::clone(&hosts).connect(origin));
     BoxCloneSyncService::new(ServiceBuilder::new().timeout(timeout).service(HttpsConnector::from((tcp, tls))))
 }
@@ -93,6 +106,7 @@ type Resolved = HashMap<String, (Instant, Vec<IpAddr>)>;
 struct Hosts {
     policy: AddressPolicy,
     resolver: Resolver,
+    failover: Failover,
     resolved: Mutex<Resolved>,
 }
 
@@ -103,7 +117,13 @@ impl Hosts {
         let found = self.lookup(&url).await.unwrap_or_default();
         let allowed = self.policy.check(&url, |_| found).map_err(NoAddress::Refused)?;
         let port = url.port_or_known_default().unwrap_or_default();
-        connect_any(allowed.into_iter().map(|address| SocketAddr::new(address, port)).collect()).await
+        let tries = allowed.len().max(self.failover.tries);
+        let addresses = allowed.into_iter().map(|address| SocketAddr::new(address, port));
+        let stream = connect_any(addresses.cycle().take(tries).collect()).await?;
+        if let Some(limit) = self.failover.silence_limit {
+            limit_silence(stream.inner(), limit)?;
+        }
+        Ok(stream)
     }
 
     async fn lookup(&self, url: &Url) -> Option<Vec<IpAddr>> {
@@ -122,4 +142,12 @@ impl Hosts {
         resolved.retain(|_, (at, addresses)| at.elapsed() < DNS_TTL && !addresses.is_empty());
         resolved
     }
+}
+
+/// The user timeout covers a request that is not acknowledged. The probes extend it to the wait for the answer.
+fn limit_silence(stream: &TcpStream, limit: Duration) -> std::io::Result<()> {
+    let socket = SockRef::from(stream);
+    #[cfg(target_os = "linux")]
+    socket.set_tcp_user_timeout(Some(limit))?;
+    socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(PROBE_INTERVAL).with_interval(PROBE_INTERVAL))
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use connector::Failover;
 pub use connector::{NoAddress, Resolver, addresses_of, resolve};
 pub use exchange::{ExchangeError, read_whole, send};
 use http_body_util::Full;
@@ -24,6 +25,8 @@ const KEEP_ALIVE: Duration = Duration::from_secs(1);
 /// heng-controller closes idle connections after five seconds, and a POST on one that it is closing has an unknown outcome.
 /// This still lets a poll in every second keep its connection.
 const TRUSTED_KEEP_ALIVE: Duration = Duration::from_secs(2);
+/// Tries for one connection through a load balancer. They begin within four seconds.
+const BALANCED_TRIES: usize = 16;
 
 /// Its clones share one pool of connections. Dropping a request closes its connection.
 pub type HttpClient = legacy::Client<connector::Connector, Full<Bytes>>;
@@ -35,12 +38,30 @@ pub fn http_client(
     tls: Arc<rustls::ClientConfig>,
     resolver: Resolver,
 ) -> HttpClient {
-    pooled(connector::connector(policy, connect_limit, tls, resolver), KEEP_ALIVE)
+    pooled(connector::connector(policy, connect_limit, tls, resolver, Failover::default()), KEEP_ALIVE)
 }
 
 /// A client for a server that the operator has named, at any address. `connect_limit` is as in [`http_client`].
 pub fn trusted_client(connect_limit: Duration, tls: Arc<rustls::ClientConfig>) -> HttpClient {
-    pooled(connector::connector(AddressPolicy::any(), connect_limit, tls, resolve), TRUSTED_KEEP_ALIVE)
+    pooled(
+        connector::connector(AddressPolicy::any(), connect_limit, tls, resolve, Failover::default()),
+        TRUSTED_KEEP_ALIVE,
+    )
+}
+
+/// A client for replicas behind a load balancer, which may still give connections to a dead one.
+///
+/// While no connection is made, it starts further ones, and takes the first that works. With a `silence_limit`, a
+/// request fails when the replica's host has acknowledged nothing for that long. A slow answer is no silence, but a
+/// server that leaves a large request unread is.
+pub fn balanced_client(
+    policy: AddressPolicy,
+    connect_limit: Duration,
+    silence_limit: Option<Duration>,
+    tls: Arc<rustls::ClientConfig>,
+) -> HttpClient {
+    let failover = Failover { tries: BALANCED_TRIES, silence_limit };
+    pooled(connector::connector(policy, connect_limit, tls, resolve, failover), KEEP_ALIVE)
 }
 
 /// Like [`trusted_client`], but it connects to one of these `host:port` instead of a URL's host.

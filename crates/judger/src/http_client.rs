@@ -16,6 +16,9 @@ use url::{Position, Url};
 pub enum HttpError {
     #[error("the URL leads to an address that is not allowed")]
     AddressRefused,
+    /// The request was not sent.
+    #[error("{0}")]
+    NoConnection(String),
     #[error("{0}")]
     Failed(String),
 }
@@ -36,6 +39,7 @@ pub async fn send(client: &HttpClient, request: Builder, body: Bytes) -> Result<
     let request = request.body(Full::new(body)).map_err(|error| HttpError::Failed(error.to_string()))?;
     client.request(request).await.map_err(|error| match root_cause(&error) {
         cause if matches!(cause.downcast_ref(), Some(NoAddress::Refused(_))) => HttpError::AddressRefused,
+        cause if error.is_connect() => HttpError::NoConnection(cause.to_string()),
         cause => HttpError::Failed(cause.to_string()),
     })
 }

@@ -1,6 +1,7 @@
 //! A job that the judger has checked, with the commands of its languages.
 
-use judge_relay_protocol::callback_url::files_beside;
+use judge_relay_protocol::JudgeId;
+use judge_relay_protocol::callback_url::{files_beside, submission_in};
 use judge_relay_protocol::job::{Check, Job, JuryProgram, Program};
 use judge_relay_protocol::problem::icpc::Comparison;
 use judge_relay_protocol::problem::{Convention, scoring};
@@ -20,6 +21,15 @@ pub struct AdmittedJob {
     pub update_url: Url,
     pub finish_url: Url,
     pub reader: Reader,
+    pub log_ids: LogIds,
+}
+
+/// The fields of the log lines about a job, in the form that the service logs.
+#[derive(Clone)]
+pub struct LogIds {
+    /// `None` if another program has sent the job.
+    pub submission: Option<String>,
+    pub attempt: JudgeId,
 }
 
 pub struct AdmittedProgram {
@@ -77,7 +87,9 @@ impl AdmittedJob {
         let finish_url = callback_url("finish", &spec.callbacks.finish)?;
         // The service adds the callback URLs itself, so no submitter can choose this address.
         let reader = Reader { tenant: spec.origin.tenant.clone(), service_files: files_beside(finish_url.as_str()) };
-        Ok(AdmittedJob { spec, user, interactor, checker, icpc_comparison, update_url, finish_url, reader })
+        let submission = submission_in(finish_url.as_str()).map(|id| id.to_string());
+        let log_ids = LogIds { submission, attempt: JudgeId(spec.id) };
+        Ok(AdmittedJob { spec, user, interactor, checker, icpc_comparison, update_url, finish_url, reader, log_ids })
     }
 
     /// The user's program first.

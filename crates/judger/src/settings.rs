@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use anyhow::{Context, anyhow, bail, ensure};
-use judge_relay_http_client::{HttpClient, http_client, resolve};
+use judge_relay_http_client::{HttpClient, balanced_client, http_client, resolve};
 use judge_relay_protocol::webhook::address::{AddressPolicy, parse_ranges};
 use url::Url;
 
@@ -20,6 +20,8 @@ use crate::sandbox::{LOCAL, Place, Sandbox, Source};
 use crate::work_folder::WorkFolder;
 
 const CONNECT_LIMIT: Duration = Duration::from_secs(5);
+/// After this time without a packet, a replica of the service counts as dead.
+const SILENCE_LIMIT: Duration = Duration::from_secs(3);
 const GO_JUDGE_SLOTS: usize = 2;
 const BESIDE_DATA: &str = "programs run not only in go-judge, but also on the judger's machine, beside its data; if \
                            you do not trust their authors, remove `local` from --sandbox (JUDGER_SANDBOX)";
@@ -34,6 +36,8 @@ pub struct Settings {
     pub guarded_client: HttpClient,
     /// For the service, which may be on this machine.
     pub client: HttpClient,
+    /// For requests to the service that have failed before. It also waits for a host that is silent for a while.
+    pub patient_client: HttpClient,
     pub folder: WorkFolder,
 }
 
@@ -54,8 +58,12 @@ impl Settings {
         );
         let tls = Arc::new(judge_relay_base::tls::client_config(options.ca_file.as_deref()).context("--ca-file")?);
         let nearby = parse_ranges("loopback,link-local,0.0.0.0").map_err(anyhow::Error::msg)?;
-        let [guarded_client, client] = [download_policy, AddressPolicy::new(&nearby, &[])]
-            .map(|policy| http_client(policy, CONNECT_LIMIT, Arc::clone(&tls), resolve));
+        let guarded_client = http_client(download_policy, CONNECT_LIMIT, Arc::clone(&tls), resolve);
+        let service_client = |silence_limit| {
+            balanced_client(AddressPolicy::new(&nearby, &[]), CONNECT_LIMIT, silence_limit, Arc::clone(&tls))
+        };
+        let client = service_client(Some(SILENCE_LIMIT));
+        let patient_client = service_client(None);
         let sandbox_client = http_client(AddressPolicy::new(&nearby, &[]), LONGEST_WAIT, tls, resolve);
         let parent = options.work_dir.clone().unwrap_or_else(std::env::temp_dir);
         let data = std::env::var_os("JUDGE_RELAY_DATA").map(PathBuf::from);
@@ -67,7 +75,16 @@ impl Settings {
         let sources = sources(options, &access, || local_sandbox(folder.path(), options, &languages))?;
         let is_mixed = sources.len() > 1 && sources.iter().any(is_local);
         let local_warning = is_mixed.then_some(BESIDE_DATA).inspect(|warning| log::warn!("local sandbox: {warning}"));
-        Ok(Settings { options: options.clone(), sources, local_warning, languages, guarded_client, client, folder })
+        Ok(Settings {
+            options: options.clone(),
+            sources,
+            local_warning,
+            languages,
+            guarded_client,
+            client,
+            patient_client,
+            folder,
+        })
     }
 
     pub fn download_time(&self) -> Duration {

@@ -32,6 +32,11 @@ pub fn files_beside(finish_url: &str) -> Option<String> {
     finish_url.rsplit_once("/heng/finish/").map(|(base, _)| format!("{base}{FILES_PATH}"))
 }
 
+/// The submission that a finish callback of the service names. Nothing proves that the URL is authentic.
+pub fn submission_in(finish_url: &str) -> Option<SubmissionId> {
+    submission_of(finish_url.rsplit_once("/heng/finish/")?.1.split('/').next()?)
+}
+
 /// The keys of the tags. The first signs, all verify. Secrets cannot be read back.
 #[derive(Clone)]
 pub struct CallbackKeys {

@@ -44,6 +44,8 @@ pub struct JudgerStatus {
     pub undelivered: usize,
     /// By name.
     pub sandboxes: Vec<SandboxStatus>,
+    /// The names of the sandboxes that were recently removed on purpose: they still worked after losing their address.
+    pub removed_sandboxes: Vec<String>,
     pub features: Features,
     /// All jobs that it holds.
     pub jobs: Vec<HeldJob>,

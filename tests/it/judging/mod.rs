@@ -3,4 +3,5 @@
 mod explanations;
 mod judger;
 mod languages;
+mod logs;
 mod typed_jobs;

@@ -23,7 +23,7 @@ use url::Url;
 use uuid::Uuid;
 
 use crate::http_client;
-use crate::job::AdmittedJob;
+use crate::job::{AdmittedJob, LogIds};
 use crate::metrics::Counter;
 use crate::settings::Settings;
 use crate::tasks::Tasks;
@@ -38,6 +38,7 @@ const RETRY_MAX: Duration = Duration::from_secs(5);
 #[rtype("()")]
 pub struct Callback {
     job: Uuid,
+    log_ids: LogIds,
     url: Url,
     body: Bytes,
     is_finish: bool,
@@ -47,6 +48,7 @@ impl Callback {
     pub fn update(job: &AdmittedJob, update: &Update) -> Callback {
         Callback {
             job: job.spec.id,
+            log_ids: job.log_ids.clone(),
             url: job.update_url.clone(),
             body: json!(update).to_string().into(),
             is_finish: false,
@@ -56,6 +58,7 @@ impl Callback {
     pub fn finish(job: &AdmittedJob, finish: &Finish) -> Callback {
         Callback {
             job: job.spec.id,
+            log_ids: job.log_ids.clone(),
             url: job.finish_url.clone(),
             body: json!(finish).to_string().into(),
             is_finish: true,
@@ -71,6 +74,7 @@ pub struct ListUndelivered;
 /// The end of one try to send a job's first callback.
 struct Tried {
     job: Uuid,
+    log_ids: LogIds,
     /// The pause before this try.
     wait: Duration,
     result: Result<(), String>,
@@ -79,6 +83,7 @@ struct Tried {
 pub struct CallbackSender {
     tries: Tasks<Tried>,
     client: HttpClient,
+    patient_client: HttpClient,
     permits: Rc<Semaphore>,
     /// By job. The first of each is being sent.
     pending: HashMap<Uuid, VecDeque<Callback>>,
@@ -88,8 +93,14 @@ pub struct CallbackSender {
 
 impl CallbackSender {
     pub fn new(settings: &Settings) -> CallbackSender {
-        let (client, permits) = (settings.client.clone(), Rc::new(Semaphore::new(CONCURRENCY)));
-        CallbackSender { tries: Tasks::default(), client, permits, pending: HashMap::new(), is_failing: false }
+        CallbackSender {
+            tries: Tasks::default(),
+            client: settings.client.clone(),
+            patient_client: settings.patient_client.clone(),
+            permits: Rc::new(Semaphore::new(CONCURRENCY)),
+            pending: HashMap::new(),
+            is_failing: false,
+        }
     }
 
     fn send_first(&mut self, job: Uuid, wait: Duration) {
@@ -97,21 +108,28 @@ impl CallbackSender {
             self.pending.remove(&job);
             return;
         };
-        let (client, permits) = (self.client.clone(), Rc::clone(&self.permits));
+        let client = if wait.is_zero() { self.client.clone() } else { self.patient_client.clone() };
+        let permits = Rc::clone(&self.permits);
         self.tries.spawn(async move {
             if !wait.is_zero() {
                 sleep(wait).await;
             }
             let _permit = permits.acquire().await;
+            let log_ids = callback.log_ids.clone();
             let answer = timeout(TIMEOUT, post(&client, callback)).await;
-            Tried { job, wait, result: answer.unwrap_or(Err(format!("no answer within {TIMEOUT:?}"))) }
+            Tried { job, log_ids, wait, result: answer.unwrap_or(Err(format!("no answer within {TIMEOUT:?}"))) }
         });
     }
 
-    fn record(&mut self, result: &Result<(), String>) {
+    fn record(&mut self, ids: &LogIds, result: &Result<(), String>) {
         Counter::Callbacks.count(if result.is_ok() { "confirmed" } else { "failed" });
         match (result, std::mem::replace(&mut self.is_failing, result.is_err())) {
-            (Err(why), false) => log::warn!("a callback fails, and is repeated: {why}. Check the service's BASE_URL"),
+            (Err(why), false) => {
+                log::warn!(
+                    submission_id = ids.submission, attempt_id:% = ids.attempt;
+                    "a callback fails, and is repeated: {why}. Check the service's BASE_URL"
+                )
+            }
             (Ok(()), true) => log::info!("callbacks are confirmed again"),
             _ => {}
         }
@@ -143,8 +161,8 @@ impl Actor for CallbackSender {
 impl Supervised for CallbackSender {}
 
 impl StreamHandler<Tried> for CallbackSender {
-    fn handle(&mut self, Tried { job, wait, result }: Tried, _: &mut Context<Self>) {
-        self.record(&result);
+    fn handle(&mut self, Tried { job, log_ids, wait, result }: Tried, _: &mut Context<Self>) {
+        self.record(&log_ids, &result);
         let callbacks = self.pending.entry(job).or_default();
         // A later callback makes a failed update worthless.
         if result.is_ok() || (callbacks.len() > 1 && !callbacks[0].is_finish) {

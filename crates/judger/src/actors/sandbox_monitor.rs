@@ -30,8 +30,10 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const TESTING_INTERVAL: Duration = Duration::from_millis(200);
 /// Self-tests at once in one sandbox. They take memory and time beside its slots.
 const TESTS_MAX: usize = 3;
-/// Also the longest wait for one lookup.
-const LOOKUP_INTERVAL: Duration = Duration::from_secs(5);
+const LOOKUP_INTERVAL: Duration = Duration::from_secs(2);
+const LOOKUP_LIMIT: Duration = Duration::from_secs(5);
+/// The wait for the last check of a sandbox whose address is gone.
+const LAST_CHECK_LIMIT: Duration = Duration::from_secs(5);
 
 /// Sandboxes by name.
 pub type Sandboxes = BTreeMap<String, FoundSandbox>;
@@ -50,6 +52,30 @@ pub struct SandboxMonitor {
     watched: HashMap<String, (Arc<dyn Sandbox>, Option<SpawnHandle>)>,
 }
 
+/// The result of looking up all sources.
+struct Lookup {
+    /// The sandboxes of each source.
+    found: Vec<Sandboxes>,
+    /// The sandboxes that were removed on purpose.
+    removed: Vec<String>,
+}
+
+impl Lookup {
+    /// A dead server loses its address too. So only a sandbox that still works after that counts as removed on purpose.
+    async fn after(known: Vec<Sandboxes>, mut found: Vec<Sandboxes>) -> Lookup {
+        // A failed lookup must not remove sandboxes that work.
+        for (found, known) in found.iter_mut().zip(&known).filter(|(found, _)| found.is_empty()) {
+            found.clone_from(known);
+        }
+        let gone = known.into_iter().flatten().filter(|(name, _)| !found.iter().any(|all| all.contains_key(name)));
+        let if_working = async |(name, gone): (String, FoundSandbox)| {
+            matches!(timeout(LAST_CHECK_LIMIT, gone.sandbox.check()).await, Ok(Ok(()))).then_some(name)
+        };
+        let removed = join_all(gone.map(if_working)).await.into_iter().flatten().collect();
+        Lookup { found, removed }
+    }
+}
+
 impl SandboxMonitor {
     pub fn new(settings: Arc<Settings>, scheduler: Addr<JobScheduler>) -> SandboxMonitor {
         let found = vec![Sandboxes::new(); settings.sources.len()];
@@ -58,19 +84,17 @@ impl SandboxMonitor {
 
     fn look_up_all(&mut self, ctx: &mut Context<Self>) {
         let settings = Arc::clone(&self.settings);
-        let lookups = async move { join_all(settings.sources.iter().map(look_up)).await };
-        ctx.spawn(wrap_future::<_, Self>(lookups).map(|lookups, monitor, ctx| {
-            // A failed lookup must not remove sandboxes that work.
-            for (known, found) in monitor.found.iter_mut().zip(lookups).filter(|(_, found)| !found.is_empty()) {
-                *known = found;
-            }
-            monitor.watch_all(ctx);
+        let known = self.found.clone();
+        let lookups = async move { Lookup::after(known, join_all(settings.sources.iter().map(look_up)).await).await };
+        ctx.spawn(wrap_future::<_, Self>(lookups).map(|Lookup { found, removed }, monitor, ctx| {
+            monitor.found = found;
+            monitor.watch_all(removed, ctx);
             ctx.run_later(LOOKUP_INTERVAL, Self::look_up_all);
         }));
     }
 
     /// Tells JobScheduler which sandboxes there are, and watches exactly those.
-    fn watch_all(&mut self, ctx: &mut Context<Self>) {
+    fn watch_all(&mut self, removed: Vec<String>, ctx: &mut Context<Self>) {
         let mut sandboxes: Sandboxes = self.found.iter().flat_map(Sandboxes::clone).collect();
         for (_, (_, watch)) in self.watched.extract_if(|name, _| !sandboxes.contains_key(name)) {
             watch.map(|watch| ctx.cancel_future(watch));
@@ -89,7 +113,7 @@ impl SandboxMonitor {
             Place::GoJudge { authority, .. } if found.is_empty() => Some(authority.clone()),
             _ => None,
         });
-        let sending = self.scheduler.send(Found { sandboxes, unresolved: unresolved.collect() });
+        let sending = self.scheduler.send(Found { sandboxes, removed, unresolved: unresolved.collect() });
         ctx.spawn(wrap_future::<_, Self>(sending).map(|_, _, _| ()));
     }
 }
@@ -113,7 +137,7 @@ pub async fn look_up(source: &Source) -> Sandboxes {
         Place::Local(sandbox) => return Sandboxes::from([(LOCAL.to_owned(), with_slots(Arc::clone(sandbox) as _))]),
         Place::GoJudge { authority, access } => (authority, access),
     };
-    let found = timeout(LOOKUP_INTERVAL, tokio::net::lookup_host(authority)).await;
+    let found = timeout(LOOKUP_LIMIT, tokio::net::lookup_host(authority)).await;
     let addresses: Vec<SocketAddr> = found.into_iter().flatten().flatten().collect();
     // A server with an address of each family must not count twice.
     let has_ipv4 = addresses.iter().any(SocketAddr::is_ipv4);
@@ -169,4 +193,48 @@ async fn self_test(runner: &Runner, language: Arc<Language>) -> Result<Tested, S
     let result = runner.test(&language).await?;
     let warnings = runner.warnings().await?;
     Ok(Tested { sandbox: runner.name.clone(), language, result, warnings })
+}
+
+#[cfg(test)]
+mod tests {
+    use async_trait::async_trait;
+
+    use super::*;
+    use crate::content::Content;
+    use crate::sandbox::{Beginning, Command, File, Outcome};
+
+    /// It answers only checks, and only unless its name is `dead`.
+    struct Named(&'static str);
+
+    #[async_trait(?Send)]
+    impl Sandbox for Named {
+        async fn check(&self) -> Result<(), SandboxError> {
+            if self.0 == "dead" { Err(SandboxError::Unreachable("refused".to_owned())) } else { Ok(()) }
+        }
+
+        async fn put(&self, _: &Content) -> Result<File, SandboxError> {
+            unreachable!()
+        }
+
+        async fn get(&self, _: &File, _: u64) -> Result<Beginning, SandboxError> {
+            unreachable!()
+        }
+
+        async fn run(&self, _: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
+            unreachable!()
+        }
+    }
+
+    fn source(names: &[&'static str]) -> Sandboxes {
+        let found = |name| FoundSandbox { sandbox: Arc::new(Named(name)), slots: 1 };
+        names.iter().map(|name| (name.to_string(), found(*name))).collect()
+    }
+
+    #[tokio::test]
+    async fn only_a_working_sandbox_counts_as_removed() {
+        let known = vec![source(&["dead", "kept", "removed"]), source(&["unresolved"])];
+        let lookup = Lookup::after(known, vec![source(&["kept", "new"]), source(&[])]).await;
+        assert_eq!(lookup.removed, ["removed"]);
+        assert_eq!(Vec::from_iter(lookup.found.iter().flat_map(Sandboxes::keys)), ["kept", "new", "unresolved"]);
+    }
 }

@@ -41,7 +41,7 @@ use step::JudgedCase;
 pub use step::{Output, Step, StepError, Task};
 use syntax::BrokenDriver;
 
-use crate::job::{AdmittedJob, Role};
+use crate::job::{AdmittedJob, LogIds, Role};
 use crate::metrics::Counter;
 use crate::scheduling::{Neighbours, Preference};
 use crate::test_data::Archive;
@@ -312,21 +312,27 @@ impl Judging {
                 // The program itself is at fault, so its further cases get no more time.
                 self.conditions.extra_time = ExtraTime::default();
             } else {
-                report_unconfirmed(earlier);
+                report_unconfirmed(earlier, &self.job.log_ids);
             }
         }
         true
     }
 }
 
-fn report_unconfirmed(run: &Run) {
+fn report_unconfirmed(run: &Run, ids: &LogIds) {
     let Some(symptom) = run.symptom else { return };
     let event = format!("a program {} in sandbox {}, but not when it ran again", symptom.description(), run.sandbox);
     if run.blames_sandbox() {
         Counter::UnconfirmedFailures.count(&run.sandbox);
-        log::warn!("{event}. Check the load, memory and disk of that host");
+        log::warn!(
+            submission_id = ids.submission, attempt_id:% = ids.attempt;
+            "{event}. Check the load, memory and disk of that host"
+        );
     } else {
-        log::info!("{event}. Nothing shows a fault of the sandbox");
+        log::info!(
+            submission_id = ids.submission, attempt_id:% = ids.attempt;
+            "{event}. Nothing shows a fault of the sandbox"
+        );
     }
 }
 

@@ -89,6 +89,9 @@ pub enum Place {
 pub enum SandboxError {
     #[error("{0}")]
     Failed(String),
+    /// No connection could be made.
+    #[error("{0}")]
+    Unreachable(String),
     /// The command does not exist, or the sandbox is broken.
     #[error("the command cannot be started: {0}")]
     NotStarted(String),

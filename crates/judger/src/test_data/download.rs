@@ -28,16 +28,24 @@ struct Transient(String);
 
 /// The caller limits the time. `service` is how the URLs of the service's own files begin.
 pub async fn get(settings: &Settings, url: &Url, known: Option<&Validator>, service: Option<&str>) -> Downloaded {
-    match get_once(settings, url, known, service).await {
-        Err(error) if error.is::<Transient>() => get_once(settings, url, known, service).await,
+    match get_once(settings, &settings.client, url, known, service).await {
+        Err(error) if error.is::<Transient>() => {
+            get_once(settings, &settings.patient_client, url, known, service).await
+        }
         result => result,
     }
 }
 
-async fn get_once(settings: &Settings, url: &Url, known: Option<&Validator>, service: Option<&str>) -> Downloaded {
+async fn get_once(
+    settings: &Settings,
+    service_client: &HttpClient,
+    url: &Url,
+    known: Option<&Validator>,
+    service: Option<&str>,
+) -> Downloaded {
     let mut url = url.clone();
     for hop in 0..=REDIRECTS_MAX {
-        let client = if is_of_service(&url, service) { &settings.client } else { &settings.guarded_client };
+        let client = if is_of_service(&url, service) { service_client } else { &settings.guarded_client };
         // A redirect may lead to another file each time, and a validator holds for one file only.
         let answer = send(client, &url, known.filter(|_| hop == 0)).await?;
         let location = answer.headers().get(LOCATION).and_then(|value| value.to_str().ok());
@@ -79,7 +87,7 @@ async fn send(client: &HttpClient, url: &Url, known: Option<&Validator>) -> anyh
             "the URL must not lead to a loopback, link-local, metadata or denied address; use another host, or add its \
              address to the judger's --download-allow"
         ),
-        HttpError::Failed(why) => Transient(format!("no answer: {why}")).into(),
+        HttpError::NoConnection(why) | HttpError::Failed(why) => Transient(format!("no answer: {why}")).into(),
     })
 }
 

@@ -18,6 +18,7 @@ mod isolation;
 mod javascript;
 mod jobs;
 mod manual;
+mod network;
 mod parallel;
 mod points;
 mod protocol;

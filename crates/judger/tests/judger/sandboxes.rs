@@ -53,6 +53,20 @@ fn the_jobs_of_a_dead_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
 }
 
 #[test]
+fn sandboxes_that_end_together_cost_one_try() {
+    let mut all = Vec::from([(); 5].map(|()| GoJudge::start()));
+    let rig = judger(&Vec::from_iter(&all), "shell", &["--drain-ms", "0"]);
+    until_working(&rig, all.len());
+    rig.submit(&with(three(SLEEP), CPU, 60_000));
+    let busy = until(|| rig.status().sandboxes.into_iter().find(|one| one.load > 0), Option::is_some).unwrap();
+    // The job's sandbox ends last, so the job reaches no other.
+    all.sort_by_key(|sandbox| sandbox.address.to_string() == busy.name);
+    drop(all);
+    until_working(&rig, 0);
+    until(|| rig.status(), |status| status.queued == 1);
+}
+
+#[test]
 fn the_jobs_of_a_hung_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
     let (hanging, other) = (GoJudge::start(), GoJudge::start());
     let rig = judger(&[&hanging, &other], "shell", &[]);

@@ -32,7 +32,7 @@ impl Message {
         serde_json::from_str(&self.body).unwrap_or_else(|error| panic!("{error}: {self:?}"))
     }
 
-    fn read(stream: &TcpStream) -> Option<Message> {
+    pub fn read(stream: &TcpStream) -> Option<Message> {
         let (mut reader, mut message) = (BufReader::new(stream), Message { head: String::new(), body: String::new() });
         while !message.head.ends_with("\r\n\r\n") {
             reader.read_line(&mut message.head).ok().filter(|read| *read > 0)?;
@@ -71,7 +71,10 @@ pub struct Web {
 
 impl Web {
     pub fn start() -> Web {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        Web::at(TcpListener::bind("127.0.0.1:0").unwrap())
+    }
+
+    pub fn at(listener: TcpListener) -> Web {
         let web = Web {
             address: listener.local_addr().unwrap(),
             handlers: Arc::default(),

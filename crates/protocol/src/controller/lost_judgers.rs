@@ -31,6 +31,15 @@ impl LostJudgers {
         (working < before).then_some(LostJudgers { before, working, at })
     }
 
+    /// The same loss, after so many working judgers were removed on purpose.
+    pub(super) const fn without(self, removed: usize) -> LostJudgers {
+        LostJudgers {
+            before: self.before.saturating_sub(removed),
+            working: self.working.saturating_sub(removed),
+            ..self
+        }
+    }
+
     /// How many are missing.
     pub const fn count(self) -> usize {
         self.before.saturating_sub(self.working)
@@ -72,5 +81,23 @@ mod tests {
         let all = poll(&SystemStatus::default(), vec![works.clone(); 3], 0);
         let lost = |minute| poll(&all, vec![works.clone(), fails.clone()], minute).lost_judgers.map(LostJudgers::count);
         assert_eq!((lost(1), lost(60)), (Some(2), None), "an old report is not compared");
+    }
+
+    #[test]
+    fn a_removed_sandbox_is_not_lost() {
+        let sandbox = |name: char| SandboxStatus { name: name.into(), slots: 2, ..SandboxStatus::default() };
+        let mut report = SystemStatus::default();
+        // Each letter is a sandbox. `d` dies, and stays the only lost one until `f` replaces it.
+        for (listed, removed, missing) in
+            [("abcde", "", 0), ("abcd", "e", 0), ("abc", "e", 1), ("a", "bce", 1), ("a", "bce", 1), ("af", "bce", 0)]
+        {
+            let status = JudgerStatus {
+                sandboxes: listed.chars().map(sandbox).collect(),
+                removed_sandboxes: removed.chars().map(String::from).collect(),
+                ..JudgerStatus::default()
+            };
+            report = report.with_judger(status, Time::UNIX_EPOCH, Time::UNIX_EPOCH);
+            assert_eq!(report.lost_judgers.map_or(0, LostJudgers::count), missing, "{listed}");
+        }
     }
 }

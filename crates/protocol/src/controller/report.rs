@@ -78,7 +78,7 @@ impl SystemStatus {
             queued,
             callbacks_queued: count(&task["cbQueue"])?,
             undelivered,
-            lost_judgers: before.lost_with(&judgers, at),
+            lost_judgers: before.lost_with(&judgers, &[], at),
             judgers,
             empty_at: if known == 0 { Some(at) } else { before.empty_at },
             pile_since: before.pile_with(undelivered, at),
@@ -115,7 +115,7 @@ impl SystemStatus {
             queued: status.queued,
             callbacks_queued: status.undelivered,
             undelivered: status.undelivered,
-            lost_judgers: self.lost_with(&judgers, at),
+            lost_judgers: self.lost_with(&judgers, &status.removed_sandboxes, at),
             judgers,
             empty_at: if is_empty { Some(at) } else { self.empty_at },
             pile_since: self.pile_with(status.undelivered, at),
@@ -127,9 +127,12 @@ impl SystemStatus {
         }
     }
 
-    fn lost_with(&self, judgers: &[Judger], at: Time) -> Option<LostJudgers> {
-        let previous = if is_recent(Some(self.at), REMEMBERED, at) { working(&self.judgers) } else { 0 };
-        LostJudgers::after(self.lost_judgers, previous, working(judgers), at)
+    /// The workers that `removed` names count as if they had never been there.
+    fn lost_with(&self, judgers: &[Judger], removed: &[String], at: Time) -> Option<LostJudgers> {
+        let remaining: Vec<Judger> = self.judgers.iter().filter(|one| !removed.contains(&one.name)).cloned().collect();
+        let lost = self.lost_judgers.map(|lost| lost.without(working(&self.judgers) - working(&remaining)));
+        let previous = if is_recent(Some(self.at), REMEMBERED, at) { working(&remaining) } else { 0 };
+        LostJudgers::after(lost, previous, working(judgers), at)
     }
 
     fn pile_with(&self, undelivered: usize, at: Time) -> Option<Time> {

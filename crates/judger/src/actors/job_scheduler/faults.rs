@@ -15,13 +15,23 @@ impl JobScheduler {
         let state = self.sandboxes.get_mut(sandbox)?;
         let open = self.jobs.get_mut(&number)?;
         open.running.clear();
-        let may_try_again = open.judging.may_try_again();
-        let why = if matches!(error, SandboxError::Failed(_) | SandboxError::NotStarted(_)) {
+        let ids = open.job().log_ids.clone();
+        // A request that never arrived has not harmed the sandbox. So many sandboxes may end at once, and cost one try.
+        let is_unreachable = matches!(error, SandboxError::Unreachable(_));
+        let may_try_again = is_unreachable || open.judging.may_try_again();
+        let why = if is_unreachable || matches!(error, SandboxError::Failed(_) | SandboxError::NotStarted(_)) {
             state.fail(error.to_string());
+            log::info!(
+                submission_id = ids.submission, attempt_id:% = ids.attempt;
+                "a job was interrupted in sandbox {sandbox}: {error}"
+            );
             Counter::Repeats.add(sandbox, may_try_again.into());
             format!("a sandbox failed in each try; the last was {sandbox}: {error}")
         } else {
-            log::warn!("sandbox {sandbox}: {error}. The judger empties its cache and tries again");
+            log::warn!(
+                submission_id = ids.submission, attempt_id:% = ids.attempt;
+                "sandbox {sandbox}: {error}. The judger empties its cache and tries again"
+            );
             state.runner.forget_files();
             error.to_string()
         };

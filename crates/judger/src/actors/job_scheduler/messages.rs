@@ -1,11 +1,13 @@
 //! The messages of JobScheduler, and what it does for each.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use actix::fut::wrap_future;
 use actix::{AsyncContext, Context, Handler, Message, MessageResult, ResponseActFuture};
 use futures_util::future::join_all;
 use judge_relay_protocol::judger_status::JudgerStatus;
+use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::sandbox_state::SandboxState;
@@ -19,6 +21,8 @@ use crate::sandbox::SandboxError;
 
 /// The most jobs that the judger holds, with those whose result is undelivered.
 const JOBS_MAX: usize = 10_000;
+/// The status lists a removed sandbox this long, so that a service that was restarting still learns of it.
+const REMOVAL_LISTED_FOR: Duration = Duration::from_secs(600);
 
 #[derive(Message)]
 #[rtype("Result<(), Refusal>")]
@@ -77,6 +81,8 @@ impl Handler<Withdraw> for JobScheduler {
 #[rtype("()")]
 pub struct Found {
     pub sandboxes: Sandboxes,
+    /// The sandboxes that were removed on purpose since the last message.
+    pub removed: Vec<String>,
     /// Hosts that have never had an address.
     pub unresolved: Vec<String>,
 }
@@ -84,12 +90,14 @@ pub struct Found {
 impl Handler<Found> for JobScheduler {
     type Result = ();
 
-    fn handle(&mut self, Found { sandboxes, unresolved }: Found, ctx: &mut Context<Self>) {
+    fn handle(&mut self, Found { sandboxes, removed, unresolved }: Found, ctx: &mut Context<Self>) {
         for name in self.sandboxes.keys().filter(|name| !sandboxes.contains_key(*name)).cloned().collect::<Vec<_>>() {
             log::info!("sandbox {name} is no longer among the addresses of its host");
             self.sandboxes.remove(&name);
             self.take_back(&name);
         }
+        self.removed.extend(removed.into_iter().map(|name| (name, Instant::now())));
+        self.removed.retain(|name, at| at.elapsed() < REMOVAL_LISTED_FOR && !sandboxes.contains_key(name));
         let cache_bytes = self.settings.options.sandbox_cache_bytes;
         for (name, FoundSandbox { sandbox, slots }) in sandboxes {
             // An alert sees no increase in a series that begins at 1.

@@ -49,6 +49,8 @@ pub struct JobScheduler {
     sender: Addr<CallbackSender>,
     data: Rc<TestData>,
     sandboxes: BTreeMap<String, SandboxState>,
+    /// The sandboxes that were recently removed on purpose, and when.
+    removed: BTreeMap<String, Instant>,
     unresolved: Vec<String>,
     schedule: Schedule,
     /// The zero of the schedule's clock.
@@ -80,6 +82,7 @@ impl JobScheduler {
             settings,
             sender,
             sandboxes: BTreeMap::new(),
+            removed: BTreeMap::new(),
             unresolved: Vec::new(),
             schedule: Schedule::default(),
             created: Instant::now(),
@@ -142,9 +145,17 @@ impl JobScheduler {
 
     fn finish(&mut self, number: JobNumber, finish: Finish, ctx: &mut Context<Self>) {
         let Some(job) = self.remove(number) else { return };
-        Counter::Jobs.count(&format!("{:?}", deciding_kind(&finish)));
+        let kind = format!("{:?}", deciding_kind(&finish));
+        Counter::Jobs.count(&kind);
+        let ids = &job.log_ids;
         if let Some(case) = finish.result.cases.first().filter(|case| case.kind == Kind::SystemError) {
-            log::warn!("a job ends as a system error: {}", case.message);
+            log::warn!(
+                submission_id = ids.submission, attempt_id:% = ids.attempt;
+                "a job ends as a system error: {}",
+                case.message
+            );
+        } else {
+            log::debug!(submission_id = ids.submission, attempt_id:% = ids.attempt; "a job ends as {kind}");
         }
         self.finishing.insert(number, (job, finish));
         self.hand_over(number, ctx);

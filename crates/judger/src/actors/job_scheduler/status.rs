@@ -24,6 +24,7 @@ impl JobScheduler {
             queued: waiting.len(),
             running: running.len() + self.finishing.len(),
             sandboxes: sandboxes.chain(unresolved).collect(),
+            removed_sandboxes: self.removed.keys().cloned().collect(),
             languages: self.settings.languages.all().iter().map(|language| self.known(language)).collect(),
             ..JudgerStatus::default()
         };

@@ -27,7 +27,8 @@ use tokio::time::{Instant, timeout};
 use super::cores::Cores;
 use super::{Beginning, Command, File, Outcome, Sandbox, SandboxError};
 use crate::content::Content;
-use crate::{http_client, memory};
+use crate::http_client::{self, HttpError};
+use crate::memory;
 
 /// The wait for an answer that needs no work.
 const QUICK: Duration = Duration::from_secs(5);
@@ -197,7 +198,10 @@ impl GoJudge {
                 Some((content_type, body)) => (request.header(CONTENT_TYPE, content_type), body.into()),
                 None => (request, Bytes::new()),
             };
-            let no_answer = |error| failed(format!("does not answer: {error}"));
+            let no_answer = |error| match error {
+                HttpError::NoConnection(why) => SandboxError::Unreachable(format!("go-judge does not answer: {why}")),
+                error => failed(format!("does not answer: {error}")),
+            };
             let answer = http_client::send(&self.access.client, request, body).await.map_err(no_answer)?;
             self.answers.count();
             let status = answer.status();
