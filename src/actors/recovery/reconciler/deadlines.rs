@@ -76,6 +76,7 @@ pub(super) async fn look(engine: &Engine, memory: &mut Memory, listening_for: Du
     let ended = end(engine, memory, &lost).await?;
     found("overdue", ended);
     if ended > 0 {
+        engine.addresses.poller.wake();
         log::warn!(
             "{NAME}: the judge sent no result for {ended} jobs; they are sent again, or parked if their attempts are spent"
         );
