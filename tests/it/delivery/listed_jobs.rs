@@ -143,7 +143,8 @@ async fn fail_over(relay: &TestApp<ByHand>, number: usize) -> usize {
     };
     report_all(relay, vec![judger(number - 1, 3_600_000), judger(number, 0)]).await;
     let silent = "update controller_reports set roster = jsonb_set(roster, '{active}', roster -> 'active'
-                  || jsonb_build_object('confirmed_at', now() - interval '15 s', 'doubted_at', now() - interval '15 s'))";
+                  || jsonb_build_object('confirmed_at', past, 'doubted_at', past))
+                  from (select now() - interval '15 s' as past) earlier";
     relay.database.execute(silent).await;
     report(relay, judger(number, 0)).await;
     resend(relay).await

@@ -56,7 +56,7 @@ pub struct ControllerMonitor {
     /// A check result that is not yet in the model.
     checked: Option<CheckResult>,
     /// Whether a request has succeeded since this replica last stored a failed check. Its last good check may have been
-    /// stored after an outage began, and ended that. So the next bad one counts, whatever the dispatcher met in between.
+    /// stored after an outage began, and ended that. So the next bad one counts, even if a POST has failed in between.
     was_well: bool,
     /// Since when this replica waits for its next probe.
     waiting_since: Option<Instant>,
