@@ -1,5 +1,6 @@
 //! What the service makes of a judger's status. The tests store the status, and the fake controller holds the jobs.
 
+use chrono::TimeDelta;
 use judge_relay_operations::reports::status::Facts;
 use judge_relay_protocol::controller::roster::{Heard, Poll};
 use judge_relay_store::delivery::controller;
@@ -96,6 +97,30 @@ async fn an_unanswered_post_is_settled() {
         report(relay, json!({"uptime_ms": 3_600_000, "running": 1})).await;
         relay.reconcile().await;
         assert_eq!(relay.standing(id).await, "pending 1 ∅");
+    })
+    .await;
+}
+
+#[actix::test]
+async fn an_idle_report_is_rarely_written() {
+    with_held_jobs("1", async |relay| {
+        let pool = &relay.database.pool;
+        let began = controller::read(pool).await.unwrap().now;
+        // A judger without a working sandbox is never confirmed, so the database's clock changes nothing in the roster.
+        let is_written = async |milliseconds: i64, slots: usize| {
+            let poll = poll_of(vec![json!({"start_id": "a", "sandboxes": [{"slots": slots}]})]);
+            let at = began + TimeDelta::milliseconds(milliseconds);
+            controller::store_judgers(pool, &poll, at).await.unwrap();
+            controller::report(pool).await.unwrap().unwrap().at == at
+        };
+        assert!(is_written(0, 1).await);
+        assert!(!is_written(3_499, 1).await);
+        assert!(is_written(3_500, 1).await, "replicas of 0.5.0 need a report of the last 5 s");
+        assert!(is_written(3_501, 2).await, "it has changed");
+        relay.database.execute("update controller_reports set error = 'no answer'").await;
+        assert!(is_written(3_502, 2).await, "the error has ended");
+        relay.send("").await;
+        assert!(is_written(3_503, 2).await, "it proves that the job is lost");
     })
     .await;
 }

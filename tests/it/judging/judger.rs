@@ -157,6 +157,9 @@ async fn a_frozen_judger_is_reported() {
     let (judger, _sandbox) = without_working_sandbox();
     before(judger, async |relay, judger| {
         judger.freeze().unwrap();
+        // Another replica may get a status for as long as the stored one is fresh.
+        let stale = "update controller_reports set report = report || '{\"at\": \"2020-01-01T00:00:00Z\"}'";
+        relay.database.execute(stale).await;
         poll(relay).await;
         assert!(has_problem(relay, "judger_frozen").await && !has_problem(relay, "observer_failing").await);
         judger.kill().unwrap();

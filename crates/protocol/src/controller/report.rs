@@ -17,6 +17,9 @@ use crate::judger_status::{JudgerStatus, KIND, KnownLanguage, SandboxStatus};
 
 /// An older report decides nothing and is not shown.
 const FRESH: Duration = Duration::from_secs(5);
+/// An idle judger's report is stored again after this long. With the second until the next poll, that is still within
+/// `FRESH`, which replicas of 0.5.0 apply to every report.
+pub(super) const IDLE_KEPT: Duration = Duration::from_millis(3_500);
 /// More undelivered results than this, for this long, are a problem. Workers report every 3 s, so a few are only noise.
 const PILE: usize = 20;
 const PILE_FOR: Duration = Duration::from_secs(60);
@@ -147,7 +150,21 @@ impl SystemStatus {
 
     /// Does it still describe the judge?
     pub fn is_fresh(&self, now: Time) -> bool {
-        is_recent(Some(self.at), FRESH, now)
+        is_recent(Some(self.at), if self.is_idle_judger() { IDLE_KEPT + FRESH } else { FRESH }, now)
+    }
+
+    /// Is it from `judge-relay judger`, which held no job?
+    pub fn is_idle_judger(&self) -> bool {
+        self.sandboxes.is_some() && self.empty_at == Some(self.at)
+    }
+
+    /// Can it stay stored in place of `next`? Both must be of an idle judger, and differ only in their times.
+    pub fn can_stand_for(&self, next: &SystemStatus) -> bool {
+        let starts = next.starts.answered_like(&self.starts);
+        self.is_idle_judger()
+            && next.is_idle_judger()
+            && is_recent(Some(self.at), IDLE_KEPT, next.at)
+            && *self == SystemStatus { at: self.at, empty_at: self.empty_at, starts, ..next.clone() }
     }
 
     /// Does any worker take jobs?

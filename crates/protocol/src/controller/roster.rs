@@ -8,6 +8,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::lost_judgers::REMEMBERED;
+use super::report::IDLE_KEPT;
 use super::starts::Succession;
 use super::{Time, is_recent};
 use crate::judger_status::{JudgerStatus, SandboxStatus};
@@ -115,6 +116,26 @@ impl Roster {
     pub fn has_lost_standby(&self, now: Time) -> bool {
         self.ready_standbys(now) == 0
             && self.standbys.iter().any(|standby| is_recent(standby.ready_at, REMEMBERED, now))
+    }
+
+    /// Can it stay stored in place of `next` while the judge is idle? They may differ only by a few seconds in their
+    /// times. Each judger is compared by itself, because one replica may be the only one that hears it.
+    pub fn can_stand_for(&self, next: &Roster) -> bool {
+        let is_near = |stored: Time, next: Time| is_recent(Some(stored), IDLE_KEPT, next);
+        let is_same_active = |(stored, next): (&Active, &Active)| {
+            stored.start_id == next.start_id
+                && stored.doubted_at == next.doubted_at
+                && is_near(stored.confirmed_at, next.confirmed_at)
+        };
+        let is_same_standby = |(stored, next): (&Standby, &Standby)| {
+            stored.start_id == next.start_id
+                && is_near(stored.heard_at, next.heard_at)
+                && next.ready_at.is_none_or(|ready_at| is_recent(stored.ready_at, IDLE_KEPT, ready_at))
+        };
+        self.drained == next.drained
+            && self.active.as_ref().zip(next.active.as_ref()).is_some_and(is_same_active)
+            && self.standbys.len() == next.standbys.len()
+            && self.standbys.iter().zip(&next.standbys).all(is_same_standby)
     }
 
     /// Records a replica's poll. If another judger becomes active, this says how.
@@ -304,6 +325,25 @@ mod tests {
             play(&mut roster, polls);
             let now = roster.active.as_ref().unwrap().confirmed_at;
             assert_eq!((roster.ready_standbys(now), roster.has_lost_standby(now)), (ready, is_lost), "{polls}");
+        }
+    }
+
+    #[test]
+    fn only_news_must_be_stored() {
+        for (polls, second, words, is_kept) in [
+            ("0 a b", 3, "a b", true),
+            ("0 a b", 4, "a b", false),
+            ("0 a b, 3 a", 4, "a b", false),
+            ("0 a", 1, "a b", false),
+            ("0 a b:testing", 1, "a b", false),
+            ("0 a b", 1, "a b:draining", false),
+            ("0 a b, 1 cut b", 2, "a b", false),
+        ] {
+            let mut stored = Roster::default();
+            play(&mut stored, polls);
+            let mut next = stored.clone();
+            next.follow(&poll(words), at(second));
+            assert_eq!(stored.can_stand_for(&next), is_kept, "{polls}, {second} {words}");
         }
     }
 

@@ -72,6 +72,11 @@ impl Starts {
         self.known.drain(..self.known.len().saturating_sub(KNOWN_MAX));
     }
 
+    /// The same starts, with the time of the last answer of `other`.
+    pub(super) fn answered_like(&self, other: &Starts) -> Starts {
+        Starts { answered_at: other.answered_at, ..self.clone() }
+    }
+
     /// Do several judgers answer? After a restart the earlier id never returns.
     pub fn are_concurrent(&self, now: Time) -> bool {
         is_recent(self.alternated_at, ALTERNATION, now)

@@ -1,6 +1,7 @@
 //! Where the model of the controller is stored: `controller_state` and `controller_reports`, one row each.
 
 pub mod held;
+mod idle_report;
 pub mod in_flight;
 pub mod listed_jobs;
 pub mod status;
@@ -138,7 +139,9 @@ pub async fn claim_poll(pool: &Pool) -> StoreResult<Option<(SystemStatus, Time)>
          returning report, polled_at"
     );
     let mut claimed: Vec<(Option<Value>, Time)> = statement.load(&mut pool.get().await?).await?;
-    Ok(claimed.pop().map(|(report, at)| (report_of(report).unwrap_or_default(), at)))
+    let claimed = claimed.pop().map(|(report, at)| (report_of(report).unwrap_or_default(), at));
+    // The polls of an idle judger mostly write nothing, so its fresh report counts as another replica's poll.
+    Ok(claimed.filter(|(report, at)| !(report.is_idle_judger() && report.is_fresh(*at))))
 }
 
 /// Stores what a poll found.
@@ -184,6 +187,9 @@ row! {
 /// Stores what the judgers have answered after `at`. All replicas do that, so the row is locked.
 pub async fn store_judgers(pool: &Pool, poll: &Poll, at: Time) -> StoreResult<Choice> {
     let mut connection = pool.get().await?;
+    if let Some(choice) = idle_report::unchanged_choice(&mut connection, poll, at).await? {
+        return Ok(choice);
+    }
     connection
         .transaction(async |connection| {
             let lock = sql!(
