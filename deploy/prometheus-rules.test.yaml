@@ -59,6 +59,26 @@ tests:
         eval_time: 13m
         exp_samples:
           - { labels: '{alertname="JudgeRelaySubmissionsRefused", cause="outdated_server"}', value: 1 }
+  - name: a migration pages only after the last other replica has stopped
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="new"}', values: '1x50' }
+      - { series: 'judge_relay_collector_up{instance="old"}', values: '1x40 stale' }
+      - { series: 'judge_relay_collector_up{instance="new"}', values: '0x50' }
+      - { series: 'judge_relay_start_waiting{cause="starting", instance="new"}', values: '1 0x49' }
+      - { series: 'judge_relay_start_waiting{cause="migrating", instance="new"}', values: '0 1x49' }
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 25m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayStartWaits"}', value: 1 }
+      - expr: count by (alertname, cause) (ALERTS{alertstate="firing", severity="page"})
+        eval_time: 45m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelaySubmissionsRefused", cause="migrating"}', value: 1 }
   - name: JudgeRelayRedisFailing
     interval: 1m
     input_series:

@@ -15,7 +15,7 @@ groups:
             made, and the judge repeats its callbacks for a while only.
 
       - alert: JudgeRelayCollectorFailed
-        expr: judge_relay_collector_up == 0
+        expr: judge_relay_collector_up == 0 unless ignoring (cause) judge_relay_start_waiting == 1
         for: 2m
         labels: { severity: page }
         annotations:
@@ -24,8 +24,12 @@ groups:
             judge_relay_collector_errors_total says which: "tables" is PostgreSQL, "streams" is Redis. GET /v1/status shows the error. Bring
             the store back; nothing has to be repaired afterwards.
 
+      # A start counts only while all replicas are in one. Every replica exports collector_up.
       - alert: JudgeRelaySubmissionsRefused
-        expr: max by (cause) (judge_relay_submissions_refused) == 1
+        expr: >-
+          max by (cause) (judge_relay_submissions_refused) == 1
+          or (max by (cause) (judge_relay_start_waiting) == 1
+            unless on () (judge_relay_collector_up unless ignoring (cause) judge_relay_start_waiting == 1))
         for: 1m
         labels: { severity: page }
         annotations:
@@ -33,6 +37,16 @@ groups:
           action: >-
             "judge-relay status" or GET /v1/status has the replicas, the error and what to do. Clients must repeat refused submissions with
             the same keys.
+
+      - alert: JudgeRelayStartWaits
+        expr: judge_relay_start_waiting == 1
+        for: 30m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ $labels.instance }} has been {{ $labels.cause }} for half an hour'
+          action: >-
+            "judge-relay status" names the process that blocks a migration.
+            The replica's log has the error of one that fails.
 
       - alert: JudgeRelayRedisFailing
         expr: max by (cause) (judge_relay_redis_failing) == 1

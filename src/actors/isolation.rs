@@ -28,7 +28,7 @@ pub(super) async fn limited<T>(
     if let Ok(result) = timeout(limit, caught(work)).await {
         return result;
     }
-    let silent = |_| StoreError::Unavailable(format!("no answer within {limit:?}"));
+    let silent = |_| StoreError::no_answer(limit);
     timeout(PROBE_LIMIT, instances::takes_writes(pool)).await.map_err(silent)??;
     Err(StoreError::timed_out(format!("no answer within {limit:?}; another transaction probably holds a lock")))
 }

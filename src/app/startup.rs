@@ -8,6 +8,7 @@ use std::time::Duration;
 use judge_relay_base::retries::Retries;
 use judge_relay_config::Config;
 use judge_relay_operations::recovery::watermark_feed::{self, Feed, FeedWatch};
+use judge_relay_protocol::health::HealthCause;
 use judge_relay_store::StoreError;
 use judge_relay_store::db::connect::{ConnectCause, ConnectError, ReadyConnection, ServerFacts};
 use judge_relay_store::db::{migrations, privileges};
@@ -39,15 +40,33 @@ pub struct Unsupported(String);
 struct NotYet {
     /// For `/readyz`.
     reason: &'static str,
-    error: ConnectError,
+    /// The pools fail with it meanwhile.
+    error: StoreError,
+    /// Waiting does not help.
+    is_final: bool,
 }
 
 impl NotYet {
-    fn because(reason: &'static str) -> NotYet {
-        NotYet { reason, error: ConnectError { cause: ConnectCause::Unreachable, text: reason.to_owned() } }
+    fn new(reason: &'static str, error: impl Into<StoreError>) -> NotYet {
+        NotYet { reason, error: error.into(), is_final: false }
     }
 
-    /// Waiting does not help.
+    fn starting(reason: &'static str) -> NotYet {
+        NotYet::new(reason, StoreError::Unavailable { cause: HealthCause::Starting, message: reason.to_owned() })
+    }
+
+    fn migrating(reason: &'static str) -> NotYet {
+        NotYet::new(reason, StoreError::Unavailable { cause: HealthCause::Migrating, message: reason.to_owned() })
+    }
+
+    /// A migration that PostgreSQL has refused stays pending, and shows no fault of the server.
+    fn failed_migration(error: StoreError) -> NotYet {
+        match error {
+            StoreError::Refused(message) => StoreError::Unavailable { cause: HealthCause::Migrating, message }.into(),
+            other => other.into(),
+        }
+    }
+
     fn never(text: impl Into<String>) -> NotYet {
         ConnectError::new(ConnectCause::Unsupported, text).into()
     }
@@ -60,20 +79,20 @@ impl NotYet {
 
 impl From<ConnectError> for NotYet {
     fn from(error: ConnectError) -> NotYet {
-        NotYet { reason: error.cause.sentence(), error }
+        let is_final = error.cause == ConnectCause::Unsupported;
+        NotYet { is_final, ..NotYet::new(error.cause.sentence(), error) }
     }
 }
 
 impl From<StoreError> for NotYet {
     fn from(error: StoreError) -> NotYet {
-        let error = ConnectError { cause: ConnectCause::Unreachable, text: error.to_string() };
-        NotYet { reason: "the database cannot be migrated; the log has the error", error }
+        NotYet::new("the database cannot be migrated; the log has the error", error)
     }
 }
 
 /// Call it before the actors start.
 pub(crate) fn hold(engine: &Engine, registry: &Registry) {
-    NotYet::because("PostgreSQL has not been reached yet").hold(engine, registry);
+    NotYet::starting("PostgreSQL has not been reached yet").hold(engine, registry);
 }
 
 /// Returns when both stores were reached and the database is known to be this replica's, however long that takes. Readiness waits for
@@ -95,12 +114,10 @@ async fn wait_for_postgresql(engine: &Engine, registry: &Registry) -> Result<(),
     loop {
         match prepare_postgresql(engine, registry, &mut watch).await {
             Ok(facts) => break report(&facts, &engine.config),
-            Err(NotYet { error, .. }) if error.cause == ConnectCause::Unsupported => {
-                return Err(Unsupported(error.text));
-            }
+            Err(not_yet) if not_yet.is_final => return Err(Unsupported(not_yet.error.message().to_owned())),
             Err(not_yet) => {
                 not_yet.hold(engine, registry);
-                retries.wait(format!("waiting for PostgreSQL: {}", not_yet.error)).await;
+                retries.wait(format!("waiting for PostgreSQL: {}", not_yet.error.message())).await;
             }
         }
     }
@@ -138,7 +155,7 @@ async fn prepare_postgresql(
         return Err(ConnectError::new(ConnectCause::ReadOnly, READ_ONLY).into());
     }
     let mut session = migrated(engine, registry).await?;
-    NotYet::because("the database is being checked against Redis").hold(engine, registry);
+    NotYet::starting("the database is being checked against Redis").hold(engine, registry);
     if redis_answers && watermark_feed::is_running(streams, Some((connector, &mut session))).await? {
         return Err(NotYet::never(FOREIGN_REDIS));
     }
@@ -160,17 +177,17 @@ async fn migrated(engine: &Engine, registry: &Registry) -> Result<ReadyConnectio
                 privileges::wrong_rights(&mut session, None).await?.into_iter().find(|rights| rights.are_missing);
             let Some(rights) = missing else { return Err(error.into()) };
             let error = ConnectError::new(ConnectCause::Rejected, format!("check DATABASE_URL: {rights}"));
-            return Err(NotYet { reason: "the role lacks rights on the tables; the log has the commands", error });
+            return Err(NotYet::new("the role lacks rights on the tables; the log has the commands", error));
         }
     }
     if let Some(why) = schemas::overlooked(&mut session).await? {
         return Err(NotYet::never(why));
     }
     if !engine.config.migrate_at_start {
-        return Err(NotYet::because("the database is not migrated; run `judge-relay migrate`"));
+        return Err(NotYet::migrating("the database is not migrated; run `judge-relay migrate`"));
     }
-    NotYet::because("the database is being migrated").hold(engine, registry);
-    match migrations::apply(connector, session, migrations::ALL).await.map_err(NotYet::from) {
+    NotYet::migrating("the database is being migrated").hold(engine, registry);
+    match migrations::apply(connector, session, migrations::ALL).await.map_err(NotYet::failed_migration) {
         Ok(applied) => {
             if let Some(last) = applied.last() {
                 log::info!("applied {} migrations, up to {last}", applied.len());

@@ -356,7 +356,7 @@ impl From<StoreError> for ApiError {
             return ApiError::NotNow(why.to_owned());
         }
         match error {
-            StoreError::Unavailable(cause) | StoreError::Temporary { message: cause, .. } => {
+            StoreError::Unavailable { message: cause, .. } | StoreError::Temporary { message: cause, .. } => {
                 log::warn!("a request was answered 503: {cause}");
                 ApiError::StoreUnavailable
             }

@@ -227,5 +227,5 @@ impl Intake {
 }
 
 fn only(outcomes: Vec<Submitted>) -> StoreResult<Submitted> {
-    outcomes.into_iter().next().ok_or_else(|| StoreError::Unavailable("no answer for a submission".to_owned()))
+    outcomes.into_iter().next().ok_or_else(|| StoreError::unreachable("no answer for a submission"))
 }

@@ -215,7 +215,7 @@ impl Api {
 
     async fn within_limit<T>(&self, call: impl Future<Output = StoreResult<T>>) -> StoreResult<T> {
         let limit = self.store_limit;
-        let silent = |_| StoreError::Unavailable(format!("no answer within {limit:?}"));
+        let silent = |_| StoreError::no_answer(limit);
         tokio::time::timeout(limit, call).await.map_err(silent)?
     }
 

@@ -163,8 +163,14 @@ async fn problems(
         facts.stores.add_shared(&api.streams).await;
         return Some(facts.problems());
     }
-    let mut stores = outage.map(|error| StoreFacts::unreadable(&api.pool, error)).unwrap_or_default();
+    let mut stores = match outage {
+        Some(error) => StoreFacts::unreadable(&api.pool, error).await,
+        None => StoreFacts::default(),
+    };
     stores.add_own(&api.health, caller.is_environment_admin);
+    if api.registry.on_hold().is_some() {
+        stores.add_shared(&api.streams).await;
+    }
     Some(stores.problems()).filter(|problems| !problems.is_empty())
 }
 

@@ -1,4 +1,6 @@
 //! Notes every submission that is answered with 5xx, with its cause, wherever in the request it failed.
+//!
+//! A replica that starts or shuts down is not ready, so its refusals show no fault, and are not noted.
 
 use std::cell::Cell;
 
@@ -32,13 +34,14 @@ pub(super) async fn watch<Body: MessageBody>(
     let Some(api) = request.app_data::<web::Data<Api>>().filter(|_| submits).cloned() else {
         return next.call(request).await;
     };
+    let was_starting = api.registry.on_hold().is_some();
     let call = async { (next.call(request).await, STORE_ERROR.with(Cell::take)) };
     let (response, error) = STORE_ERROR.scope(Cell::new(None), call).await;
     let status =
         response.as_ref().map_or_else(|error| error.as_response_error().status_code(), ServiceResponse::status);
     if status.is_success() {
         api.health.accepted();
-    } else if status.is_server_error() {
+    } else if status.is_server_error() && !was_starting && !api.registry.draining() {
         api.health.refused(match error {
             Some(error) => judge_relay_operations::delivery::health::of_postgres(&api.pool, &error),
             None if status == StatusCode::SERVICE_UNAVAILABLE => HealthCause::Overloaded.into(),

@@ -51,10 +51,7 @@ async fn run(connector: &Connector, arguments: &Arguments) -> ExitCode {
     let connect = async || {
         super::outdated_server::consult_redis(connector).await;
         if connector.check_requirements().await?.is_read_only {
-            return Err(ConnectError {
-                cause: ConnectCause::ReadOnly,
-                text: "it is a standby or read-only".to_owned(),
-            });
+            return Err(ConnectError::new(ConnectCause::ReadOnly, "it is a standby or read-only"));
         }
         connector.single().await
     };
@@ -62,8 +59,8 @@ async fn run(connector: &Connector, arguments: &Arguments) -> ExitCode {
         let error = match connect().await {
             Ok(session) => match apply(connector, session, arguments.second_installation).await {
                 Ok(code) => return code,
-                Err(StoreError::Unavailable(text) | StoreError::Temporary { message: text, .. }) => {
-                    ConnectError { cause: ConnectCause::Unreachable, text }
+                Err(StoreError::Unavailable { message, .. } | StoreError::Temporary { message, .. }) => {
+                    ConnectError::new(ConnectCause::Unreachable, message)
                 }
                 Err(error) => return fail(&error.to_string()),
             },

@@ -206,7 +206,9 @@ pub(super) async fn again<T>(work: impl AsyncFn() -> StoreResult<T>) -> StoreRes
     let mut tries = 1;
     loop {
         match work().await {
-            Err(StoreError::Unavailable(why) | StoreError::Temporary { message: why, .. }) if tries < TRIES => {
+            Err(StoreError::Unavailable { message: why, .. } | StoreError::Temporary { message: why, .. })
+                if tries < TRIES =>
+            {
                 log::warn!("PostgreSQL does not answer, retrying: {why}");
                 tokio::time::sleep(PAUSE * tries).await;
                 tries += 1;

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use judge_relay_base::visible;
-use judge_relay_operations::reports::status::{Facts, Notice, StoreFacts};
+use judge_relay_operations::reports::status::{Facts, Notice, StoreFacts, incidents};
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::operator::dead_letters::TenantScope;
@@ -43,7 +43,7 @@ pub(super) fn status(arguments: &Arguments) -> ExitCode {
     arguments.operation.run_unchecked(async |pool, streams| match look(pool, streams, &arguments.operation).await {
         Ok(said) => Ok(said),
         Err(error) => {
-            let problems = StoreFacts::unreadable(pool, &error).problems();
+            let problems = StoreFacts::unreadable(pool, &error).await.problems();
             let text = problems_text(&problems).trim_end().to_owned();
             Ok(CommandOutput::of(&serde_json::json!({ "problems": problems }), text, false))
         }
@@ -71,11 +71,15 @@ async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> 
 fn problems_text(problems: &[Notice]) -> String {
     let problem = |problem: &Notice| {
         let mark = if problem.urgent { "URGENT" } else { "note" };
-        let detail =
-            problem.detail.as_ref().map_or_else(String::new, |detail| format!("        {}\n", visible::line(detail)));
-        format!("{mark:<8}{}\n{detail}        {}\n", visible::line(&problem.text), problem.advice)
+        let cause = problem.cause.as_ref().map(ToString::to_string);
+        let indented = |line: &String| format!("        {}\n", visible::line(line));
+        let details: String = problem.detail.iter().chain(&cause).map(indented).collect();
+        format!("{mark:<8}{}\n{details}        {}\n", visible::line(&problem.text), problem.advice)
     };
-    if problems.is_empty() { "Nothing needs attention.\n".to_owned() } else { problems.iter().map(problem).collect() }
+    if problems.is_empty() {
+        return "Nothing needs attention.\n".to_owned();
+    }
+    incidents(problems).iter().map(problem).collect()
 }
 
 fn text(status: &Status) -> String {

@@ -24,6 +24,10 @@ pub enum HealthCause {
     PostgresSlow,
     /// It reports some other error.
     PostgresError,
+    /// The process is starting, and has found no fault.
+    Starting,
+    /// The process waits for the migrations of its version.
+    Migrating,
     /// A limit of the service itself is reached.
     Overloaded,
     /// It has reached `maxmemory`.
@@ -46,6 +50,11 @@ impl HealthCause {
     /// Submissions do not need Redis.
     pub const fn refuses_submissions(self) -> bool {
         !matches!(self, HealthCause::RedisFull | HealthCause::RedisReadOnly | HealthCause::RedisUnreachable)
+    }
+
+    /// Whether it is a state of the start and no fault. The process is not ready then, so callers use other replicas.
+    pub const fn is_start(self) -> bool {
+        matches!(self, HealthCause::Starting | HealthCause::Migrating)
     }
 }
 

@@ -95,9 +95,14 @@ async fn probe_postgres(pool: &Pool) -> Option<StoreFault> {
 }
 
 fn show(troubles: &[StoreFault]) {
-    for (gauges, refuses) in [(&METRICS.submissions_refused, true), (&METRICS.redis_failing, false)] {
-        let trouble = troubles.iter().find(|trouble| trouble.cause.refuses_submissions() == refuses);
-        let current = trouble.map(|trouble| trouble.cause.code());
+    let of_kind = |is_of_kind: fn(HealthCause) -> bool| {
+        troubles.iter().map(|trouble| trouble.cause).find(|cause| is_of_kind(*cause)).map(HealthCause::code)
+    };
+    for (gauges, current) in [
+        (&METRICS.start_waiting, of_kind(HealthCause::is_start)),
+        (&METRICS.submissions_refused, of_kind(|cause| cause.refuses_submissions() && !cause.is_start())),
+        (&METRICS.redis_failing, of_kind(|cause| !cause.refuses_submissions())),
+    ] {
         for code in current.clone().into_iter().chain(by_label(gauges).into_iter().map(|(code, _)| code)) {
             gauges.with_label_values(&[&code]).set(i64::from(current.as_ref() == Some(&code)));
         }

@@ -27,7 +27,7 @@ async fn the_code_decides_the_class_whatever_the_message_says() {
         let error = StoreError::from(database.pool.get().await.unwrap().batch_execute(sql).await.unwrap_err());
         let class = match &error {
             StoreError::Refused(_) => "data".to_owned(),
-            StoreError::Unavailable(_) => "not reached".to_owned(),
+            StoreError::Unavailable { .. } => "not reached".to_owned(),
             StoreError::Temporary { sqlstate, .. } if error.is_outage() => format!("{sqlstate} outage"),
             StoreError::Temporary { sqlstate, .. } => format!("{sqlstate} of some rows"),
         };

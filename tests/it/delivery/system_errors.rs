@@ -3,7 +3,7 @@
 use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay_base::telemetry::Metrics;
 use judge_relay_fake_controller::{OddBody, When};
-use judge_relay_operations::reports::status::Facts;
+use judge_relay_operations::reports::status::{Facts, Notice, incidents};
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_protocol::{Destination, Generation, JudgeId, SubmissionId};
@@ -17,6 +17,7 @@ use judge_relay_stream::BufferedFinish;
 use crate::harness::app::{Builder, ByHand, TestApp};
 use crate::harness::database::TestDatabase;
 use crate::harness::engine::with_source;
+use crate::harness::problems::upload_pairs;
 use crate::harness::seed::{CASES, TENANT, finish, finish_body, result_rules, unknown_attempt};
 use crate::harness::settled::violations;
 use crate::harness::sweep::{cut_points, polled};
@@ -159,6 +160,38 @@ async fn a_failed_checker_is_named_to_its_tenant_at_once_and_until_it_accepts_so
         assert_eq!((named(TENANT).await, named("other").await), (expected, 0), "after {verdict}");
         relay.database.execute(RETRY_LATER).await;
     }
+}
+
+#[actix::test]
+async fn a_broken_checker_is_one_incident_until_it_is_mended() {
+    let relay = &TestApp::builder().variable("JUDGE_RELAY_ATTEMPTS_MAX", "1").by_hand().await;
+    let pool = &relay.database.pool;
+    let judge = async |verdict: &str| {
+        let key = uuid::Uuid::new_v4();
+        let enqueue = format!("select enqueue_source('p', 'u', 'c', '// verdict: {verdict}', '{key}', '{TENANT}')");
+        relay.database.execute(&enqueue).await;
+        round_trip(relay).await;
+    };
+    let problems = async || {
+        let whose = TenantScope { tenant: TENANT, include_unowned: false };
+        let mut problems = Facts::read(pool, whose, Some(0.0)).await.unwrap().problems();
+        problems.retain(|problem| !matches!(&*problem.code, "no_replica" | "updates_missing"));
+        problems
+    };
+    let codes = |notices: Vec<Notice>| notices.into_iter().map(|notice| notice.code).collect::<Vec<_>>();
+    upload_pairs(pool, TENANT, "p", &[("1", "1")]).await;
+    judge("system_compile_error").await;
+    judge("system_compile_error").await;
+    assert_eq!(codes(problems().await), ["checker_failing", "dead_letters", "system_errors"]);
+    assert_eq!(codes(incidents(&problems().await)), ["checker_failing"]);
+
+    judge("wa").await;
+    relay.database.execute("update dead_letters set cause_class = 'refused_400'").await;
+    assert_eq!(codes(incidents(&problems().await)), ["checker_failing", "dead_letters"]);
+
+    upload_pairs(pool, TENANT, "p", &[("1", "2")]).await;
+    judge("wa").await;
+    assert_eq!(codes(problems().await), ["dead_letters"]);
 }
 
 #[actix::test]

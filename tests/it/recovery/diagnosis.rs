@@ -183,6 +183,16 @@ async fn a_refusal_is_reported_until_submissions_are_accepted_again() {
     assert_eq!(reported(), 1, "nothing was accepted since");
 }
 
+#[tokio::test(start_paused = true)]
+async fn an_outage_between_two_probes_is_reported_briefly() {
+    let health = Health::default();
+    health.refused(HealthCause::PostgresUnreachable.into());
+    tokio::time::advance(Duration::from_secs(29)).await;
+    assert_eq!(health.report().troubles.len(), 1);
+    tokio::time::advance(Duration::from_secs(1)).await;
+    assert!(health.is_well());
+}
+
 #[test]
 fn failed_probes_are_no_refusal_while_submissions_are_accepted() {
     let health = Health::default();

@@ -1,10 +1,14 @@
 //! The status lists problems first, with or without a running service.
 
 use judge_relay_fake_controller::{StatusAnswer, When};
+use judge_relay_operations::reports::status::{Facts, Notice};
 use judge_relay_store::delivery::instances::heartbeat;
+use judge_relay_store::delivery::submissions::NewSubmission;
+use judge_relay_store::operator::dead_letters::TenantScope;
 use serde_json::Value;
 use uuid::Uuid;
 
+use crate::db::migrations::register_replica;
 use crate::harness::app::TestApp;
 use crate::harness::command::{json_of, run};
 use crate::harness::database::TestDatabase;
@@ -97,6 +101,60 @@ async fn more_judgers_are_advised_only_if_nothing_else_explains_the_wait() {
             "{change}: {problems}"
         );
     }
+}
+
+/// The notices by the database alone, as if a replica ran.
+async fn problems(database: &TestDatabase) -> Vec<Notice> {
+    register_replica(database, "pod-1", "test").await;
+    let whose = TenantScope { tenant: TENANT, include_unowned: false };
+    Facts::read(&database.pool, whose, Some(0.0)).await.unwrap().problems()
+}
+
+#[tokio::test]
+async fn each_lane_has_its_own_backlog() {
+    let database = TestDatabase::fresh().await;
+    let in_lane = |lane: &str| NewSubmission { lane: lane.to_owned(), ..new_submission(lane) };
+    database.submit_all(&["contest", "rejudge"].map(in_lane)).await;
+    let usual = "update lanes set paused = (name = 'rejudge'), updated_at = '2020-01-01';
+                 update outbox_events
+                 set cause = 'submit', occurred_at = now() - interval '1 hour',
+                     published_at = null, stream_id = null";
+    for (change, expected) in [
+        ("", vec!["The judge is idle, but a submission in lane contest"]),
+        ("update outbox_events set published_at = now(), stream_id = '1-1'", vec!["idle"]),
+        ("update outbox_events set occurred_at = now()", vec![]),
+        ("update outbox_events set cause = 'system_error', available_at = now() + interval '1 hour'", vec![]),
+        ("update lanes set paused = false", vec!["lane contest", "lane rejudge"]),
+        ("update lanes set updated_at = now() + interval '1 hour'", vec!["The oldest submission in lane contest"]),
+    ] {
+        database.execute(&format!("{usual}; {change}")).await;
+        let mut found = problems(&database).await;
+        found.retain(|problem| problem.code == "backlog_old");
+        assert_eq!(found.len(), expected.len(), "{change}: {found:?}");
+        for (problem, words) in found.iter().zip(expected) {
+            assert!(problem.text.contains(words), "{change}: {problem:?}");
+            assert_eq!(problem.urgent, problem.text.contains("idle"), "{change}: {problem:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_dead_webhook_is_one_incident() {
+    let database = TestDatabase::fresh().await;
+    let behind = format!(
+        "insert into event_log
+         select 1, gen_random_uuid(), '{TENANT}', 'submission', gen_random_uuid(), 'SubmissionJudged', '{{}}', 1, 1,
+                '2020-01-01', '2020-01-01';
+         insert into webhook_endpoints (id, tenant, name, url, event_types, details, secrets, position, disabled_reason)
+         select gen_random_uuid(), '{TENANT}', name, 'https://judge.example', '{{*}}', false, '[]', 0, reason
+         from (values ('dead', 'gone'), ('slow', null)) as endpoint (name, reason)"
+    );
+    database.execute(&behind).await;
+    register_replica(&database, "pod-1", "test").await;
+    let (status, _) = json_of(&database, &["status", "--json"]);
+    assert_eq!(codes(&status), ["webhook_disabled", "consumer_lag", "consumer_lag"]);
+    let text = String::from_utf8(run(&database, &["status"]).stdout).unwrap();
+    assert_eq!(["endpoint dead", "endpoint slow"].map(|name| text.matches(name).count()), [1, 1], "{text}");
 }
 
 #[actix::test]

@@ -56,6 +56,8 @@ metrics! {
     http_body_bytes: IntGauge,
     /// 1 while this process refuses submissions for this cause.
     submissions_refused: IntGaugeVec ["cause"],
+    /// 1 while this process is not ready because it is `starting` or `migrating`.
+    start_waiting: IntGaugeVec ["cause"],
     /// 1 while this process cannot write to Redis for this cause.
     redis_failing: IntGaugeVec ["cause"],
     /// Losses of data in PostgreSQL that nobody has acknowledged.

@@ -21,7 +21,7 @@ impl Session<'_> {
     /// Runs a call of the store with the timeout.
     pub async fn store<T>(&self, call: impl Future<Output = StoreResult<T>>) -> Outcome<T> {
         let limit = self.store_limit;
-        let silent = |_| StoreError::Unavailable(format!("no answer within {limit:?}"));
+        let silent = |_| StoreError::no_answer(limit);
         Ok(tokio::time::timeout(limit, call).await.map_err(silent)??)
     }
 }

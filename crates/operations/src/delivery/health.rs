@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 /// A refused submission is reported at least this long.
 const REPORTED_MIN: Duration = Duration::from_secs(30);
-/// And this long while no other submission is accepted.
+/// And this long if only an accepted submission can show that its cause has ended.
 const REPORTED_MAX: Duration = Duration::from_secs(15 * 60);
 
 /// Causes by the beginning of PostgreSQL's error code.
@@ -25,15 +25,6 @@ const POSTGRES_CODES: [(HealthCause, &[&str]); 6] = [
     (HealthCause::PostgresUnreachable, &["57P"]),
 ];
 
-/// Causes by our own messages about a missing connection, which do not depend on the server's language. The first match counts.
-const CONNECTION_PHRASES: [(HealthCause, &[&str]); 5] = [
-    (HealthCause::PostgresReadOnly, &["read-only", "not allow writes"]),
-    (HealthCause::PostgresConnections, &["sqlstate 53300"]),
-    (HealthCause::PostgresDenied, &["check database_url", "password", "certificate"]),
-    (HealthCause::PostgresSlow, &["no answer", "timeout", "stayed busy"]),
-    (HealthCause::PostgresError, &["migrated"]),
-];
-
 const REDIS_PHRASES: [(HealthCause, &[&str]); 2] =
     [(HealthCause::RedisFull, &["maxmemory"]), (HealthCause::RedisReadOnly, &["replica", "misconf", "masterdown"])];
 
@@ -41,30 +32,39 @@ const REDIS_PHRASES: [(HealthCause, &[&str]); 2] =
 pub fn of_postgres(pool: &Pool, error: &StoreError) -> StoreFault {
     let cause = match error {
         _ if pool.outdated_server().is_some() => HealthCause::OutdatedServer,
-        StoreError::Unavailable(text) => {
-            return matching(text, &CONNECTION_PHRASES, HealthCause::PostgresUnreachable);
-        }
+        StoreError::Unavailable { cause, .. } => *cause,
         StoreError::Temporary { sqlstate, .. } => {
             let known = POSTGRES_CODES.iter().find(|(_, codes)| codes.iter().any(|code| sqlstate.starts_with(code)));
             known.map_or(HealthCause::PostgresError, |(cause, _)| *cause)
         }
         StoreError::Refused(_) => HealthCause::PostgresError,
     };
-    matching(error.message(), &[], cause)
+    fault(cause, error.message())
 }
 
 /// The cause of an error of Redis.
 pub fn of_redis(error: &StreamError) -> StoreFault {
-    matching(&error.to_string(), &REDIS_PHRASES, HealthCause::RedisUnreachable)
+    let text = error.to_string();
+    let lower = text.to_lowercase();
+    let found = REDIS_PHRASES.iter().find(|(_, phrases)| phrases.iter().any(|phrase| lower.contains(phrase)));
+    fault(found.map_or(HealthCause::RedisUnreachable, |(cause, _)| *cause), &text)
 }
 
-fn matching(text: &str, phrases: &[(HealthCause, &[&str])], otherwise: HealthCause) -> StoreFault {
-    let lower = text.to_lowercase();
-    let found = phrases.iter().find(|(_, phrases)| phrases.iter().any(|phrase| lower.contains(phrase)));
-    StoreFault {
-        cause: found.map_or(otherwise, |(cause, _)| *cause),
-        detail: Some(judge_relay_base::visible::sanitised(text)),
-    }
+fn fault(cause: HealthCause, detail: &str) -> StoreFault {
+    StoreFault { cause, detail: Some(judge_relay_base::visible::sanitised(detail)) }
+}
+
+/// Whether the probes report this cause for as long as it lasts. They insert no row, so they miss a full disk or a
+/// trigger that fails.
+const fn is_found_by_probes(cause: HealthCause) -> bool {
+    !matches!(
+        cause,
+        HealthCause::PostgresDiskFull
+            | HealthCause::PostgresDenied
+            | HealthCause::PostgresError
+            | HealthCause::Overloaded
+            | HealthCause::Internal
+    )
 }
 
 /// The results of one store's probes. A single failure is not reported: every restart of a store causes one.
@@ -137,8 +137,10 @@ impl Health {
     /// What is wrong now. A probe has more time than a caller, so it knows the cause better.
     pub fn report(&self) -> HealthReport {
         let state = self.state();
-        let limit = if self.has_accepted.load(Ordering::Relaxed) { REPORTED_MIN } else { REPORTED_MAX };
-        let refusal = state.refusal.as_ref().filter(|(at, _)| at.elapsed() < limit).map(|(_, trouble)| trouble);
+        let has_accepted = self.has_accepted.load(Ordering::Relaxed);
+        let limit = |cause| if has_accepted || is_found_by_probes(cause) { REPORTED_MIN } else { REPORTED_MAX };
+        let refusal = state.refusal.as_ref().filter(|(at, fault)| at.elapsed() < limit(fault.cause));
+        let refusal = refusal.map(|(_, fault)| fault);
         let troubles = state.postgres.trouble.as_ref().or(refusal).into_iter().chain(&state.redis.trouble);
         HealthReport { hostname: judge_relay_base::environment::hostname(), troubles: troubles.cloned().collect() }
     }

@@ -201,7 +201,7 @@ async fn store_chunk(session: Session<'_>, file: &StoredFile, number: i32, conte
     let write = || session.store(files::write_chunk(session.pool, file, number, content));
     for _ in 1..CHUNK_TRIES {
         match write().await {
-            Err(OperationError::Store(StoreError::Unavailable(_) | StoreError::Temporary { .. })) => {
+            Err(OperationError::Store(StoreError::Unavailable { .. } | StoreError::Temporary { .. })) => {
                 tokio::time::sleep(CHUNK_PAUSE).await;
             }
             ended => return ended,

@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::answer::RequestFault;
 use super::{Availability, ControllerModel, Time, is_recent};
-use crate::SubmissionId;
+use crate::{SubmissionId, Verdict};
 
 /// System errors within this window are evaluated together.
 const WINDOW: Duration = Duration::from_secs(60);
@@ -21,19 +21,36 @@ const CHECKER_REPORTED: Duration = Duration::from_secs(15 * 60);
 /// This many failed checkers are remembered.
 const CHECKERS_MAX: usize = 32;
 
-/// A problem whose checker or interactor has failed, and has accepted nothing since.
+/// A problem whose checker or interactor has failed, and is not known to be repaired.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedChecker {
     pub tenant: String,
     pub problem_id: String,
     /// When it last failed.
     pub at: Time,
+    /// What it last failed on; `None` if a replica of 0.5.0 has written the model since.
+    pub on: Option<CheckedSubmission>,
+}
+
+/// A submission, and the version of the problem that judged it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CheckedSubmission {
+    pub id: SubmissionId,
+    /// `None` if its request brings the test data and the checker.
+    pub version: Option<Uuid>,
 }
 
 impl FailedChecker {
     /// Does it belong to this problem?
     pub fn is_of(&self, tenant: &str, problem_id: &str) -> bool {
         self.tenant == tenant && self.problem_id == problem_id
+    }
+
+    /// Does this verdict in its problem show a repair? Except for `accepted`, a verdict can come about without the
+    /// checker, so it counts only for another version, or for the submission that the checker failed on.
+    fn is_repaired_by(&self, judged: CheckedSubmission, verdict: Verdict) -> bool {
+        let is_other_version = |failed: CheckedSubmission| judged.version.is_some() && judged.version != failed.version;
+        verdict == Verdict::Accepted || self.on.is_some_and(|failed| failed.id == judged.id || is_other_version(failed))
     }
 }
 
@@ -82,14 +99,14 @@ impl Failures {
 
     /// Records that a checker has failed.
     pub fn checker_failed(&mut self, checker: FailedChecker) {
-        self.checker_works(&checker.tenant, &checker.problem_id);
+        self.checkers.retain(|earlier| !earlier.is_of(&checker.tenant, &checker.problem_id));
         self.checkers.push(checker);
         self.checkers.drain(..self.checkers.len().saturating_sub(CHECKERS_MAX));
     }
 
-    /// Records that a submission to this problem was accepted. Other verdicts may come about without the checker.
-    pub fn checker_works(&mut self, tenant: &str, problem_id: &str) {
-        self.checkers.retain(|checker| !checker.is_of(tenant, problem_id));
+    /// Records a verdict in this problem, which may end the report of its checker.
+    pub fn problem_judged(&mut self, tenant: &str, problem_id: &str, judged: CheckedSubmission, verdict: Verdict) {
+        self.checkers.retain(|checker| !(checker.is_of(tenant, problem_id) && checker.is_repaired_by(judged, verdict)));
     }
 
     /// Did several problems end in system errors within the last minute?

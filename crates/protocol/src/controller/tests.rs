@@ -4,12 +4,12 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::answer::{Answer, Latency, Response, SendOutcome};
-use super::failures::{FailedChecker, JudgeFailure};
+use super::failures::{CheckedSubmission, FailedChecker, JudgeFailure};
 use super::limit::{Bounds, Room, Start, Unstarted};
 use super::lost::{Lost, Watch};
 use super::report::{SystemStatus, read_judger_status};
 use super::*;
-use crate::SubmissionId;
+use crate::{SubmissionId, Verdict};
 
 const BOUNDS: Bounds = Bounds { reserve_min: 1, cap: 512 };
 
@@ -126,6 +126,28 @@ fn a_checker_that_problems_share_counts_against_them_and_blames_no_judger() {
     assert_eq!(model.state(), Availability::Available);
 }
 
+fn checked(id: u128, version: Option<u128>) -> CheckedSubmission {
+    CheckedSubmission { id: SubmissionId(Uuid::from_u128(id)), version: version.map(Uuid::from_u128) }
+}
+
+#[test]
+fn only_a_repair_ends_the_report_of_a_checker() {
+    for (failed_on, judged, is_reported) in [
+        (Some(checked(1, Some(7))), checked(2, Some(7)), true),
+        (Some(checked(1, Some(7))), checked(2, None), true),
+        (Some(checked(1, Some(7))), checked(2, Some(8)), false),
+        (Some(checked(1, None)), checked(2, None), true),
+        (Some(checked(1, None)), checked(1, None), false),
+        (None, checked(2, Some(8)), true),
+    ] {
+        let mut failures = Failures::default();
+        let failed = FailedChecker { tenant: "a".to_owned(), problem_id: "p".to_owned(), at: at(0.0), on: failed_on };
+        failures.checker_failed(failed);
+        failures.problem_judged("a", "p", judged, Verdict::WrongAnswer);
+        assert_eq!(failures.checkers(at(1.0)).count(), usize::from(is_reported), "{failed_on:?}, {judged:?}");
+    }
+}
+
 #[test]
 fn a_failed_checker_is_reported_once_until_it_works_or_is_long_past() {
     let mut failures = Failures::default();
@@ -134,10 +156,11 @@ fn a_failed_checker_is_reported_once_until_it_works_or_is_long_past() {
             tenant: tenant.to_owned(),
             problem_id: "p".to_owned(),
             at: at(second),
+            on: None,
         });
     }
     assert_eq!([600.0, 1000.0, 1600.0].map(|second| failures.checkers(at(second)).count()), [2, 1, 0]);
-    failures.checker_works("a", "p");
+    failures.problem_judged("a", "p", checked(1, None), Verdict::Accepted);
     assert_eq!(failures.checkers(at(600.0)).map(|checker| &*checker.tenant).collect::<Vec<_>>(), ["b"]);
 }
 

@@ -1,6 +1,9 @@
 //! The three classes of PostgreSQL's errors, by what the caller should do.
 
+use std::time::Duration;
+
 use diesel::result::{DatabaseErrorKind, Error};
+use judge_relay_protocol::health::HealthCause;
 
 use crate::db::pool;
 
@@ -16,8 +19,13 @@ const FOLLOWS_ANOTHER_ERROR: &str = "25P02";
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum StoreError {
     /// PostgreSQL was not reached, or its answer was lost. The outcome is unknown; retry.
-    #[error("PostgreSQL is unavailable: {0}")]
-    Unavailable(String),
+    #[error("PostgreSQL is unavailable: {message}")]
+    Unavailable {
+        /// What the status reports.
+        cause: HealthCause,
+        /// For the log.
+        message: String,
+    },
     /// PostgreSQL refused because of its own state: a lock, a full disk, a shutdown, a missing privilege. Retry.
     #[error("PostgreSQL is unavailable: {message}")]
     Temporary {
@@ -32,6 +40,16 @@ pub enum StoreError {
 }
 
 impl StoreError {
+    /// There is no connection, or it has ended.
+    pub fn unreachable(message: impl Into<String>) -> StoreError {
+        StoreError::Unavailable { cause: HealthCause::PostgresUnreachable, message: message.into() }
+    }
+
+    /// The caller stopped waiting for an answer after `limit`.
+    pub fn no_answer(limit: Duration) -> StoreError {
+        StoreError::Unavailable { cause: HealthCause::PostgresSlow, message: format!("no answer within {limit:?}") }
+    }
+
     /// The caller stopped waiting although PostgreSQL takes other writes.
     pub fn timed_out(message: String) -> StoreError {
         StoreError::Temporary { sqlstate: TIMED_OUT.to_owned(), message }
@@ -39,8 +57,9 @@ impl StoreError {
 
     /// The cause, without the class.
     pub fn message(&self) -> &str {
-        let (StoreError::Unavailable(message) | StoreError::Temporary { message, .. } | StoreError::Refused(message)) =
-            self;
+        let (StoreError::Unavailable { message, .. }
+        | StoreError::Temporary { message, .. }
+        | StoreError::Refused(message)) = self;
         message
     }
 
@@ -49,7 +68,7 @@ impl StoreError {
         // Read-only, missing schema, missing table or privilege, full disk, shutdown.
         const OUTAGES: [&str; 5] = ["25006", "3F", "42", "53100", "57P"];
         match self {
-            StoreError::Unavailable(_) => true,
+            StoreError::Unavailable { .. } => true,
             StoreError::Temporary { sqlstate, .. } => OUTAGES.iter().any(|code| sqlstate.starts_with(code)),
             StoreError::Refused(_) => false,
         }
@@ -81,19 +100,19 @@ impl From<Error> for StoreError {
             Error::SerializationError(_) | Error::DeserializationError(_) | Error::QueryBuilderError(_) => {
                 return StoreError::Refused(error.to_string());
             }
-            _ => return StoreError::Unavailable(error.to_string()),
+            _ => return StoreError::unreachable(error.to_string()),
         };
         if matches!(kind, DatabaseErrorKind::ReadOnlyTransaction) {
             pool::NO_WRITES.note();
         }
         let Some(sqlstate) = details.sqlstate() else {
-            return StoreError::Unavailable(details.message().to_owned());
+            return StoreError::unreachable(details.message());
         };
         let sqlstate = sqlstate.to_string();
         let message = with_sqlstate(details.message(), &sqlstate);
         // Class 08 is a lost connection, as a pooler reports it.
         if sqlstate.starts_with("08") {
-            StoreError::Unavailable(message)
+            StoreError::unreachable(message)
         } else if is_about_the_data(&sqlstate, details.table_name().is_some()) {
             StoreError::Refused(message)
         } else {

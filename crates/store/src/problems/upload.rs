@@ -108,7 +108,7 @@ pub(super) async fn link_files(connection: &mut AsyncPgConnection, version: &Ver
     let linked = sql_file!("link_files.sql", version = version.id, owner, hashes = &hashes).execute(connection).await?;
     if linked < hashes.len() {
         // After a failover that lost chunks, or an upload that took more than a day. The next upload stores them again.
-        return Err(StoreError::Unavailable("it has lost a part of the uploaded files; upload again".to_owned()));
+        return Err(StoreError::unreachable("it has lost a part of the uploaded files; upload again"));
     }
     Ok(())
 }

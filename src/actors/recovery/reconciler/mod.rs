@@ -98,7 +98,7 @@ impl Reconciler {
         self.listening_since = deadlines.is_ok().then_some(listening_since);
         let streams = restore_streams(&self.engine, &mut self.outbox_scan).await;
         let is_away = |error: &anyhow::Error| {
-            matches!(error.downcast_ref(), Some(StoreError::Unavailable(_) | StoreError::Temporary { .. }))
+            matches!(error.downcast_ref(), Some(StoreError::Unavailable { .. } | StoreError::Temporary { .. }))
         };
         if streams.as_ref().is_err_and(is_away) {
             self.listening_since = None;

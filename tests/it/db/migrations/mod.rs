@@ -3,12 +3,14 @@
 mod leftovers;
 
 use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_store::StoreResult;
 use judge_relay_store::db::migrations::{self, ALL, Migration};
 use judge_relay_store::db::{pool, privileges};
 use tokio_postgres::Client;
 
 use crate::harness::app::TestApp;
+use crate::harness::command::run_on;
 use crate::harness::database::{TestDatabase, connect, rows, until};
 use crate::harness::wait::until_contains;
 
@@ -89,7 +91,7 @@ async fn writes_continue_while_a_migration_waits_for_a_backup() {
 }
 
 #[actix::test]
-async fn the_log_names_the_holder_of_the_lock() {
+async fn the_log_and_the_status_name_the_holder_of_the_lock() {
     let database = TestDatabase::fresh().await;
     let url = &database.stores.database_url;
     database.execute("drop schema public cascade; create schema public").await;
@@ -99,6 +101,14 @@ async fn the_log_names_the_holder_of_the_lock() {
     let service = TestApp::builder().database_url(url).log("info").spawn().await;
     let line = format!("process {pid} (pg_dump, role postgres), which has a lock on problem_versions");
     until_contains(&line, async || service.log()).await;
+    let blocker = format!("process {pid} (pg_dump, role postgres)");
+    let status = until_contains(&blocker, async || service.get("/v1/status", ADMIN_TOKEN).await.text).await;
+    assert!(status.contains("migration 2026-12-28-") && !status.contains("\"postgres_"), "{status}");
+    // The command's statements need the pending migrations.
+    until_contains(&blocker, async || String::from_utf8(run_on(url, &["status"]).stdout).unwrap()).await;
+    let metrics = async || service.get("/metrics", ADMIN_TOKEN).await.text;
+    let metrics = until_contains("start_waiting{cause=\"migrating\"} 1", metrics).await;
+    assert!(!metrics.contains("submissions_refused{cause=\"migrating"), "{metrics}");
     drop(backup);
     until_contains("ready: ", async || service.log()).await;
 }

@@ -51,7 +51,7 @@ pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
         }),
     );
     let facts = context.caller.view(facts);
-    let notices = notices::of_panel(context, &facts);
+    let notices = notices::of_panel(context, &facts, is_wall);
     let (status, oldest_attempt) = controller.current().map(|(status, oldest)| (status, *oldest)).unzip();
     let title = context.label(if is_wall { L::WallScreen } else { L::Overview });
     let tiles = Tiles::of(context, statistics.current().map(|(_, recent, _)| recent), oldest.current(), status);

@@ -2,7 +2,7 @@
 
 use judge_relay_api::auth::Permission;
 use judge_relay_operations::common::phrase::Phrase;
-use judge_relay_operations::reports::status::{Facts, Harm, Notice, StatusText as T};
+use judge_relay_operations::reports::status::{Facts, Harm, Notice, StatusText as T, incidents};
 use maud::{Markup, html};
 
 use crate::context::PageContext;
@@ -10,8 +10,17 @@ use crate::labels::Label as L;
 use crate::navigation::may_open;
 use crate::panels::Panel;
 
+/// One notice for each incident. The wall screen is for the contest's staff, so there the harm alone decides the order.
+pub(super) fn of_panel(context: &PageContext, facts: &Panel<Facts>, is_wall: bool) -> Vec<Notice> {
+    let mut notices = incidents(&all(context, facts));
+    if is_wall {
+        notices.sort_by_key(|notice| notice.harm);
+    }
+    notices
+}
+
 /// The notices of the last facts, and those that this process knows without PostgreSQL.
-pub(super) fn of_panel(context: &PageContext, facts: &Panel<Facts>) -> Vec<Notice> {
+fn all(context: &PageContext, facts: &Panel<Facts>) -> Vec<Notice> {
     let mut stores = facts.last().map(|facts| facts.stores.clone()).unwrap_or_default();
     stores.add_own(&context.api.health, context.caller.is_environment_admin);
     match facts.last() {
@@ -37,7 +46,9 @@ fn whom_to_ask(context: &PageContext, advice: T) -> Option<L> {
         | T::WebhookIsPausedAdvice
         | T::WebhookHasParkedAdvice
         | T::EndpointLagAdvice => (Permission::ManageTokens, L::AskAboutWebhooks),
-        T::LaneIsPausedAdvice | T::CapAdvice | T::BacklogAdvice => (Permission::SharedControls, L::AskAboutLanes),
+        T::LaneIsPausedAdvice | T::CapAdvice | T::BacklogAdvice | T::StuckBacklogAdvice => {
+            (Permission::SharedControls, L::AskAboutLanes)
+        }
         T::DeadLettersAdvice
         | T::UnknownLanguageAdvice
         | T::QuarantineAdvice

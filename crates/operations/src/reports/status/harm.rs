@@ -23,11 +23,11 @@ impl Harm {
         match text {
             T::SubmissionsAreRefused
             | T::DispatchWaits
-            | T::OnHosts
             | T::DataWasLost
             | T::SeveralPrimaries
             | T::MayBeCopy
             | T::NobodyRuns
+            | T::MigrationStopsService
             | T::ControllerIsUnreachable
             | T::ControllerRejects
             | T::ControllerIsSilent
@@ -36,7 +36,7 @@ impl Harm {
             | T::NoJudger
             | T::NoSandbox
             | T::NothingStarts => Harm::Everyone,
-            T::LaneIsPaused => Harm::Lane,
+            T::LaneIsPaused | T::BacklogIsStuck => Harm::Lane,
             T::BacklogIsOld => Harm::Many,
             T::DeadLettersWait
             | T::QuarantineWaits

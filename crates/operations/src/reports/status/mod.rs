@@ -3,7 +3,9 @@
 //! The overview, `GET /v1/status` and `judge-relay status` agree, on any replica or with none running, because they
 //! derive the problems from the tables. Only the callback self-test is specific to a process.
 
+mod backlog;
 mod harm;
+mod incidents;
 mod notice;
 mod sandboxes;
 mod storage;
@@ -30,6 +32,8 @@ use judge_relay_store::{Pool, StoreResult, cutover};
 use serde::Serialize;
 
 pub use self::harm::Harm;
+use self::incidents::Subject;
+pub use self::incidents::incidents;
 pub use self::notice::Notice;
 pub use self::stores::StoreFacts;
 pub use self::texts::StatusText;
@@ -38,8 +42,6 @@ use crate::common::phrase::Argument;
 use crate::common::redaction::{Clearance, Redact};
 use crate::delivery::self_test;
 
-/// A backlog is reported when its oldest submission has waited this long without being blocked.
-const SLOW_AFTER_SECONDS: f64 = 120.0;
 /// Consecutive errors before an actor is reported. One or two occur whenever a store restarts.
 const ERRORS: u64 = 3;
 /// Rows in quarantine are counted up to this.
@@ -56,6 +58,9 @@ pub struct Facts {
     /// How many of the dead letters are for a language that the judger does not offer.
     #[serde(skip)]
     unknown_languages: i64,
+    /// How many of them a checker has caused that is reported as failing.
+    #[serde(skip)]
+    parked_by_checkers: i64,
     pub quarantined: i64,
     #[serde(skip)]
     webhooks: Vec<WebhookEndpoint>,
@@ -90,6 +95,9 @@ impl Facts {
         let processes = actors::list(pool).await?;
         let mut controller = status::read(pool).await?;
         controller.failed_checkers.retain(|checker| checker.tenant == whose.tenant);
+        let broken: Vec<String> = controller.failed_checkers.iter().map(|checker| checker.problem_id.clone()).collect();
+        let parked_by_checkers =
+            if broken.is_empty() { 0 } else { dead_letters::count_spent_budgets(pool, whose.tenant, &broken).await? };
         Ok(Facts {
             now: clock::now(pool).await?,
             webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
@@ -100,6 +108,7 @@ impl Facts {
             lanes: lanes::report(pool).await?,
             dead_letters: dead_letters::groups(pool, whose, &open).await?,
             unknown_languages: dead_letters::count_unknown_languages(pool, whose.tenant).await?,
+            parked_by_checkers,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
             controller,
             stores: StoreFacts::read(pool, whose, !processes.is_empty()).await?,
@@ -120,11 +129,13 @@ impl Facts {
     /// Everything that is wrong. What harms contestants most comes first.
     pub fn problems(&self) -> Vec<Notice> {
         let mut found = self.stores.problems();
-        let has_store_problem = found.iter().any(|problem| problem.urgent);
         self.processes_and_controller(&mut found);
         self.judgers(&mut found);
         self.waiting_for_people(&mut found);
-        self.backlog(&mut found, has_store_problem);
+        found.extend(backlog::problems(self));
+        if self.oldest_seconds.is_none() {
+            found.push(Notice::note("gauges_missing", T::NumbersAreMissing, [], T::NumbersAdvice).on("actors"));
+        }
         found.extend(self.webhooks.iter().flat_map(webhooks::problems));
         self.actors(&mut found);
         if let Some(from) = self.live_from.filter(|from| *from > self.now) {
@@ -217,14 +228,15 @@ impl Facts {
             let values = [Argument::verbatim(&checker.problem_id), Argument::span(self.now - checker.at)];
             let encoded_id: String = checker.problem_id.bytes().map(|byte| format!("%{byte:02X}")).collect();
             let problem = Notice::urgent("checker_failing", T::CheckerFails, values, T::CheckerAdvice);
-            found.push(problem.on(&format!("submissions?problem_id={encoded_id}")));
+            found.push(problem.about(Subject::FailedCheckers).on(&format!("submissions?problem_id={encoded_id}")));
         }
         match controller.failing_since {
             None if controller.judgers_at_fault => {
                 found.push(Notice::urgent("judger_broken", T::JudgerIsBroken, [], T::BrokenJudgerAdvice))
             }
             None if controller.failing > 1 => {
-                found.push(Notice::note("system_errors", T::SystemErrors, [], T::SystemErrorsAdvice).on("submissions"))
+                let problem = Notice::note("system_errors", T::SystemErrors, [], T::SystemErrorsAdvice);
+                found.push(problem.about(Subject::FailedCheckers).on("submissions"));
             }
             _ => {}
         }
@@ -245,9 +257,10 @@ impl Facts {
         let dead_letters: i64 = self.dead_letters.iter().map(|group| group.count).sum();
         if dead_letters > self.unknown_languages {
             let values = [Argument::count(dead_letters)];
-            found.push(
-                Notice::urgent("dead_letters", T::DeadLettersWait, values, T::DeadLettersAdvice).on("dead-letters"),
-            );
+            let problem = Notice::urgent("dead_letters", T::DeadLettersWait, values, T::DeadLettersAdvice);
+            let has_other_causes = dead_letters > self.unknown_languages + self.parked_by_checkers;
+            let subject = if has_other_causes { Subject::Service } else { Subject::FailedCheckers };
+            found.push(problem.about(subject).on("dead-letters"));
         }
         if self.unknown_languages > 0 {
             let values = [Argument::count(self.unknown_languages)];
@@ -272,45 +285,6 @@ impl Facts {
             let name = Argument::Verbatim(batch.reason.clone().unwrap_or_else(|| batch.id.to_string()));
             let values = [name, Argument::span(self.now - batch.since), Argument::count(batch.unfinished)];
             found.push(Notice::note("comparison_waiting", text, values, advice).on(&format!("rejudges/{}", batch.id)));
-        }
-    }
-
-    fn backlog(&self, found: &mut Vec<Notice>, has_store_problem: bool) {
-        for lane in self.lanes.iter().filter(|lane| lane.paused) {
-            let values = [Argument::verbatim(&lane.name), Argument::count(lane.waiting)];
-            // An operator has chosen the pause, so it is not urgent and does not change the exit code of `status`.
-            let paused = Notice::note("lane_paused", T::LaneIsPaused, values, T::LaneIsPausedAdvice).on("lanes");
-            found.push(if lane.name == "rejudge" { Notice { harm: Harm::Nobody, ..paused } } else { paused });
-        }
-        // More judgers help only if nothing else explains the wait.
-        let controller = &self.controller;
-        let is_at_cap = |lane: &LaneReport| lane.in_flight_cap.is_some_and(|cap| lane.in_flight >= cap.into());
-        let backlogs = || self.lanes.iter().filter(|lane| lane.waiting > 0);
-        let is_capped = backlogs().any(is_at_cap);
-        let was_changed = backlogs().any(|lane| (self.now - lane.updated_at).as_seconds_f64() < SLOW_AFTER_SECONDS);
-        let is_full = controller.unstarted > 0 || is_capped;
-        let advice = match (is_capped, was_changed) {
-            (true, _) => T::CapAdvice,
-            (false, true) => T::CatchUpAdvice,
-            (false, false) => T::BacklogAdvice,
-        };
-        let is_explained = controller.state != Availability::Available
-            || controller.no_judger
-            || controller.judgers_at_fault
-            || has_store_problem
-            || self.blocked_replicas().count() == self.processes.len()
-            || self.processes.iter().flat_map(|process| &process.actors).any(is_unhealthy)
-            || controller.held > 0
-            || !is_full
-            || backlogs().any(|lane| lane.paused);
-        match self.oldest_seconds {
-            None => found.push(Notice::note("gauges_missing", T::NumbersAreMissing, [], T::NumbersAdvice).on("actors")),
-            Some(oldest) if oldest > SLOW_AFTER_SECONDS && !is_explained => {
-                found.push(
-                    Notice::note("backlog_old", T::BacklogIsOld, [Argument::seconds(oldest)], advice).on("lanes"),
-                );
-            }
-            Some(_) => {}
         }
     }
 

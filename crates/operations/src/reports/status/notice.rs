@@ -3,7 +3,7 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{Harm, StatusText};
+use super::{Harm, StatusText, Subject};
 use crate::common::phrase::{Argument, Phrase};
 
 /// A problem that an operator should know about.
@@ -24,7 +24,7 @@ pub struct Notice {
     /// The source of `text`, for other languages.
     #[serde(skip)]
     pub phrase: Phrase,
-    /// What every reader of the dashboard may know of the cause.
+    /// What its reader may know of the cause.
     #[serde(skip)]
     pub cause: Option<Phrase>,
     /// The source of `advice`.
@@ -36,6 +36,8 @@ pub struct Notice {
     /// Decides its place in the list.
     #[serde(skip)]
     pub harm: Harm,
+    #[serde(skip)]
+    pub(super) subject: Subject,
 }
 
 impl Notice {
@@ -58,6 +60,7 @@ impl Notice {
             advice_key: advice,
             page: None,
             harm: Harm::of(text, urgent),
+            subject: Subject::Service,
         }
     }
 
@@ -78,6 +81,10 @@ impl Notice {
         advice: StatusText,
     ) -> Notice {
         Notice::new(true, code, text, values, advice)
+    }
+
+    pub(super) fn about(self, subject: Subject) -> Notice {
+        Notice { subject, ..self }
     }
 
     pub(super) fn on(self, page: &str) -> Notice {

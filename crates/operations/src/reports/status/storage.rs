@@ -2,7 +2,7 @@
 
 use judge_relay_store::reports::storage::Storage;
 
-use super::{Notice, StatusText as T};
+use super::{Notice, StatusText as T, Subject};
 use crate::common::phrase::Argument;
 
 const MIB: f64 = 1_048_576.0;
@@ -20,15 +20,16 @@ pub(super) fn problems(storage: &Storage) -> Vec<Notice> {
     let mib = |bytes: f64| Argument::count((bytes / MIB).round() as i64);
     for slot in &storage.slots {
         let (name, growth) = (|| Argument::verbatim(&slot.name), slot.growth.unwrap_or_default().max(0.0));
+        let mut add = |problem: Notice| found.push(problem.about(Subject::Slot(slot.name.clone())));
         if matches!(&*slot.wal_status, "lost" | "unreserved") {
             let values = [name(), Argument::verbatim(&slot.wal_status)];
-            found.push(Notice::note("slot_losing_wal", T::SlotLosesWal, values, T::LostSlotAdvice));
+            add(Notice::note("slot_losing_wal", T::SlotLosesWal, values, T::LostSlotAdvice));
         } else if slot.bytes > RETAINED_BYTES_MAX || growth > GROWTH_MAX {
             let values = [name(), mib(slot.bytes), mib(growth * 3600.0)];
-            found.push(Notice::note("slot_behind", T::SlotIsBehind, values, T::SlotAdvice));
+            add(Notice::note("slot_behind", T::SlotIsBehind, values, T::SlotAdvice));
         }
         if !slot.is_active && slot.wal_status != "lost" {
-            found.push(Notice::note("slot_inactive", T::SlotIsInactive, [name(), mib(slot.bytes)], T::SlotAdvice));
+            add(Notice::note("slot_inactive", T::SlotIsInactive, [name(), mib(slot.bytes)], T::SlotAdvice));
         }
     }
     for table in storage.tables.iter().filter(|table| table.dead_rows > table.live_rows.max(DEAD_ROWS_MAX)) {

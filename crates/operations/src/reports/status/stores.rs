@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use judge_relay_protocol::consumer_lag::ConsumerLag;
 use judge_relay_protocol::health::{HealthCause, HealthReport, StoreFault};
+use judge_relay_store::db::migrations::waits::{self, MigrationWait};
 use judge_relay_store::db::privileges::{self, WrongRights};
 use judge_relay_store::delivery::instances::health_checks;
 use judge_relay_store::events::consumer_lag;
@@ -16,12 +17,14 @@ use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::Streams;
 
 use super::harm::ranked;
-use super::{Notice, StatusText as T};
+use super::{Notice, StatusText as T, Subject};
 use crate::common::phrase::Argument;
 use crate::delivery::health::{self, Health};
 
 /// The status does not wait longer for Redis.
 const REDIS_LIMIT: Duration = Duration::from_millis(500);
+/// Nor for a connection of its own to PostgreSQL.
+const SINGLE_LIMIT: Duration = Duration::from_secs(2);
 /// A consumer that is further behind is a problem; the alert has the same threshold.
 const LAG_SECONDS_MAX: f64 = 300.0;
 
@@ -31,6 +34,9 @@ pub struct StoreFacts {
     reports: Vec<HealthReport>,
     /// What the reader has found itself. The reports of the processes are more exact, so it counts only without one.
     found: Option<StoreFault>,
+    /// Whether any replica has a heartbeat; `None`: not known.
+    is_served: Option<bool>,
+    migration_wait: Option<MigrationWait>,
     losses: Vec<DataLoss>,
     /// The servers that take writes, if there are several.
     primaries: Vec<String>,
@@ -53,8 +59,11 @@ impl StoreFacts {
     pub(super) async fn read(pool: &Pool, whose: TenantScope<'_>, has_heartbeat: bool) -> StoreResult<StoreFacts> {
         let mut consumers = consumer_lag::of_log(pool).await?;
         consumers.retain(|lag| whose.include_unowned || lag.tenant == whose.tenant);
+        let migration_wait = waits::read(&mut *pool.get().await?).await?;
         Ok(StoreFacts {
             consumers,
+            is_served: Some(has_heartbeat),
+            migration_wait,
             reports: health_checks::reports(pool).await?,
             found: if has_heartbeat { None } else { health_checks::write_blocker(pool).await?.map(StoreFault::from) },
             losses: data_losses::list(pool, whose, true).await?,
@@ -68,10 +77,16 @@ impl StoreFacts {
         })
     }
 
-    /// PostgreSQL could not be read.
-    pub fn unreadable(pool: &Pool, error: &StoreError) -> StoreFacts {
+    /// The tables could not be read. A pending migration may be why.
+    pub async fn unreadable(pool: &Pool, error: &StoreError) -> StoreFacts {
+        let fault = health::of_postgres(pool, error);
+        let migration_wait = match fault.cause {
+            HealthCause::Migrating | HealthCause::PostgresError => migration_wait_without_pool(pool).await,
+            _ => None,
+        };
         StoreFacts {
-            found: Some(health::of_postgres(pool, error)),
+            found: Some(if migration_wait.is_some() { HealthCause::Migrating.into() } else { fault }),
+            migration_wait,
             barred: pool.connector().barred_hosts(),
             ..StoreFacts::default()
         }
@@ -82,6 +97,10 @@ impl StoreFacts {
         let (shared, ()) =
             tokio::join!(tokio::time::timeout(REDIS_LIMIT, streams.shared_report()), self.add_groups(streams));
         if let Ok(Ok(Some((_, report)))) = shared {
+            // A replica shares its start only while no other one works.
+            if report.troubles.iter().any(|trouble| trouble.cause.is_start()) {
+                self.is_served.get_or_insert(false);
+            }
             self.reports.push(report);
         }
     }
@@ -104,6 +123,13 @@ impl StoreFacts {
         !self.reports.is_empty() || self.found.is_some()
     }
 
+    /// Does a store's fault, or an open decision about it, keep jobs from being sent?
+    pub(super) fn stops_judging(&self) -> bool {
+        let mut causes = self.reports.iter().flat_map(|report| &report.troubles).map(|trouble| trouble.cause);
+        let is_of_intake = |cause| matches!(cause, HealthCause::Overloaded | HealthCause::Internal);
+        causes.any(|cause| !cause.is_start() && !is_of_intake(cause)) || !self.undecided.is_empty()
+    }
+
     /// One problem for each cause, with the hosts that report it, and one for each open loss.
     pub fn problems(&self) -> Vec<Notice> {
         let mut causes: BTreeMap<HealthCause, (&StoreFault, BTreeSet<&str>)> = BTreeMap::new();
@@ -117,19 +143,40 @@ impl StoreFacts {
         {
             causes.entry(found.cause).or_insert((found, BTreeSet::new()));
         }
-        let troubles = causes.into_values().map(|(trouble, hosts)| {
-            let (cause, advice) = texts(trouble.cause);
-            let effect = if trouble.cause.refuses_submissions() { T::SubmissionsAreRefused } else { T::DispatchWaits };
-            let mut problem = Notice::urgent(&trouble.cause.code(), effect, [Argument::text(cause)], advice);
-            if !hosts.is_empty() {
-                let values = [Argument::Phrase(problem.phrase), Argument::Verbatim(Vec::from_iter(hosts).join(", "))];
-                problem = Notice::urgent(&problem.code, T::OnHosts, values, advice);
-            }
-            Notice { detail: trouble.detail.clone().filter(|_| !self.hides_details), ..problem }
-        });
-        let behind = self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(lagging);
-        let storage = super::storage::problems(&self.storage);
-        ranked(troubles.chain(self.copies()).chain(behind).chain(self.losses.iter().map(lost)).chain(storage).collect())
+        causes.retain(|cause, _| !(cause.is_start() && self.is_served == Some(true)));
+        let mut found: Vec<Notice> = causes.into_values().map(|(fault, hosts)| self.of_fault(fault, hosts)).collect();
+        found.extend(self.migration_wait.as_ref().map(|wait| self.of_migration(wait)));
+        found.extend(self.copies());
+        found.extend(self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(lagging));
+        found.extend(self.losses.iter().map(lost));
+        found.extend(super::storage::problems(&self.storage));
+        ranked(found)
+    }
+
+    /// A start is urgent only if it is known that no other replica works.
+    fn of_fault(&self, fault: &StoreFault, hosts: BTreeSet<&str>) -> Notice {
+        let (cause, advice) = texts(fault.cause);
+        let effect = match fault.cause {
+            cause if cause.is_start() && self.is_served.is_none() => T::NotReadyYet,
+            cause if cause.refuses_submissions() => T::SubmissionsAreRefused,
+            _ => T::DispatchWaits,
+        };
+        let mut problem =
+            Notice::new(effect != T::NotReadyYet, &fault.cause.code(), effect, [Argument::text(cause)], advice);
+        if !hosts.is_empty() {
+            let values = [Argument::Phrase(problem.phrase), Argument::Verbatim(Vec::from_iter(hosts).join(", "))];
+            let on_hosts = Notice::new(problem.urgent, &problem.code, T::OnHosts, values, advice);
+            problem = Notice { harm: problem.harm, ..on_hosts };
+        }
+        Notice { detail: fault.detail.clone().filter(|_| !self.hides_details), ..problem }
+    }
+
+    fn of_migration(&self, wait: &MigrationWait) -> Notice {
+        let stops_service = self.is_served == Some(false);
+        let text = if stops_service { T::MigrationStopsService } else { T::MigrationWaits };
+        let values = [Argument::verbatim(&wait.migration)];
+        let problem = Notice::new(stops_service, "migration_waiting", text, values, T::MigrationWaitAdvice);
+        Notice { detail: (!self.hides_details).then(|| wait.blocker.clone()), ..problem }
     }
 
     /// What copies, restores and moves of the database leave to an operator.
@@ -166,6 +213,12 @@ impl StoreFacts {
     }
 }
 
+/// The pools of a replica that migrates hand out no connection.
+async fn migration_wait_without_pool(pool: &Pool) -> Option<MigrationWait> {
+    let read = async { waits::read(&mut *pool.connector().single().await?).await };
+    tokio::time::timeout(SINGLE_LIMIT, read).await.ok()?.ok()?
+}
+
 fn upgrade_note() -> Option<String> {
     std::fs::read_to_string(std::env::var_os(judge_relay_config::up::UPGRADE_NOTE_FILE)?).ok()
 }
@@ -196,7 +249,8 @@ fn lagging(lag: &ConsumerLag) -> Notice {
     let name = if lag.tenant.is_empty() { lag.name.clone() } else { format!("{} ({})", lag.name, lag.tenant) };
     let problem =
         Notice::note("consumer_lag", text, [Argument::Verbatim(name), Argument::seconds(lag.seconds)], advice);
-    if text == T::EndpointLags { problem.on("webhooks") } else { problem }
+    let endpoint = Subject::Endpoint { tenant: lag.tenant.clone(), name: lag.name.clone() };
+    if text == T::EndpointLags { problem.about(endpoint).on("webhooks") } else { problem }
 }
 
 const fn texts(cause: HealthCause) -> (T, T) {
@@ -210,6 +264,8 @@ const fn texts(cause: HealthCause) -> (T, T) {
         HealthCause::PostgresUnreachable => (T::CausePostgresUnreachable, T::PostgresUnreachableAdvice),
         HealthCause::PostgresSlow => (T::CausePostgresSlow, T::PostgresSlowAdvice),
         HealthCause::PostgresError => (T::CausePostgresError, T::PostgresErrorAdvice),
+        HealthCause::Starting => (T::CauseStarting, T::StartingAdvice),
+        HealthCause::Migrating => (T::CauseMigrating, T::MigratingAdvice),
         HealthCause::Overloaded => (T::CauseOverloaded, T::OverloadedAdvice),
         HealthCause::RedisFull => (T::CauseRedisFull, T::RedisFullAdvice),
         HealthCause::RedisReadOnly => (T::CauseRedisReadOnly, T::RedisReadOnlyAdvice),

@@ -35,7 +35,10 @@ crate::common::phrase::texts! {
     ArchiveAdvice "Check that a replica has JUDGE_RELAY_ARCHIVE_DIRECTORY and can write there. To turn the archive off, run judge-relay archive stop."
     LaneIsPaused "Lane {} is paused; waiting in it: {}"
     LaneIsPausedAdvice "Its submissions are not judged until it is resumed."
-    BacklogIsOld "The oldest submission has waited for {} to be sent"
+    BacklogIsOld "The oldest submission in lane {} has waited for {} to be sent"
+    BacklogIsStuck "The judge is idle, but a submission in lane {} has waited for {} to be sent"
+    StuckBacklogAdvice "Check that the reserves of other lanes leave room under the global cap. Then look for locks \
+        on the table outbox_events, and restart the replicas."
     BacklogAdvice "There is more work than judging capacity. Check the jobs in flight, the caps and the weights, or add workers."
     ActorFails "{} on {} is blocked by: {}"
     ActorAdvice "It retries automatically. The message names the cause."
@@ -65,6 +68,17 @@ crate::common::phrase::texts! {
     PostgresSlowAdvice "Check whether the server hangs or is overloaded, and look for locks in pg_stat_activity."
     CausePostgresError "PostgreSQL reports an error"
     PostgresErrorAdvice "`judge-relay status` and the log show the error. Check the migrations, and triggers or constraints that were added to the tables."
+    CauseStarting "the replica is starting"
+    StartingAdvice "This usually takes seconds. If it lasts, its log and its /readyz say what it waits for."
+    CauseMigrating "the database does not have all migrations yet"
+    MigratingAdvice "The replica's log says whether a migration runs, waits or fails. With \
+        JUDGE_RELAY_MIGRATE=false, run `judge-relay migrate`."
+    NotReadyYet "Not ready yet: {}"
+    MigrationWaits "The migration {} waits for another transaction"
+    MigrationStopsService "Submissions are refused: no replica is ready, and the migration {} waits for another \
+        transaction"
+    MigrationWaitAdvice "It continues when that transaction ends; running replicas keep working meanwhile. Let a \
+        backup finish, or end the process with pg_terminate_backend()."
     CauseOverloaded "the service has reached one of its limits"
     OverloadedAdvice "Send fewer or smaller requests at once, or add replicas."
     CauseRedisFull "Redis is full"

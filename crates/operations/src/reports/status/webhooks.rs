@@ -3,7 +3,7 @@
 use judge_relay_protocol::states::EndpointState;
 use judge_relay_store::events::webhooks::endpoints::WebhookEndpoint;
 
-use super::{Notice, StatusText as T};
+use super::{Notice, StatusText as T, Subject};
 use crate::common::phrase::{Argument, Phrase};
 
 pub(super) fn problems(endpoint: &WebhookEndpoint) -> Vec<Notice> {
@@ -30,7 +30,8 @@ pub(super) fn problems(endpoint: &WebhookEndpoint) -> Vec<Notice> {
         let values = [name(), Argument::Time(until), pending()];
         found.push(Notice::note("webhook_paused", T::WebhookIsPaused, values, T::WebhookIsPausedAdvice).on(&page));
     }
-    found
+    let subject = Subject::Endpoint { tenant: endpoint.tenant.clone(), name: endpoint.name.clone() };
+    found.into_iter().map(|problem| problem.about(subject.clone())).collect()
 }
 
 /// Only the time and the status, because every role reads this. The URL, the error and the response can hold secrets.

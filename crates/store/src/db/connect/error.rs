@@ -1,6 +1,9 @@
 //! Connection failures, classified by what an operator must do about them.
 
+use std::time::Duration;
+
 use judge_relay_base::tls::certificate_fault;
+use judge_relay_protocol::health::HealthCause;
 use tokio_postgres::error::SqlState;
 
 use crate::db::error::with_sqlstate;
@@ -44,16 +47,35 @@ pub struct ConnectError {
     pub cause: ConnectCause,
     /// For the log: it may name hosts and quote the server.
     pub text: String,
+    /// A server has not answered in time, so it may only be slow.
+    is_timeout: bool,
 }
 
 impl ConnectError {
     pub fn new(cause: ConnectCause, text: impl Into<String>) -> ConnectError {
-        ConnectError { cause, text: text.into() }
+        ConnectError { cause, text: text.into(), is_timeout: false }
+    }
+
+    pub(crate) fn no_answer(limit: Duration) -> ConnectError {
+        ConnectError::timeout(format!("no answer within {limit:?}"))
+    }
+
+    pub(crate) fn timeout(text: String) -> ConnectError {
+        ConnectError { cause: ConnectCause::Unreachable, text, is_timeout: true }
+    }
+
+    /// The same failure, with `context` before its text.
+    pub(crate) fn after(self, context: impl std::fmt::Display) -> ConnectError {
+        ConnectError { text: format!("{context}: {}", self.text), ..self }
     }
 
     /// The failures of several hosts as one, with the most specific cause.
     pub(super) fn and(self, other: ConnectError) -> ConnectError {
-        ConnectError::new(self.cause.max(other.cause), format!("{self}; {other}"))
+        ConnectError {
+            cause: self.cause.max(other.cause),
+            text: format!("{self}; {other}"),
+            is_timeout: self.is_timeout || other.is_timeout,
+        }
     }
 }
 
@@ -100,6 +122,15 @@ impl From<tokio_postgres::Error> for ConnectError {
 
 impl From<ConnectError> for crate::StoreError {
     fn from(error: ConnectError) -> Self {
-        Self::Unavailable(error.text)
+        let cause = match error.cause {
+            ConnectCause::Unreachable if error.is_timeout => HealthCause::PostgresSlow,
+            ConnectCause::Unreachable => HealthCause::PostgresUnreachable,
+            ConnectCause::ReadOnly => HealthCause::PostgresReadOnly,
+            ConnectCause::TooManyConnections => HealthCause::PostgresConnections,
+            ConnectCause::Rejected => HealthCause::PostgresDenied,
+            ConnectCause::Outdated => HealthCause::OutdatedServer,
+            ConnectCause::Unsupported => HealthCause::PostgresError,
+        };
+        Self::Unavailable { cause, message: error.text }
     }
 }

@@ -29,6 +29,7 @@ use self::session::Login;
 pub(crate) use self::session::Purpose;
 pub use self::session::ReadyConnection;
 pub use self::target::Target;
+use crate::StoreError;
 
 /// Opens connections to one database. Clones share what they know.
 #[derive(Clone)]
@@ -55,7 +56,7 @@ struct Known {
     /// The last refusal for a connection limit.
     refusal: Option<(Instant, ConnectError)>,
     /// Why pools hand out no connections yet.
-    on_hold: Option<ConnectError>,
+    on_hold: Option<StoreError>,
 }
 
 impl Connector {
@@ -71,11 +72,11 @@ impl Connector {
     }
 
     /// While a reason is set, all pools fail with it at once.
-    pub fn hold_pools(&self, reason: Option<ConnectError>) {
+    pub fn hold_pools(&self, reason: Option<StoreError>) {
         self.known().on_hold = reason;
     }
 
-    pub(crate) fn on_hold(&self) -> Option<ConnectError> {
+    pub(crate) fn on_hold(&self) -> Option<StoreError> {
         self.known().on_hold.clone()
     }
 
@@ -97,7 +98,7 @@ impl Connector {
                 if is_refusal && last.is_none_or(|last| last.endpoint == endpoint) {
                     refusing.push(endpoint);
                 }
-                failures.push(ConnectError::new(error.cause, format!("{}: {error}", target.endpoints[endpoint])));
+                failures.push(error.after(&target.endpoints[endpoint]));
             };
             let mut servers = self.limited(self.resolve(endpoint)).await.map_err(&mut failed).unwrap_or_default();
             servers.sort_by_key(|server| *server != preferred);
@@ -225,9 +226,7 @@ impl Connector {
         deadline: tokio::time::Instant,
         exchange: impl Future<Output = Result<T, ConnectError>>,
     ) -> Result<T, ConnectError> {
-        let silent = |_| {
-            ConnectError::new(ConnectCause::Unreachable, format!("no answer within {:?}", self.target().connect_limit))
-        };
+        let silent = |_| ConnectError::no_answer(self.target().connect_limit);
         tokio::time::timeout_at(deadline, exchange).await.map_err(silent)?
     }
 

@@ -1,5 +1,5 @@
-//! Finds and logs the sessions that a migration waits for. PostgreSQL shows them only during the wait, so this takes a
-//! second connection. The migration also works without it.
+//! Finds and reports the sessions that a migration waits for. PostgreSQL shows them only during the wait, so this takes
+//! a second connection. The migration also works without it.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -8,18 +8,22 @@ use std::time::{Duration, Instant};
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 
+use super::waits;
 use crate::StoreResult;
 use crate::db::connect::Connector;
-use crate::db::denied::unless_denied;
-use crate::db::sql::{row, sql, sql_file};
+use crate::db::sql::{row, sql_file};
 
 /// Several looks fit into a migration's wait for a lock.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 const LOG_EVERY: Duration = Duration::from_secs(15);
+/// The status shows a wait for this long after it was last seen, which covers the pause between two tries.
+const ANNOUNCED_FOR: Duration = Duration::from_secs(5);
 
 /// What the watch has found.
 #[derive(Default)]
 pub(super) struct Blockers {
+    /// The name of the running migration.
+    migration: Mutex<String>,
     vacuumed_tables: Mutex<BTreeSet<String>>,
 }
 
@@ -34,6 +38,12 @@ row! {
 }
 
 impl Blockers {
+    /// Call it when a migration begins. The tables of the one before do not concern it.
+    pub(super) fn begin(&self, migration: &str) {
+        migration.clone_into(&mut self.migration());
+        self.vacuumed_tables().clear();
+    }
+
     /// The tables on which a vacuum has blocked the migration since the last call, quoted as in SQL.
     pub(super) fn take_vacuumed_tables(&self) -> BTreeSet<String> {
         std::mem::take(&mut self.vacuumed_tables())
@@ -52,23 +62,35 @@ impl Blockers {
         let mut session = connector.single().await?;
         let mut previous = Vec::new();
         let mut next_log = Instant::now();
+        let mut announced_at: Option<Instant> = None;
         loop {
             tokio::time::sleep(LOOK_EVERY).await;
             let blockers: Vec<Blocker> = sql_file!("blockers.sql", pid).load(&mut *session).await?;
-            if blockers.is_empty() {
-                continue;
-            }
             let vacuums = blockers.iter().filter(|blocker| blocker.is_vacuum);
             self.vacuumed_tables().extend(vacuums.filter_map(|blocker| blocker.table.clone()));
+            // A blocker that is seen only once is ordinary work.
+            let lasting: Vec<&Blocker> = blockers.iter().filter(|blocker| previous.contains(*blocker)).collect();
+            if let Some(first) = lasting.iter().map(|blocker| blocker.pid).min() {
+                let migration = self.migration().clone();
+                waits::announce(&mut session, &migration, first).await?;
+                announced_at = Some(Instant::now());
+            } else if announced_at.take_if(|at| at.elapsed() > ANNOUNCED_FOR).is_some() {
+                waits::withdraw(&mut session).await?;
+            }
             if Instant::now() >= next_log {
-                // A blocker that is seen only once is ordinary work.
-                for blocker in blockers.iter().filter(|blocker| previous.contains(*blocker)) {
+                for blocker in lasting {
                     blocker.log(&mut session).await?;
                     next_log = Instant::now() + LOG_EVERY;
                 }
             }
-            previous = blockers;
+            if !blockers.is_empty() {
+                previous = blockers;
+            }
         }
+    }
+
+    fn migration(&self) -> MutexGuard<'_, String> {
+        self.migration.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn vacuumed_tables(&self) -> MutexGuard<'_, BTreeSet<String>> {
@@ -78,19 +100,7 @@ impl Blockers {
 
 impl Blocker {
     async fn log(&self, connection: &mut AsyncPgConnection) -> StoreResult<()> {
-        // The session's statement is left out, because it may contain secrets.
-        let statement = sql!(
-            "select concat_ws(', ', coalesce(nullif(application_name, ''), backend_type), 'role ' || usename)
-             from pg_stat_activity where pid = {pid}",
-            pid = self.pid
-        );
-        let found = statement.load::<String>(connection).await;
-        let session = unless_denied(found)?.unwrap_or_default().concat();
-        let holder = match self.pid {
-            0 => "a prepared transaction".to_owned(),
-            pid if session.is_empty() => format!("PostgreSQL's process {pid}"),
-            pid => format!("PostgreSQL's process {pid} ({session})"),
-        };
+        let holder = waits::describe(connection, self.pid).await?;
         let lock = self.table.as_ref().map(|table| format!(", which has a lock on {table}")).unwrap_or_default();
         log::warn!(
             "the migration waits for {holder}{lock}. It continues when that transaction ends; running replicas keep \

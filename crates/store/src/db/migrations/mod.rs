@@ -6,6 +6,7 @@ mod blockers;
 mod history;
 mod indexes;
 mod runner;
+pub mod waits;
 
 use std::time::Duration;
 
@@ -74,7 +75,7 @@ pub async fn apply(
         if is_connected {
             StoreError::Refused(format!("a migration failed: {}{advice}", error.message()))
         } else {
-            StoreError::Unavailable(format!("the connection was lost during a migration: {}", error.message()))
+            StoreError::unreachable(format!("the connection was lost during a migration: {}", error.message()))
         }
     })
 }

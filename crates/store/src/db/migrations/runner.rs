@@ -67,6 +67,7 @@ async fn apply(
     history: &History,
     blockers: &Blockers,
 ) -> StoreResult<()> {
+    blockers.begin(migration.name);
     let mut vacuumed_tables = Vec::new();
     loop {
         match try_once(connection, migration, history, &vacuumed_tables).await {
@@ -76,8 +77,6 @@ async fn apply(
         tokio::time::sleep(PAUSE).await;
         vacuumed_tables.extend(blockers.take_vacuumed_tables());
     }
-    // These tables do not concern the next migration.
-    blockers.take_vacuumed_tables();
     if CHANGE_COLUMN_TYPES.contains(&migration.name)
         && let Err(error) = connection.batch_execute(CLOSE_OTHERS).await
     {

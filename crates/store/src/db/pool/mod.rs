@@ -71,25 +71,25 @@ impl Part {
     }
 
     /// bb8 itself reports nothing but a time-out.
-    fn why_none(&self) -> String {
+    fn why_none(&self) -> ConnectError {
         let PoolOptions { size, connect_limit, .. } = self.options;
         match self.last_failure() {
             _ if self.pool().state().connections == size => self.all_busy(),
             Some(failure) => failure,
-            None => format!("no answer within {connect_limit:?}"),
+            None => ConnectError::no_answer(connect_limit),
         }
     }
 
-    fn last_failure(&self) -> Option<String> {
-        self.manager.failure.lock().unwrap_or_else(PoisonError::into_inner).clone().map(|failure| failure.text)
+    fn last_failure(&self) -> Option<ConnectError> {
+        self.manager.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    fn all_busy(&self) -> String {
-        format!(
+    fn all_busy(&self) -> ConnectError {
+        ConnectError::timeout(format!(
             "all for this kind of work stayed busy for {:?}; look for slow statements, or raise \
              JUDGE_RELAY_DATABASE_CONNECTIONS",
             self.options.connect_limit
-        )
+        ))
     }
 }
 
@@ -146,9 +146,9 @@ impl Pool {
     /// A connection, within the pool's limit. Never call it while holding one: a part may have only one.
     pub async fn get(&self) -> StoreResult<Connection> {
         let Shared { connector, parts, part_of_thread, next_part, .. } = &*self.shared;
-        let none = |why: String| StoreError::Unavailable(format!("no connection: {why}"));
+        let none = |why: ConnectError| StoreError::from(why.after("no connection"));
         if let Some(reason) = connector.on_hold() {
-            return Err(none(reason.text));
+            return Err(reason);
         }
         let part = &parts[part_of_thread.get_or(|| next_part.fetch_add(1, Ordering::Relaxed)) % parts.len()];
         let permit = self.permit(part).await.map_err(none)?;
@@ -156,7 +156,7 @@ impl Pool {
         Ok(Connection::new(session, permit))
     }
 
-    async fn permit(&self, part: &Part) -> Result<Option<OwnedSemaphorePermit>, String> {
+    async fn permit(&self, part: &Part) -> Result<Option<OwnedSemaphorePermit>, ConnectError> {
         let Some(permits) = self.permits.clone() else { return Ok(None) };
         let permit = tokio::time::timeout(part.options.connect_limit, permits.acquire_owned()).await;
         permit.map(Result::ok).map_err(|_| part.last_failure().unwrap_or_else(|| part.all_busy()))
@@ -246,7 +246,7 @@ impl bb8::ManageConnection for Manager {
 
 /// The connector of a URL.
 pub fn connector(url: &str) -> StoreResult<Connector> {
-    Connector::new(url).map_err(|problem| StoreError::Unavailable(format!("DATABASE_URL {problem}")))
+    Connector::new(url).map_err(|problem| StoreError::unreachable(format!("DATABASE_URL {problem}")))
 }
 
 /// A single connection outside any pool, for tools.

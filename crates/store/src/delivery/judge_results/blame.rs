@@ -3,8 +3,7 @@
 use std::collections::HashMap;
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::Verdict;
-use judge_relay_protocol::controller::failures::{FailedChecker, JudgeFailure};
+use judge_relay_protocol::controller::failures::{CheckedSubmission, FailedChecker, JudgeFailure};
 use judge_relay_protocol::controller::{ControllerModel, Time};
 use judge_relay_protocol::retry::Retry;
 use judge_relay_protocol::submission::Applied;
@@ -54,13 +53,12 @@ impl Blame {
         rules: &ResultRules,
     ) -> Applied {
         let (tenant, is_checker) = (row.real_tenant(), incoming.report.checker_failed);
+        let checked = CheckedSubmission { id: incoming.submission, version: row.problem_version };
         match applied {
             // An applied shadow was judged long ago.
             Applied::Verdict(verdict) if incoming.via != Via::Shadow => {
                 self.model.verdict(self.now);
-                if verdict == Verdict::Accepted {
-                    self.model.failures.checker_works(tenant, &row.problem_id);
-                }
+                self.model.failures.problem_judged(tenant, &row.problem_id, checked, verdict);
             }
             Applied::Retry(_) | Applied::Park(_) => {
                 let Earlier { since_verdict, refundable, .. } =
@@ -71,8 +69,12 @@ impl Blame {
                 let parks_unproven = matches!(applied, Applied::Park(_))
                     && since_verdict.unsigned_abs() + exempt >= rules.budget.attempts_max;
                 if is_checker {
-                    let (tenant, problem_id) = (tenant.to_owned(), row.problem_id.clone());
-                    self.model.failures.checker_failed(FailedChecker { tenant, problem_id, at: self.now });
+                    self.model.failures.checker_failed(FailedChecker {
+                        tenant: tenant.to_owned(),
+                        problem_id: row.problem_id.clone(),
+                        at: self.now,
+                        on: Some(checked),
+                    });
                 }
                 let problem = format!("{tenant}\n{}", row.problem_id);
                 let failure = JudgeFailure {

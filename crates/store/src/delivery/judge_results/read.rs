@@ -39,6 +39,8 @@ pub struct SubmissionForVerdict {
     pub verdict_order: Vec<Verdict>,
     /// Whether the version of its problem has points.
     pub is_scored: bool,
+    /// `None` unless its problem was uploaded.
+    pub problem_version: Option<Uuid>,
 }
 
 impl SubmissionForVerdict {
@@ -71,6 +73,7 @@ row! {
         is_excluded: bool,
         verdict_order: Option<Vec<String>>,
         is_scored: bool,
+        problem_version: Option<Uuid>,
     }
 }
 
@@ -166,6 +169,7 @@ fn submission_row(columns: SubmissionColumns) -> StoreResult<SubmissionForVerdic
         needs_operator: columns.needs_operator,
         verdict_order: verdict_order::from_column(columns.verdict_order),
         is_scored: columns.is_scored,
+        problem_version: columns.problem_version,
     })
 }
 

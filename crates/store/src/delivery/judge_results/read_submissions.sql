@@ -19,7 +19,9 @@ select
         from cutover_rules c
         where c.tenant = {owner}
     ) as verdict_order,
-    r.problem_version is not null and (select is_scored from problem_versions where id = r.problem_version) as is_scored
+    r.problem_version is not null
+        and (select is_scored from problem_versions where id = r.problem_version) as is_scored,
+    r.problem_version
 from submissions s
 left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
 where s.id = any({ids})

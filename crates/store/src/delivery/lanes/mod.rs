@@ -90,6 +90,9 @@ row! {
         pub waiting: i64,
         /// Live attempts whose deadline has not passed.
         pub in_flight: i64,
+        /// Since when the oldest of the waiting submissions is due. In the future if all wait for a retry.
+        #[serde(skip)]
+        pub waiting_since: Option<DateTime<Utc>>,
     }
 }
 

@@ -11,7 +11,7 @@ intent as (
 ),
 
 waiting as materialized (
-    select destination, count(*) as number from ({waiting}) waiting group by 1
+    select destination, count(*) as number, min(due_at) as since from ({waiting}) waiting group by 1
 ),
 
 in_flight as (
@@ -25,7 +25,8 @@ in_flight as (
 select
     lane.name, lane.weight, lane.in_flight_cap, lane.reserve, lane.paused, lane.updated_at,
     least(coalesce(waiting.number, 0), 100000) as waiting,
-    coalesce(in_flight.number, 0) as in_flight
+    coalesce(in_flight.number, 0) as in_flight,
+    waiting.since as waiting_since
 from lane
 left join waiting using (destination)
 left join in_flight on in_flight.lane = lane.name

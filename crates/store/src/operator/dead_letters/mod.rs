@@ -166,6 +166,18 @@ pub async fn count_unknown_languages(pool: &Pool, tenant: &str) -> StoreResult<i
     Ok(count.get_result(&mut pool.get().await?).await?)
 }
 
+/// Counts the tenant's open dead letters of submissions to these problems that have used all their attempts.
+pub async fn count_spent_budgets(pool: &Pool, tenant: &str, problem_ids: &[String]) -> StoreResult<i64> {
+    let count = sql!(
+        "select count(*) from dead_letters d join submissions s on s.id = d.submission_id
+         where d.resolved_at is null and d.cause_class = 'attempt_budget_spent'
+             and s.tenant = {tenant} and s.problem_id = any({problem_ids})",
+        tenant,
+        problem_ids
+    );
+    Ok(count.get_result(&mut pool.get().await?).await?)
+}
+
 /// Reads one dead letter and its payload.
 pub async fn read(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<Option<(DeadLetter, Option<Vec<u8>>)>> {
     let any = DeadLetterFilter::default();

@@ -8,7 +8,7 @@ with lane as (
 
 -- A submission waits if its intent is unpublished, quarantined or in its lane's stream.
 intent as (
-    select destination, aggregate_id, generation, false as is_new
+    select destination, aggregate_id, generation, false as is_new, available_at as due_at
     from outbox_events
     where quarantined_at is not null
         and superseded_at is null
