@@ -163,6 +163,12 @@ fn stores_that_answer_and_take_no_writes_cost_nothing_but_time() {
     }
 }
 
+#[test]
+fn the_status_blames_nothing_for_an_upgrade() {
+    let (_, faults) = clean(&["upgrade", "--short", "--count", "20", "--duration", "2"]);
+    assert_eq!(faults, [1, 2].map(|replica| format!("upgrade of replica {replica} during a backup")));
+}
+
 /// A drill in the middle of its work, with everything that it has started.
 struct Running {
     drill: Child,

@@ -1,8 +1,10 @@
 //! Tests of the oracle: a correct state passes, and each kind of violation, written directly into the tables, is found.
 
+use judge_relay_lab::drill::oracle::status::{Part, notices};
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::delivery::attempts::SendOutcome;
 use judge_relay_store::delivery::counters;
+use serde_json::json;
 
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{finish, new_submission};
@@ -189,4 +191,25 @@ async fn an_unsettled_submission_is_found_at_every_stage() {
     has("has not left").await;
     database.publish_the_rest().await;
     assert_eq!(violations(&database.client).await, Vec::<String>::new());
+}
+
+#[test]
+fn the_status_may_blame_only_what_was_broken() {
+    // The first two are what 0.5.0 says of a start and of a migration.
+    for (code, detail, broken, is_false) in [
+        ("postgres_unreachable", "no connection: PostgreSQL has not been reached yet", vec![], true),
+        ("postgres_error", "no connection: the database is being migrated", vec![Part::Redis, Part::Judge], true),
+        ("postgres_unreachable", "Connection refused", vec![Part::Postgres], false),
+        ("postgres_slow", "no answer within 2s", vec![], false),
+        ("redis_unreachable", "Connection refused", vec![Part::Postgres], true),
+        ("redis_unreachable", "timed out", vec![], false),
+        ("controller_failing", "", vec![], true),
+        ("migrating", "the database is being migrated", vec![], false),
+    ] {
+        let found = notices(&json!({"problems": [{"code": code, "text": "", "detail": detail}]})).unwrap();
+        assert_eq!(found[0].is_false_blame(&broken), is_false, "{code}: {detail}");
+        assert!(found[0].must_end(), "{code}");
+    }
+    let lasting = notices(&json!({"problems": [{"code": "data_loss"}, {"code": "dead_letters"}]})).unwrap();
+    assert!(lasting.iter().all(|notice| !notice.must_end()));
 }

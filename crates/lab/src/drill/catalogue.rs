@@ -154,6 +154,14 @@ pub const DRILLS: &[Drill] = &[
         rolling_restart,
     ),
     drill(
+        "upgrade",
+        "the start of a replica, and a migration that waits",
+        "Each replica in turn starts with a pending migration, which waits for a backup. The status must name the \
+         backup, and blame neither a store nor the judge.",
+        (2_000, 2, 20.0),
+        upgrade,
+    ),
+    drill(
         "flush",
         "entries that Redis accepted and then lost",
         "Redis is emptied, and its streams and consumer groups are deleted, in random order.",
@@ -329,6 +337,11 @@ fn rolling_restart(size: &Size, random: &mut Random) -> Plan {
         DrillFault { when: Trigger::Seconds(at), act: Act::Terminate { replica: turn % size.replicas } }
     });
     Plan { callbacks_stay_answered: true, ..plan(vec![faults.collect()]) }
+}
+
+fn upgrade(size: &Size, random: &mut Random) -> Plan {
+    let upgrades = (0..size.replicas).map(|replica| Act::Upgrade { replica }).collect();
+    Plan { submits_to_the_end: true, ..plan(vec![spread(size, random, upgrades)]) }
 }
 
 fn flush(size: &Size, random: &mut Random) -> Plan {

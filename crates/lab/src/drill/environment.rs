@@ -108,7 +108,10 @@ impl DrillEnvironment {
     pub(super) async fn examine(&self, observe: impl AsyncFn() -> Observations) -> anyhow::Result<Findings> {
         let redis = (&*self.redis_url, PREFIX);
         let connections_max = self.replicas.connections_max;
-        final_findings(async || oracle::examine(&self.database, redis, &observe().await, connections_max).await).await
+        let examine = async || oracle::examine(&self.database, redis, &observe().await, connections_max).await;
+        let mut findings = final_findings(examine).await?;
+        findings.violations.extend(self.replicas.status.violations().await);
+        Ok(findings)
     }
 
     /// Kills Redis, and starts it again with what it has saved.

@@ -6,6 +6,7 @@ use judge_relay_base::kill_point::KillPoint;
 use judge_relay_fake_controller::{Restart, Switches};
 
 use super::callbacks::Sort;
+use super::oracle::status::Part;
 
 /// When a fault comes.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -103,6 +104,8 @@ pub enum Act {
     Kill { replica: usize, down: f64 },
     /// SIGTERM of a replica, which is started again when it has ended; over when it is ready.
     Terminate { replica: usize },
+    /// The same, but it starts with a pending migration that waits for a backup.
+    Upgrade { replica: usize },
     /// Redis forgets everything.
     FlushAll,
     /// A stream is deleted.
@@ -132,11 +135,42 @@ pub enum Act {
     RestartController { restart: Restart },
 }
 
+impl Act {
+    /// What the status may blame for it.
+    fn broken_part(&self) -> Option<Part> {
+        match self {
+            Act::RestartPostgres { .. }
+            | Act::Disturb { line: Line::Postgres, .. }
+            | Act::Refuse { refusal: WriteRefusal::PostgresReadOnly, .. }
+            // PostgreSQL is cut off, so that results are buffered.
+            | Act::DieAt { point: KillPoint::BufferedApplied, .. } => Some(Part::Postgres),
+            Act::RestartRedis { .. }
+            | Act::Disturb { line: Line::Redis, .. }
+            | Act::Refuse { refusal: WriteRefusal::RedisMemory | WriteRefusal::RedisDisk, .. } => Some(Part::Redis),
+            Act::Trouble { .. }
+            | Act::RestartController { .. }
+            | Act::Disturb { line: Line::Controller | Line::Callbacks, .. } => Some(Part::Judge),
+            // A Redis that has lost its keys still works.
+            Act::FlushAll
+            | Act::Delete { .. }
+            | Act::DestroyGroup { .. }
+            | Act::Kill { .. }
+            | Act::Terminate { .. }
+            | Act::Upgrade { .. }
+            | Act::DieAt { .. }
+            | Act::Clock { .. }
+            | Act::Callbacks { .. }
+            | Act::Rejudge { .. } => None,
+        }
+    }
+}
+
 impl fmt::Display for Act {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Act::Kill { replica, down } => write!(f, "SIGKILL of replica {}, back after {down:.1} s", replica + 1),
             Act::Terminate { replica } => write!(f, "SIGTERM of replica {}, back when it has ended", replica + 1),
+            Act::Upgrade { replica } => write!(f, "upgrade of replica {} during a backup", replica + 1),
             Act::FlushAll => f.write_str("FLUSHALL"),
             Act::Delete { stream } => write!(f, "DEL of the stream {stream}"),
             Act::DestroyGroup { stream } => write!(f, "XGROUP DESTROY of the stream {stream}"),
@@ -204,6 +238,8 @@ pub struct Plan {
     pub calm: Switches,
     /// What is wrong with the controller all the time.
     pub always: Option<ControllerUpset>,
+    /// What the drill's script breaks, beside the faults above.
+    pub breaks: Option<Part>,
     /// Variables of the service beside those that every drill sets.
     pub variables: Vec<(String, String)>,
     /// Whether connections to the stores and the controller go through TCP proxies.
@@ -223,6 +259,12 @@ impl Plan {
     #[must_use]
     pub fn without_faults(&self) -> Plan {
         Plan { tracks: Vec::new(), always: None, ..self.clone() }
+    }
+
+    /// The parts that the status may blame.
+    pub fn broken_parts(&self) -> Vec<Part> {
+        let of_tracks = self.tracks.iter().flatten().filter_map(|fault| fault.act.broken_part());
+        of_tracks.chain(self.always.map(|_| Part::Judge)).chain(self.breaks).collect()
     }
 
     /// Does any fault make Redis forget?

@@ -15,6 +15,7 @@ use super::callbacks;
 use super::client::Client;
 use super::environment::{DrillEnvironment, PREFIX};
 use super::fault::{Act, Disturbance, DrillFault, Line, Plan, Trigger, WriteRefusal};
+use super::upgrade;
 use super::watch::Seen;
 use crate::tcp_proxy::TcpProxy;
 
@@ -113,6 +114,7 @@ impl<'a> Injector<'a> {
         match act {
             Act::Kill { replica, down } => self.kill(*replica, *down).await,
             Act::Terminate { replica } => self.restart(*replica, None).await,
+            Act::Upgrade { replica } => upgrade::beside_backup(self.environment, *replica).await,
             Act::DieAt { replica, point, passing } => self.die_at(*replica, *point, *passing).await,
             Act::Clock { replica, seconds } => self.restart(*replica, Some((CLOCK, seconds * 1000))).await,
             Act::FlushAll => self.redis("FLUSHALL".to_owned()).await,

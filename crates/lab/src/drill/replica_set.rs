@@ -14,6 +14,7 @@ use super::fault::Plan;
 use super::load_balancer::LoadBalancer;
 use super::oracle::{CONNECTIONS_MAX, Job, Observations};
 use super::run::DrillParameters;
+use super::status_reader::StatusReader;
 use super::waiting::PATIENCE;
 use crate::ports::free_port;
 use crate::replica::{Replica, is_ready};
@@ -40,6 +41,7 @@ pub(super) struct ReplicaSet {
     replicas: Vec<Mutex<Replica>>,
     pub(super) addresses: Vec<SocketAddr>,
     pub(super) load_balancer: LoadBalancer,
+    pub(super) status: StatusReader,
     /// The connections to PostgreSQL that one replica may hold.
     pub(super) connections_max: usize,
     logs: Vec<PathBuf>,
@@ -68,7 +70,8 @@ impl ReplicaSet {
             Mutex::new(replica)
         };
         let replicas = addresses.iter().enumerate().map(replica).collect();
-        let mut set = ReplicaSet { replicas, addresses, load_balancer, connections_max: CONNECTIONS_MAX, logs };
+        let status = StatusReader::start(urls_of(&addresses), plan);
+        let mut set = ReplicaSet { replicas, addresses, load_balancer, status, connections_max: CONNECTIONS_MAX, logs };
         // Callbacks come through the load balancer, whichever replica made the job.
         set.set_variable("BASE_URL", &format!("http://{}", set.load_balancer.address()));
         if parameters.is_short {
@@ -101,7 +104,7 @@ impl ReplicaSet {
 
     /// `http://…` of every replica.
     pub(super) fn urls(&self) -> Vec<String> {
-        self.addresses.iter().map(|address| format!("http://{address}")).collect()
+        urls_of(&self.addresses)
     }
 
     /// One replica. While it is locked, its exit counts as intended.
@@ -160,6 +163,10 @@ impl ReplicaSet {
             events_may_be_lost: false,
         }
     }
+}
+
+fn urls_of(addresses: &[SocketAddr]) -> Vec<String> {
+    addresses.iter().map(|address| format!("http://{address}")).collect()
 }
 
 fn unexpected_exit(replica: &Mutex<Replica>) -> Option<String> {

@@ -11,6 +11,7 @@ use super::catalogue::{Drill, Kind, Size};
 use super::client::{Client, Submission};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
+use super::oracle::status::Part;
 use super::recorder::Recorder;
 use super::report::DrillReport;
 use super::run::{DrillParameters, note_deadlocks, summary};
@@ -48,7 +49,8 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
         ("HENG_BASE_URL".to_owned(), "http://judger.invalid/c/v1".to_owned()),
         ("HENG_ADDRESSES".to_owned(), format!("{},{}", first.address(), second.address())),
     ];
-    let environment = DrillEnvironment::start(&Plan { variables, ..Plan::default() }, parameters).await?;
+    let plan = Plan { variables, breaks: Some(Part::Judge), ..Plan::default() };
+    let environment = DrillEnvironment::start(&plan, parameters).await?;
     let to_first = TcpProxy::before(first.address()).await?;
     let through_proxy = format!("{},{}", to_first.address(), second.address());
     environment.replicas.lock(1).await?.set("HENG_ADDRESSES", Some(through_proxy));

@@ -17,6 +17,7 @@ use super::catalogue::{Drill, Kind, Size};
 use super::environment::{DrillEnvironment, PREFIX};
 use super::fault::Plan;
 use super::oracle;
+use super::oracle::status::Part;
 use super::recorder::Recorder;
 use super::report::{DrillFigure, DrillReport};
 use super::run::{DrillParameters, note_deadlocks};
@@ -47,7 +48,7 @@ struct Migration<'a> {
 pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<DrillReport> {
     ensure!(parameters.size.count >= COUNT_MIN, "it needs a --count of at least {COUNT_MIN}");
     let variables = parameters.is_short.then(|| ("JUDGE_RELAY_LOST_AFTER_MS".to_owned(), "10000".to_owned()));
-    let plan = Plan { variables: variables.into_iter().collect(), ..Plan::default() };
+    let plan = Plan { variables: variables.into_iter().collect(), breaks: Some(Part::Redis), ..Plan::default() };
     let environment = DrillEnvironment::start(&plan, parameters).await?;
     let migration = Migration {
         parameters,
@@ -63,6 +64,7 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
     migration.record.add_to(&mut report);
     report.seconds = began.elapsed().as_secs_f64();
     report.violations.extend([environment.replicas.anomalies(), migration.judge.client.heard().anomalies].concat());
+    report.violations.extend(environment.replicas.status.violations().await);
     note_deadlocks(&mut report, environment.keep_logs(parameters.logs).await?);
     Ok(report)
 }

@@ -15,6 +15,7 @@ use crate::drill::client::{Client, Submission};
 use crate::drill::environment::{PREFIX, start_controller};
 use crate::drill::fault::Plan;
 use crate::drill::feed_reader::FeedReader;
+use crate::drill::oracle::status::Part;
 use crate::drill::oracle::{self, Database};
 use crate::drill::recorder::Recorder;
 use crate::drill::replica_set::{ReplicaSet, Urls};
@@ -58,11 +59,12 @@ impl<'a> FailoverEnvironment<'a> {
     /// `database_url` gives the URL for the replica of that number. The full form runs with default settings.
     pub(super) async fn start(
         parameters: &'a DrillParameters<'a>,
+        breaks: Part,
         database_url: impl Fn(usize) -> String,
         redis_url: &str,
     ) -> anyhow::Result<Self> {
         let calm = Switches { judge_parallel: 16, judge_seconds: 0.1, ..Switches::default() };
-        let mut plan = Plan { calm, ..Plan::default() };
+        let mut plan = Plan { calm, breaks: Some(breaks), ..Plan::default() };
         if parameters.is_short {
             let names = ["JUDGE_RELAY_LOST_AFTER_MS", "JUDGE_RELAY_DEADLINE_FLOOR_MS"];
             plan.variables = names.map(|name| (name.to_owned(), "15000".to_owned())).to_vec();
@@ -247,6 +249,7 @@ impl<'a> FailoverEnvironment<'a> {
         report.duplicates_of_judging =
             (self.controller.with_journal(jobs_of).len() as u64).saturating_sub(findings.generations);
         report.violations = [self.replicas.anomalies(), self.client.heard().anomalies, findings.violations].concat();
+        report.violations.extend(self.replicas.status.violations().await);
         self.record.add_to(&mut report);
         report.violations.extend(self.feed.violations(database_url).await?);
         Ok(report)

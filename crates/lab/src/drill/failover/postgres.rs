@@ -9,6 +9,7 @@ use url::{Position, Url};
 
 use super::Failure;
 use super::environment::{FailoverEnvironment, LAG};
+use crate::drill::oracle::status::Part;
 use crate::drill::oracle::{Database, ask};
 use crate::drill::report::DrillReport;
 use crate::drill::run::DrillParameters;
@@ -37,7 +38,7 @@ pub(super) async fn run(failure: Failure, parameters: &DrillParameters<'_>) -> a
     let (direct, through_proxy) = (cluster.url(false)?, cluster.url(true)?);
     let has_proxy = |replica| failure == Failure::Silent || failure == Failure::Split && replica == 0;
     let url = |replica| if has_proxy(replica) { through_proxy.clone() } else { direct.clone() };
-    let environment = FailoverEnvironment::start(parameters, url, &redis.url()).await?;
+    let environment = FailoverEnvironment::start(parameters, Part::Postgres, url, &redis.url()).await?;
     let primary = environment.under_load(failure, cluster.play(failure, &environment, &redis.url())).await?;
     if is_synchronous || matches!(failure, Failure::Returns | Failure::PromotedStandby | Failure::ForgottenStandby) {
         environment.reports_no_loss().await?;

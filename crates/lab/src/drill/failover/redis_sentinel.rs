@@ -6,6 +6,7 @@ use url::{Position, Url};
 
 use super::Failure;
 use super::environment::{FailoverEnvironment, LAG};
+use crate::drill::oracle::status::Part;
 use crate::drill::report::DrillReport;
 use crate::drill::run::DrillParameters;
 use crate::drill::waiting::until;
@@ -24,7 +25,7 @@ pub(super) async fn run(failure: Failure, parameters: &DrillParameters<'_>) -> a
     let postgres = PrivatePostgres::start(&StoreOptions::disposable())?;
     // These two need a master that takes writes without a replica.
     let mut group = Group::start(!matches!(failure, Failure::Lagging | Failure::Split)).await?;
-    let environment = FailoverEnvironment::start(parameters, |_| postgres.url(), &group.url()?).await?;
+    let environment = FailoverEnvironment::start(parameters, Part::Redis, |_| postgres.url(), &group.url()?).await?;
     let master = environment.under_load(failure, group.play(failure, &environment, &postgres.url())).await?;
     environment.reports_no_loss().await?;
     environment.finish(&postgres.url(), &group.servers[master].url()).await

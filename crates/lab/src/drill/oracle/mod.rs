@@ -1,12 +1,13 @@
 //! The oracle: checks that all work has finished and that every guarantee held.
 //!
-//! It is written from the guarantees, and reads the tables, the streams and the controller's journal directly. It uses
-//! no code of the store, the actors or the protocol, so it cannot repeat their bugs.
+//! It is written from the guarantees, and reads the tables, the streams, the controller's journal and the status. It
+//! uses no code of the store, the actors or the protocol, so it cannot repeat their bugs.
 
 mod controller;
 mod database;
 pub mod event_log;
 mod measures;
+pub mod status;
 mod streams;
 mod tables;
 

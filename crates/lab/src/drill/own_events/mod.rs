@@ -12,6 +12,7 @@ use super::catalogue::{Drill, Kind, Size};
 use super::environment::{PREFIX, start_controller};
 use super::fault::Plan;
 use super::oracle::Database;
+use super::oracle::status::Part;
 use super::recorder::Recorder;
 use super::replica_set::{ReplicaSet, Urls};
 use super::report::{DrillFigure, DrillReport};
@@ -49,7 +50,7 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
     let redis = PrivateRedis::start(&StoreOptions::disposable())?;
     let files = tempfile::tempdir()?;
     let variables = vec![("JUDGE_RELAY_ARCHIVE_DIRECTORY".to_owned(), files.path().display().to_string())];
-    let plan = Plan { variables, ..Plan::default() };
+    let plan = Plan { variables, breaks: Some(Part::Redis), ..Plan::default() };
     let controller = start_controller(&plan, parameters.seed)?;
     let urls = Urls { database: postgres.url(), redis: redis.url(), controller: controller.base_url() };
     let replicas = ReplicaSet::new(&plan, parameters, |_| urls.clone()).await?;
@@ -72,6 +73,7 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
     let delivered = run.shop.consume().await?;
     run.replay_from_archive().await?;
     let replayed = run.shop.consume().await?;
+    run.replicas.status.violations().await.into_iter().for_each(|sentence| run.record.violation(sentence));
     Ok(DrillReport { recovery_seconds: Some(recovery_seconds), ..run.finish(delivered, replayed) })
 }
 

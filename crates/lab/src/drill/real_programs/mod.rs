@@ -17,6 +17,7 @@ use super::catalogue::{Drill, Kind, Size};
 use super::client::{Client, Submission};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
+use super::oracle::status::Part;
 use super::recorder::Recorder;
 use super::report::DrillReport;
 use super::run::{DrillParameters, note_deadlocks, summary};
@@ -79,7 +80,11 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
     let options = ["--sandbox", &first_url, "--sandbox", &second_url, "--slots", "1", "--only-languages", "c,python"];
     let mut judger = PrivateJudger::start(std::env::current_exe()?, &options, Some(parameters.logs))?;
     judger.until_ready().await?;
-    let plan = Plan { variables: vec![("HENG_BASE_URL".to_owned(), judger.base_url())], ..Plan::default() };
+    let plan = Plan {
+        variables: vec![("HENG_BASE_URL".to_owned(), judger.base_url())],
+        breaks: Some(Part::Judge),
+        ..Plan::default()
+    };
     let environment = DrillEnvironment::start(&plan, parameters).await?;
     let client = Client::new(environment.replicas.urls());
     let record = Recorder::start(parameters, &environment.database);

@@ -18,6 +18,7 @@ use self::priority::Backlog;
 use super::catalogue::{Drill, Kind, Size};
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
+use super::oracle::status::Part;
 use super::report::DrillReport;
 use super::run::{DrillParameters, note_deadlocks};
 use super::speed;
@@ -261,7 +262,13 @@ fn plan(variant: &Variant, is_short: bool) -> Plan {
         variables.push(("HENG_OBSERVER_SK", Config::OBSERVER_SECRET_KEY));
     }
     let variables = variables.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-    Plan { calm: Switches { judge_parallel: variant.judgers, ..Switches::default() }, variables, ..Plan::default() }
+    let breaks = match variant.scenario {
+        // Checkers of several problems that fail while nothing else is judged look like broken workers.
+        Scenario::Priority(_) | Scenario::Unlimited(_) | Scenario::BrokenChecker { problems: 1 } => None,
+        _ => Some(Part::Judge),
+    };
+    let calm = Switches { judge_parallel: variant.judgers, ..Switches::default() };
+    Plan { calm, breaks, variables, ..Plan::default() }
 }
 
 /// Seconds between two times; zero if `to` comes first.

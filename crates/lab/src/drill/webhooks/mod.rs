@@ -15,6 +15,7 @@ use super::catalogue::{Drill, Kind, Size};
 use super::client::Client;
 use super::environment::DrillEnvironment;
 use super::fault::Plan;
+use super::oracle::status::Part;
 use super::recorder::Recorder;
 use super::report::{DrillFigure, DrillReport};
 use super::run::{DrillParameters, note_deadlocks, summary};
@@ -96,7 +97,7 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
         variables.extend([("JUDGE_RELAY_WEBHOOK_RETRY_MAX_MS", "300"), ("JUDGE_RELAY_LOST_AFTER_MS", "10000")]);
     }
     let variables = variables.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-    let plan = Plan { variables, ..Plan::default() };
+    let plan = Plan { variables, breaks: Some(Part::Redis), ..Plan::default() };
     let environment = DrillEnvironment::start(&plan, parameters).await?;
     let client = Client::new(environment.replicas.urls());
     let port = free_port()?;
