@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::end_to_end::just_before;
 use super::environment::{BenchEnvironment, Plan};
-use super::load::{Clients, Job};
+use super::load::{Clients, Job, NUMBER_MARK};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds};
 use super::{BenchSettings, ProgressSink, TENANT, median, processor_time, workloads};
@@ -37,8 +37,9 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
     judger.until_ready().await?;
     let mut here = BenchEnvironment::without_service(Plan::of(options)).await?;
     here.serve(1, &[("HENG_BASE_URL", judger.base_url())]).await?;
-    let request = TRIVIAL.request(CASES).to_string();
-    let clients = Clients::new(&here.urls, 1, Job { request: request.clone(), lanes: Vec::new() });
+    let job = job_with_new_sources();
+    let requests: Vec<String> = (0..count).map(|number| job.request_of(number)).collect();
+    let clients = Clients::new(&here.urls, 1, job);
 
     let through_service = async |round: usize| {
         let first = just_before();
@@ -50,7 +51,7 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
         here.until("verdicts", i64::try_from(count)?, judged).await?;
         Ok(Effort::of(baseline::judged(&here.pool, TENANT, first).await?.seconds))
     };
-    let directly = async |_| Ok(Effort::of(judge_directly(&direct, &request, count).await?.as_secs_f64()));
+    let directly = async |_| Ok(Effort::of(judge_directly(&direct, &requests).await?.as_secs_f64()));
     let part = ("judger", "real programs, cases", count * CASES);
     let judger_id = judger.process_id().context("the judger has ended")?;
     let used_before_ms = processor_time::of_process(judger_id)?;
@@ -69,6 +70,13 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
     Ok(figures)
 }
 
+/// The judger would not compile the same source again.
+fn job_with_new_sources() -> Job {
+    let mut request = TRIVIAL.request(CASES);
+    request["judge"]["user"]["source"]["content"] = format!("{}\n// {NUMBER_MARK}\n", TRIVIAL.source).into();
+    Job { request: request.to_string(), lanes: Vec::new() }
+}
+
 /// One thread of the judger drives all sandboxes, so the judger is at its limit when it uses a whole core.
 fn capacity(cases: usize, processor_ms: f64) -> Figure {
     let per_second = cases as f64 * 1e3 / processor_ms.max(1.0);
@@ -80,11 +88,11 @@ fn capacity(cases: usize, processor_ms: f64) -> Figure {
 async fn time_of_run(clients: &Clients, direct: &Options, count: usize) -> anyhow::Result<[Figure; 2]> {
     let cases = json!([{"input": "1 2\n", "expected_output": "3\n"}]);
     let body = json!({"language": ONE_LINE.language, "source": ONE_LINE.source, "cases": cases});
-    let request = ONE_LINE.request(1).to_string();
+    let requests = [ONE_LINE.request(1).to_string()];
     let mut runs = Vec::new();
     let mut alone = Vec::new();
     for _ in 0..count {
-        alone.push(judge_directly(direct, &request, 1).await?.as_secs_f64() * 1e3);
+        alone.push(judge_directly(direct, &requests).await?.as_secs_f64() * 1e3);
         tokio::time::sleep(PAUSE_BEFORE_RUN).await;
         let began = Instant::now();
         clients.run(&body).await?;

@@ -15,6 +15,8 @@ use crate::variables::ADMIN_TOKEN;
 /// The size of a typical source, in bytes.
 const SOURCE_BYTES: usize = 1_500;
 const CASES: usize = 2;
+/// In a request, this text stands for the number of the submission.
+pub(super) const NUMBER_MARK: &str = "SUBMISSION_NUMBER";
 const VERDICT_LIMIT: Duration = Duration::from_secs(300);
 /// The time limit of a request, which may be a long poll.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -24,7 +26,7 @@ const RETRY: Retry = Retry { pause: Duration::from_millis(50), limit: Duration::
 /// What a submission looks like.
 #[derive(Clone, Debug)]
 pub(super) struct Job {
-    /// The judge request.
+    /// The judge request. It may have a [`NUMBER_MARK`].
     pub(super) request: String,
     /// Its lanes, in turns; none: the usual one.
     pub(super) lanes: Vec<String>,
@@ -49,7 +51,12 @@ impl Job {
             Some(lane) => format!(r#""lane":"{lane}","#),
             None => String::new(),
         };
-        format!(r#""problem_id":"problem-{problem}","user_id":"user-{user}",{lane}"request":{}"#, self.request)
+        let request = self.request_of(number);
+        format!(r#""problem_id":"problem-{problem}","user_id":"user-{user}",{lane}"request":{request}"#)
+    }
+
+    pub(super) fn request_of(&self, number: usize) -> String {
+        self.request.replace(NUMBER_MARK, &number.to_string())
     }
 }
 

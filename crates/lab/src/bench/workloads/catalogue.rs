@@ -16,6 +16,8 @@ pub struct Workload {
     pub compiles: bool,
     /// Whether its first submission makes the judger build a precompiled header.
     pub builds_header: bool,
+    /// Otherwise each submission has a source that the judger has never compiled.
+    pub repeats_source: bool,
     pub cases: usize,
     /// Makes the case with this index.
     pub case: fn(usize) -> Case,
@@ -39,6 +41,8 @@ pub enum Check {
 pub struct Language {
     pub name: &'static str,
     pub file: &'static str,
+    /// Begins a comment.
+    pub comment: &'static str,
     pub compile: Option<&'static str>,
     pub run: &'static str,
 }
@@ -46,22 +50,26 @@ pub struct Language {
 const C: Language = Language {
     name: "c",
     file: "src.c",
+    comment: "//",
     compile: Some("gcc --std=gnu17 -O2 -static -o program src.c -lm"),
     run: "./program",
 };
 const CPP: Language = Language {
     name: "cpp",
     file: "src.cpp",
+    comment: "//",
     compile: Some("g++ --std=gnu++20 -O2 -static -o program src.cpp -lm"),
     run: "./program",
 };
 const JAVA: Language = Language {
     name: "java",
     file: "Main.java",
+    comment: "//",
     compile: Some("javac -J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 -J-XX:-UsePerfData Main.java"),
     run: "java -XX:+UseSerialGC -XX:-UsePerfData -Xms272m -Xmx272m Main",
 };
-const PYTHON: Language = Language { name: "python", file: "src.py", compile: None, run: "python3 src.py" };
+const PYTHON: Language =
+    Language { name: "python", file: "src.py", comment: "#", compile: None, run: "python3 src.py" };
 
 const SMALL: Workload = Workload {
     id: "small",
@@ -70,6 +78,7 @@ const SMALL: Workload = Workload {
     source: include_str!("programs/sort.cpp"),
     compiles: true,
     builds_header: false,
+    repeats_source: false,
     cases: 20,
     case: |index| sorting(200, index),
     check: Check::Comparison,
@@ -93,6 +102,7 @@ const TINY: Workload = Workload {
 
 pub const WORKLOADS: &[Workload] = &[
     Workload { builds_header: true, ..SMALL },
+    Workload { id: "same_source", title: "the same source again", repeats_source: true, ..SMALL },
     Workload {
         id: "syntax_error",
         title: "C++ with a syntax error",

@@ -12,6 +12,7 @@ use anyhow::ensure;
 use bare::Bare;
 use catalogue::{Check, WORKLOADS, Workload};
 use serde_json::{Value, json};
+use uuid::Uuid;
 
 use super::environment::BenchEnvironment;
 use super::load::Clients;
@@ -61,20 +62,20 @@ async fn measure_one(
     let inputs = write_cases(workload, cases, problem.path())?;
     upload(here, workload, problem.path())?;
     let bare = Bare::new(workload)?;
-    let submission = submission(workload, "bench");
 
     let verdict = if workload.compiles { "accepted" } else { "compile_error" };
-    let first = timed(clients.judge(&submission, verdict)).await?;
+    let judge = async || clients.judge(&submission(workload, "bench"), verdict).await;
+    let first = timed(judge()).await?;
     if workload.builds_header {
         for _ in 0..WARM_UPS {
-            clients.judge(&submission, verdict).await?;
+            judge().await?;
         }
     }
     let mut judged_ms = Vec::new();
     let mut bare_ms = Vec::new();
     for _ in 0..options.rounds {
         bare_ms.push(timed(async { bare.judge(&inputs) }).await? * 1e3);
-        judged_ms.push(timed(clients.judge(&submission, verdict)).await? * 1e3);
+        judged_ms.push(timed(judge()).await? * 1e3);
     }
     let id = format!("judger/{}_ms", workload.id);
     let mut note = format!("the first submission, which fills the caches, took {first:.1} s");
@@ -88,7 +89,9 @@ async fn measure_one(
 }
 
 fn submission(workload: &Workload, user: &str) -> Value {
-    json!({"problem_id": workload.id, "user_id": user, "language": workload.language.name, "source": workload.source})
+    let mark = if workload.repeats_source { Uuid::nil() } else { Uuid::new_v4() };
+    let source = format!("{}{} {mark}\n", workload.source, workload.language.comment);
+    json!({"problem_id": workload.id, "user_id": user, "language": workload.language.name, "source": source})
 }
 
 /// Returns the paths of the inputs.

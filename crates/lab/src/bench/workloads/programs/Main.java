@@ -1,7 +1,7 @@
 import java.util.Arrays;
 import java.util.Scanner;
 
-/** Sorts numbers, and prints every third. */
+/** Sorts numbers, and prints every third. Like most programs, it joins strings. */
 public class Main {
     public static void main(String[] arguments) {
         Scanner input = new Scanner(System.in);
@@ -9,7 +9,7 @@ public class Main {
         Arrays.setAll(numbers, index -> input.nextInt());
         Arrays.sort(numbers);
         for (int index = 0; index < numbers.length; index += 3) {
-            System.out.println(numbers[index]);
+            System.out.print(numbers[index] + "\n");
         }
     }
 }
