@@ -231,7 +231,6 @@ impl Runner {
         {
             match self.compile_once(program, recipe, sources, Some(&header), extra_time).await {
                 Ok(compilation) if compilation.may_be_headers_fault() => {}
-                Err(SandboxError::TooLarge(_)) => {}
                 other => return other,
             }
         }
@@ -288,10 +287,8 @@ impl Runner {
         };
         command.arguments.extend_from_slice(&recipe.warnings);
         if let Some(precompiled) = precompiled {
-            command.files.push((header::PATH, precompiled));
+            command.large_file = Some((header::PATH, precompiled));
             command.arguments.extend(header::ARGUMENTS.map(str::to_owned));
-            // g++ changes none of its files, and a copy of the header would take long.
-            command.may_change_files = false;
         }
         let [mut outcome] = self.run([command]).await?;
         let message = outcome.messages.concat();

@@ -6,6 +6,7 @@
 use std::cell::RefCell;
 use std::collections::HashMap;
 use std::net::TcpListener;
+use std::path::Path;
 use std::rc::Rc;
 use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
@@ -142,6 +143,7 @@ struct WireCommand {
 #[serde(default, rename_all = "camelCase")]
 struct WireFile {
     file_id: Option<String>,
+    symlink: Option<String>,
     name: Option<String>,
     max: u64,
     pipe: bool,
@@ -213,7 +215,7 @@ impl State {
         let files = self.files.borrow().clone();
         let pipes = if has_proxy { Pipes::Drained } else { Pipes::Direct };
         let commands = cmd.iter().map(|command| command.decoded(&files, pipes)).collect::<anyhow::Result<Vec<_>>>()?;
-        if self.condition.is(Impairment::SmallWorkingFolder) && cmd.iter().any(|command| command.copy_in.len() > 1) {
+        if self.condition.is(Impairment::SmallWorkingFolder) && commands.iter().any(|one| one.files.len() > 1) {
             let error = json!({"type": "CopyInCopyContent", "message": "no space left on device"});
             return Ok(cmd.iter().map(|_| json!({"status": "File Error", "fileError": [error]})).collect());
         }
@@ -291,6 +293,23 @@ impl WireCommand {
         self.copy_out_cached.iter().find_map(|name| name.strip_suffix('?'))
     }
 
+    /// The only link that the stand-in knows leads to the last descriptor.
+    fn take_linked_descriptor<'a>(
+        &'a self,
+        descriptors: &mut Vec<Descriptor<'a>>,
+    ) -> anyhow::Result<Option<(&'a str, &'a File)>> {
+        let link = self.copy_in.iter().find_map(|(name, file)| Some((name, file.symlink.as_ref()?)));
+        let Some((name, target)) = link else { return Ok(None) };
+        let is_beside = |other: &String| other != name && Path::new(other).parent() == Path::new(name).parent();
+        ensure!(self.copy_in.keys().any(is_beside), "go-judge makes no folder for a link");
+        match descriptors.pop() {
+            Some(Descriptor::Read(file)) if *target == format!("/proc/self/fd/{}", descriptors.len()) => {
+                Ok(Some((name, file)))
+            }
+            _ => anyhow::bail!("the stand-in links only to a file in the last descriptor"),
+        }
+    }
+
     fn decoded<'a>(
         &'a self,
         files: &'a HashMap<String, (String, Rc<File>)>,
@@ -317,11 +336,14 @@ impl WireCommand {
             });
         }
         let [cpu, wall] = [self.cpu_limit, self.clock_limit.max(self.cpu_limit)].map(Duration::from_nanos);
-        let files = self.copy_in.iter().map(|(name, file)| Ok((name.as_str(), cached(file)?)));
+        let copies = self.copy_in.iter().filter(|(_, file)| file.file_id.is_some());
+        let files = copies.map(|(name, file)| Ok((name.as_str(), cached(file)?)));
+        let large_file = self.take_linked_descriptor(&mut descriptors)?;
         Ok(Command {
             arguments: self.args.clone(),
             environment: &self.env,
             files: files.collect::<anyhow::Result<_>>()?,
+            large_file,
             descriptors,
             limits: Limits { cpu, wall, memory: self.memory_limit, stack: self.stack_limit, output },
             may_change_files: true,

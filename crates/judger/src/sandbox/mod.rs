@@ -155,6 +155,8 @@ pub struct Command<'a> {
     pub environment: &'a [String],
     /// The files of the working folder, by name.
     pub files: Vec<(&'a str, &'a File)>,
+    /// A further file there, which the command only reads. No sandbox copies it. In go-judge, it takes a descriptor.
+    pub large_file: Option<(&'a str, &'a File)>,
     /// From descriptor 0 on; three to five.
     pub descriptors: Vec<Descriptor<'a>>,
     pub limits: Limits,
@@ -174,6 +176,7 @@ impl<'a> Command<'a> {
             arguments,
             environment: &[],
             files: Vec::new(),
+            large_file: None,
             descriptors,
             limits,
             may_change_files: false,

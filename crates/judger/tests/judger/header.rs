@@ -38,8 +38,11 @@ fn only_a_source_that_begins_with_it_gets_it() {
         assert_eq!(sandbox.server.runs_of("c++98") - compiled_before, 1, "{source}");
         assert_eq!(sandbox.server.runs_of("-isystem") - before, uses, "{source}");
     }
+    // The header takes no room in the working folder.
     sandbox.server.impair(Some(Impairment::SmallWorkingFolder));
+    let before = sandbox.server.runs_of("-isystem");
     rig.expect(&cpp(&format!("{INCLUDE}{MAIN}")), "Accepted");
+    assert_eq!(sandbox.server.runs_of("-isystem") - before, 1);
     assert_eq!(sandbox.server.runs_of("c++-header"), 1);
 }
 

@@ -131,7 +131,7 @@ pub fn request(commands: &[Command<'_>], core: Option<usize>) -> Value {
 }
 
 fn encoded(command: &Command<'_>, core: Option<usize>) -> Value {
-    let Command { arguments, environment, files, descriptors, limits, kept_file, .. } = command;
+    let Command { arguments, environment, files, large_file, descriptors, limits, kept_file, .. } = command;
     // The question mark makes a file optional.
     let mut cached: Vec<String> = kept_file.iter().map(|name| format!("{name}?")).collect();
     // Without `pipe`, what is collected would count as the program's memory.
@@ -149,7 +149,15 @@ fn encoded(command: &Command<'_>, core: Option<usize>) -> Value {
         Descriptor::Discard => json!({"name": collector(number), "max": 0, "pipe": true}),
         Descriptor::Peer => Value::Null,
     });
-    let descriptors: Vec<Value> = encoded.collect();
+    let mut descriptors: Vec<Value> = encoded.collect();
+    let mut copies: HashMap<String, Value> =
+        files.iter().map(|(name, file)| ((*name).to_owned(), json!({"fileId": file.id}))).collect();
+    if let Some((name, file)) = large_file {
+        copies.insert((*name).to_owned(), json!({"symlink": format!("/proc/self/fd/{}", descriptors.len())}));
+        // go-judge makes the folders of a file, but not those of a link.
+        copies.insert(format!("{name}.empty"), json!({"content": ""}));
+        descriptors.push(json!({"fileId": file.id}));
+    }
     let has_path = environment.iter().any(|pair| pair.starts_with("PATH="));
     let path = (!has_path).then(|| format!("PATH={PATH}"));
     json!({
@@ -162,7 +170,7 @@ fn encoded(command: &Command<'_>, core: Option<usize>) -> Value {
         "stackLimit": limits.stack.min(limits.memory),
         "procLimit": TASKS_MAX,
         "cpuSetLimit": core.map(|number| number.to_string()).unwrap_or_default(),
-        "copyIn": files.iter().map(|(name, file)| (name, json!({"fileId": file.id}))).collect::<HashMap<_, _>>(),
+        "copyIn": copies,
         "copyOutCached": cached,
         "copyOutMax": limits.output,
     })

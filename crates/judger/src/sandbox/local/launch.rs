@@ -84,7 +84,8 @@ impl<'a> Launch<'a> {
 
     /// The folders that the command's files need within its working folder, parents first.
     pub fn subfolders(&self) -> BTreeSet<PathBuf> {
-        let parents = self.command.files.iter().flat_map(|(name, _)| Path::new(*name).ancestors().skip(1));
+        let files = self.command.files.iter().chain(&self.command.large_file);
+        let parents = files.flat_map(|(name, _)| Path::new(*name).ancestors().skip(1));
         parents.filter(|path| path.file_name().is_some()).map(|path| Path::new(WORKING_FOLDER).join(path)).collect()
     }
 

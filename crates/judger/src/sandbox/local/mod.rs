@@ -176,14 +176,18 @@ impl LocalSandbox {
         for path in launch.subfolders() {
             fs::create_dir(launch.folder.join(path))?;
         }
-        for (name, file) in &launch.command.files {
-            let path = Path::new(WORKING_FOLDER).join(name);
+        let mut linked = Vec::from_iter(launch.command.large_file);
+        for &(name, file) in &launch.command.files {
             if launch.command.may_change_files {
-                launch.copied.push((path, fs::File::open(self.path(file))?));
+                launch.copied.push((Path::new(WORKING_FOLDER).join(name), fs::File::open(self.path(file))?));
             } else {
-                fs::hard_link(self.path(file), launch.folder.join(&path))?;
-                launch.linked.push(path);
+                linked.push((name, file));
             }
+        }
+        for (name, file) in linked {
+            let path = Path::new(WORKING_FOLDER).join(name);
+            fs::hard_link(self.path(file), launch.folder.join(&path))?;
+            launch.linked.push(path);
         }
         Ok(())
     }
