@@ -72,7 +72,7 @@ pub struct Options {
     /// Size of the cache of downloads, on disk
     #[arg(long, env = "JUDGER_CACHE_BYTES", default_value_t = 2 << 30, value_name = "BYTES")]
     pub cache_bytes: u64,
-    /// Size of the test data that stays in each sandbox between jobs
+    /// Size of the test data that stays in each sandbox between jobs; compiled programs may take an eighth more
     #[arg(long, env = "JUDGER_SANDBOX_CACHE_BYTES", default_value_t = 1 << 30, value_name = "BYTES")]
     pub sandbox_cache_bytes: u64,
     /// Where the judger makes its private folder; by default the system's temporary folder

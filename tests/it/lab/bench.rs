@@ -107,6 +107,7 @@ fn real_programs_are_measured_beside_their_sandbox() {
         "per_second",
         "small_ms",
         "small_first_ms",
+        "same_source_ms",
         "syntax_error_ms",
         "checker_ms",
         "java_ms",

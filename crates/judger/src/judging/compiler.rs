@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Instant;
 
 use judge_relay_protocol::job;
 use judge_relay_protocol::job::result::CompilerResult;
@@ -9,11 +10,12 @@ use judge_relay_protocol::languages::language_of_extension;
 
 use super::confirmation::{ExtraTime, Symptom};
 use super::headers::Purpose;
+use super::recent_programs::{Key, RecentProgram};
 use super::{Runner, compiler_message, killed_pass};
 use crate::content::Content;
 use crate::job::{AdmittedProgram, Role};
 use crate::languages::{Language, Recipe, header};
-use crate::sandbox::{Command, Descriptor, End, File, Limits, PROGRAM, SandboxError};
+use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, PROGRAM, SandboxError};
 
 const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
 
@@ -22,11 +24,13 @@ pub struct Sources {
     pub own: Content,
     /// The files that the problem puts beside it, with their paths.
     pub included: Vec<(String, Content)>,
+    /// The tenant whose next jobs may take the compiled program, if any.
+    pub tenant: Option<String>,
 }
 
 impl From<String> for Sources {
     fn from(text: String) -> Sources {
-        Sources { own: text.into(), included: Vec::new() }
+        Sources { own: text.into(), included: Vec::new(), tenant: None }
     }
 }
 
@@ -80,7 +84,7 @@ impl Compilation {
 
 pub struct Compiled {
     /// The compiled program, or the source of a language without a compiler.
-    pub(super) file: File,
+    pub(super) file: Rc<File>,
     /// The included files that the program finds when it runs.
     pub(super) beside: Vec<(String, Rc<File>)>,
     pub(super) recipe: Recipe,
@@ -105,7 +109,7 @@ impl<'p> Executable<'p> {
         let limits = extra_time.widen(self.program.spec.limits.into());
         let limits = Limits { memory: limits.memory + recipe.extra_memory, stack: recipe.stack_bytes, ..limits };
         let mut files: Vec<_> = self.compiled.beside.iter().map(|(path, file)| (path.as_str(), &**file)).collect();
-        files.push((name, &self.compiled.file));
+        files.push((name, &*self.compiled.file));
         Command {
             environment: &recipe.environment,
             files,
@@ -140,7 +144,7 @@ async fn recipe_for(
 }
 
 impl Runner {
-    /// Only the user's program is compiled each time; the sandbox keeps the others.
+    /// The sandbox keeps a user's program only for a short time, and the others for all jobs.
     pub(super) async fn compile(
         &self,
         program: &AdmittedProgram,
@@ -259,25 +263,50 @@ impl Runner {
             driver_text += &String::from_utf8_lossy(&content.read().await?);
         }
         let compiled = |file| Rc::new(Compiled { file, beside, recipe: recipe.clone(), driver_text });
-        let changed_source = recipe.text.clone().map(Content::from);
-        let source = self.sandbox.put(changed_source.as_ref().unwrap_or(&sources.own)).await?;
+        let hint = recipe.hint.clone();
+        let source = recipe.text.clone().map_or_else(|| sources.own.clone(), Content::from);
         if recipe.compile.is_empty() {
-            return Ok(Compilation {
-                result: Ok(compiled(source)),
-                report: None,
-                symptom: None,
-                hint: recipe.hint.clone(),
-            });
+            let file = Rc::new(self.sandbox.put(&source).await?);
+            return Ok(Compilation { result: Ok(compiled(file)), report: None, symptom: None, hint });
         }
+        let key = Key::new(recipe, &source, sources, program.spec.compiler_limits);
+        let recent = key.as_ref().and_then(|key| self.recent_programs.borrow().find(key));
+        if let Some(RecentProgram { file, report }) = recent {
+            return Ok(Compilation { result: Ok(compiled(file)), report: Some(report), symptom: None, hint });
+        }
+        let limits = extra_time.widen(program.spec.compiler_limits.into());
+        let mut outcome = self.run_compiler(recipe, &source, &included, precompiled, limits).await?;
+        let report = CompilerResult { time: outcome.milliseconds(), message: outcome.messages.concat() };
+        let Some(file) = outcome.kept_file.take().filter(|_| outcome.end == End::Exited(0)).map(Rc::new) else {
+            let symptom = Some(symptom_of_failure(&outcome, &report.message));
+            return Ok(Compilation { result: Err(outcome.end), report: Some(report), symptom, hint });
+        };
+        if let Some(key) = key {
+            let size = self.sandbox.get(&file, 0).await?.size;
+            let recent = RecentProgram { file: Rc::clone(&file), report: report.clone() };
+            self.recent_programs.borrow_mut().add(key, recent, size, Instant::now());
+        }
+        Ok(Compilation { result: Ok(compiled(file)), report: Some(report), symptom: None, hint })
+    }
+
+    /// Whatever this gives the compiler must be a part of [`Key`].
+    async fn run_compiler(
+        &self,
+        recipe: &Recipe,
+        source: &Content,
+        included: &[(String, Rc<File>)],
+        precompiled: Option<&File>,
+        limits: Limits,
+    ) -> Result<Outcome, SandboxError> {
+        let source = self.sandbox.put(source).await?;
         let testlib = match &recipe.testlib {
             Some(content) => Some(self.upload(content).await?),
             None => None,
         };
         let mut files = vec![(recipe.source.as_str(), &source)];
-        files.extend(testlib.as_deref().map(|file| ("testlib.h", file)));
+        files.extend(testlib.as_deref().map(|file| (Recipe::TESTLIB, file)));
         files.extend(included.iter().map(|(path, file)| (path.as_str(), &**file)));
         let message = Descriptor::Message(compiler_message::BYTES_MAX);
-        let limits = extra_time.widen(program.spec.compiler_limits.into());
         let mut command = Command {
             environment: &recipe.environment,
             files,
@@ -290,19 +319,17 @@ impl Runner {
             command.large_file = Some((header::PATH, precompiled));
             command.arguments.extend(header::ARGUMENTS.map(str::to_owned));
         }
-        let [mut outcome] = self.run([command]).await?;
-        let message = outcome.messages.concat();
-        let result =
-            outcome.kept_file.take().filter(|_| outcome.end == End::Exited(0)).map(compiled).ok_or(outcome.end);
-        let symptom = match result {
-            Ok(_) => None,
-            // A source cannot choose its compiler's exit code, so 137 is a shell's report of a kill.
-            Err(end @ End::Exited(_)) if end.is_kill() || killed_pass::is_reported(&message) => {
-                Some(Symptom::Killed { memory: outcome.memory })
-            }
-            Err(_) => Symptom::of_end(&outcome).or(Some(Symptom::Error)),
-        };
-        let report = Some(CompilerResult { time: outcome.milliseconds(), message });
-        Ok(Compilation { result, report, symptom, hint: recipe.hint.clone() })
+        let [outcome] = self.run([command]).await?;
+        Ok(outcome)
+    }
+}
+
+fn symptom_of_failure(compiler: &Outcome, message: &str) -> Symptom {
+    match compiler.end {
+        // A source cannot choose its compiler's exit code, so 137 is a shell's report of a kill.
+        end @ End::Exited(_) if end.is_kill() || killed_pass::is_reported(message) => {
+            Symptom::Killed { memory: compiler.memory }
+        }
+        _ => Symptom::of_end(compiler).unwrap_or(Symptom::Error),
     }
 }

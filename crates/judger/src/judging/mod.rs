@@ -21,6 +21,7 @@ mod icpc;
 mod killed_pass;
 mod known_good;
 mod progress;
+mod recent_programs;
 mod rulings;
 mod runner;
 mod step;

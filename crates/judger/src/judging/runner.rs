@@ -4,11 +4,13 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Instant;
 
 use bytes::Bytes;
 
 use super::compiler::Compilation;
 use super::headers::Headers;
+use super::recent_programs::RecentPrograms;
 use crate::cache::{Cache, ENTRY_BYTES_MIN};
 use crate::content::Content;
 use crate::languages::Language;
@@ -16,6 +18,8 @@ use crate::sandbox::{Command, File, Outcome, Sandbox, SandboxError};
 
 /// Checkers, interactors and known good programs.
 const PROGRAMS_MAX: u64 = 40;
+/// Beside the test data, users' programs may take its room divided by this.
+const RECENT_PROGRAMS_DIVISOR: u64 = 8;
 /// A store that cannot take this much is of no use for any job.
 pub(super) const ROOM_MIN: usize = 4 << 20;
 
@@ -24,6 +28,7 @@ pub struct Runner {
     pub sandbox: Arc<dyn Sandbox>,
     uploads: Cache<Rc<File>>,
     pub(super) programs: Cache<Compilation>,
+    pub(super) recent_programs: RefCell<RecentPrograms>,
     pub(super) headers: RefCell<Headers>,
     /// The languages whose preferred toolchain has worked here.
     preferring: RefCell<BTreeSet<String>>,
@@ -36,6 +41,7 @@ impl Runner {
             sandbox,
             uploads: Cache::new(cache_bytes),
             programs: Cache::new(PROGRAMS_MAX * ENTRY_BYTES_MIN),
+            recent_programs: RefCell::new(RecentPrograms::new(cache_bytes / RECENT_PROGRAMS_DIVISOR)),
             headers: RefCell::default(),
             preferring: RefCell::default(),
         }
@@ -59,7 +65,12 @@ impl Runner {
     pub fn forget_files(&self) {
         self.uploads.clear();
         self.programs.clear();
+        self.recent_programs.borrow_mut().clear();
         self.headers.borrow_mut().clear();
+    }
+
+    pub fn forget_expired_programs(&self) {
+        self.recent_programs.borrow_mut().expire(Instant::now());
     }
 
     /// Deletes all cached files, and fails if the store is still full. Nothing else may run in the sandbox.

@@ -139,7 +139,9 @@ impl Task {
         let program = self.job.programs().find(|program| program.role == role).context("the job lacks a program")?;
         let source = data.file(&program.spec.source, &self.job.reader).await;
         let source = source.with_context(|| format!("judge.{}.source", role.field()))?;
-        let mut sources = Sources { own: source, included: Vec::new() };
+        let may_be_kept = role == Role::User && self.runner.sandbox.protects_files();
+        let tenant = may_be_kept.then(|| self.job.spec.origin.tenant.clone());
+        let mut sources = Sources { own: source, included: Vec::new(), tenant };
         for (path, file) in program.spec.included.iter().flat_map(|included| &included.files) {
             let content = data.file(file, &self.job.reader).await.with_context(|| format!("included file {path}"))?;
             sources.included.push((path.clone(), content));
@@ -188,6 +190,9 @@ impl Task {
         // The output still exists during the check, so a store that it has filled is still full.
         let mut run = self.with_evidence(outcome.symptom.filter(|_| self.context.can_change_result(kind))).await?;
         run.is_time_out = matches!(kind, Kind::TimeLimitExceeded | Kind::SystemTimeLimitExceed);
+        if outcome.run.end == End::Exited(0) && outcome.symptom.is_none() {
+            self.runner.recent_programs.borrow_mut().confirm(&case_run.user.compiled.file);
+        }
         let explanation =
             if self.context.is_explained(kind) { Some(case_run.explain(index, &outcome).await?) } else { None };
         // A syntax error already fails the first case, and only a problem's driver can catch it.

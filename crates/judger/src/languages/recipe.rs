@@ -29,6 +29,8 @@ const OUTPUT_PATHS: [&str; 2] = ["/dev/stdout", "/fd/1"];
 /// program even if it ignores that signal.
 const SIGNAL_WORDS: [&str; 11] =
     ["SIG", "signal", "sigqueue", "kill", "raise", "syscall", "fork", "exec", "spawn", "system", "popen"];
+/// The beginnings of the macros by which C and C++ learn when they are compiled.
+const COMPILE_TIME_MACROS: [&str; 2] = ["__DATE", "__TIME"];
 /// Every language gets these variables unless it sets them, so they also hold in an operator's own Python.
 const COMMON_ENVIRONMENT: [(&str, &str); 2] = [("PYTHONINTMAXSTRDIGITS", "0"), ("TZ", "UTC")];
 
@@ -46,6 +48,8 @@ pub struct Recipe {
     pub warnings: Vec<String>,
     /// Whether `compile` may be given the precompiled [`header`].
     pub can_use_header: bool,
+    /// Whether each compilation may give another program.
+    pub may_use_compile_time: bool,
     pub run: Vec<String>,
     pub may_use_signals: bool,
     /// `NAME=value`, for both commands.
@@ -66,6 +70,9 @@ pub struct Recipe {
 }
 
 impl Recipe {
+    /// The name of [`Recipe::testlib`] beside the source.
+    pub const TESTLIB: &str = "testlib.h";
+
     /// The recipe of the same program, once its files have been downloaded and the sandbox's toolchain is known.
     pub fn for_source(
         &self,
@@ -127,7 +134,7 @@ impl<'a> Request<'a> {
             environment.insert(0, "PYTHONPATH=.".to_owned());
         }
         let mut run = Vec::new();
-        let is_named = |path: &&str| self.mentions(path);
+        let is_named = |text: &&str| self.mentions(text);
         if STREAM_PATHS.iter().any(is_named) {
             run.extend(["bash", "-c", OWN_PIPES, "bash"].map(str::to_owned));
             run.push(OUTPUT_PATHS.iter().any(is_named).to_string());
@@ -151,6 +158,7 @@ impl<'a> Request<'a> {
             warnings: table.warnings.clone(),
             // A header is kept for one command, and the names of a problem's sources would be a part of that.
             can_use_header: self.included.is_none() && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
+            may_use_compile_time: self.text.is_empty() || COMPILE_TIME_MACROS.iter().any(is_named),
             may_use_signals: self.may_use_signals(&run),
             run,
             environment,

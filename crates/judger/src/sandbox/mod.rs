@@ -54,6 +54,11 @@ pub trait Sandbox: Send + Sync {
         None
     }
 
+    /// Whether no command can change the cached files behind its [`Command::files`].
+    fn protects_files(&self) -> bool {
+        true
+    }
+
     /// Whether [`Pipes::Direct`] makes a dialogue much faster.
     fn prefers_direct_pipes(&self) -> bool {
         false
@@ -139,6 +144,13 @@ pub struct Beginning {
 pub struct File {
     pub id: String,
     release: Box<dyn Fn(&str)>,
+}
+
+#[cfg(test)]
+impl File {
+    pub fn of_no_sandbox() -> File {
+        File { id: String::new(), release: Box::new(|_| ()) }
+    }
 }
 
 impl Drop for File {

@@ -12,9 +12,10 @@ use crate::typed::{CPU, job};
 const INCLUDE: &str = "#include <bits/stdc++.h>\n";
 const MAIN: &str = "int main() { assert(puts(\"3\")); }";
 
-/// The oldest standard has the smallest header.
+/// The oldest standard has the smallest header. The comment makes the judger compile the source again.
 fn cpp(source: &str) -> Value {
-    with(job("cpp", source, &[("", "3")]), "/program/options", json!({"version": "c++98"}))
+    let source = format!("{source}\n// {}\n", uuid::Uuid::new_v4());
+    with(job("cpp", &source, &[("", "3")]), "/program/options", json!({"version": "c++98"}))
 }
 
 #[test]

@@ -22,6 +22,7 @@ mod network;
 mod parallel;
 mod points;
 mod protocol;
+mod recent_programs;
 mod sandboxes;
 mod scheduling;
 mod skips;

@@ -105,6 +105,7 @@ impl JobScheduler {
         for open in self.jobs.values_mut() {
             open.updates.send_if_due(open.judging.cases_done(), &self.sender);
         }
+        self.sandboxes.values().for_each(|state| state.runner.forget_expired_programs());
         self.request_plan(ctx);
     }
 

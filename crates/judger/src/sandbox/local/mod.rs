@@ -87,6 +87,10 @@ impl Sandbox for LocalSandbox {
         warnings
     }
 
+    fn protects_files(&self) -> bool {
+        self.protections.contains(&Protection::ReadOnlyInput)
+    }
+
     async fn put(&self, content: &Content) -> Result<File, SandboxError> {
         work_folder::restore(&self.folder)?;
         let file = self.new_file();

@@ -1,0 +1,151 @@
+//! The programs that users have just compiled in one sandbox, so that a run and then a submission compile only once.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use judge_relay_protocol::job::Limits;
+use judge_relay_protocol::job::result::CompilerResult;
+
+use super::compiler::Sources;
+use crate::cache::ENTRY_BYTES_MIN;
+use crate::content::Content;
+use crate::languages::Recipe;
+use crate::sandbox::File;
+
+/// From the compilation on. It is short, because the judger does not notice an upgrade of the compiler.
+const LIFETIME: Duration = Duration::from_secs(5 * 60);
+
+/// All that the compiler is given, and the tenant. The precompiled header changes no program.
+#[derive(PartialEq)]
+pub struct Key {
+    /// By name, the hash of each file.
+    files: Vec<(String, String)>,
+    tenant: String,
+    arguments: Vec<String>,
+    environment: Vec<String>,
+    limits: Limits,
+}
+
+impl Key {
+    /// `None` if the program must not be kept. `source` is the text that is compiled.
+    pub fn new(recipe: &Recipe, source: &Content, sources: &Sources, limits: Limits) -> Option<Key> {
+        let tenant = sources.tenant.clone().filter(|_| !recipe.may_use_compile_time)?;
+        let mut files = vec![(recipe.source.clone(), source.hash.clone())];
+        files.extend(recipe.testlib.iter().map(|testlib| (Recipe::TESTLIB.to_owned(), testlib.hash.clone())));
+        files.extend(sources.included.iter().map(|(path, content)| (path.clone(), content.hash.clone())));
+        let arguments = [&recipe.compile[..], &recipe.warnings].concat();
+        Some(Key { files, tenant, arguments, environment: recipe.environment.clone(), limits })
+    }
+}
+
+/// What a compiler has made.
+#[derive(Clone)]
+pub struct RecentProgram {
+    pub file: Rc<File>,
+    pub report: CompilerResult,
+}
+
+struct Entry {
+    key: Key,
+    program: RecentProgram,
+    bytes: u64,
+    expires_at: Instant,
+    /// A full store can cut a program without an error, so only one that has run is given out.
+    has_run: bool,
+}
+
+pub struct RecentPrograms {
+    /// The newest first.
+    entries: VecDeque<Entry>,
+    bytes_max: u64,
+}
+
+impl RecentPrograms {
+    pub fn new(bytes_max: u64) -> RecentPrograms {
+        RecentPrograms { entries: VecDeque::new(), bytes_max }
+    }
+
+    pub fn find(&self, key: &Key) -> Option<RecentProgram> {
+        self.entries.iter().find(|entry| entry.has_run && entry.key == *key).map(|entry| entry.program.clone())
+    }
+
+    pub fn add(&mut self, key: Key, program: RecentProgram, size: u64, now: Instant) {
+        let bytes = size.max(ENTRY_BYTES_MIN);
+        // A program that can never fit must not push out the others first.
+        if bytes > self.bytes_max {
+            return;
+        }
+        self.entries.push_front(Entry { key, program, bytes, expires_at: now + LIFETIME, has_run: false });
+        let mut sum = 0;
+        self.entries.retain(|entry| {
+            sum += entry.bytes;
+            sum <= self.bytes_max
+        });
+    }
+
+    /// Notes that a program has run to its end, with no sign of a fault.
+    pub fn confirm(&mut self, file: &Rc<File>) {
+        if let Some(entry) = self.entries.iter_mut().find(|entry| Rc::ptr_eq(&entry.program.file, file)) {
+            entry.has_run = true;
+        }
+    }
+
+    pub fn expire(&mut self, now: Instant) {
+        self.entries.retain(|entry| now < entry.expires_at);
+    }
+
+    pub fn clear(&mut self) {
+        self.entries.clear();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ROOM: u64 = 3 * ENTRY_BYTES_MIN;
+
+    fn key(tenant: char) -> Key {
+        let limits = Limits { cpu_ms: 1, memory_bytes: 1, output_bytes: 1 };
+        Key { files: Vec::new(), tenant: tenant.into(), arguments: Vec::new(), environment: Vec::new(), limits }
+    }
+
+    fn add(programs: &mut RecentPrograms, tenant: char, size: u64, now: Instant) {
+        let file = Rc::new(File::of_no_sandbox());
+        let report = CompilerResult { time: 0, message: String::new() };
+        programs.add(key(tenant), RecentProgram { file: Rc::clone(&file), report }, size, now);
+        programs.confirm(&file);
+    }
+
+    fn kept(programs: &RecentPrograms) -> String {
+        ('a'..='z').filter(|tenant| programs.find(&key(*tenant)).is_some()).collect()
+    }
+
+    #[test]
+    fn the_oldest_make_room() {
+        let mut programs = RecentPrograms::new(ROOM);
+        for (tenant, size, expected) in [
+            ('a', 1, "a"),
+            ('b', 1, "ab"),
+            ('c', 1, "abc"),
+            ('d', 1, "bcd"),
+            ('e', ROOM + 1, "bcd"),
+            ('f', ENTRY_BYTES_MIN + 1, "df"),
+            ('g', ROOM, "g"),
+        ] {
+            add(&mut programs, tenant, size, Instant::now());
+            assert_eq!(kept(&programs), expected);
+        }
+    }
+
+    #[test]
+    fn programs_expire() {
+        let mut programs = RecentPrograms::new(ROOM);
+        let start = Instant::now();
+        add(&mut programs, 'a', 1, start);
+        add(&mut programs, 'b', 1, start + Duration::from_millis(1));
+        programs.expire(start + LIFETIME);
+        assert_eq!(kept(&programs), "b");
+    }
+}
