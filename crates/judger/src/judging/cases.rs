@@ -12,6 +12,7 @@ use crate::content::Content;
 use crate::job::AdmittedJob;
 use crate::memory;
 use crate::sandbox::Descriptor::{Discard, ErrorOutput, Log, Message, Output, Read};
+use crate::sandbox::local::IdleSandboxes;
 use crate::sandbox::{Command, End, File, Outcome, Pipes, SandboxError};
 
 /// The names of the files that a checker or interactor gets as arguments.
@@ -38,6 +39,8 @@ pub struct CaseRun<'a> {
     /// For a dialogue.
     pub pipes: Pipes,
     pub context: &'a CaseContext,
+    /// Only for the user's program.
+    pub idle_sandboxes: &'a IdleSandboxes,
 }
 
 /// The result of one run of a case, before it is confirmed.
@@ -101,7 +104,7 @@ impl CaseRun<'_> {
         command.files.extend(named.input.as_deref().map(|name| (name, input)));
         // C++'s `fstream` opens its input for writing too.
         command.may_change_files |= named.input.is_some();
-        Command { kept_file: named.output.as_deref(), ..command }
+        Command { kept_file: named.output.as_deref(), idle_sandboxes: Some(self.idle_sandboxes), ..command }
     }
 
     /// The ruling of a checker or interactor.

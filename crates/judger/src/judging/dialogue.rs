@@ -160,6 +160,7 @@ impl CaseRun<'_> {
     /// Returns the outcomes of the user's program and of the interactor.
     async fn talk(&self, mut interactor: Command<'_>, wall_max: Duration) -> Result<[Outcome; 2], SandboxError> {
         let mut user = self.user.command(vec![Peer, Peer, ErrorOutput(ERROR_OUTPUT_BYTES)], self.extra_time);
+        user.idle_sandboxes = Some(self.idle_sandboxes);
         user.limits.wall = user.limits.wall.min(wall_max);
         // If both wait for each other, the user's time must end first.
         interactor.limits.wall += user.limits.wall;

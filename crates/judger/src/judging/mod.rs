@@ -44,6 +44,7 @@ use syntax::BrokenDriver;
 
 use crate::job::{AdmittedJob, LogIds, Role};
 use crate::metrics::Counter;
+use crate::sandbox::local::IdleSandboxes;
 use crate::scheduling::{Neighbours, Preference};
 use crate::test_data::Archive;
 
@@ -73,6 +74,8 @@ pub struct Judging {
     /// Failures of sandboxes since the last case ended.
     failures: u32,
     shortage: Option<Shortage>,
+    /// They belong to this job, so no other can get one.
+    idle_sandboxes: Rc<IdleSandboxes>,
 }
 
 /// The sandbox that last had too little room or memory for a job.
@@ -96,6 +99,7 @@ impl Judging {
             forbids_borrowing: false,
             failures: 0,
             shortage: None,
+            idle_sandboxes: Rc::default(),
         }
     }
 
@@ -186,6 +190,7 @@ impl Judging {
             archive: self.archive.clone(),
             programs: self.programs.get(&runner.name).cloned().unwrap_or_default(),
             context,
+            idle_sandboxes: Rc::clone(&self.idle_sandboxes),
         }
     }
 
@@ -225,6 +230,11 @@ impl Judging {
     pub fn forget_files(&mut self, sandbox: &str) {
         self.archive = None;
         self.programs.remove(sandbox);
+        self.end_idle_sandboxes();
+    }
+
+    pub fn end_idle_sandboxes(&mut self) {
+        self.idle_sandboxes = Rc::default();
     }
 
     fn record_compilation(&mut self, role: Role, compilation: Compilation, run: Run) -> Option<Finish> {

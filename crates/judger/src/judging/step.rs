@@ -16,6 +16,7 @@ use crate::content::Content;
 use crate::job::{AdmittedJob, Role};
 use crate::metrics::Counter;
 use crate::sandbox::Descriptor::{Discard, Empty};
+use crate::sandbox::local::IdleSandboxes;
 use crate::sandbox::{End, Pipes, SandboxError};
 use crate::test_data::{Archive, TestData, normalised};
 
@@ -46,6 +47,7 @@ pub struct Task {
     /// In the order of [`AdmittedJob::programs`].
     pub(super) programs: Vec<Rc<Compiled>>,
     pub(super) context: CaseContext,
+    pub(super) idle_sandboxes: Rc<IdleSandboxes>,
 }
 
 /// What a step has produced. It may not count yet.
@@ -173,6 +175,7 @@ impl Task {
             extra_time: self.conditions.extra_time,
             pipes: if is_direct { Pipes::Direct } else { Pipes::Drained },
             context: &self.context,
+            idle_sandboxes: &self.idle_sandboxes,
         };
         let outcome = match case_run.run().await {
             Err(error) if is_not_executable(&error) => return self.judge_not_executable(case_run.user).await,

@@ -350,6 +350,7 @@ impl WireCommand {
             may_use_signals: true,
             kept_file: self.kept_file(),
             pipes,
+            idle_sandboxes: None,
         })
     }
 }

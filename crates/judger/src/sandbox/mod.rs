@@ -12,6 +12,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use judge_relay_protocol::job;
 
+use self::local::IdleSandboxes;
 use crate::content::Content;
 
 /// The file that a compiler must write. [`go_judge`] recognises its own files by this beginning.
@@ -159,7 +160,7 @@ impl Drop for File {
     }
 }
 
-/// It runs in a new working folder and with an empty `$TMPDIR` or else `/tmp`, and may write to both.
+/// It runs in a working folder with only its files, and with an empty `$TMPDIR` or else `/tmp`, and may write to both.
 #[derive(Clone)]
 pub struct Command<'a> {
     pub arguments: Vec<String>,
@@ -180,6 +181,8 @@ pub struct Command<'a> {
     pub kept_file: Option<&'a str>,
     /// The kind of its input, if that is [`Descriptor::Peer`].
     pub pipes: Pipes,
+    /// Where the local sandbox may find the sandbox of an earlier run of this command, and leave its own.
+    pub idle_sandboxes: Option<&'a IdleSandboxes>,
 }
 
 impl<'a> Command<'a> {
@@ -195,6 +198,7 @@ impl<'a> Command<'a> {
             may_use_signals: true,
             kept_file: None,
             pipes: Pipes::Drained,
+            idle_sandboxes: None,
         }
     }
 
@@ -233,7 +237,7 @@ pub enum Pipes {
     Direct,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub struct Limits {
     pub cpu: Duration,
     pub wall: Duration,

@@ -17,6 +17,7 @@ mod included;
 mod isolation;
 mod javascript;
 mod jobs;
+mod leftovers;
 mod manual;
 mod network;
 mod parallel;

@@ -84,6 +84,8 @@ impl OpenJob {
             }
             self.moved_at = Instant::now();
             self.running.clear();
+            // Any number of jobs may wait for a slot, so they must hold no processes.
+            self.judging.end_idle_sandboxes();
             self.sandbox = granted_sandbox.map(str::to_owned);
         }
         let Some(Grant { sandbox, slots }) = grant else { return Vec::new() };

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::{Child, Command};
 use std::{fs, io, mem};
 
-use super::launch::{KEPT_COPY, Launch, Launcher, MARGIN_BYTES, WORKING_FOLDER};
+use super::launch::{INPUT_FOLDER, KEPT_COPY, Launch, Launcher, MARGIN_BYTES, WORKING_FOLDER, kept_bytes};
 use super::protections::Protection;
 use super::toolchains::Toolchains;
 use super::{system_calls, user};
@@ -69,7 +69,12 @@ impl Bubblewrap {
         let copied_bytes = sizes.sum::<io::Result<u64>>()?;
         self.add_tmpfs(bubblewrap, &root.join("tmp"), memory);
         self.add_tmpfs(bubblewrap, &root.join("dev/shm"), memory);
-        self.add_tmpfs(bubblewrap, &root.join(WORKING_FOLDER), memory + copied_bytes + launch.kept_bytes());
+        self.add_tmpfs(bubblewrap, &root.join(WORKING_FOLDER), memory + copied_bytes + kept_bytes(launch.command));
+        if launch.is_reusable {
+            // Nothing else shows the watcher which POSIX message queues exist.
+            bubblewrap.args(["--mqueue", "/dev/mqueue"]);
+        }
+        bubblewrap.arg("--ro-bind").arg(launch.folder.join(INPUT_FOLDER)).arg(root.join(INPUT_FOLDER));
         for path in launch.subfolders() {
             bubblewrap.args(FOR_EVERYBODY).arg("--dir").arg(root.join(path));
         }

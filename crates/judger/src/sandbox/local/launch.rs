@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{self, Child, Stdio};
@@ -13,6 +14,8 @@ use crate::sandbox::{Command, Limits, PROGRAM, TASKS_MAX};
 
 /// The working folder within [`Launch::folder`].
 pub const WORKING_FOLDER: &str = "w";
+/// The folder within [`Launch::folder`] with the files that the present run reads, named by their descriptors.
+pub const INPUT_FOLDER: &str = "inputs";
 /// The watcher's copy of [`Command::kept_file`] within [`Launch::folder`].
 pub const KEPT_COPY: &str = "kept";
 /// A compiler may write a program of this size, as in go-judge. Its own limit applies once it has ended.
@@ -28,26 +31,36 @@ pub trait Launcher: Send + Sync {
 pub struct Launch<'a> {
     pub command: &'a Command<'a>,
     pub limits: Limits,
-    /// The command's own folder. It has the [`WORKING_FOLDER`], and a file for each descriptor, named by its number.
+    /// The command's own folder. It has the [`WORKING_FOLDER`], the [`INPUT_FOLDER`], and a file for each descriptor that
+    /// is written, named by its number.
     pub folder: &'a Path,
     /// Those files of the folder that are hard links to cached files, by their relative paths.
     pub linked: Vec<PathBuf>,
     /// The cached files that the launcher must copy to these relative paths.
     pub copied: Vec<(PathBuf, fs::File)>,
-    pub stdin: Stdio,
+    /// Whether further runs may follow the first.
+    pub is_reusable: bool,
     /// `None` keeps the judger's user.
     pub user: Option<User>,
     /// The watcher's arguments.
     pub options: Vec<String>,
+    /// The watcher's end of the socket for requests.
+    requests: UnixStream,
     inherited: Vec<OwnedFd>,
 }
 
+/// The room for [`Command::kept_file`].
+pub fn kept_bytes(command: &Command<'_>) -> u64 {
+    match command.kept_file {
+        Some(PROGRAM) => command.limits.output.max(COMPILER_FILE_BYTES),
+        Some(_) => command.limits.output,
+        None => 0,
+    }
+}
+
 impl<'a> Launch<'a> {
-    pub fn new(command: &'a Command<'a>, folder: &'a Path, user: Option<User>) -> Launch<'a> {
-        let mut limits = command.limits;
-        if command.kept_file == Some(PROGRAM) {
-            limits.output = limits.output.max(COMPILER_FILE_BYTES);
-        }
+    pub fn new(command: &'a Command<'a>, folder: &'a Path, user: Option<User>, requests: UnixStream) -> Launch<'a> {
+        let limits = Limits { output: command.limits.output.max(kept_bytes(command)), ..command.limits };
         let mut options = vec![
             format!("cpu_ms={}", limits.cpu.as_millis()),
             format!("wall_ms={}", limits.wall.as_millis()),
@@ -66,16 +79,12 @@ impl<'a> Launch<'a> {
             folder,
             linked: Vec::new(),
             copied: Vec::new(),
-            stdin: Stdio::null(),
+            is_reusable: false,
+            requests,
             user,
             options,
             inherited: Vec::new(),
         }
-    }
-
-    /// The room for [`Command::kept_file`].
-    pub fn kept_bytes(&self) -> u64 {
-        self.command.kept_file.map_or(0, |_| self.limits.output)
     }
 
     pub fn environment(&self) -> impl Iterator<Item = (&str, &str)> {
@@ -103,18 +112,11 @@ impl<'a> Launch<'a> {
         self.options.push(format!("{option}={number}"));
     }
 
-    /// Makes the command's user the owner of a file.
-    pub fn owned(&self, file: impl Into<OwnedFd>) -> io::Result<OwnedFd> {
-        let file = file.into();
-        self.user.map_or(Ok(()), |user| user.own(&file))?;
-        Ok(file)
-    }
-
     /// Completes a command line that ends with the watcher. Returns the function that starts it.
     pub fn complete(self, mut watcher: process::Command) -> impl FnOnce() -> io::Result<Child> + Send + use<> {
-        watcher.args(self.options).arg("--").args(&self.command.arguments);
-        // bubblewrap holds its own descriptor 1 open, so a peer would not notice that the command has closed that one.
-        watcher.stdin(self.stdin).stdout(Stdio::null()).stderr(Stdio::piped());
+        watcher.args(self.options).arg(format!("is_reusable={}", u8::from(self.is_reusable)));
+        watcher.arg("--").args(&self.command.arguments);
+        watcher.stdin(OwnedFd::from(self.requests)).stdout(Stdio::null()).stderr(Stdio::piped());
         // In a group of its own, so that Ctrl-C drains the judger instead of ending the programs.
         watcher.process_group(0);
         let inherited = self.inherited;

@@ -10,7 +10,9 @@ mod launch;
 mod processor;
 mod protections;
 mod report;
+mod request;
 mod restriction;
+mod reuse;
 mod running;
 mod setup;
 mod system_calls;
@@ -20,16 +22,21 @@ mod user;
 
 use std::fs;
 use std::io::{self, PipeReader, PipeWriter};
+use std::os::fd::AsFd;
 use std::os::unix::fs::PermissionsExt;
+use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use cgroup::{Cgroup, Cgroups};
 pub use isolation::Isolation;
-use launch::{KEPT_COPY, Launch, Launcher, MARGIN_BYTES, WORKING_FOLDER};
+use launch::{INPUT_FOLDER, KEPT_COPY, Launch, Launcher, MARGIN_BYTES, WORKING_FOLDER, kept_bytes};
 use protections::Protection;
 use report::Report;
+use request::Request;
+pub use reuse::IdleSandboxes;
+use reuse::Layout;
 use running::Running;
 pub use setup::{check_local_sandbox, check_local_sandbox_in};
 use tokio::io::AsyncReadExt;
@@ -52,6 +59,8 @@ const SAVED_ERROR_BYTES: u64 = 256 << 10;
 /// The mode of the sandbox's files. Commands get hard links to them, and their folder keeps other users out.
 const READ_ONLY: u32 = 0o555;
 const WRITABLE: u32 = 0o700;
+/// The mode of a folder whose files a command's own user must reach.
+const PASSABLE: u32 = 0o711;
 
 pub struct LocalSandbox {
     /// Holds the files, each named by its id.
@@ -60,6 +69,8 @@ pub struct LocalSandbox {
     protections: Vec<Protection>,
     cgroups: Option<Cgroups>,
     cores: Cores,
+    /// Whether a sandbox may serve several runs of a command.
+    can_reuse: bool,
     launcher: Box<dyn Launcher>,
 }
 
@@ -156,27 +167,46 @@ impl LocalSandbox {
         Ok(outcome)
     }
 
+    /// Starts a run of the command, in an idle sandbox or a new one.
     fn start(&self, command: &Command<'_>, peer: Option<Peer>) -> Result<Running, SandboxError> {
+        let mut running = match command.idle_sandboxes.and_then(|idle| idle.take(command)) {
+            Some(idle) => idle,
+            None => self.launch(command)?,
+        };
+        let mut request = Request::default();
+        self.add_descriptors(command, &running, &mut request)?;
+        if let Some(peer) = peer {
+            request.pass("0", peer.input);
+            request.pass("1", peer.output);
+            if let Some(core) = peer.core {
+                request.set("core", core);
+            }
+        }
+        running.cgroup = self.add_cgroup(command, &mut request).map_err(cgroup_error)?;
+        request.send(&running.requests)?;
+        Ok(running)
+    }
+
+    /// Makes a sandbox whose watcher waits for a request.
+    fn launch(&self, command: &Command<'_>) -> Result<Running, SandboxError> {
         self.restore_watcher()?;
         let folder = tempfile::tempdir_in(&self.folder)?;
         let user = self.protections.contains(&Protection::OwnUser).then(User::random);
-        let mut launch = Launch::new(command, folder.path(), user);
+        let (requests, watchers_end) = UnixStream::pair()?;
+        let mut launch = Launch::new(command, folder.path(), user, watchers_end);
+        launch.is_reusable = self.can_reuse && Layout::of(command).is_some();
         self.add_files(&mut launch)?;
-        self.add_descriptors(&mut launch)?;
-        if let Some(peer) = peer {
-            launch.stdin = peer.input.into();
-            launch.pass("1", peer.output);
-            launch.options.extend(peer.core.map(|core| format!("core={core}")));
-        }
-        let cgroup = self.add_cgroup(&mut launch).map_err(cgroup_error)?;
         let process = self.launcher.launch(launch).map_err(|error| match error.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => SandboxError::WorkDiskFull,
             _ => SandboxError::Failed(format!("the sandbox cannot be started: {error}")),
         })?;
-        Ok(Running::new(process, self.isolation, folder, cgroup))
+        Ok(Running::new(process, requests, self.isolation, folder, user))
     }
 
     fn add_files(&self, launch: &mut Launch<'_>) -> io::Result<()> {
+        let inputs = launch.folder.join(INPUT_FOLDER);
+        fs::create_dir(&inputs)?;
+        fs::set_permissions(inputs, fs::Permissions::from_mode(PASSABLE))?;
         fs::create_dir(launch.folder.join(WORKING_FOLDER))?;
         for path in launch.subfolders() {
             fs::create_dir(launch.folder.join(path))?;
@@ -197,19 +227,17 @@ impl LocalSandbox {
         Ok(())
     }
 
-    /// The watcher inherits the files to write, and opens those to read itself.
-    fn add_descriptors(&self, launch: &mut Launch<'_>) -> io::Result<()> {
-        for (number, descriptor) in launch.command.descriptors.iter().enumerate() {
+    /// The watcher is sent the files to write, and opens those to read itself.
+    fn add_descriptors(&self, command: &Command<'_>, running: &Running, request: &mut Request) -> io::Result<()> {
+        for (number, descriptor) in command.descriptors.iter().enumerate() {
             let name = number.to_string();
-            let path = launch.folder.join(&name);
             match descriptor {
                 Descriptor::Empty | Descriptor::Discard | Descriptor::Peer => {}
-                Descriptor::Read(file) => {
-                    fs::hard_link(self.path(file), &path)?;
-                    launch.linked.push(name.into());
-                }
+                Descriptor::Read(file) => fs::hard_link(self.path(file), running.folder.join(INPUT_FOLDER).join(name))?,
                 Descriptor::Output | Descriptor::Message(_) | Descriptor::Log | Descriptor::ErrorOutput(_) => {
-                    launch.pass(&name, launch.owned(fs::File::create(path)?)?);
+                    let file = fs::File::create_new(running.folder.join(&name))?;
+                    running.user.map_or(Ok(()), |user| user.own(&file))?;
+                    request.pass(&name, file);
                 }
             }
         }
@@ -217,23 +245,28 @@ impl LocalSandbox {
     }
 
     /// A cgroup counts outputs on a tmpfs as memory, so its bound has room for them. The watcher applies the exact limit.
-    fn add_cgroup(&self, launch: &mut Launch<'_>) -> io::Result<Option<Cgroup>> {
+    fn add_cgroup(&self, command: &Command<'_>, request: &mut Request) -> io::Result<Option<Cgroup>> {
         let Some(cgroups) = &self.cgroups else { return Ok(None) };
-        let outputs = launch.command.limits.output + launch.kept_bytes();
-        let cgroup = cgroups.add(launch.limits.memory + outputs + MARGIN_BYTES)?;
+        let outputs = command.limits.output + kept_bytes(command);
+        let cgroup = cgroups.add(command.limits.memory + outputs + MARGIN_BYTES)?;
         for (name, file) in cgroup.watcher_files()? {
-            launch.pass(name, file);
+            request.pass(name, file);
         }
         Ok(Some(cgroup))
     }
 
-    async fn finish(&self, command: &Command<'_>, mut running: Running) -> Result<Outcome, SandboxError> {
-        let mut report = Vec::new();
-        if let Some(stderr) = running.report.take() {
-            Receiver::from_owned_fd(stderr.into())?.read_to_end(&mut report).await?;
+    async fn finish(&self, command: &Command<'_>, running: Running) -> Result<Outcome, SandboxError> {
+        let mut text = Vec::new();
+        if let Some(report) = &running.report {
+            let mut receiver = Receiver::from_owned_fd(report.as_fd().try_clone_to_owned()?)?;
+            while !report::is_ready(&text) && receiver.read_buf(&mut text).await? > 0 {}
         }
         let kill = running.cgroup.as_ref().map_or(Ok(None), Cgroup::memory_kill).map_err(cgroup_error)?;
-        self.collect(command, &running.folder, Report::read(&report, command.limits, kill)?)
+        let outcome = self.collect(command, &running.folder, Report::read(&text, command.limits, kill)?)?;
+        if let Some(idle) = command.idle_sandboxes.filter(|_| report::is_ready(&text)) {
+            idle.keep(command, running);
+        }
+        Ok(outcome)
     }
 
     /// Adds what the command has written to its outcome.

@@ -8,6 +8,14 @@ use crate::sandbox::{End, ErrorOutput, Limits, Outcome, SIGKILL, SandboxError};
 /// The end of a command with too many processes or files. Not SIGKILL, because that would blame the host.
 const ABORTED: End = End::Signalled(libc::SIGABRT);
 
+/// Follows the report if the watcher waits for another request. Otherwise the pipe ends.
+const READY: &str = "\nready\n";
+
+/// Whether the sandbox that has written this is as new, and will write no more.
+pub fn is_ready(text: &[u8]) -> bool {
+    text.ends_with(READY.as_bytes())
+}
+
 pub struct Report {
     /// Without files and messages. Its error output has only what the sandbox adds.
     pub outcome: Outcome,
@@ -19,7 +27,7 @@ impl Report {
     /// Without a report, the text is an error of the watcher or of bubblewrap.
     pub fn read(bytes: &[u8], limits: Limits, kill: Option<MemoryKill>) -> Result<Report, SandboxError> {
         let text = String::from_utf8_lossy(bytes);
-        let line = text.lines().last().unwrap_or("it was killed");
+        let line = text.strip_suffix(READY).unwrap_or(&text).lines().last().unwrap_or("it was killed");
         if let Some(why) = line.strip_prefix("cannot-start ") {
             return Err(SandboxError::NotStarted(why.to_owned()));
         }

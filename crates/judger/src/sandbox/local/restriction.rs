@@ -118,7 +118,7 @@ fn prepare_folder(launch: &Launch<'_>) -> io::Result<()> {
         let mut copy =
             fs::File::options().write(true).create(true).truncate(true).mode(WRITABLE).open(folder.join(path))?;
         io::copy(&mut &*cached, &mut copy)?;
-        launch.owned(copy)?;
+        launch.user.map_or(Ok(()), |user| user.own(copy))?;
     }
     let Some(owner) = launch.user else { return Ok(()) };
     for path in launch.subfolders().into_iter().chain([WORKING_FOLDER, TEMPORARY_FOLDER].map(PathBuf::from)) {

@@ -1,16 +1,20 @@
-//! A started command, and the removal of all that it leaves behind.
+//! A started sandbox, and the removal of all that it leaves behind.
 
+use std::net::Shutdown;
 use std::os::unix::fs::PermissionsExt;
+use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStderr};
 use std::time::Duration;
-use std::{fs, mem, thread};
+use std::{fs, io, mem, thread};
 
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use tempfile::TempDir;
 use tokio::runtime::Handle;
 
 use super::cgroup::Cgroup;
+use super::launch::INPUT_FOLDER;
+use super::user::User;
 use super::{Isolation, WRITABLE};
 
 /// bubblewrap gets ten seconds to end by itself.
@@ -21,23 +25,56 @@ const EXIT_PAUSE: Duration = Duration::from_millis(5);
 pub struct Running {
     /// The pipe with the watcher's report. The watcher ends the command once this is closed.
     pub report: Option<ChildStderr>,
+    /// The watcher waits on this socket for a request, and ends once it is closed.
+    pub requests: UnixStream,
     /// See [`Launch::folder`](super::launch::Launch::folder).
     pub folder: PathBuf,
+    /// Of the present run.
     pub cgroup: Option<Cgroup>,
+    /// `None` for the judger's user.
+    pub user: Option<User>,
     /// The watcher, or bubblewrap around it.
     process: Option<Child>,
     isolation: Isolation,
 }
 
 impl Running {
-    pub fn new(mut process: Child, isolation: Isolation, folder: TempDir, cgroup: Option<Cgroup>) -> Running {
-        Running { report: process.stderr.take(), folder: folder.keep(), cgroup, process: Some(process), isolation }
+    pub fn new(
+        mut process: Child,
+        requests: UnixStream,
+        isolation: Isolation,
+        folder: TempDir,
+        user: Option<User>,
+    ) -> Running {
+        let report = process.stderr.take();
+        Running { report, requests, folder: folder.keep(), cgroup: None, user, process: Some(process), isolation }
+    }
+
+    pub fn is_alive(&mut self) -> bool {
+        self.process.as_mut().is_some_and(|process| matches!(process.try_wait(), Ok(None)))
+    }
+
+    /// Removes the cgroup of a run that has ended, and the files of its descriptors.
+    pub fn clear(&mut self, descriptors: usize) -> io::Result<()> {
+        if let Some(cgroup) = self.cgroup.take() {
+            in_background(move || drop(cgroup));
+        }
+        for name in (0..descriptors).map(|number| number.to_string()) {
+            for path in [self.folder.join(INPUT_FOLDER).join(&name), self.folder.join(&name)] {
+                match fs::remove_file(path) {
+                    Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+                    _ => {}
+                }
+            }
+        }
+        Ok(())
     }
 }
 
 impl Drop for Running {
     fn drop(&mut self) {
         self.report = None;
+        drop(self.requests.shutdown(Shutdown::Both));
         let bubblewrap = self.process.take_if(|_| self.isolation == Isolation::Bubblewrap);
         if let Some(watcher) = self.process.take() {
             end_watcher(watcher);
@@ -45,7 +82,7 @@ impl Drop for Running {
         let cgroup = self.cgroup.take();
         let folder = mem::take(&mut self.folder);
         // A program decides how long this takes, so it runs on another thread.
-        let remove = move || {
+        in_background(move || {
             if let Some(bubblewrap) = bubblewrap {
                 await_bubblewrap(bubblewrap);
             }
@@ -54,11 +91,14 @@ impl Drop for Running {
                 make_writable(&folder);
                 drop(fs::remove_dir_all(&folder));
             }
-        };
-        match Handle::try_current() {
-            Ok(runtime) => drop(runtime.spawn_blocking(remove)),
-            Err(_) => remove(),
-        }
+        });
+    }
+}
+
+fn in_background(work: impl FnOnce() + Send + 'static) {
+    match Handle::try_current() {
+        Ok(runtime) => drop(runtime.spawn_blocking(work)),
+        Err(_) => work(),
     }
 }
 

@@ -1,7 +1,8 @@
 //! Finds the protections that work on this machine, by running commands with them.
 
+use std::fs;
+use std::io::{self, BufRead, BufReader};
 use std::path::Path;
-use std::{fs, io};
 
 use anyhow::ensure;
 use judge_relay_protocol::job;
@@ -10,12 +11,13 @@ use super::bubblewrap::Bubblewrap;
 use super::cgroup::Cgroups;
 use super::launch::Launcher;
 use super::protections::Protection;
-use super::report::Report;
+use super::report::{self, Report};
 use super::restriction::Restriction;
+use super::running::Running;
 use super::setup::WATCHER;
 use super::toolchains::{Probe, Toolchains};
 use super::user::{self, User};
-use super::{Isolation, LocalSandbox, processor};
+use super::{IdleSandboxes, Isolation, LocalSandbox, processor};
 use crate::sandbox::cores::Cores;
 use crate::sandbox::{Command, Descriptor, End, TASKS_MAX};
 
@@ -31,8 +33,21 @@ pub struct Trial<'a> {
 }
 
 impl Trial<'_> {
-    /// The sandbox with each protection that works and loses no toolchain. Fails if the isolation itself does not work.
+    /// Fails if the isolation itself does not work.
     pub fn best_sandbox(&self) -> anyhow::Result<LocalSandbox> {
+        let mut sandbox = self.most_protected()?;
+        // Without namespaces or without the filter, a program could leave something behind that the watcher cannot see.
+        sandbox.can_reuse =
+            self.isolation == Isolation::Bubblewrap && sandbox.protections.contains(&Protection::SystemCallFilter);
+        if sandbox.can_reuse && !stays_as_new(&sandbox)? {
+            log::info!("each case gets a new sandbox, because the watcher cannot see all that a program leaves behind");
+            sandbox.can_reuse = false;
+        }
+        Ok(sandbox)
+    }
+
+    /// The sandbox with each protection that works and loses no toolchain.
+    fn most_protected(&self) -> anyhow::Result<LocalSandbox> {
         let mut best = self.sandbox_with(&[])?;
         let versions = self.versions(&best);
         let try_with = |protections: &[Protection]| {
@@ -95,7 +110,8 @@ impl Trial<'_> {
         let cgroups = self.cgroups.filter(|_| requested.contains(&Protection::Cgroup)).cloned();
         let folder = self.folder.to_owned();
         let cores = Cores::new(processor::allowed_cores());
-        let mut sandbox = LocalSandbox { folder, isolation: self.isolation, protections, cgroups, cores, launcher };
+        let mut sandbox =
+            LocalSandbox { folder, isolation: self.isolation, protections, cgroups, cores, can_reuse: false, launcher };
         let arguments = ["sh", "-c", SHOW_SETUP].map(str::to_owned).to_vec();
         let limits = output_of(&sandbox, &Probe { arguments, environment: Vec::new() })?;
         // The kernel does not apply this resource limit to root.
@@ -128,8 +144,23 @@ fn output_of(sandbox: &LocalSandbox, probe: &Probe) -> anyhow::Result<String> {
         ..Command::new(probe.arguments.clone(), vec![Descriptor::Empty, Descriptor::Output], LIMITS.into())
     };
     let mut running = sandbox.start(&command, None)?;
-    let report = running.report.take().map(io::read_to_string).transpose()?;
-    let end = Report::read(report.unwrap_or_default().as_bytes(), command.limits, None)?.outcome.end;
+    let end = Report::read(&await_report(&mut running)?, command.limits, None)?.outcome.end;
     ensure!(end == End::Exited(0), "a test command {end}");
     Ok(fs::read_to_string(running.folder.join("1"))?)
+}
+
+/// Whether the watcher finds its sandbox unchanged after a command that does nothing.
+fn stays_as_new(sandbox: &LocalSandbox) -> anyhow::Result<bool> {
+    let idle = IdleSandboxes::default();
+    let command = Command::new(vec!["true".to_owned()], Vec::new(), LIMITS.into());
+    let mut running = sandbox.start(&Command { idle_sandboxes: Some(&idle), ..command }, None)?;
+    Ok(report::is_ready(&await_report(&mut running)?))
+}
+
+fn await_report(running: &mut Running) -> io::Result<Vec<u8>> {
+    let mut text = Vec::new();
+    if let Some(mut reader) = running.report.as_mut().map(BufReader::new) {
+        while !report::is_ready(&text) && reader.read_until(b'\n', &mut text)? > 0 {}
+    }
+    Ok(text)
 }

@@ -9,6 +9,13 @@ static struct {
     char ring[KEPT_BYTES];
 } errors;
 
+static void open_errors(void) {
+    if (own_pipe(errors.pipe)) fail("pipe");
+    fcntl(errors.pipe[0], F_SETFL, O_NONBLOCK);
+    errors.file = request.descriptors[2];
+    errors.bytes = 0;
+}
+
 /* A full disk loses the text. The judger finds that out when it confirms the failure. */
 static void save_errors(number from, number to) {
     if (errors.file >= 0 && write(errors.file, errors.ring + from, to - from) < 0) errors.file = -1;
@@ -29,9 +36,12 @@ static number read_errors(void) {
     return errors.bytes - before;
 }
 
-static void save_last_errors(void) {
+/* Saves the end of the output. */
+static void close_errors(void) {
     read_errors();
     number at = errors.bytes % KEPT_BYTES;
     if (errors.bytes >= 2 * KEPT_BYTES) save_errors(at, KEPT_BYTES);
     if (errors.bytes >= KEPT_BYTES) save_errors(0, at);
+    close(errors.pipe[0]);
+    close(errors.pipe[1]);
 }

@@ -67,7 +67,7 @@ static number size_of(int descriptor) {
 }
 
 static int has_too_much_output(void) {
-    return larger(size_of(options.written[1]), kept_file().st_size) > options.output;
+    return larger(size_of(request.descriptors[1]), kept_file().st_size) > options.output;
 }
 
 /* Returns 1 after a copy, 0 if there is nothing to copy, and -1 after an error. The command must have ended. */

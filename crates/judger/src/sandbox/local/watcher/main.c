@@ -1,9 +1,10 @@
-/* The first process of the local sandbox: it starts one command, ends it at a limit, and reports.
+/* The first process of the local sandbox: it starts a command, ends it at a limit, and reports.
  *
  * Usage: watcher NAME=VALUE... -- COMMAND...
  *
- * The command reads ../0, ../3 and ../4 as those descriptors, if they exist. The report is one line on descriptor 2:
+ * The command runs when a request arrives on descriptor 0. The report is one line on descriptor 2:
  * "report END NUMBER CPU_MICROSECONDS WALL_MS PEAK_BYTES HAS_COPIED", "cannot-start TEXT" or "no-room".
+ * If the run has left a reusable sandbox as new, the line "ready" follows, and the watcher waits for another request.
  * After SIGTERM, or once nobody reads descriptor 2, the watcher ends the command without a report.
  *
  * This is C because a forked child inherits its parent's peak memory, so the parent has to be tiny. The judger embeds
@@ -26,25 +27,31 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/sendfile.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <sys/wait.h>
+#include <sys/xattr.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "options.h"
+#include "request.h"
 
 #include "errors.h"
 #include "files.h"
 #include "processes.h"
+#include "snapshot.h"
 #include "start.h"
 
 enum { INTERVAL_MS = 10, CLOSE_DELAY_MS = 250, PEER_PIPE_BYTES = 256 << 10, FILES_PER_MS = 10 };
 
-static struct {
+static struct run {
     pid_t command;
-    number began_ms, peak;
+    number began_ms, peak, next_scan_ms;
+    /* When the command was first seen to have closed its output, or 0. */
+    number closed_ms;
     /* The command's wait status. */
     int status;
 } run;
@@ -63,23 +70,22 @@ static int is_judger_gone(void) {
 /* The watcher's copy of the pipe to a peer keeps it open. If the command closes its output and runs on, the peer gets
  * the end of input after a delay. Otherwise an interactor that has just rejected would take it for an exit. */
 static void pass_on_closed_output(void) {
-    static number closed_ms;
     char path[32];
     struct stat ours, theirs;
-    if (fstat(options.written[1], &ours) || !S_ISFIFO(ours.st_mode)) return;
+    if (fstat(request.descriptors[1], &ours) || !S_ISFIFO(ours.st_mode)) return;
     snprintf(path, sizeof path, "/proc/%d/fd/1", run.command);
     if (!stat(path, &theirs) && theirs.st_ino == ours.st_ino) return;
-    if (!closed_ms) closed_ms = now_ms();
-    if (now_ms() - closed_ms < CLOSE_DELAY_MS) return;
-    close(options.written[1]);
-    options.written[1] = -1;
+    if (!run.closed_ms) run.closed_ms = now_ms();
+    if (now_ms() - run.closed_ms < CLOSE_DELAY_MS) return;
+    close(request.descriptors[1]);
+    request.descriptors[1] = -1;
 }
 
 /* Also waits for orphans, which would otherwise count as processes. */
 static int has_command_ended(void) {
     int status;
-    for (pid_t ended; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
-        if (ended != run.command) continue;
+    for (pid_t child; (child = reap(-1, &status, WNOHANG)) > 0;) {
+        if (child != run.command) continue;
         run.status = status;
         return 1;
     }
@@ -88,15 +94,14 @@ static int has_command_ended(void) {
 
 /* Returns the limit that the command has exceeded, or NULL. Scratch files count as memory. */
 static const char *measure(void) {
-    static number next_scan_ms;
     struct files scratch = {0, 0};
     /* A scan of many files takes long, so it is done less often. */
-    if (now_ms() >= next_scan_ms) {
+    if (now_ms() >= run.next_scan_ms) {
         scratch = scratch_files();
-        next_scan_ms = now_ms() + (getpid() == 1 ? 0 : scratch.count / FILES_PER_MS);
+        run.next_scan_ms = now_ms() + (getpid() == 1 ? 0 : scratch.count / FILES_PER_MS);
     }
     number memory_left = options.memory - scratch.bytes;
-    struct usage usage = options.cgroup_procs >= 0 ? usage_from_cgroup() : usage_from_proc(run.command, memory_left);
+    struct usage usage = request.cgroup_procs >= 0 ? usage_from_cgroup() : usage_from_proc(run.command, memory_left);
     run.peak = larger(run.peak, usage.memory + scratch.bytes);
     if (has_too_much_output()) return "output";
     if (usage.cpu_us > options.cpu_ms * 1000) return "cpu";
@@ -142,10 +147,8 @@ static const char *own_end(void) {
  * input and the output file may be among those, and must not decide the verdict. Nothing tells afterwards whether they
  * were mapped, so the program gets the benefit of the doubt. */
 static number kernel_peak(void) {
-    struct rusage used;
-    getrusage(RUSAGE_CHILDREN, &used);
-    number peak = used.ru_maxrss * 1024LL;
-    return peak < options.memory ? peak : peak - size_of(0) - kept_file().st_size;
+    number peak = ended.memory;
+    return peak < options.memory ? peak : peak - size_of(request.descriptors[0]) - kept_file().st_size;
 }
 
 static void report(const char *end, number took_ms) {
@@ -156,9 +159,28 @@ static void report(const char *end, number took_ms) {
         return;
     }
     int code = WIFEXITED(run.status) ? WEXITSTATUS(run.status) : WTERMSIG(run.status);
-    number cpu_us = options.cgroup_procs >= 0 ? usage_from_cgroup().cpu_us : ended_cpu_us();
+    number cpu_us = request.cgroup_procs >= 0 ? usage_from_cgroup().cpu_us : ended.cpu_us;
     number peak = larger(run.peak, kernel_peak());
     fprintf(stderr, "report %s %d %lld %lld %lld %d\n", end, code, cpu_us, took_ms, peak, has_copied);
+}
+
+/* Runs the command for the present request. Returns whether all its processes have ended by themselves. */
+static int run_command(const sigset_t *awaited) {
+    open_errors();
+    /* A pipe to an interactive peer must hold as much as go-judge's two pipes and proxy. For a file, this fails. */
+    fcntl(request.descriptors[1], F_SETPIPE_SZ, PEER_PIPE_BYTES);
+    given = all_files();
+    ended = (struct usage){0};
+    run = (struct run){.began_ms = now_ms()};
+
+    run.command = start();
+    const char *limit = watch(awaited);
+    number took_ms = now_ms() - run.began_ms;
+    int has_left_process = end_descendants(run.command);
+    close_errors();
+    report(limit ? limit : own_end(), took_ms);
+    close_request();
+    return !has_left_process;
 }
 
 int main(int count, char **arguments) {
@@ -171,24 +193,12 @@ int main(int count, char **arguments) {
     if (options.user >= 0) change_user();
     /* The watcher adopts the command's orphans, and hides its own descriptors in /proc. */
     if (prctl(PR_SET_CHILD_SUBREAPER, 1) || prctl(PR_SET_DUMPABLE, 0)) fail("prctl");
-
     withhold_inherited_files();
-    open_input(0, "../0");
-    open_input(3, "../3");
-    open_input(4, "../4");
-    if (own_pipe(errors.pipe)) fail("pipe");
-    fcntl(errors.pipe[0], F_SETFL, O_NONBLOCK);
-    errors.file = options.written[2];
-    /* A pipe to an interactive peer must hold as much as go-judge's two pipes and proxy. For a file, this fails. */
-    fcntl(options.written[1], F_SETPIPE_SZ, PEER_PIPE_BYTES);
-    given = all_files();
 
-    run.began_ms = now_ms();
-    run.command = start();
-    const char *limit = watch(&awaited);
-    number took_ms = now_ms() - run.began_ms;
-    end_descendants(run.command);
-    save_last_errors();
-    report(limit ? limit : own_end(), took_ms);
+    static struct snapshot when_new;
+    if (options.is_reusable) take_snapshot(&when_new);
+    while (receive_request() && run_command(&awaited) && options.is_reusable && is_unchanged_since(&when_new)) {
+        fputs("ready\n", stderr);
+    }
     return 0;
 }

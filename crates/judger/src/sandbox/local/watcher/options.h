@@ -1,4 +1,4 @@
-/* The watcher's arguments. launch.rs writes them. */
+/* The watcher's arguments, which hold for all runs of the command. launch.rs writes them. */
 
 typedef long long number;
 
@@ -7,16 +7,12 @@ static struct {
     number cpu_ms, wall_ms, memory, output, stack, tasks;
     /* The ids that root changes to. */
     number user, group;
-    /* The only core on which the command runs. */
-    number core;
-    /* By the command's descriptor, the file or pipe that it writes to. */
-    int written[5];
     /* The name of the output file in the working folder, or NULL. */
     const char *kept_name;
     /* Gets a copy of that file, if the working folder ends with the sandbox. */
     int kept_copy;
-    /* Files of the command's cgroup. */
-    int cgroup_procs, cpu_stat, memory_stat;
+    /* Whether further runs may follow the first. */
+    int is_reusable;
     char **command;
 } options;
 
@@ -24,6 +20,12 @@ static struct {
 enum { FIRST_OWN_DESCRIPTOR = 10 };
 
 static number larger(number first, number second) { return first > second ? first : second; }
+
+/* Reports a fault of the sandbox. */
+static void fail(const char *step) {
+    perror(step);
+    _exit(2);
+}
 
 static int make_own(int descriptor) {
     int moved = fcntl(descriptor, F_DUPFD_CLOEXEC, FIRST_OWN_DESCRIPTOR);
@@ -38,16 +40,17 @@ static int own_pipe(int ends[2]) {
     return 0;
 }
 
-static const char *text_option(char **arguments, const char *name) {
+/* `words` are NAME=VALUE, up to a NULL. */
+static const char *text_option(char **words, const char *name) {
     size_t length = strlen(name);
-    for (; arguments < options.command; arguments++) {
-        if (!strncmp(*arguments, name, length) && (*arguments)[length] == '=') return *arguments + length + 1;
+    for (; *words; words++) {
+        if (!strncmp(*words, name, length) && (*words)[length] == '=') return *words + length + 1;
     }
     return NULL;
 }
 
-static number number_option(char **arguments, const char *name) {
-    const char *text = text_option(arguments, name);
+static number number_option(char **words, const char *name) {
+    const char *text = text_option(words, name);
     return text ? atoll(text) : -1;
 }
 
@@ -56,6 +59,7 @@ static int read_options(char **arguments) {
     char **separator = arguments;
     while (*separator && strcmp(*separator, "--")) separator++;
     if (!separator[0] || !separator[1]) return 0;
+    *separator = NULL;
     options.command = separator + 1;
     options.cpu_ms = number_option(arguments, "cpu_ms");
     options.wall_ms = number_option(arguments, "wall_ms");
@@ -65,15 +69,8 @@ static int read_options(char **arguments) {
     options.tasks = number_option(arguments, "tasks");
     options.user = number_option(arguments, "user");
     options.group = number_option(arguments, "group");
-    options.core = number_option(arguments, "core");
     options.kept_name = text_option(arguments, "kept_name");
     options.kept_copy = make_own(number_option(arguments, "kept_copy"));
-    options.cgroup_procs = make_own(number_option(arguments, "cgroup.procs"));
-    options.cpu_stat = make_own(number_option(arguments, "cpu.stat"));
-    options.memory_stat = make_own(number_option(arguments, "memory.stat"));
-    for (int descriptor = 0; descriptor < 5; descriptor++) {
-        char name[] = {'0' + descriptor, 0};
-        options.written[descriptor] = make_own(number_option(arguments, name));
-    }
+    options.is_reusable = number_option(arguments, "is_reusable") == 1;
     return 1;
 }

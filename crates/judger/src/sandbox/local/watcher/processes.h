@@ -134,18 +134,26 @@ static number exact_memory(const struct processes *list, pid_t command) {
     return is_current(list, command) ? sum : larger(largest, sum / 4);
 }
 
-/* The CPU time of the processes that the watcher has waited for. */
-static number ended_cpu_us(void) {
+/* What the ended processes of this run have used, with the memory of the largest. RUSAGE_CHILDREN would include earlier
+ * runs. */
+static struct usage ended;
+
+/* Like waitpid, and adds the process to `ended`. */
+static pid_t reap(pid_t wanted, int *status, int flags) {
     struct rusage used;
-    getrusage(RUSAGE_CHILDREN, &used);
-    return (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1000000LL + used.ru_utime.tv_usec + used.ru_stime.tv_usec;
+    pid_t found = wait4(wanted, status, flags, &used);
+    if (found <= 0) return found;
+    ended.cpu_us += (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1000000LL;
+    ended.cpu_us += used.ru_utime.tv_usec + used.ru_stime.tv_usec;
+    ended.memory = larger(ended.memory, used.ru_maxrss * 1024LL);
+    return found;
 }
 
 /* While all processes together are surely below `memory_left`, the memory is that of the largest. */
 static struct usage usage_from_proc(pid_t command, number memory_left) {
     struct processes list;
     list_descendants(&list, command);
-    struct usage usage = {.cpu_us = ended_cpu_us()};
+    struct usage usage = {.cpu_us = ended.cpu_us};
     number resident_bytes = 0;
     for (const struct process *process = list.all; process < list.all + list.count; process++) {
         usage.cpu_us += process->cpu_us;
@@ -167,21 +175,23 @@ static number cgroup_value(int file, const char *key) {
 /* memory.current and memory.peak would include the input and the output. The kernel refuses too many tasks. */
 static struct usage usage_from_cgroup(void) {
     return (struct usage){
-        .cpu_us = cgroup_value(options.cpu_stat, "\nusage_usec "),
-        .memory = cgroup_value(options.memory_stat, "\nanon "),
+        .cpu_us = cgroup_value(request.cpu_stat, "\nusage_usec "),
+        .memory = cgroup_value(request.memory_stat, "\nanon "),
     };
 }
 
-/* Ends the command's process group, and then those who have left it: each becomes our child when its parent dies. */
-static void end_descendants(pid_t command) {
+/* Ends the command's process group, and then those who have left it: each becomes our child when its parent dies.
+ * For process 1, it returns whether there was any process. */
+static int end_descendants(pid_t command) {
     /* Process 1 can end its whole namespace at once. */
-    kill(getpid() == 1 ? -1 : -command, SIGKILL);
+    int has_found_any = kill(getpid() == 1 ? -1 : -command, SIGKILL) == 0 || errno != ESRCH;
     struct processes children;
     do {
         children.count = 0;
         add_children(&children, NULL);
         for (int index = 0; index < children.count; index++) kill(children.all[index].id, SIGKILL);
-        for (int index = 0; index < children.count; index++) waitpid(children.all[index].id, NULL, __WALL);
+        for (int index = 0; index < children.count; index++) reap(children.all[index].id, NULL, __WALL);
     } while (children.count);
-    while (waitpid(-command, NULL, 0) > 0) {}
+    while (reap(-command, NULL, 0) > 0) {}
+    return has_found_any;
 }

@@ -2,12 +2,6 @@
 
 enum { OPEN_FILES_MAX = 4096 };
 
-/* Reports a fault of the sandbox. */
-static void fail(const char *step) {
-    perror(step);
-    _exit(2);
-}
-
 static int give_to_user(const char *path, const struct stat *found, int kind, struct FTW *place) {
     (void)found, (void)kind, (void)place;
     /* The cached files are read-only mounts. */
@@ -83,15 +77,6 @@ static void withhold_inherited_files(void) {
     syscall(CLOSE_RANGE, 3, ~0U, ON_EXEC);
 }
 
-/* Under bubblewrap the path is a read-only mount, so not even the file's owner can change it through the descriptor. */
-static void open_input(int descriptor, const char *path) {
-    int opened = open(path, O_RDONLY);
-    if (opened < 0 && errno != ENOENT) fail("opening the input");
-    if (opened < 0 || opened == descriptor) return;
-    dup2(opened, descriptor);
-    close(opened);
-}
-
 /* Undoes the settings of the host that would change the command's memory or time. */
 static void undo_host_settings(void) {
     /* With huge pages, one byte of a large table takes 2 MiB. */
@@ -108,7 +93,7 @@ static void undo_host_settings(void) {
 static void move_to_core(void) {
     cpu_set_t cores;
     CPU_ZERO(&cores);
-    CPU_SET(options.core, &cores);
+    CPU_SET(request.core, &cores);
     sched_setaffinity(0, sizeof cores, &cores);
 }
 
@@ -119,14 +104,14 @@ static void execute(void) {
     sigprocmask(SIG_SETMASK, &none, NULL);
     /* The judger may have inherited ignored signals, as under nohup. */
     for (int each = 1; each < NSIG; each++) signal(each, SIG_DFL);
-    for (int descriptor = 1; descriptor < 5; descriptor++) {
-        int target = descriptor == 2 ? errors.pipe[1] : options.written[descriptor];
+    for (int descriptor = 0; descriptor < DESCRIPTORS; descriptor++) {
+        int target = descriptor == 2 ? errors.pipe[1] : request.descriptors[descriptor];
         if (target >= 0 && dup2(target, descriptor) < 0) return;
     }
     if (setsid() < 0 || prctl(PR_SET_PDEATHSIG, SIGKILL)) return;
     raise_oom_score();
     undo_host_settings();
-    if (options.core >= 0) move_to_core();
+    if (request.core >= 0) move_to_core();
     if (getppid() != 1) shield_watcher();
     /* This limit only ends the command's children if the watcher itself is killed. */
     set_limit(RLIMIT_CPU, options.cpu_ms / 1000 + 5);
@@ -149,7 +134,7 @@ static pid_t start(void) {
     if (child < 0) fail("fork");
     if (child == 0) {
         int report = make_own(dup(2));
-        if (options.cgroup_procs >= 0 && write(options.cgroup_procs, "0", 1) < 0) {
+        if (request.cgroup_procs >= 0 && write(request.cgroup_procs, "0", 1) < 0) {
             perror("entering the cgroup");
         } else {
             execute();
@@ -159,7 +144,9 @@ static pid_t start(void) {
     }
     close(failure[1]);
     char byte;
-    if (read(failure[0], &byte, 1) <= 0) return child;
+    int has_failed = read(failure[0], &byte, 1) > 0;
+    close(failure[0]);
+    if (!has_failed) return child;
     waitpid(child, NULL, 0);
     _exit(0);
 }
