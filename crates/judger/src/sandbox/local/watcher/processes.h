@@ -7,9 +7,7 @@
 enum { PROCESSES_MAX = 256 };
 
 struct process {
-    pid_t id;
-    /* NULL for a child of the watcher. */
-    const struct process *parent;
+    pid_t id, parent_id;
     number flags, cpu_us, threads, virtual_bytes, resident_bytes;
 };
 
@@ -22,7 +20,7 @@ struct usage {
     number cpu_us, memory, tasks;
 };
 
-static void add_process(struct processes *list, pid_t id, const struct process *parent) {
+static void add_process(struct processes *list, pid_t id) {
     char path[32], line[1024] = "";
     snprintf(path, sizeof path, "/proc/%d/stat", id);
     FILE *file = fopen(path, "r");
@@ -36,7 +34,7 @@ static void add_process(struct processes *list, pid_t id, const struct process *
     for (int index = 4; index < 25; index++) field[index] = strtoll(fields, &fields, 10);
     list->all[list->count++] = (struct process){
         .id = id,
-        .parent = parent,
+        .parent_id = field[4],
         .flags = field[9],
         .cpu_us = (field[14] + field[15] + field[16] + field[17]) * 1000000 / sysconf(_SC_CLK_TCK),
         .threads = field[20],
@@ -46,9 +44,8 @@ static void add_process(struct processes *list, pid_t id, const struct process *
 }
 
 /* Each thread of a process has its own children. */
-static void add_children(struct processes *list, const struct process *parent) {
+static void add_children(struct processes *list, pid_t id) {
     char path[64];
-    pid_t id = parent ? parent->id : getpid();
     snprintf(path, sizeof path, "/proc/%d/task", id);
     DIR *threads = opendir(path);
     if (!threads) return;
@@ -58,25 +55,40 @@ static void add_children(struct processes *list, const struct process *parent) {
         FILE *children = thread ? fopen(path, "r") : NULL;
         if (!children) continue;
         pid_t child;
-        while (list->count < PROCESSES_MAX && fscanf(children, "%d", &child) == 1) add_process(list, child, parent);
+        while (list->count < PROCESSES_MAX && fscanf(children, "%d", &child) == 1) add_process(list, child);
         fclose(children);
     }
     closedir(threads);
 }
 
+/* For process 1. One folder is much quicker to read than the children of each thread of a Java program. */
+static void add_namespace(struct processes *list) {
+    DIR *all = opendir("/proc");
+    if (!all) return;
+    for (struct dirent *entry; list->count < PROCESSES_MAX && (entry = readdir(all));) {
+        if (atoi(entry->d_name) > 1) add_process(list, atoi(entry->d_name));
+    }
+    closedir(all);
+}
+
 static void list_descendants(struct processes *list, pid_t command) {
     list->count = 0;
-    add_children(list, NULL);
+    if (getpid() == 1) {
+        add_namespace(list);
+        return;
+    }
+    add_children(list, getpid());
     /* A kernel without CONFIG_PROC_CHILDREN lists no children. */
-    if (!list->count) add_process(list, command, NULL);
-    for (int index = 0; index < list->count; index++) add_children(list, &list->all[index]);
+    if (!list->count) add_process(list, command);
+    for (int index = 0; index < list->count; index++) add_children(list, list->all[index].id);
 }
 
 /* The child of a vfork, as in system(), runs in its parent's memory until it executes a program. */
-static int uses_parents_memory(const struct process *child) {
+static int uses_parents_memory(const struct processes *list, const struct process *child) {
     enum { KCMP_VM = 1 };
-    const struct process *parent = child->parent;
-    if (!parent) return 0;
+    const struct process *parent = list->all, *end = list->all + list->count;
+    while (parent < end && parent->id != child->parent_id) parent++;
+    if (parent == end) return 0;
     long order = syscall(SYS_kcmp, parent->id, child->id, KCMP_VM, 0, 0);
     if (order >= 0) return order == 0;
     /* Containers refuse that call. */
@@ -125,7 +137,7 @@ static int is_current(const struct processes *list, pid_t command) {
 static number exact_memory(const struct processes *list, pid_t command) {
     number sum = 0, largest = 0;
     for (const struct process *process = list->all; process < list->all + list->count; process++) {
-        number bytes = uses_parents_memory(process) ? 0 : proportional_bytes(process);
+        number bytes = uses_parents_memory(list, process) ? 0 : proportional_bytes(process);
         sum += bytes;
         largest = larger(largest, bytes);
     }
@@ -188,7 +200,7 @@ static int end_descendants(pid_t command) {
     struct processes children;
     do {
         children.count = 0;
-        add_children(&children, NULL);
+        add_children(&children, getpid());
         for (int index = 0; index < children.count; index++) kill(children.all[index].id, SIGKILL);
         for (int index = 0; index < children.count; index++) reap(children.all[index].id, NULL, __WALL);
     } while (children.count);
