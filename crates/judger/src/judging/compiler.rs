@@ -9,12 +9,13 @@ use judge_relay_protocol::job::result::CompilerResult;
 use judge_relay_protocol::languages::language_of_extension;
 
 use super::confirmation::{ExtraTime, Symptom};
-use super::headers::Purpose;
+use super::precompiling::Purpose;
 use super::recent_programs::{Key, RecentProgram};
 use super::{Runner, compiler_message, killed_pass};
 use crate::content::Content;
 use crate::job::{AdmittedProgram, Role};
-use crate::languages::{Language, Recipe, header};
+use crate::languages::precompiled::Precompiled;
+use crate::languages::{Language, Recipe};
 use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, PROGRAM, SandboxError};
 
 const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
@@ -51,10 +52,12 @@ impl Compilation {
         matches!(self.result, Ok(_) | Err(End::CpuLimit)) || self.symptom.is_some_and(Symptom::is_transient)
     }
 
-    fn may_be_headers_fault(&self) -> bool {
+    fn may_be_fault_of(&self, precompiled: Precompiled) -> bool {
         match self.result {
             Ok(_) | Err(End::CpuLimit | End::WallLimit) => false,
-            Err(End::Exited(_)) => self.report.as_ref().is_none_or(|report| header::may_have_caused(&report.message)),
+            Err(End::Exited(_)) => {
+                self.report.as_ref().is_none_or(|report| precompiled.may_have_caused(&report.message))
+            }
             Err(End::Signalled(_) | End::MemoryLimit | End::OutputLimit) => true,
         }
     }
@@ -211,17 +214,17 @@ impl Runner {
         purpose: Purpose,
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
-        let compilation = self.try_with_header(program, recipe, sources, purpose, extra_time).await?;
+        let compilation = self.try_with_precompiled(program, recipe, sources, purpose, extra_time).await?;
         if recipe.warnings.is_empty() || !compilation.has_failed_with_warnings() {
             return Ok(compilation);
         }
         let mut without_warnings = recipe.clone();
         without_warnings.warnings.clear();
-        self.try_with_header(program, &without_warnings, sources, purpose, extra_time).await
+        self.try_with_precompiled(program, &without_warnings, sources, purpose, extra_time).await
     }
 
-    /// Uses the precompiled header if that is ready.
-    async fn try_with_header(
+    /// Uses the recipe's precompiled file if that is ready.
+    async fn try_with_precompiled(
         &self,
         program: &AdmittedProgram,
         recipe: &Recipe,
@@ -230,11 +233,11 @@ impl Runner {
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
         if program.role == Role::User
-            && recipe.can_use_header
-            && let Some(header) = self.header_for(recipe, purpose)
+            && let Some(kind) = recipe.precompiled
+            && let Some(file) = self.precompiled_file(kind.plan(recipe), purpose)
         {
-            match self.compile_once(program, recipe, sources, Some(&header), extra_time).await {
-                Ok(compilation) if compilation.may_be_headers_fault() => {}
+            match self.compile_once(program, recipe, sources, Some((kind, &*file)), extra_time).await {
+                Ok(compilation) if compilation.may_be_fault_of(kind) => {}
                 other => return other,
             }
         }
@@ -246,7 +249,7 @@ impl Runner {
         program: &AdmittedProgram,
         recipe: &Recipe,
         sources: &Sources,
-        precompiled: Option<&File>,
+        precompiled: Option<(Precompiled, &File)>,
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
         let mut included = Vec::new();
@@ -295,7 +298,7 @@ impl Runner {
         recipe: &Recipe,
         source: &Content,
         included: &[(String, Rc<File>)],
-        precompiled: Option<&File>,
+        precompiled: Option<(Precompiled, &File)>,
         limits: Limits,
     ) -> Result<Outcome, SandboxError> {
         let source = self.sandbox.put(source).await?;
@@ -315,9 +318,9 @@ impl Runner {
             ..Command::new(recipe.compile.clone(), vec![Descriptor::Empty, message, Descriptor::Log], limits)
         };
         command.arguments.extend_from_slice(&recipe.warnings);
-        if let Some(precompiled) = precompiled {
-            command.large_file = Some((header::PATH, precompiled));
-            command.arguments.extend(header::ARGUMENTS.map(str::to_owned));
+        if let Some((kind, file)) = precompiled {
+            command.large_file = Some((kind.path(), file));
+            command.arguments.extend(kind.arguments().iter().map(ToString::to_string));
         }
         let [outcome] = self.run([command]).await?;
         Ok(outcome)

@@ -1,8 +1,9 @@
 //! The languages: the built-in ones with the operator's changes.
 
 mod adaptation;
-pub mod header;
+mod header;
 mod java;
+pub mod precompiled;
 mod recipe;
 mod retry;
 mod table;

@@ -15,6 +15,7 @@ mod hosts;
 mod icpc;
 mod included;
 mod isolation;
+mod java;
 mod javascript;
 mod jobs;
 mod leftovers;
