@@ -114,13 +114,13 @@ async fn an_idle_report_is_rarely_written() {
             controller::report(pool).await.unwrap().unwrap().at == at
         };
         assert!(is_written(0, 1).await);
-        assert!(!is_written(3_499, 1).await);
-        assert!(is_written(3_500, 1).await, "replicas of 0.5.0 need a report of the last 5 s");
-        assert!(is_written(3_501, 2).await, "it has changed");
+        assert!(!is_written(6_499, 1).await);
+        assert!(is_written(6_500, 1).await);
+        assert!(is_written(6_501, 2).await, "it has changed");
         relay.database.execute("update controller_reports set error = 'no answer'").await;
-        assert!(is_written(3_502, 2).await, "the error has ended");
+        assert!(is_written(6_502, 2).await, "the error has ended");
         relay.send("").await;
-        assert!(is_written(3_503, 2).await, "it proves that the job is lost");
+        assert!(is_written(6_503, 2).await, "it proves that the job is lost");
     })
     .await;
 }

@@ -17,9 +17,9 @@ use crate::judger_status::{JudgerStatus, KIND, KnownLanguage, SandboxStatus};
 
 /// An older report decides nothing and is not shown.
 const FRESH: Duration = Duration::from_secs(5);
-/// An idle judger's report is stored again after this long. With the second until the next poll, that is still within
-/// `FRESH`, which replicas of 0.5.0 apply to every report.
-pub(super) const IDLE_KEPT: Duration = Duration::from_millis(3_500);
+/// An idle judger's unchanged report is stored again after this long. A replica of 0.5.0 applies `FRESH` to every
+/// report, and finds a fresh one because it stores each of its own polls.
+pub(super) const IDLE_KEPT: Duration = Duration::from_millis(6_500);
 /// More undelivered results than this, for this long, are a problem. Workers report every 3 s, so a few are only noise.
 const PILE: usize = 20;
 const PILE_FOR: Duration = Duration::from_secs(60);

@@ -331,9 +331,9 @@ mod tests {
     #[test]
     fn only_news_must_be_stored() {
         for (polls, second, words, is_kept) in [
-            ("0 a b", 3, "a b", true),
-            ("0 a b", 4, "a b", false),
-            ("0 a b, 3 a", 4, "a b", false),
+            ("0 a b", 6, "a b", true),
+            ("0 a b", 7, "a b", false),
+            ("0 a b, 6 a", 7, "a b", false),
             ("0 a", 1, "a b", false),
             ("0 a b:testing", 1, "a b", false),
             ("0 a b", 1, "a b:draining", false),
