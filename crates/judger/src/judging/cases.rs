@@ -1,5 +1,7 @@
 //! Runs the user's program on one case, and has its output compared or checked.
 
+use std::rc::Rc;
+
 use judge_relay_protocol::job::result::{CaseResult, ExceededLimit, Kind, RUN_EXCERPT_BYTES};
 use judge_relay_protocol::problem::Convention;
 
@@ -107,6 +109,11 @@ impl CaseRun<'_> {
         Command { kept_file: named.output.as_deref(), idle_sandboxes: Some(self.idle_sandboxes), ..command }
     }
 
+    /// An empty file stands for a missing answer.
+    pub async fn upload_answer(&self) -> Result<Rc<File>, SandboxError> {
+        self.runner.upload(self.answer.as_ref().unwrap_or(&String::new().into())).await
+    }
+
     /// The ruling of a checker or interactor.
     pub async fn ruling_of(&self, jury: &Executable<'_>, outcome: &Outcome) -> Result<Ruling, SandboxError> {
         let ruling = rulings::of_jury(jury.program, outcome, self.context.scale);
@@ -155,6 +162,25 @@ impl CaseRun<'_> {
         Ok((ruling, symptom))
     }
 
+    pub fn checker_command<'a>(
+        &self,
+        checker: &'a Executable<'_>,
+        input: &'a File,
+        output: &'a File,
+        answer: &'a File,
+    ) -> Command<'a> {
+        if checker.program.convention == Convention::Icpc {
+            return icpc::command(checker, [Read(output), Discard], input, answer, self.extra_time);
+        }
+        let descriptors = vec![Read(output), Message(MESSAGE_BYTES), Log, Read(input), Read(answer)];
+        let mut command = checker.command(descriptors, self.extra_time);
+        command.files.extend([(INPUT, input), (OUTPUT, output), (ANSWER, answer)]);
+        let is_cms = checker.program.convention == Convention::Cms;
+        let paths = if is_cms { [INPUT, ANSWER, OUTPUT] } else { [INPUT, OUTPUT, ANSWER] };
+        command.arguments.extend(paths.map(str::to_owned));
+        command
+    }
+
     async fn check(
         &self,
         checker: &Executable<'_>,
@@ -163,18 +189,7 @@ impl CaseRun<'_> {
         answer: &Content,
     ) -> Result<(Ruling, Option<Symptom>), SandboxError> {
         let answer = self.runner.upload(answer).await?;
-        let command = if checker.program.convention == Convention::Icpc {
-            icpc::command(checker, [Read(output), Discard], input, &answer, self.extra_time)
-        } else {
-            let descriptors = vec![Read(output), Message(MESSAGE_BYTES), Log, Read(input), Read(&answer)];
-            let mut command = checker.command(descriptors, self.extra_time);
-            command.files.extend([(INPUT, input), (OUTPUT, output), (ANSWER, &*answer)]);
-            let is_cms = checker.program.convention == Convention::Cms;
-            let paths = if is_cms { [INPUT, ANSWER, OUTPUT] } else { [INPUT, OUTPUT, ANSWER] };
-            command.arguments.extend(paths.map(str::to_owned));
-            command
-        };
-        let [outcome] = self.runner.run([command]).await?;
+        let [outcome] = self.runner.run([self.checker_command(checker, input, output, &answer)]).await?;
         let ruling = self.ruling_of(checker, &outcome).await?;
         if ruling.kind == Kind::Accepted {
             return Ok((ruling, None));

@@ -7,7 +7,7 @@ use super::rulings::{MESSAGE_BYTES, Ruling, of_failed_jury, of_number};
 use crate::sandbox::End;
 
 /// What follows this in a line is not for contestants.
-pub const ADMIN_MESSAGE: &str = "ADMIN_MESSAGE";
+const ADMIN_MESSAGE: &str = "ADMIN_MESSAGE";
 
 pub fn ruling(end: End, output: &str, error_output: &str, scale: Scale) -> Ruling {
     let message = message(error_output);
@@ -15,7 +15,7 @@ pub fn ruling(end: End, output: &str, error_output: &str, scale: Scale) -> Rulin
     let first_line = output.lines().next().filter(|line| line.len() < MESSAGE_BYTES).unwrap_or_default();
     match (end, first_line.trim().parse()) {
         (End::Exited(0), Ok(number)) => of_number(Reported::CmsOutcome(number), scale, message),
-        _ => of_failed_jury(end, &format!("It must print a number from 0 to 1, and exit with 0. {message}")),
+        _ => of_failed_jury(end, "It must print a number from 0 to 1, and exit with 0."),
     }
 }
 

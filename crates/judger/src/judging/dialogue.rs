@@ -43,7 +43,7 @@ impl CaseRun<'_> {
         interactor: &Executable<'_>,
         input: &File,
     ) -> Result<Result<CaseOutcome, NeedsDrainedPipes>, SandboxError> {
-        let answer = self.runner.upload(self.answer.as_ref().unwrap_or(&String::new().into())).await?;
+        let answer = self.upload_answer().await?;
         let command = self.interactor_command(interactor, input, &answer);
         let [run, jury] = self.talk(command.clone(), Duration::MAX).await?;
         let ruling = self.ruling_of(interactor, &jury).await?;
@@ -145,7 +145,12 @@ impl CaseRun<'_> {
         Ok((has_waited || has_finished).then_some(again))
     }
 
-    fn interactor_command<'a>(&self, interactor: &'a Executable<'_>, input: &'a File, answer: &'a File) -> Command<'a> {
+    pub fn interactor_command<'a>(
+        &self,
+        interactor: &'a Executable<'_>,
+        input: &'a File,
+        answer: &'a File,
+    ) -> Command<'a> {
         if interactor.program.convention == Convention::Icpc {
             return icpc::command(interactor, [Peer, Peer], input, answer, self.extra_time);
         }
@@ -158,8 +163,17 @@ impl CaseRun<'_> {
     }
 
     /// Returns the outcomes of the user's program and of the interactor.
-    async fn talk(&self, mut interactor: Command<'_>, wall_max: Duration) -> Result<[Outcome; 2], SandboxError> {
-        let mut user = self.user.command(vec![Peer, Peer, ErrorOutput(ERROR_OUTPUT_BYTES)], self.extra_time);
+    async fn talk(&self, interactor: Command<'_>, wall_max: Duration) -> Result<[Outcome; 2], SandboxError> {
+        let user = self.user.command(vec![Peer, Peer, ErrorOutput(ERROR_OUTPUT_BYTES)], self.extra_time);
+        self.talk_with(user, interactor, wall_max).await
+    }
+
+    pub async fn talk_with<'a>(
+        &'a self,
+        mut user: Command<'a>,
+        mut interactor: Command<'_>,
+        wall_max: Duration,
+    ) -> Result<[Outcome; 2], SandboxError> {
         user.idle_sandboxes = Some(self.idle_sandboxes);
         user.limits.wall = user.limits.wall.min(wall_max);
         // If both wait for each other, the user's time must end first.

@@ -8,7 +8,7 @@ use super::cut;
 use crate::sandbox::{Command, End, SandboxError};
 
 /// Beyond an excerpt, this many bytes are read. They complete its last character, and show that the file goes on.
-const LOOKAHEAD: usize = 4;
+pub const LOOKAHEAD: usize = 4;
 /// Linux's signals from 1 on, without the prefix `SIG`.
 const SIGNALS: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP \
                        TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
@@ -20,13 +20,11 @@ impl CaseRun<'_> {
             case: index + 1,
             public: self.job.spec.cases[index].is_public,
             input: readable(&self.input.beginning(EXCERPT_BYTES + LOOKAHEAD)?, EXCERPT_BYTES),
+            expected: self.expected()?,
             error_output: end_of(&outcome.run.error_output.text, output_bytes),
             difference: outcome.ruling.difference.clone(),
             ..Explanation::default()
         };
-        if let Some(answer) = &self.answer {
-            explanation.expected = Some(readable(&answer.beginning(EXCERPT_BYTES + LOOKAHEAD)?, EXCERPT_BYTES));
-        }
         if let Some(output) = &outcome.output {
             let beginning = self.runner.sandbox.get(output, (output_bytes + LOOKAHEAD) as u64).await?;
             explanation.output = Some(readable(&beginning.bytes, output_bytes));
@@ -45,6 +43,12 @@ impl CaseRun<'_> {
             _ => {}
         }
         Ok(explanation)
+    }
+
+    /// The beginning of the case's answer, if it has one.
+    pub fn expected(&self) -> Result<Option<Excerpt>, SandboxError> {
+        let Some(answer) = &self.answer else { return Ok(None) };
+        Ok(Some(readable(&answer.beginning(EXCERPT_BYTES + LOOKAHEAD)?, EXCERPT_BYTES)))
     }
 
     /// Whether this is a user's run that a limit has ended, with output that may still have been in its buffer.
@@ -69,7 +73,7 @@ impl CaseRun<'_> {
     }
 }
 
-fn end_of(text: &str, bytes_max: usize) -> Excerpt {
+pub fn end_of(text: &str, bytes_max: usize) -> Excerpt {
     let text = text.replace('\0', "\u{fffd}");
     let start = text.ceil_char_boundary(text.len().saturating_sub(bytes_max));
     Excerpt { text: text[start..].to_owned(), truncated: start > 0 }

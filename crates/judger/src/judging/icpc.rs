@@ -14,6 +14,8 @@ use crate::sandbox::{Command, Descriptor, End, File, Outcome};
 
 pub const ACCEPTED: End = End::Exited(42);
 pub const REJECTED: End = End::Exited(43);
+/// How much of the beginning of a validator's error output is kept.
+pub const ERROR_BYTES: usize = 32 << 10;
 /// The working folder, which is new for each run.
 const FEEDBACK_FOLDER: &str = "./";
 /// How much of a file with points [`WRAPPER`] copies.
@@ -48,7 +50,8 @@ pub fn command<'a>(
     extra_time: ExtraTime,
 ) -> Command<'a> {
     let message = Descriptor::Message(MESSAGE_BYTES);
-    let mut command = validator.command(vec![from_user, to_user, message, message, message], extra_time);
+    let errors = Descriptor::Message(ERROR_BYTES);
+    let mut command = validator.command(vec![from_user, to_user, errors, message, message], extra_time);
     command.files.extend([(INPUT, input), (ANSWER, answer)]);
     command.arguments.extend([INPUT, ANSWER, FEEDBACK_FOLDER].map(str::to_owned));
     command.arguments.extend_from_slice(&validator.program.arguments);
@@ -87,7 +90,7 @@ pub fn ruling(outcome: &Outcome, scale: Scale) -> Ruling {
     let either = if message.is_empty() { errors } else { message };
     let has_worth = scale.worth > Points::default();
     let numbers: Vec<Reported> = notes(outcome).filter_map(reported).filter(|_| has_worth).collect();
-    let failed = |rule: &str| rulings::of_failed_jury(outcome.end, &format!("{rule} {either}"));
+    let failed = |rule| rulings::of_failed_jury(outcome.end, rule);
     match (outcome.end, &numbers[..]) {
         (ACCEPTED, []) if has_worth && scale.expected == Some(CheckerPoints::IcpcLegacy) => {
             failed("It must write score.txt when it accepts.")
@@ -101,9 +104,6 @@ pub fn ruling(outcome: &Outcome, scale: Scale) -> Ruling {
             failed("It must give no points when it rejects.")
         }
         (REJECTED, _) => Ruling::new(Kind::WrongAnswer, either),
-        (end, _) => {
-            let both = [message, errors].join(" ");
-            rulings::of_failed_jury(end, &format!("It must exit with 42 or 43. {}", both.trim()))
-        }
+        _ => failed("It must exit with 42 or 43."),
     }
 }

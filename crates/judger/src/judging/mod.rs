@@ -7,6 +7,7 @@
 //! if its cases had run one by one, and a case that ran ahead in vain leaves no trace.
 
 mod cases;
+mod checker_failure;
 mod cms;
 mod comparison;
 mod compiler;
@@ -267,7 +268,7 @@ impl Judging {
                 Some(system_error(job, &why))
             }
             Err(end) if role == Role::User => Some(self.progress.finish(job, rulings::of_compiler(end), sandbox)),
-            Err(_) => Some(self.progress.finish(job, Kind::SystemCompileError, sandbox)),
+            Err(_) => Some(self.progress.finish_without_jury(job, role, sandbox)),
         }
     }
 
@@ -280,7 +281,9 @@ impl Judging {
                 Ok(case) => case,
                 // With this kind, the service blames the problem and not the judger.
                 Err(error) if error.is::<BrokenDriver>() => {
-                    return Some(all_failed(&job.spec, Kind::SystemRuntimeError, &error.to_string()));
+                    let checker_failure = error.downcast_ref().map(BrokenDriver::for_operators);
+                    let finish = all_failed(&job.spec, Kind::SystemRuntimeError, &error.to_string());
+                    return Some(Finish { checker_failure, ..finish });
                 }
                 Err(error) => return Some(system_error(&job.spec, &format!("{error:#}"))),
             };
@@ -292,6 +295,7 @@ impl Judging {
                 return None;
             }
             self.progress.add_compiler_result(Role::User, case.syntax_error);
+            self.progress.add_checker_failure(case.checker_failure);
             self.progress.add_case(&job.spec, case.result, case.explanation);
             self.failures = 0;
             self.conditions.is_alone = false;

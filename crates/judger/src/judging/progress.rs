@@ -1,12 +1,14 @@
 //! What a job has achieved so far, which case comes next, and the finish that results from it.
 
-use judge_relay_protocol::job::result::{CaseResult, CompilerResult, EXPLANATIONS_MAX, Explanation, Finish, Kind};
+use judge_relay_protocol::job::result::{
+    CaseResult, CheckerFailure, CompilerResult, EXPLANATIONS_MAX, Explanation, Finish, Kind,
+};
 use judge_relay_protocol::job::{Explain, Job};
 use judge_relay_protocol::problem::credit::{Credit, Scale};
 use judge_relay_protocol::problem::{Policy, scoring};
 
 use super::rulings::is_judge_failure;
-use super::{compiler_message, cut, explained_cases};
+use super::{checker_failure, compiler_message, cut, explained_cases};
 use crate::job::Role;
 
 /// The messages of all cases together, so that a result stays far below the 10 MiB that the service takes.
@@ -60,6 +62,11 @@ impl Progress {
         }
     }
 
+    /// Only the first one is kept.
+    pub(super) fn add_checker_failure(&mut self, failure: Option<CheckerFailure>) {
+        self.finish.checker_failure = self.finish.checker_failure.take().or(failure);
+    }
+
     pub(super) fn add_case(&mut self, job: &Job, case: CaseResult, explanation: Option<Explanation>) {
         let name = job.cases.get(self.cases_done()).map(|case| case.name.clone()).unwrap_or_default();
         let message = cut(&case.message, MESSAGES_BYTES_MAX / job.cases.len().max(1)).to_owned();
@@ -109,6 +116,7 @@ impl Progress {
             Some(case) => all_failed(job, case.kind, &format!("in the case {}, {}", case.name, case.message)),
             None => self.finish.clone(),
         };
+        finish.checker_failure.clone_from(&self.finish.checker_failure);
         let result = &mut finish.result;
         for case in job.cases.iter().skip(result.cases.len()) {
             result.cases.push(CaseResult { name: case.name.clone(), kind: rest, ..CaseResult::default() });
@@ -125,6 +133,15 @@ impl Progress {
         }
         result.sandbox = sandbox.to_owned();
         finish
+    }
+
+    /// The finish of a job whose checker or interactor does not compile.
+    pub(super) fn finish_without_jury(&self, job: &Job, role: Role, sandbox: &str) -> Finish {
+        let program = checker_failure::program_of(role);
+        let errors = self.finish.result.extra.get(role.field()).map(|report| report.message.clone());
+        let message = format!("the {program} does not compile");
+        let checker_failure = Some(CheckerFailure::of_source(program, message, errors.unwrap_or_default()));
+        Finish { checker_failure, ..self.finish(job, Kind::SystemCompileError, sandbox) }
     }
 
     fn has_failure(&self) -> bool {

@@ -5,6 +5,7 @@ use judge_relay_protocol::job::result::{Difference, Kind};
 use judge_relay_protocol::problem::Convention;
 use judge_relay_protocol::problem::credit::{Credit, Reported, Scale};
 
+use super::checker_failure::FailedJury;
 use super::confirmation::Symptom;
 use super::testlib::{self, FAIL, OK, UNEXPECTED_END, WRONG_ANSWER, WRONG_FORMAT};
 use super::{cms, cut, icpc};
@@ -21,11 +22,13 @@ pub struct Ruling {
     pub difference: Option<Difference>,
     /// What the case earns although it is not accepted.
     pub part: Credit,
+    /// Set if a checker or interactor has failed.
+    pub failed_jury: Option<Box<FailedJury>>,
 }
 
 impl Ruling {
     pub fn new(kind: Kind, message: impl Into<String>) -> Ruling {
-        Ruling { kind, message: message.into(), difference: None, part: Credit::Nothing }
+        Ruling { kind, message: message.into(), difference: None, part: Credit::Nothing, failed_jury: None }
     }
 }
 
@@ -91,13 +94,16 @@ fn crash_message(end: End) -> String {
     format!("the program {end}: {meaning}")
 }
 
-/// For a checker or interactor.
+/// For a checker or interactor. The message of a failure quotes nothing that it has written.
 pub fn of_jury(program: &AdmittedProgram, outcome: &Outcome, scale: Scale) -> Ruling {
+    let ruling = by_convention(program, outcome, scale);
+    let failed_jury = is_judge_failure(ruling.kind).then(|| Box::new(FailedJury::of(program, outcome)));
+    Ruling { failed_jury, ..ruling }
+}
+
+fn by_convention(program: &AdmittedProgram, outcome: &Outcome, scale: Scale) -> Ruling {
     if cannot_start(program, outcome) {
-        let lines = error_output(outcome).trim().split_inclusive('\n');
-        let errors: String = lines.filter(|line| !line.contains(cms::ADMIN_MESSAGE)).collect();
-        let last_words = &errors[errors.ceil_char_boundary(errors.len().saturating_sub(MESSAGE_BYTES))..];
-        return Ruling::new(Kind::SystemRuntimeError, format!("the checker or interactor cannot start: {last_words}"));
+        return Ruling::new(Kind::SystemRuntimeError, "the checker or interactor cannot start");
     }
     let message = outcome.messages.iter().map(|message| cut(message, MESSAGE_BYTES).trim()).collect();
     let end = end_of_jury(program, outcome);
@@ -156,7 +162,7 @@ fn by_heng(end: End, message: String) -> Ruling {
         End::Exited(OK) if begins("ok") || begins("ac") => Kind::Accepted,
         End::Exited(WRONG_FORMAT) if begins("pe") => Kind::PresentationError,
         End::Exited(code @ OK..=UNEXPECTED_END) if code != FAIL => Kind::WrongAnswer,
-        end => return of_failed_jury(end, &message),
+        end => return of_failed_jury(end, ""),
     };
     Ruling::new(kind, message)
 }
@@ -170,17 +176,17 @@ pub fn of_number(reported: Reported, scale: Scale, message: &str) -> Ruling {
         Ok(Credit::Nothing) => Ruling::new(Kind::WrongAnswer, message),
         Ok(part @ Credit::Fraction(fraction)) => partly(part, format!("{} % of the points", (fraction * 100.0) as f32)),
         Ok(part @ Credit::Points(points)) => partly(part, format!("{points} of {} points", scale.worth)),
-        Err(fault) => Ruling::new(Kind::SystemRuntimeError, after(format!("the checker or interactor {fault}"))),
+        Err(fault) => Ruling::new(Kind::SystemRuntimeError, format!("the checker or interactor {fault}")),
     }
 }
 
-/// For a checker or interactor that has not ruled.
-pub fn of_failed_jury(end: End, message: &str) -> Ruling {
+/// For a checker or interactor that has not ruled. `rule` says what it must do, and may be empty.
+pub fn of_failed_jury(end: End, rule: &'static str) -> Ruling {
     let kind = match end {
         End::OutputLimit => Kind::SystemOutpuLimitExceeded,
         End::CpuLimit | End::WallLimit => Kind::SystemTimeLimitExceed,
         End::MemoryLimit => Kind::SystemMemoryLimitExceed,
         End::Exited(_) | End::Signalled(_) => Kind::SystemRuntimeError,
     };
-    Ruling::new(kind, format!("the checker or interactor {end}. {message}").trim_end())
+    Ruling::new(kind, format!("the checker or interactor {end}. {rule}").trim_end())
 }

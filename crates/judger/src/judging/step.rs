@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use anyhow::{Context, anyhow};
-use judge_relay_protocol::job::result::{CaseResult, CompilerResult, Explanation, Kind};
+use judge_relay_protocol::job::result::{CaseResult, CheckerFailure, CompilerResult, Explanation, Kind};
 
 use super::Runner;
 use super::cases::{CaseRun, ERROR_OUTPUT_BYTES, NeedsDrainedPipes};
@@ -61,10 +61,17 @@ pub enum Output {
 pub struct JudgedCase {
     pub(super) result: CaseResult,
     pub(super) explanation: Option<Explanation>,
+    pub(super) checker_failure: Option<CheckerFailure>,
     pub(super) syntax_error: Option<CompilerResult>,
     pub(super) run: Run,
     /// How the user's program ended, if it started.
     end: Option<End>,
+}
+
+impl JudgedCase {
+    fn unexplained(result: CaseResult, run: Run, end: Option<End>) -> JudgedCase {
+        JudgedCase { result, explanation: None, checker_failure: None, syntax_error: None, run, end }
+    }
 }
 
 impl Output {
@@ -186,7 +193,7 @@ impl Task {
             Err(NeedsDrainedPipes { end }) => {
                 let run = Run { needs_drained_pipes: true, ..self.with_evidence(None).await? };
                 let result = CaseResult { kind: Kind::Unjudged, ..CaseResult::default() };
-                return Ok(JudgedCase { result, explanation: None, syntax_error: None, run, end: Some(end) });
+                return Ok(JudgedCase::unexplained(result, run, Some(end)));
             }
         };
         let kind = outcome.ruling.kind;
@@ -198,6 +205,7 @@ impl Task {
         }
         let explanation =
             if self.context.is_explained(kind) { Some(case_run.explain(index, &outcome).await?) } else { None };
+        let checker_failure = case_run.checker_failure(index, &outcome).await?;
         // A syntax error already fails the first case, and only a problem's driver can catch it.
         let may_be_syntax = match outcome.run.end {
             End::Exited(0) => kind != Kind::Accepted && case_run.user.program.spec.included.is_some(),
@@ -209,7 +217,8 @@ impl Task {
             case_run.user.check_driver(&self.runner, &outcome.run.error_output.text).await?;
             syntax_error = case_run.user.syntax_error(&self.runner).await;
         }
-        Ok(JudgedCase { result: outcome.result(), explanation, syntax_error, run, end: Some(outcome.run.end) })
+        let end = Some(outcome.run.end);
+        Ok(JudgedCase { result: outcome.result(), explanation, checker_failure, syntax_error, run, end })
     }
 
     /// The sandbox does not say which of the case's programs it could not execute, so the user's is started by itself.
@@ -219,7 +228,7 @@ impl Task {
         match self.runner.run([user.command(vec![Empty, Discard, Discard], self.conditions.extra_time)]).await {
             Err(error) if is_not_executable(&error) => {
                 let result = CaseResult { kind, message: NOT_EXECUTABLE.to_owned(), ..CaseResult::default() };
-                Ok(JudgedCase { result, explanation: None, syntax_error: None, run, end: None })
+                Ok(JudgedCase::unexplained(result, run, None))
             }
             Err(error) => Err(error.into()),
             Ok(_) => Err(StepError::Job(anyhow!("for the checker or interactor, {NOT_EXECUTABLE}"))),

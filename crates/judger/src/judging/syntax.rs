@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use judge_relay_protocol::job::result::CompilerResult;
+use judge_relay_protocol::job::result::{CheckerFailure, CompilerResult, ProblemProgram};
 
 use super::compiler::Executable;
 use super::{Runner, StepError, compiler_message};
@@ -14,6 +14,14 @@ use crate::sandbox::{Command, Descriptor, End, File, SandboxError};
 pub struct BrokenDriver {
     path: String,
     language: String,
+    /// The interpreter's message, which does quote the file.
+    syntax_error: String,
+}
+
+impl BrokenDriver {
+    pub fn for_operators(&self) -> CheckerFailure {
+        CheckerFailure::of_source(ProblemProgram::Driver, self.to_string(), self.syntax_error.clone())
+    }
 }
 
 fn names_module(text: &str, path: &str) -> bool {
@@ -38,8 +46,9 @@ impl Executable<'_> {
             let is_module = Path::new(path).extension() == Path::new(&recipe.source).extension();
             let is_drivers = is_module && names_module(&self.compiled.driver_text, path);
             let was_loaded = driver == Some(path) || (is_drivers && error_output.contains(&format!("/{path}")));
-            if was_loaded && self.check_syntax(runner, path, file).await?.is_some() {
-                let broken = BrokenDriver { path: path.clone(), language: recipe.language.name.clone() };
+            if was_loaded && let Some(found) = self.check_syntax(runner, path, file).await? {
+                let language = recipe.language.name.clone();
+                let broken = BrokenDriver { path: path.clone(), language, syntax_error: found.message };
                 return Err(StepError::Job(broken.into()));
             }
         }

@@ -24,7 +24,7 @@ const PARTIAL: &str = "partially correct (";
 const REJECTIONS: [&str; 4] = ["wrong answer", "wrong output format", "unexpected eof", "FAIL"];
 
 pub fn ruling(end: End, error_output: &str, message: String, scale: Scale) -> Ruling {
-    let End::Exited(code) = end else { return of_failed_jury(end, &message) };
+    let End::Exited(code) = end else { return of_failed_jury(end, "") };
     let is_hydro = scale.expected == Some(CheckerPoints::Hydro);
     let is_rejection = |line: &str| REJECTIONS.iter().any(|start| line.starts_with(start));
     // A rejection may quote the program's output, so nothing after its beginning counts.
@@ -33,20 +33,20 @@ pub fn ruling(end: End, error_output: &str, message: String, scale: Scale) -> Ru
     match numbers(&lines, code, scale)[..] {
         [] => {}
         [number] => return of_number(number, scale, &message),
-        _ => return of_failed_jury(end, &format!("It must report only one number of points. {message}")),
+        _ => return of_failed_jury(end, "It must report only one number of points."),
     }
     if is_hydro && code == OK && lines.iter().any(|line| line.starts_with("ok status(")) {
-        return of_failed_jury(end, &format!("It uses Hydro's status(), which is not supported. {message}"));
+        return of_failed_jury(end, "It uses Hydro's status(), which is not supported.");
     }
     let kind = match (code, rejection) {
         _ if error_output.contains(PARTIAL) && (code == OK || scale.expected.is_none()) => Kind::WrongAnswer,
         // Hydro goes by the message.
-        (OK, Some(line)) if is_hydro && line.starts_with("FAIL") => return of_failed_jury(end, &message),
+        (OK, Some(line)) if is_hydro && line.starts_with("FAIL") => return of_failed_jury(end, ""),
         (OK, Some(_)) if is_hydro => Kind::WrongAnswer,
         (OK, _) => Kind::Accepted,
         (WRONG_ANSWER, _) => Kind::WrongAnswer,
         (WRONG_FORMAT | EXTRA_OUTPUT | UNEXPECTED_END, _) => Kind::PresentationError,
-        _ => return of_failed_jury(end, &message),
+        _ => return of_failed_jury(end, ""),
     };
     Ruling::new(kind, message)
 }

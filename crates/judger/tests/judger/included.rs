@@ -75,6 +75,7 @@ fn a_broken_driver(rig: &Rig) {
     for (driver, broken) in [("import solution\nmarzipan(", "main.py"), ("import tools, solution", "tools.py")] {
         let result = rig.expect(&job(driver), "SystemRuntimeError SystemRuntimeError").to_string();
         assert!(result.contains(&format!("{broken} has a syntax error")) && !result.contains("marzipan"), "{result}");
+        assert!(rig.finish(rig.last_job())["checker_failure"]["error_output"].to_string().contains("marzipan("));
     }
     rig.expect(&job("import solution"), "RuntimeError RuntimeError");
     rig.expect(&with(job("import solution"), SOURCE, "import tools"), "RuntimeError RuntimeError");

@@ -2,6 +2,7 @@
 #![allow(clippy::panic, clippy::expect_used, clippy::unwrap_used, reason = "all of it is tests")]
 
 mod cases;
+mod checker_failures;
 mod compilers;
 mod confirmation;
 mod contract;

@@ -181,12 +181,13 @@ fn cms_shows_only_the_first_line(rig: &Rig) {
         ("echo 0; end 0 'translate:wrong\\nhidden'", "WrongAnswer", "the output is not correct"),
         ("echo 1; end 0 'fine ADMIN_MESSAGE: hidden'", "Accepted", "fine"),
         ("echo 0; end 0 'ADMIN_MESSAGE: hidden'", "WrongAnswer", ""),
-        ("end 3 'broken\\nhidden'", FAULT, "broken"),
+        ("end 3 'broken\\nhidden'", FAULT, "code 3"),
     ] {
         let result = rig.expect(&scored("cms", "", &[input]), kind).to_string();
         assert!(result.contains(shown) && !result.contains("hidden"), "{result}");
     }
     let broken = jury("cms", "python", r"import sys; sys.stderr.write('ADMIN_MESSAGE: hidden\n'); import of_the_jury");
     let result = rig.expect(&with(scored("cms", "", &[""]), "/check/checker", broken), FAULT).to_string();
-    assert!(result.contains("of_the_jury") && !result.contains("hidden"), "{result}");
+    assert!(!result.contains("of_the_jury") && !result.contains("hidden"), "{result}");
+    assert!(rig.finish(rig.last_job())["checker_failure"]["error_output"].to_string().contains("of_the_jury"));
 }

@@ -152,6 +152,8 @@ fn checkers(rig: &Rig) {
          SystemRuntimeError SystemRuntimeError",
     );
     let result = rig.expect(&special(plain(), c("int x")), "SystemCompileError");
+    let failure = &rig.finish(rig.last_job())["checker_failure"];
+    assert_eq!(failure["error_output"]["text"], result["extra"]["spj"]["compileMessage"]);
     assert!(result["extra"]["spj"]["compileMessage"].as_str().unwrap().contains("error"), "{result}");
     rig.expect(&special(plain(), with(python("while True: pass"), CPU, 200)), "SystemTimeLimitExceed");
     rig.expect(&special(sum(python("1 / 0")), python("print('ok')")), "RuntimeError");

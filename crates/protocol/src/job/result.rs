@@ -15,6 +15,8 @@ pub const EXCERPT_BYTES: usize = 2 << 10;
 pub const RUN_EXCERPT_BYTES: usize = 64 << 10;
 /// The most bytes of each line in a [`Difference`].
 pub const DIFFERENCE_BYTES: usize = 200;
+/// The most bytes of a failed checker's error output, and of the output that it was checking.
+pub const FAILURE_EXCERPT_BYTES: usize = 8 << 10;
 /// The most explanations of one job.
 pub const EXPLANATIONS_MAX: usize = 10;
 
@@ -36,6 +38,9 @@ pub struct Finish {
     /// They stand beside `result`, because clients get that, and these may show secret cases.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub explanations: Vec<Explanation>,
+    /// The first one of the job. It stands beside `result` for the same reason.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub checker_failure: Option<CheckerFailure>,
 }
 
 #[derive(Clone, Default, Serialize)]
@@ -147,6 +152,58 @@ pub struct Explanation {
     pub signal: Option<String>,
     /// Null unless a comparison rejected the output.
     pub difference: Option<Difference>,
+}
+
+named_enum! {
+    /// A program that belongs to a problem.
+    #[derive(ToSchema)]
+    pub enum ProblemProgram {
+        Checker = "checker",
+        Interactor = "interactor",
+        Driver = "driver",
+    }
+}
+
+/// Why a problem's checker, interactor or driver gave no result. It can quote secret cases and that program's source,
+/// so only operators get it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CheckerFailure {
+    pub program: ProblemProgram,
+    /// How it failed.
+    pub message: String,
+    /// The end of its error output, or the message of its compiler.
+    pub error_output: Excerpt,
+    /// Null if it does not compile, or has a syntax error as a driver.
+    pub case: Option<FailedCheck>,
+}
+
+impl CheckerFailure {
+    /// For a program whose source is wrong.
+    pub fn of_source(program: ProblemProgram, message: String, compiler_message: String) -> CheckerFailure {
+        let error_output = Excerpt { text: compiler_message, truncated: false };
+        CheckerFailure { program, message, error_output, case: None }
+    }
+
+    /// `None` for anything else that a judge may have put in its place.
+    pub fn read(value: &serde_json::Value) -> Option<CheckerFailure> {
+        CheckerFailure::deserialize(value).ok()
+    }
+}
+
+/// The case in which a checker or interactor failed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FailedCheck {
+    /// From 1.
+    pub number: usize,
+    pub name: String,
+    /// The beginning of the input.
+    pub input: Excerpt,
+    /// The beginning of the expected output, if the case has one.
+    pub expected: Option<Excerpt>,
+    /// The beginning of what the checker or interactor got from the submitted program. Null if that is unknown.
+    pub output: Option<Excerpt>,
+    /// The beginning of a checker's standard output, or of an ICPC validator's `judgemessage.txt`.
+    pub checker_output: Excerpt,
 }
 
 /// A part of a file. Bytes that are not UTF-8, and zero bytes, appear as U+FFFD.
