@@ -221,7 +221,9 @@ async fn repeat(session: Session<'_>, selection: &Selection, dry_run: bool) -> O
 fn describe(attempt: &WebhookAttempt) -> String {
     let answer =
         attempt.answer.as_deref().map(|answer| format!(": {}", visible::line(answer.trim()))).unwrap_or_default();
-    format!("{} ({} ms, {}){answer}", attempt.summary(), attempt.duration_ms, time(attempt.at))
+    let location = attempt.location.as_deref().map(|location| format!("; Location: {}", visible::line(location)));
+    let location = location.unwrap_or_default();
+    format!("{} ({} ms, {}){location}{answer}", attempt.summary(), attempt.duration_ms, time(attempt.at))
 }
 
 fn list(endpoints: &[WebhookEndpoint]) -> CommandOutput {

@@ -30,7 +30,8 @@ async fn an_administrator_finds_why_a_webhook_fails() {
     browser.press("form[data-url$=':test'] button").await;
     browser.press("dialog button[value=yes]").await;
     browser.until_it_says("The test event has no result yet.").await;
-    receiver.next().await.answer_with(401, "", "bad signature").await;
+    receiver.next().await.answer_with(302, "Location: /accounts/login/\r\n", "bad signature").await;
+    browser.until_it_says("The redirect leads to /accounts/login/").await;
     browser.until_it_says("The test event failed.").await;
     browser
         .until("document.body.innerText.includes('bad signature') && !document.body.innerText.includes(': done')")
@@ -67,7 +68,7 @@ async fn an_administrator_finds_why_a_webhook_fails() {
     for (_, page) in &pages {
         dashboard.go(page).await;
         browser.until_it_says("only the environment's administrator sees its answer").await;
-        browser.until("!/Data too long|bad signature/.test(document.body.innerHTML)").await;
+        browser.until("!/Data too long|bad signature|accounts/.test(document.body.innerHTML)").await;
     }
 }
 

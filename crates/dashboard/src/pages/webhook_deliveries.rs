@@ -45,9 +45,10 @@ pub(super) async fn sheet(context: &PageContext, name: &str) -> Result<Sheet, Ap
             csv::maybe(last.map(WebhookAttempt::summary)),
             csv::maybe(last.and_then(|last| last.answer.as_ref())),
         ];
-        own.into_iter().chain(names.cells(row.submission_id())).collect()
+        let location = csv::maybe(last.and_then(|last| last.location.as_ref()));
+        own.into_iter().chain(names.cells(row.submission_id())).chain([location]).collect()
     };
-    let columns = OWN.into_iter().chain(SubmissionNames::COLUMNS).collect();
+    let columns = OWN.into_iter().chain(SubmissionNames::COLUMNS).chain(["last_location"]).collect();
     Ok(Sheet { name: "deliveries", columns, rows: rows.iter().map(cells).collect(), next })
 }
 
@@ -152,6 +153,9 @@ pub(super) fn request(context: &PageContext, attempt: &WebhookAttempt) -> Markup
     html! { div {
         span.alarm[attempt.error.is_some()] { (context.message(&attempt.summary())) }
         " · " (attempt.duration_ms) " ms · " (time(context, attempt.at))
+        @if let Some(location) = &attempt.location {
+            div.redirect { (context.label(L::RedirectLeadsTo)) " " code translate="no" { (verbatim(location)) } }
+        }
         @if let Some(answer) = &attempt.answer { pre.code.answer { (answer) } }
         @else if attempt.answer_is_private && !context.caller.is_environment_admin { small.below { (context.label(L::AnswerIsPrivate)) } }
     } }

@@ -42,6 +42,7 @@ labels! {
     TestEventFailed "The test event failed." "测试事件发送失败。"
     LastRequestFailed "The last request failed." "最近的请求失败。"
     LatestWebhookRequests "Latest requests" "最近的请求"
+    RedirectLeadsTo "The redirect leads to" "重定向到"
     AnswerIsPrivate "The receiver's address is not public, so only the environment's administrator sees its answer." "接收方的地址不是公网地址，因此其响应内容仅对环境管理员可见。"
     RotateSecret "Rotate secret" "轮换密钥"
     RotateSecretNamed "Rotate the secret of {}" "轮换 {} 的密钥"

@@ -132,6 +132,7 @@ impl Redact for WebhookAttempt {
     fn redact(&mut self, clearance: Clearance) {
         if self.answer_is_private && clearance < Clearance::Everything {
             self.answer = None;
+            self.location = None;
         }
     }
 }

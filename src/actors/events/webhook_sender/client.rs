@@ -7,7 +7,7 @@ use bytes::Bytes;
 use chrono::{DateTime, Utc};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;
-use hyper::header::{CONTENT_TYPE, RETRY_AFTER, USER_AGENT};
+use hyper::header::{CONTENT_TYPE, LOCATION, RETRY_AFTER, USER_AGENT};
 use judge_relay_base::visible;
 use judge_relay_http_client::{HttpClient, NoAddress, RequestError, Resolver, http_client, peer_of, root_cause};
 use judge_relay_protocol::webhook::address::{AddressPolicy, is_public};
@@ -16,7 +16,7 @@ use judge_relay_store::events::webhooks::WebhookAttempt;
 use standardwebhooks::{HEADER_WEBHOOK_ID, HEADER_WEBHOOK_SIGNATURE, HEADER_WEBHOOK_TIMESTAMP};
 use tokio::time::Instant;
 
-/// So much of a failed answer is kept.
+/// So much of a failed answer is kept, of its body and of its `Location`.
 const BODY_BYTES_KEPT: usize = 256;
 /// The rest is read only to reuse the connection, and only within these limits.
 const BODY_BYTES_MAX: usize = 64 * 1024;
@@ -87,12 +87,15 @@ impl Client {
             300..=399 => Some(format!("HTTP {status}; redirects are not followed, so use the final URL")),
             _ => Some(format!("HTTP {status}")),
         };
+        let location = answer.headers().get(LOCATION).filter(|_| answer.status().is_redirection());
+        let location = location.map(|value| as_text(value.as_bytes()));
         let is_failure = error.is_some();
         let body = beginning(answer.into_body(), if is_failure { FAILURE_BODY_WAIT } else { BODY_WAIT }).await;
         let attempt = WebhookAttempt {
             status: Some(status),
             error,
             answer: Some(body).filter(|body| is_failure && !body.is_empty()),
+            location,
             answer_is_private: is_failure && !peer.is_some_and(is_public),
             ..WebhookAttempt::default()
         };
@@ -100,7 +103,7 @@ impl Client {
     }
 }
 
-/// The first bytes of a body, as text that PostgreSQL can store and a terminal can show.
+/// The first bytes of a body.
 async fn beginning(body: Incoming, wait: Duration) -> String {
     let (mut body, mut kept) = (Limited::new(body, BODY_BYTES_MAX), Vec::new());
     let read = async {
@@ -110,8 +113,14 @@ async fn beginning(body: Incoming, wait: Duration) -> String {
         }
     };
     tokio::time::timeout(wait, read).await.ok();
+    as_text(&kept)
+}
+
+/// The bytes that are kept, as text that PostgreSQL can store and a terminal can show.
+fn as_text(bytes: &[u8]) -> String {
+    let kept = &bytes[..bytes.len().min(BODY_BYTES_KEPT)];
     // The limit may have cut a character in two.
-    visible::lines(String::from_utf8_lossy(&kept).replace("\r\n", "\n").trim_end_matches(char::REPLACEMENT_CHARACTER))
+    visible::lines(String::from_utf8_lossy(kept).replace("\r\n", "\n").trim_end_matches(char::REPLACEMENT_CHARACTER))
 }
 
 /// What to do about a refused certificate; empty for other errors.

@@ -93,7 +93,7 @@ async fn only_the_environments_administrator_reads_what_a_private_address_answer
     token_row(&scene.pool, "an admin's token", "judge", "admin").await.unwrap();
     for is_private in [true, false] {
         let attempt = json!({"at": "2030-01-01T00:00:00Z", "duration_ms": 1, "status": 500, "error": "HTTP 500",
-                             "answer": "no such table", "answer_is_private": is_private});
+                             "answer": "no such table", "location": "/inside", "answer_is_private": is_private});
         let record = format!(
             "update webhook_endpoints set last_attempt = '{attempt}', test_result = '{attempt}';
              update webhook_deliveries set history = '[{attempt}]'"
@@ -110,7 +110,9 @@ async fn only_the_environments_administrator_reads_what_a_private_address_answer
                 };
                 let answer = scene.send(method, &format!("/v1/admin/webhooks{path}"), token, &[], body).await;
                 assert!(answer.text.contains("HTTP 500"), "{path}: {answer:?}");
-                assert_eq!(answer.text.contains("no such table"), token == ADMIN || !is_private, "{path}: {answer:?}");
+                for text in ["no such table", "/inside"] {
+                    assert_eq!(answer.text.contains(text), token == ADMIN || !is_private, "{path}: {answer:?}");
+                }
             }
         }
     }

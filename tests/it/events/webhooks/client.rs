@@ -125,6 +125,22 @@ async fn the_beginning_of_a_failed_answer_is_kept_as_storable_text() {
     }
 }
 
+#[actix::test]
+async fn the_target_of_a_redirect_is_kept() {
+    let receiver = Receiver::start().await;
+    let client = client("loopback", |_| addresses("127.0.0.1"));
+    let request = request(&receiver);
+    let longest = "x".repeat(256);
+    let too_long = format!("{longest}y");
+    for (status, target, kept) in [(308, "/判/", Some("/判/")), (302, &*too_long, Some(&*longest)), (201, "/1", None)]
+    {
+        let answer = async { receiver.next().await.answer(status, &format!("Location: {target}\r\n")).await };
+        let ((_, attempt), _) = tokio::join!(client.send(&request), answer);
+        assert_eq!(attempt.location.as_deref(), kept);
+        assert!(!attempt.summary().contains(target), "{attempt:?}");
+    }
+}
+
 /// Answers one request over TLS with 204, and returns it. The directory gets `ca.crt`, which has signed `server.crt`, and the
 /// self-signed `own.crt`. Both are for ::1.
 fn tls_receiver(directory: &Path, name: &str) -> (SocketAddr, std::thread::JoinHandle<String>) {

@@ -30,7 +30,10 @@ pub struct WebhookAttempt {
     pub error: Option<String>,
     /// The first 256 bytes of a failed answer's body, with control characters escaped. Null if there are none.
     pub answer: Option<String>,
-    /// The failed answer came from an address that is not public. Only the environment's administrator then gets `answer`.
+    /// The first 256 bytes of a redirect's header `Location`, in the same form.
+    pub location: Option<String>,
+    /// The failed answer came from an address that is not public. Only the environment's administrator then gets
+    /// `answer` and `location`.
     #[serde(default)]
     pub answer_is_private: bool,
 }
