@@ -32,7 +32,9 @@ async fn from_the_table_to_a_case() {
     let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
     let browser = &dashboard.browser;
 
-    dashboard.go("results?course_id=cs1").await;
+    dashboard.go("results").await;
+    browser.press("[data-key=course_id] a[title=cs1]").await;
+    browser.until("location.search === '?course_id=cs1'").await;
     for text in ["<b>Maximiliane", "5 / 10", "attempts before: 1", "Unjudged"] {
         browser.until_it_says(text).await;
     }
@@ -65,6 +67,12 @@ async fn from_the_table_to_a_case() {
     }
     let download = "return fetch(document.querySelector('a.csv + a').href).then((file) => file.text())";
     assert!(browser.run(download).await.as_str().unwrap().contains(r#""cy";"";"0";"3,33333"#));
+
+    browser.press(".outdated-results button").await;
+    browser.press("dialog button[value=yes]").await;
+    browser.until("location.pathname.includes('/rejudges/')").await;
+    dashboard.go("results?course_id=cs1").await;
+    browser.until_it_says("A comparison already waits.").await;
 
     dashboard.go("dead-letters").await;
     browser.until_it_says("The judge refused it: ").await;

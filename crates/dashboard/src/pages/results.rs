@@ -4,25 +4,33 @@ use chrono::{DateTime, Utc};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::query::FromQuery;
 use judge_relay_api::results::{self, ResultsQuery};
-use judge_relay_operations::reports::results::{ResultCell, ResultProblem, ResultRow, ResultTable};
+use judge_relay_operations::reports::results::{ResultCell, ResultFilter, ResultProblem, ResultRow, ResultTable};
+use judge_relay_store::operator::rejudge_batches::undecided::{self, OpenComparison};
 use judge_relay_store::reports::names::NameKind;
+use judge_relay_store::reports::search::choices::{self, Choice, Scopes};
 use maud::{Markup, html};
 use url::form_urlencoded::Serializer;
 
-use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::rejudge_form;
 use crate::pages::scores::rounded;
-use crate::parts::{condition, empty, number, pager_with_labels, tenant_field, time_input, verbatim};
+use crate::parts::{empty, number, pager_with_labels, tenant_field, time_input, verbatim};
+use crate::{chooser, panels};
 
 /// A whole tenant can have thousands of problems.
 const COLUMNS_MAX: usize = 60;
+/// So many contests, and as many courses, are offered as links. The fields suggest the others.
+const LINKED_MAX: usize = 8;
 const TRUST: &str = "trust_submitted_at";
 
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let results = results::page(&context.api, &context.caller, context.query.read()?).await?;
+    let comparisons = open_comparisons(context, &results).await?;
+    let tenant = context.caller.tenant.clone();
+    let scopes = panels::load(context, &context.caller.tenant, async move |pool| choices::scopes(pool, &tenant).await);
+    let scopes = scopes.await.last().cloned().unwrap_or_default();
     let download = |more: &[(&str, &str)]| context.api(&format!("results.csv?{}", query_with(context, more, &[])));
     let body = html! {
         div.lead {
@@ -34,8 +42,8 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
                 }
             }
         }
-        (filters(context))
-        (outdated(context, &results))
+        (filters(context, &scopes))
+        (outdated(context, &results, &comparisons))
         section.sheet.bare {
             @if results.items.is_empty() { (empty(context, L::NoResults)) } @else { (table(context, &results)) }
             (deadline(context, &results))
@@ -49,9 +57,44 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     Ok(Page::still(context.label(L::Results), body))
 }
 
-fn filters(context: &PageContext) -> Markup {
-    html! { form.sheet.bar method="get" role="search" aria-label=(context.label(L::Results)) {
-        (condition(context, "course_id", L::Course))
+async fn open_comparisons(context: &PageContext, results: &ResultTable) -> Result<Vec<OpenComparison>, ApiError> {
+    if results.problems.iter().all(|problem| problem.rejudge_command.is_none()) {
+        return Ok(Vec::new());
+    }
+    let given = |name| Some(context.given(name)).filter(|id| !id.is_empty()).map(str::to_owned);
+    let table = ResultFilter { contest_id: given("contest_id"), course_id: given("course_id"), ..Default::default() };
+    context.api.store(undecided::for_results(&context.api.pool, &context.caller.tenant, &table)).await
+}
+
+fn filters(context: &PageContext, scopes: &Scopes) -> Markup {
+    html! { form.sheet.stack method="get" role="search" aria-label=(context.label(L::Results)) {
+        (scope_links(context, L::Contest, "contest_id", &scopes.contests))
+        (scope_links(context, L::Course, "course_id", &scopes.courses))
+        (fields(context, &scopes.courses))
+    } }
+}
+
+/// A table has either a contest or a course, so each link removes the other. That of the current one removes both.
+fn scope_links(context: &PageContext, label: L, filter: &str, scopes: &[Choice]) -> Markup {
+    html! { @if !scopes.is_empty() { div.facets data-key=(filter) {
+        span { (context.label(label)) }
+        @for Choice { id, name, .. } in scopes.iter().take(LINKED_MAX) {
+            @let is_current = context.given(filter) == id;
+            @let chosen = (filter, if is_current { "" } else { id.as_str() });
+            @let name = name.as_ref().filter(|name| !name.trim().is_empty()).unwrap_or(id);
+            a.facet href=(context.with(&[("contest_id", ""), ("course_id", ""), ("after", ""), chosen])) title=(id)
+                aria-current=[is_current.then_some("true")] { span.clip { (verbatim(name)) } }
+        }
+    } } }
+}
+
+fn fields(context: &PageContext, courses: &[Choice]) -> Markup {
+    html! { div.bar {
+        label {
+            span { (context.label(L::Course)) }
+            input name="course_id" value=(context.given("course_id")) maxlength="128" autocomplete="off" list="courses";
+        }
+        datalist #courses { @for course in courses { option value=(course.id) {} } }
         (chooser::field(context, "contest_id", NameKind::Contest))
         (chooser::field(context, "problem_id", NameKind::Problem))
         (chooser::field(context, "user_id", NameKind::User))
@@ -69,18 +112,25 @@ fn filters(context: &PageContext) -> Markup {
     } }
 }
 
-/// Names each problem that has results from older versions, with the rejudge that updates them.
-fn outdated(context: &PageContext, results: &ResultTable) -> Markup {
+/// Names each problem that has results from older versions. Its button and its command start the same comparison.
+fn outdated(context: &PageContext, results: &ResultTable, comparisons: &[OpenComparison]) -> Markup {
     let outdated = results.problems.iter().filter_map(|problem| Some((problem, problem.rejudge_command.as_ref()?)));
     html! { @for (problem, command) in outdated.take(COLUMNS_MAX) {
         @let id = &problem.problem_id;
+        @let open = comparisons.iter().find(|open| open.problem_id.as_ref().is_none_or(|compared| compared == id));
         section.sheet.lead.outdated-results {
             div {
                 p {
                     b { (verbatim(problem.problem_name.as_ref().unwrap_or(id))) } " · "
                     (context.named(L::ResultsAreOutdated, &results.outdated_users(id).to_string()))
                 }
-                code translate="no" { (command) }
+                @if let Some(open) = open {
+                    @let address = context.to(&format!("rejudges/{}", open.id));
+                    p { a href=(address) { b { (context.label(L::ComparisonIsOpen)) } } }
+                } @else {
+                    p { (context.label(L::CompareToUpdate)) }
+                }
+                code translate="no" { (command) " --shadow" }
             }
             @if context.may_operate() { (rejudge_form::compare_outdated(context, id)) }
         }

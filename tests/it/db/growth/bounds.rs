@@ -2,6 +2,7 @@
 
 use judge_relay_store::operator::rejudge::count_outdated;
 use judge_relay_store::reports::result_table::activity;
+use judge_relay_store::reports::search::choices::{self, SCOPES_MAX};
 use judge_relay_store::reports::selection::{self, COUNTED_MAX, Count, SCANNED_MAX, Selection};
 use uuid::Uuid;
 
@@ -36,6 +37,26 @@ async fn an_old_course_is_on_the_first_page() {
     let page = selection::page(&database.pool, TENANT, &course, None, 10).await.unwrap();
     assert_eq!((page.rows.len(), page.next), (3, None));
     assert_eq!(selection::count(&database.pool, TENANT, &course).await.unwrap(), Count { count: 3, is_exact: true });
+}
+
+#[actix::test]
+async fn old_and_new_courses_are_offered() {
+    let database = TestDatabase::fresh().await;
+    let offered = async |tenant| {
+        let scopes = choices::scopes(&database.pool, tenant).await.unwrap();
+        scopes.courses.into_iter().map(|course| course.id).collect::<Vec<_>>()
+    };
+    add_submissions(&database, "old", 2).await;
+    add_submissions(&database, "z", 1_000).await;
+    assert_eq!(offered(TENANT).await, ["z", "old"]);
+    assert_eq!(offered("other").await, [""; 0]);
+
+    // So many courses precede both in the index that only the latest submissions reveal one of them.
+    add_submissions(&database, "many", SCOPES_MAX).await;
+    database.execute("update submissions set course_id = 'a' || user_id where course_id = 'many'").await;
+    let courses = offered(TENANT).await;
+    assert_eq!(courses.len(), SCOPES_MAX as usize + 1);
+    assert_eq!(courses.last().unwrap(), "z");
 }
 
 #[actix::test]

@@ -77,6 +77,19 @@ async fn the_offered_rejudge_updates_old_results(site: &TestApp<Processes>) {
     let cut = course.results(&["--deadline", "2020-01-31"]);
     assert!(cut.ends_with("before 2020-01-31T00:00:00Z (UTC) count. Left out as late: 2.\n"), "{cut}");
 
+    let page = async || site.visit("/dashboard/results?course_id=cs1", "operator").await.text;
+    assert!(page().await.contains(&format!("{command} --shadow")));
+    for (condition, is_linked) in
+        [("--course=cs1", true), ("--language=python", true), ("--course=cs2", false), ("--user=ann", false)]
+    {
+        let batch = site.print(&["rejudge", "batch", "--problem=echo", condition, "--shadow", "--wait", "--json"]);
+        let batch: Value = batch.parse().unwrap();
+        let id = batch["id"].as_str().unwrap();
+        assert_eq!(page().await.contains(id), is_linked, "{condition}");
+        site.print(&["rejudge", "cancel", id]);
+        assert!(!page().await.contains(id));
+    }
+
     let words: Vec<&str> = command.split(' ').skip(1).collect();
     assert!(site.command(&words).output().unwrap().status.success());
     let csv = course.results(&["--csv", "-", "--decimal-comma"]);

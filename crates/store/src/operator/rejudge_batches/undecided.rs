@@ -5,6 +5,7 @@ use diesel_async::RunQueryDsl;
 use uuid::Uuid;
 
 use crate::db::sql::{row, sql_file};
+use crate::reports::result_table::ResultFilter;
 use crate::{Pool, StoreResult};
 
 row! {
@@ -22,5 +23,21 @@ row! {
 /// The newest five of a tenant.
 pub async fn list(pool: &Pool, tenant: &str) -> StoreResult<Vec<Undecided>> {
     let query = sql_file!("undecided.sql", tenant);
+    Ok(query.load(&mut pool.get().await?).await?)
+}
+
+row! {
+    /// A comparison that is neither applied nor discarded.
+    #[derive(Clone, Debug)]
+    pub struct OpenComparison {
+        pub id: Uuid,
+        /// None if it covers all problems of a contest or course.
+        pub problem_id: Option<String>,
+    }
+}
+
+/// The open comparisons of whole problems that can change a table of results, newest first.
+pub async fn for_results(pool: &Pool, tenant: &str, table: &ResultFilter) -> StoreResult<Vec<OpenComparison>> {
+    let query = sql_file!("for_results.sql", tenant, contest_id = &table.contest_id, course_id = &table.course_id);
     Ok(query.load(&mut pool.get().await?).await?)
 }

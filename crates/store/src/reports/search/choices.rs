@@ -1,10 +1,10 @@
-//! Values that forms offer: languages, and users, problems and contests with their names.
+//! Values that forms offer: languages, courses, and users, problems and contests with their names.
 
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
 
 use super::words::{named, words_for_list, words_of};
-use crate::db::sql::{row, sql, sql_file};
+use crate::db::sql::{Sql, row, sql, sql_file};
 use crate::reports::names::NameKind;
 use crate::schema::names;
 use crate::{Pool, StoreResult};
@@ -12,12 +12,14 @@ use crate::{Pool, StoreResult};
 /// Of each kind.
 const CLOSEST_MAX: i64 = 4;
 const LANGUAGES_MAX: i64 = 200;
+/// How many contests, and how many courses, are found apart from those of the latest submissions.
+pub const SCOPES_MAX: i64 = 500;
 
 row! {
     /// A value for an exact filter.
     #[derive(Clone, Debug)]
     pub struct Choice {
-        /// `user`, `problem`, `contest` or `external`: the filter's name without `_id`.
+        /// `user`, `problem`, `contest`, `course` or `external`: the filter's name without `_id`.
         pub kind: String,
         /// The filter's value.
         pub id: String,
@@ -64,6 +66,26 @@ pub async fn closest(pool: &Pool, tenant: &str, text: &str) -> StoreResult<Vec<C
 /// The values of the latest submissions.
 pub async fn recent(pool: &Pool, tenant: &str) -> StoreResult<Vec<Choice>> {
     Ok(sql_file!("recent.sql", tenant).load(&mut pool.get().await?).await?)
+}
+
+/// The contests and the courses of a tenant, each by their newest submission.
+#[derive(Clone, Debug, Default)]
+pub struct Scopes {
+    pub contests: Vec<Choice>,
+    pub courses: Vec<Choice>,
+}
+
+/// Reads them in a time that does not grow with their submissions.
+pub async fn scopes(pool: &Pool, tenant: &str) -> StoreResult<Scopes> {
+    let mut connection = pool.get().await?;
+    Ok(Scopes {
+        contests: scopes_in(tenant, "contest", sql!("contest_id")).load(&mut connection).await?,
+        courses: scopes_in(tenant, "course", sql!("course_id")).load(&mut connection).await?,
+    })
+}
+
+fn scopes_in<'a>(tenant: &'a str, kind: &'a str, column: Sql<'a>) -> Sql<'a> {
+    sql_file!("scopes.sql", tenant, kind, column, probes_max = SCOPES_MAX)
 }
 
 /// The languages that the tenant has used.
