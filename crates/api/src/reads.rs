@@ -9,7 +9,7 @@ use judge_relay_operations::reports::submissions::current_status::{CurrentStatus
 use judge_relay_operations::reports::submissions::history::{TimelineEvent, timeline};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::request::Warning;
-use judge_relay_protocol::job::result::Explanation;
+use judge_relay_protocol::job::result::{CheckerFailure, Explanation};
 use judge_relay_store::delivery::live_status::{CaseProgress, LiveStatus};
 use judge_relay_store::delivery::submissions::Mode;
 use judge_relay_store::reports::journey::{self, Journey};
@@ -67,6 +67,11 @@ pub struct SubmissionAnswer {
     /// are `public`, and viewers none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub explanations: Vec<Explanation>,
+    /// Why the problem's checker, interactor or driver failed: in the last attempt, or else in a case of the current
+    /// verdict. For operators only.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub checker_failure: Option<CheckerFailure>,
     /// The sandbox that gave the current verdict; for operators only.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -110,6 +115,7 @@ impl SubmissionAnswer {
             warnings: journey.warnings.clone(),
             cases: details.cases,
             explanations: details.explanations,
+            checker_failure: journey.checker_failure.clone().or(details.checker_failure),
             sandbox: details.sandbox,
             compile_message: details.compile_message,
             report_truncated,

@@ -84,6 +84,10 @@ impl Conditions {
     pub(super) fn is_empty(&self) -> bool {
         *self == Conditions::default()
     }
+
+    pub(super) fn has_more_than_problem(&self) -> bool {
+        *self != Conditions { problem: self.problem.clone(), ..Conditions::default() }
+    }
 }
 
 /// A misspelt id is no error, because conditions can name users and problems that were never registered.

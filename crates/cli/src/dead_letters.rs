@@ -5,15 +5,14 @@ use std::process::ExitCode;
 use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand};
 use judge_relay_operations::common::fields::{parse_id, parse_search};
-use judge_relay_operations::operator::dead_letters::{DismissDeadLetters, STATES, dismiss, is_open};
-use judge_relay_operations::{OperationError, Outcome};
-use judge_relay_store::Pool;
+use judge_relay_operations::operator::dead_letters::{DismissDeadLetters, STATES, checker_failure, dismiss, is_open};
+use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_store::operator::dead_letters::{self, DeadLetter, DeadLetterFilter, Group, TOGETHER_MAX, TenantScope};
 use uuid::Uuid;
 
 use super::bulk::{Line, all_dead_letters, output};
 use super::operation::{self, CommandOutput, Operation, table, time};
-use super::values;
+use super::{details, values};
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -43,7 +42,7 @@ enum Verb {
         #[command(flatten)]
         which: Conditions,
     },
-    /// Show a dead letter with its payload.
+    /// Show a dead letter with its payload, or with the error output of the checker that failed.
     Show {
         /// The dead letter's id.
         id: Uuid,
@@ -59,6 +58,12 @@ enum Verb {
         /// With --cause-class: only dead letters that this actor wrote.
         #[arg(long, requires = "cause_class", conflicts_with = "ids")]
         boundary: Option<String>,
+        /// With --cause-class: only dead letters of submissions for this problem.
+        #[arg(long, requires = "cause_class", conflicts_with = "ids", value_parser = parse_id)]
+        problem: Option<String>,
+        /// With --cause-class: only dead letters without a known submission, and so without a problem.
+        #[arg(long, requires = "cause_class", conflicts_with_all = ["ids", "problem"])]
+        without_problem: bool,
         /// The reason, as free text.
         #[arg(long)]
         reason: String,
@@ -97,6 +102,7 @@ impl Conditions {
             cause_class: self.cause_class.clone(),
             boundary: self.boundary.clone(),
             problem_id: self.problem.clone(),
+            has_problem: None,
             search: self.search.clone(),
             since: self.since,
             before: None,
@@ -125,15 +131,22 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
             let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
             Ok(CommandOutput::of(&rows, text, true))
         }
-        Verb::Show { id } => show(session.pool, scope, *id).await,
-        Verb::Dismiss { ids, cause_class, boundary, reason, dry_run } => {
+        Verb::Show { id } => show(session, scope, *id).await,
+        Verb::Dismiss { ids, cause_class, boundary, problem, without_problem, reason, dry_run } => {
             // There are either ids or a cause.
             let pages =
                 ids.chunks(TOGETHER_MAX).map(|ids| Some(ids.to_vec())).chain(cause_class.as_ref().map(|_| None));
             let mut answers = Vec::new();
             for ids in pages {
-                let (cause_class, boundary, reason) = (cause_class.clone(), boundary.clone(), reason.clone());
-                let command = DismissDeadLetters { ids, cause_class, boundary, reason, dry_run: Some(*dry_run) };
+                let command = DismissDeadLetters {
+                    ids,
+                    cause_class: cause_class.clone(),
+                    boundary: boundary.clone(),
+                    problem_id: problem.clone(),
+                    without_problem: Some(*without_problem),
+                    reason: reason.clone(),
+                    dry_run: Some(*dry_run),
+                };
                 answers.extend(all_dead_letters(async || dismiss(session, scope, command.clone().into()).await).await?);
             }
             Ok(output("letter", answers.into_iter().map(|answer| Line::of_dead_letter(answer.dead_letter_id, answer))))
@@ -141,9 +154,9 @@ pub(super) fn dead_letters(arguments: &Arguments) -> ExitCode {
     })
 }
 
-async fn show(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> Outcome<CommandOutput> {
+async fn show(session: Session<'_>, scope: TenantScope<'_>, id: Uuid) -> Outcome<CommandOutput> {
     let (dead_letter, payload) =
-        dead_letters::read(pool, scope, id).await?.ok_or(OperationError::NotFound("dead letter"))?;
+        dead_letters::read(session.pool, scope, id).await?.ok_or(OperationError::NotFound("dead letter"))?;
     let payload = payload.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
     let mut text = dead_letter_table(std::slice::from_ref(&dead_letter));
     if let Some(payload) = &payload {
@@ -151,6 +164,7 @@ async fn show(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> Outcome<CommandO
     }
     let mut said = CommandOutput::of(&dead_letter, text, true);
     said.json["payload"] = payload.into();
+    details::add_checker_failure(checker_failure(session, &dead_letter).await?.as_ref(), &mut said);
     Ok(said)
 }
 

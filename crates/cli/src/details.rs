@@ -3,7 +3,7 @@
 use judge_relay_base::visible;
 use judge_relay_operations::reports::submissions::details::{Details, ReportedCase};
 use judge_relay_operations::{Outcome, Session};
-use judge_relay_protocol::job::result::{Difference, Excerpt, Explanation};
+use judge_relay_protocol::job::result::{CheckerFailure, Difference, Excerpt, Explanation};
 use judge_relay_store::reports::journey::{self, Journey};
 use serde_json::json;
 
@@ -22,7 +22,28 @@ pub(super) async fn add(session: Session<'_>, journey: &Journey, output: &mut Co
     output.json["compile_message"] = json!(details.compile_message);
     output.json["explanations"] = json!(details.explanations);
     output.json["sandbox"] = json!(details.sandbox);
+    add_checker_failure(journey.checker_failure.as_ref().or(details.checker_failure.as_ref()), output);
     Ok(())
+}
+
+/// Appends why a problem's checker, interactor or driver has failed, if one has.
+pub(super) fn add_checker_failure(failure: Option<&CheckerFailure>, output: &mut CommandOutput) {
+    let Some(failure) = failure else { return };
+    let CheckerFailure { program, message, error_output, case } = failure;
+    let place = case.as_ref().map(|case| format!(" in case {}", case.name)).unwrap_or_default();
+    let mut lines = vec![visible::line(&format!("the {program} has failed{place}, hidden from contestants"))];
+    lines.push(format!("  {}", visible::line(message)));
+    lines.push(excerpt("its error output", "end", error_output));
+    if let Some(case) = case {
+        if !case.checker_output.text.is_empty() {
+            lines.push(excerpt("its output", "beginning", &case.checker_output));
+        }
+        lines.push(excerpt("input", "beginning", &case.input));
+        lines.extend(case.expected.iter().map(|text| excerpt("expected output", "beginning", text)));
+        lines.extend(case.output.iter().map(|text| excerpt("output of the submitted program", "beginning", text)));
+    }
+    output.text += &format!("\n\n{}", lines.join("\n"));
+    output.json["checker_failure"] = json!(failure);
 }
 
 /// Each paragraph follows an empty line.

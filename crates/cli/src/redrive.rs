@@ -24,7 +24,7 @@ pub struct Arguments {
     /// Submissions, by id or external id. Without any: all parked submissions that match the conditions; at least one condition is required.
     #[arg(conflicts_with_all = ["cause_class", "dry_run"], value_parser = parse_id)]
     ids: Vec<String>,
-    /// All parked submissions with an open dead letter of this cause.
+    /// All parked submissions with an open dead letter of this cause. --problem restricts them to one problem.
     #[arg(long)]
     cause_class: Option<String>,
     /// With --cause-class: only dead letters that this actor wrote.
@@ -57,13 +57,16 @@ pub(super) fn redrive(arguments: &Arguments) -> ExitCode {
 }
 
 async fn of_cause(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
-    if !arguments.conditions.is_empty() {
-        return Ok(refused("give either --cause-class or conditions, not both".to_owned()));
+    if arguments.conditions.has_more_than_problem() {
+        return Ok(refused(
+            "give either --cause-class or conditions, not both; only --problem goes with it".to_owned(),
+        ));
     }
     let command = RedriveDeadLetters {
         ids: None,
         cause_class: arguments.cause_class.clone(),
         boundary: arguments.boundary.clone(),
+        problem_id: arguments.conditions.selection().problem_id,
         dry_run: Some(arguments.dry_run),
     };
     let answers = all_dead_letters(async || dead_letters::redrive(session, command.clone().into()).await).await?;

@@ -143,5 +143,7 @@ fn output(run: &Run) -> CommandOutput {
         lines.push(format!("the run has failed: {}", failure.reason));
         lines.extend(failure.detail.clone());
     }
-    CommandOutput::of(run, lines.join("\n") + &details::text(&run.details), run.failure.is_none())
+    let mut output = CommandOutput::of(run, lines.join("\n") + &details::text(&run.details), run.failure.is_none());
+    details::add_checker_failure(run.checker_failure.as_ref(), &mut output);
+    output
 }

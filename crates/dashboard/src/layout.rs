@@ -10,7 +10,7 @@ use url::form_urlencoded::byte_serialize;
 use super::assets::address;
 use super::context::{PageContext, root};
 use super::labels::{Label as L, Language, script_labels};
-use super::navigation::{self, icon};
+use super::navigation::{self, ParkedCount, icon};
 use super::parts::verbatim;
 use super::preferences::Preferences;
 
@@ -69,7 +69,7 @@ fn head(preferences: Preferences, page: &str, title: &str) -> Markup {
 }
 
 /// The full document for a signed-in user. The wall screen has no navigation.
-pub(super) fn document(context: &PageContext, page: &Page) -> Markup {
+pub(super) fn document(context: &PageContext, page: &Page, parked: &ParkedCount) -> Markup {
     let (preferences, is_wall) = (context.preferences, context.page == "wall");
     html! {
         (DOCTYPE)
@@ -88,7 +88,11 @@ pub(super) fn document(context: &PageContext, page: &Page) -> Markup {
                     }
                     (status(context, page))
                 }
-                @if !is_wall { aside.side #menu popover aria-label=(context.label(L::Menu)) { (navigation::links(context)) (account(context)) } }
+                @if !is_wall {
+                    aside.side #menu popover aria-label=(context.label(L::Menu)) {
+                        (navigation::links(context, parked)) (account(context))
+                    }
+                }
                 div.work {
                     main #main tabindex="-1" data-live=[page.is_live.then_some("")] { (page.body) }
                     @if !is_wall { (foot(preferences, &context.page, &context.query_text)) }

@@ -30,6 +30,7 @@ use judge_relay_api::error::ApiError;
 use judge_relay_api::{Api, listing, routes};
 
 use self::context::PageContext;
+use self::navigation::ParkedCount;
 pub use self::panels::Panels;
 
 /// Mounts the pages, their assets, and the API for their buttons. They need the data of `judge_relay_api::configure`.
@@ -93,7 +94,9 @@ async fn show(api: web::Data<Api>, request: HttpRequest) -> HttpResponse {
         chooser::choices(&api, &request).await
     } else {
         let rendered = rendered(&api, &request, &page).await;
-        rendered.map(|(context, page)| html(HttpResponse::Ok(), layout::document(&context, &page).into_string()))
+        rendered.map(|Rendered { context, page, parked }| {
+            html(HttpResponse::Ok(), layout::document(&context, &page, &parked).into_string())
+        })
     };
     match response {
         Ok(response) => response,
@@ -108,21 +111,26 @@ fn error_page(request: &HttpRequest, page: &str, error: &ApiError) -> HttpRespon
     html(HttpResponse::build(error.status()), document.into_string())
 }
 
+/// A page, with what its frame needs.
+struct Rendered {
+    context: PageContext,
+    page: layout::Page,
+    parked: ParkedCount,
+}
+
 /// Renders a page.
-async fn rendered(
-    api: &web::Data<Api>,
-    request: &HttpRequest,
-    page: &str,
-) -> Result<(PageContext, layout::Page), ApiError> {
+async fn rendered(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Result<Rendered, ApiError> {
     let context = PageContext::open(api, request, page).await?;
     let content = Box::pin(pages::page(&context));
-    let content = match page {
+    let mut content = match page {
         // This page has the queue and the time limit of its route.
         "results" => content.await?,
         "submissions" if listing::is_search(&context.query) => api.searches.run(api, in_time(api, content)).await?,
         _ => in_time(api, content).await?,
     };
-    Ok((context, content))
+    let parked = ParkedCount::read(&context).await;
+    content.body = maud::html! { (content.body) (parked.for_updates()) };
+    Ok(Rendered { context, page: content, parked })
 }
 
 /// Lets all queries of a page share the timeout of one API call.

@@ -12,7 +12,7 @@ use judge_relay_api::error::ApiError;
 use judge_relay_api::limits::live::LiveSlot;
 
 use super::preferences::Preferences;
-use super::{Api, pages, rendered};
+use super::{Api, Rendered, pages, rendered};
 
 /// The content type of server-sent events.
 pub(super) const EVENT_STREAM: &str = "text/event-stream";
@@ -59,8 +59,8 @@ impl Reader {
             () = tokio::time::sleep_until(self.next_look.into()) => {}
         }
         let (name, body) = match rendered(&self.api, &self.request, &self.page).await {
-            Ok((_, page)) if page.body.0 == self.last => ("unchanged", None),
-            Ok((_, page)) => {
+            Ok(Rendered { page, .. }) if page.body.0 == self.last => ("unchanged", None),
+            Ok(Rendered { page, .. }) => {
                 self.last.clone_from(&page.body.0);
                 ("page", Some(page.body))
             }

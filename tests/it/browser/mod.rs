@@ -3,6 +3,7 @@
 //! Pictures of every page are left in `target/dashboard`, for manual review.
 
 mod appeal;
+mod broken_checker;
 mod comparison;
 mod cutover;
 mod driver;
@@ -153,11 +154,13 @@ async fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudge
 
     let refused = dashboard.refuse_two().await;
     dashboard.go("dead-letters").await;
+    browser.until("document.querySelector('#parked-count').textContent === '2'").await;
     browser.press("form.act[data-url$='dead-letters:redrive'] button").await;
     browser.until_it_says("2 match.").await;
     browser.until(&format!("document.querySelector('dialog').innerText.includes('{}')", refused[0])).await;
     browser.press("dialog button[value=yes]").await;
     browser.until_it_says("Nothing parked matches.").await;
+    browser.until("!document.querySelector('#parked-count').checkVisibility()").await;
     for id in &refused {
         read_until(&dashboard.app, id, "judged").await;
     }

@@ -12,8 +12,13 @@ pub const SECRET: &str = "swordfish";
 
 /// It has the tokens `client`, `viewer` and `operator`, and the problem `echo`.
 pub async fn course_site(languages: &str) -> TestApp<Processes> {
+    course_site_with(languages, &[]).await
+}
+
+/// The same with further variables.
+pub async fn course_site_with(languages: &str, variables: &[(&str, &str)]) -> TestApp<Processes> {
     let builder = TestApp::builder().judger(languages).variable("JUDGE_RELAY_WEBHOOK_ALLOW", "127.0.0.1");
-    let site = builder.log("info").serve().await;
+    let site = builder.variables(variables).log("info").serve().await;
     let tokens = "insert into api_tokens (token_hash, name, tenant, role)
                   select sha256(role::bytea), role, 'default', role
                   from unnest(array['client', 'viewer', 'operator']) role";

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::operators::{OPERATOR, scene};
-use super::{CLIENT, token_row};
+use super::{ADMIN, CLIENT, token_row};
 use crate::harness::app::{ApiOnly, TestApp};
 use crate::harness::database::{connect, rows};
 use crate::harness::socket::session_of;
@@ -57,6 +57,63 @@ async fn parked_work_is_found_by_names_and_a_group_is_redriven_alone() {
     assert_eq!(scene.one("select count(*)::text from submissions where state = 'parked'").await, "2");
     let both = json!({"ids": [item["dead_letter_id"]], "boundary": "PelReaper"});
     assert_eq!(scene.act(OPERATOR, path, &both).await.paths(), ["$.boundary"]);
+}
+
+#[actix::test]
+async fn a_group_of_one_problem_is_changed_alone() {
+    let (scene, ids) = with_three_parked().await;
+    let changes = format!(
+        "update submissions set problem_id = 'q' where id = '{}';
+         insert into dead_letters (id, boundary, cause_class, summary, message, submission_id, generation)
+         values (gen_random_uuid(), 'A', 'odd', '', '', null, null), (gen_random_uuid(), 'A', 'odd', '', '', '{}', 7)",
+        ids[1], ids[0]
+    );
+    scene.database.execute(&changes).await;
+    let session = scene.session(ADMIN).await;
+    let page = scene.page(&session, "dead-letters").await.text;
+    for group in ["refused_400 JudgeDispatcher p", "refused_400 JudgeDispatcher q", "odd A p", "odd A "] {
+        assert!(page.contains(&format!(r#"data-key="{group}""#)), "{group}: {page}");
+    }
+    assert!(!page.contains("all-problems"));
+    assert!(scene.page(&session, "dead-letters?cause_class=refused_400").await.text.contains("all-problems"));
+
+    let redrive = "/v1/admin/dead-letters:redrive";
+    let done = scene.act(OPERATOR, redrive, &json!({"cause_class": "refused_400", "problem_id": "q"})).await.json();
+    assert_eq!(json!([done["matched"], done["items"][0]["submission_id"]]), json!([1, ids[1]]));
+    let dismiss = async |mut body: Value| {
+        body["reason"] = json!("seen");
+        body["cause_class"] = json!("odd");
+        body["dry_run"] = json!(true);
+        scene.act(ADMIN, "/v1/admin/dead-letters:dismiss", &body).await
+    };
+    for (group, submission) in
+        [(json!({"problem_id": "p"}), json!(ids[0])), (json!({"without_problem": true}), json!(null))]
+    {
+        let found = dismiss(group).await.json();
+        assert_eq!(json!([found["matched"], found["items"][0]["submission_id"]]), json!([1, submission]));
+    }
+    assert_eq!(dismiss(json!({"problem_id": "p", "without_problem": true})).await.paths(), ["$.without_problem"]);
+    let with_ids = json!({"ids": [done["items"][0]["dead_letter_id"]], "problem_id": "q"});
+    assert_eq!(scene.act(OPERATOR, redrive, &with_ids).await.paths(), ["$.problem_id"]);
+    let by_command =
+        scene.print(&["redrive", "--tenant=judge", "--cause-class=refused_400", "--problem=q", "--dry-run"]);
+    assert!(!by_command.contains(&ids[0]), "{by_command}");
+}
+
+#[actix::test]
+async fn the_menu_counts_the_tenants_parked_items() {
+    let (scene, ids) = with_three_parked().await;
+    token_row(&scene.pool, "stranger", "other", "viewer").await.unwrap();
+    for (token, added, shown) in [(OPERATOR, 0, "3"), (OPERATOR, 96, "99"), (OPERATOR, 1, "99+"), ("stranger", 0, "")] {
+        let more = format!(
+            "insert into dead_letters (id, boundary, cause_class, summary, message, submission_id)
+             select gen_random_uuid(), 'A', 'odd', '', '', '{}' from generate_series(1, {added})",
+            ids[0]
+        );
+        scene.database.execute(&more).await;
+        let page = scene.page(&session_of(token), "audit").await.text;
+        assert!(page.contains(&format!(r#"id="parked-count">{shown}<"#)), "{shown}: {page}");
+    }
 }
 
 #[actix::test]

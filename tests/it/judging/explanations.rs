@@ -1,5 +1,7 @@
 //! Who learns why a program failed, with the real judger.
 
+use std::collections::BTreeSet;
+
 use judge_relay_api::endpoints;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
@@ -7,8 +9,9 @@ use serde_json::{Value, json};
 use crate::events::webhooks::receiver::Receiver;
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::cases::run_cases;
-use crate::harness::course::{SECRET, course_site, judge_echo, upload_echo};
-use crate::harness::database::rows;
+use crate::harness::course::{SECRET, course_site, course_site_with, judge_echo, upload_echo};
+use crate::harness::database::{rows, until};
+use crate::harness::problems::{upload_zip, zip_of};
 
 const COPIES_INPUT: &str = "import sys\ntext = input()\nprint(text)\nprint(text, file=sys.stderr)";
 
@@ -22,6 +25,9 @@ fn reads_of(id: &str) -> Vec<String> {
         "/dashboard/submissions",
         "/dashboard/submissions/{id}",
         "/dashboard/submissions/{id}/report",
+        "/dashboard/",
+        "/dashboard/dead-letters",
+        "/dashboard/dead-letters?format=csv",
         "/dashboard/relay/outbox?submission_id={id}",
     ];
     let paths = routes.chain(further.map(str::to_owned));
@@ -72,6 +78,86 @@ async fn secret_cases_stay_secret() {
     let events =
         rows(&site.database.client, "select payload from outbox_events union all select payload from event_log").await;
     assert!(!events.concat().contains(SECRET) && !site.log().contains(SECRET));
+}
+
+/// It rejects the output `wrong`, and throws an exception on any other.
+const CRASHING_CHECKER: &str = "import sys\ntext = input()\nif text == 'wrong': sys.exit(43)\nfloat(text)";
+
+/// Uploads the problem `echo` with [`CRASHING_CHECKER`]. The input of its second case is secret.
+async fn upload_crashing_checker(site: &TestApp<Processes>) {
+    let files = [
+        ("sample1.in", "hello\n".to_owned()),
+        ("sample1.out", "1\n".to_owned()),
+        ("secret1.in", format!("{SECRET}\n")),
+        ("secret1.out", "1\n".to_owned()),
+        ("check.py", CRASHING_CHECKER.to_owned()),
+    ];
+    let options = serde_json::from_value(json!({"checker": "check.py", "convention": "icpc", "policy": "all"}));
+    upload_zip(&site.database.pool, "default", "echo", &zip_of(&files), options.unwrap()).await.unwrap();
+}
+
+#[actix::test]
+async fn only_operators_read_a_crashed_checker() {
+    let site = course_site_with("python", &[("JUDGE_RELAY_ATTEMPTS_MAX", "1")]).await;
+    upload_crashing_checker(&site).await;
+    let receiver = Receiver::start().await;
+    let endpoint = json!({"name": "site", "url": receiver.url(), "details": true});
+    site.act(ADMIN_TOKEN, "/v1/admin/webhooks", &endpoint).await.json_with(201);
+
+    // The first case decides this verdict, so clients and events get the case in which the checker crashes.
+    let judged = judge_echo(&site, "print(input().replace('hello', 'wrong'))").await;
+    let webhook = receiver.answer(200).await;
+    assert_eq!(webhook.event["details"]["cases"][1]["verdict"], "system_error");
+    assert!(!webhook.body.contains(SECRET), "{}", webhook.body);
+    let source = format!("print('{SECRET}')");
+    let parked = site.database.row(&format!("select enqueue_source('echo', 'bob', 'python', $${source}$$, 'k')")).await;
+    until(&site.database.client, &format!("select state from submissions where id = '{parked}'"), "parked").await;
+    let dead_letter = site.database.row(&format!("select id from dead_letters where submission_id = '{parked}'")).await;
+    let run = json!({"problem_id": "echo", "language": "python", "source": source});
+    let run = site.post("/v1/runs", "client", "run", &run).await.json()["id"].as_str().unwrap().to_owned();
+    until(&site.database.client, &format!("select state from submissions where id = '{run}'"), "parked").await;
+
+    let exception = format!("could not convert string to float: '{SECRET}'");
+    for path in [
+        format!("/v1/submissions/{judged}"),
+        format!("/v1/submissions/{parked}"),
+        format!("/v1/admin/dead-letters/{dead_letter}"),
+        format!("/v1/runs/{run}"),
+    ] {
+        let failure = &site.read(&path, "operator").await["checker_failure"];
+        assert!(failure["error_output"]["text"].as_str().unwrap().trim_end().ends_with(&exception), "{failure}");
+        assert_eq!(failure["case"]["output"]["text"], format!("{SECRET}\n"));
+    }
+    let pages = [
+        format!("/dashboard/submissions/{judged}"),
+        format!("/dashboard/submissions/{parked}"),
+        format!("/dashboard/dead-letters/{dead_letter}"),
+        format!("/dashboard/runs/{run}"),
+    ];
+    for page in &pages {
+        assert!(site.visit(page, "operator").await.text.contains(&exception), "{page}");
+    }
+    for [command, id] in [["submissions", &judged], ["submissions", &parked], ["dead-letters", &dead_letter]] {
+        let shown = site.print(&[command, "show", id]);
+        assert!(shown.contains(&format!("\n    ValueError: {exception}\n")), "{shown}");
+    }
+
+    let reads = [&judged, &parked, &dead_letter, &run].into_iter().flat_map(|id| reads_of(id));
+    for path in reads.chain(pages).collect::<BTreeSet<_>>() {
+        for token in ["client", "viewer"] {
+            assert!(!site.visit(&path, token).await.text.contains(SECRET), "{path} shows it to a {token}");
+        }
+    }
+    for path in ["/v1/status", "/v1/events?details=true", "/v1/admin/dead-letters", "/dashboard/", "/metrics"] {
+        assert!(!site.visit(path, ADMIN_TOKEN).await.text.contains(SECRET), "{path}");
+    }
+    // An older replica shows others parts of these columns, and of no other.
+    let stored = "select payload::text from outbox_events union all select payload::text from event_log
+                  union all select concat(summary, message) from dead_letters
+                  union all select concat(reason, report -> 'result') from results
+                  union all select state::text from controller_state state";
+    assert!(!rows(&site.database.client, stored).await.concat().contains(SECRET));
+    assert!(!site.log().contains(SECRET) && !site.print(&["status"]).contains(SECRET));
 }
 
 /// Each case uploads the version of `echo` that it needs.

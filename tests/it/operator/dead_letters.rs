@@ -3,7 +3,7 @@
 use judge_relay_protocol::Generation;
 use judge_relay_store::audit::Answered;
 use judge_relay_store::delivery::dead_letters::{DeadEntry, keep};
-use judge_relay_store::operator::dead_letters::{Dismissal, TenantScope, dismiss, oldest_open};
+use judge_relay_store::operator::dead_letters::{DeadLetterFilter, Dismissal, TenantScope, dismiss, oldest_open};
 use serde_json::json;
 use uuid::Uuid;
 
@@ -84,6 +84,7 @@ async fn a_dismissal_and_a_parking_at_the_same_time_leave_a_dead_letter_for_what
 
 #[tokio::test]
 async fn a_cause_offers_only_what_can_be_dismissed() {
+    let cause = |name: &str| DeadLetterFilter { cause_class: Some(name.to_owned()), ..DeadLetterFilter::default() };
     let database = TestDatabase::fresh().await;
     database.parked(new_submission("parked")).await;
     let judged = database.parked(new_submission("judged")).await;
@@ -91,11 +92,11 @@ async fn a_cause_offers_only_what_can_be_dismissed() {
     for number in 0..3 {
         of_nobody(&database, number).await;
     }
-    assert_eq!(oldest_open(&database.pool, WHOSE, ("refused_400", None), false, 10).await.unwrap(), (Vec::new(), 0));
-    let (page, number) = oldest_open(&database.pool, WHOSE, ("undecodable_entry", None), false, 2).await.unwrap();
+    assert_eq!(oldest_open(&database.pool, WHOSE, &cause("refused_400"), false, 10).await.unwrap(), (Vec::new(), 0));
+    let (page, number) = oldest_open(&database.pool, WHOSE, &cause("undecodable_entry"), false, 2).await.unwrap();
     assert_eq!((page.len(), number), (2, 3));
     let own = TenantScope { include_unowned: false, ..WHOSE };
-    assert_eq!(oldest_open(&database.pool, own, ("undecodable_entry", None), false, 2).await.unwrap(), (Vec::new(), 0));
+    assert_eq!(oldest_open(&database.pool, own, &cause("undecodable_entry"), false, 2).await.unwrap(), (Vec::new(), 0));
     let foreign = Dismissal { scope: own, ..DISMISSAL };
     let handled = dismiss(&database.pool, &page, &foreign).await.unwrap();
     assert!(handled.iter().all(|one| one.answer == Answered::Missing), "{handled:?}");

@@ -6,7 +6,8 @@ use actix_web::{HttpResponse, web};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use chrono::{DateTime, Utc};
-use judge_relay_operations::operator::dead_letters::{STATES, is_open};
+use judge_relay_operations::operator::dead_letters::{STATES, checker_failure, is_open};
+use judge_relay_protocol::job::result::CheckerFailure;
 use judge_relay_store::operator::dead_letters::{self, DeadLetter, DeadLetterFilter, Group, TenantScope};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -47,6 +48,10 @@ pub struct DeadLetterDetails {
     pub payload: Option<Payload>,
     /// Is there a payload that the role may not see?
     pub payload_redacted: bool,
+    /// Why the problem's checker, interactor or driver failed, while the submission is parked. For operators only.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub checker_failure: Option<CheckerFailure>,
 }
 
 /// A payload, as text if possible.
@@ -98,7 +103,7 @@ impl DeadLetterQuery {
     pub fn filter(self, after: Option<Uuid>) -> DeadLetterFilter {
         let DeadLetterQuery { state, cause_class, boundary, problem_id, search, since } = self;
         let is_open = is_open(state.as_deref().unwrap_or(STATES[0]));
-        DeadLetterFilter { is_open, cause_class, boundary, problem_id, search, since, before: after }
+        DeadLetterFilter { is_open, cause_class, boundary, problem_id, has_problem: None, search, since, before: after }
     }
 }
 
@@ -148,7 +153,8 @@ pub async fn whole(api: &Api, caller: &Caller, id: &str) -> Result<DeadLetterDet
     let is_shown = caller.may(Permission::Operate);
     let payload_redacted = payload.is_some() && !is_shown;
     let payload = payload.filter(|_| is_shown).map(Payload::of);
-    Ok(DeadLetterDetails { dead_letter, payload, payload_redacted })
+    let checker_failure = if is_shown { checker_failure(api.session(caller), &dead_letter).await? } else { None };
+    Ok(DeadLetterDetails { dead_letter, payload, payload_redacted, checker_failure })
 }
 
 #[cfg(test)]

@@ -42,6 +42,7 @@ function updatePage(fresh) {
   const failure = fresh.querySelector("[data-status] h1");
   if (failure) return markOutdated(failure.textContent);
   markCurrent();
+  setText("parked-count", fresh.querySelector("[data-parked]")?.getAttribute("data-parked") ?? "");
   prepareTables(fresh);
   morphChildren(main, fresh);
   document.dispatchEvent(new Event("page-updated"));

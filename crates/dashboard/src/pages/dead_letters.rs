@@ -1,21 +1,27 @@
-//! Parked work, which the API calls dead letters: by cause and individually, with its actions.
+//! Parked work, which the API calls dead letters: by cause and problem, and individually, with its actions.
+
+use std::collections::HashSet;
 
 use judge_relay_api::admin::dead_letter_reads::{DeadLetterQuery, Payload, whole, whose};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::{Paging, next_cursor};
 use judge_relay_store::operator::dead_letters::{self, DeadLetter, Group};
-use judge_relay_store::reports::names::NameKind;
+use judge_relay_store::reports::names::{self, NameKind, Names};
 use maud::{Markup, html};
 
 use super::json;
+use super::submission::explanations;
 use super::submission_names::{SubmissionNames, search_field};
-use super::submission_parts::active_filter;
+use super::submission_parts::{active_filter, name_and_id};
 use crate::chooser;
 use crate::context::PageContext;
 use crate::csv::{self, Sheet, maybe};
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::parts::{badge, copyable, empty, maybe_time, number, pager, tenant_field, time, verbatim};
+
+/// The field of a dismissal that selects the group without a problem.
+const WITHOUT_PROBLEM: &str = "without_problem";
 
 /// The page of the list that the URL names, with the names of its submissions and the cursor of the next page.
 async fn read(context: &PageContext) -> Result<(Vec<DeadLetter>, SubmissionNames, Option<String>), ApiError> {
@@ -34,8 +40,10 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (conditions, _) = context.query.read::<(DeadLetterQuery, Paging)>()?;
     let all_pages = conditions.filter(None);
     let api = &context.api;
-    let groups = api.store(dead_letters::groups(&api.pool, whose(&context.caller), &all_pages)).await?;
+    let groups = api.store(dead_letters::groups_by_problem(&api.pool, whose(&context.caller), &all_pages)).await?;
     let groups = context.caller.view(groups);
+    let problems = groups.iter().filter_map(|group| Some((NameKind::Problem, group.example.problem_id.as_deref()?)));
+    let problems = api.store(names::look_up(&api.pool, &context.caller.tenant, problems)).await?;
     let has_boxes = context.may_operate() && rows.iter().any(|row| row.resolved_at.is_none());
     let body = html! {
         div.lead {
@@ -44,8 +52,9 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         }
         (filters(context))
         @if rows.is_empty() { section.sheet.bare { (empty(context, L::NoDeadLetters)) (pager(context, None)) } } @else {
-            section.sheet.bare { h2 { (context.label(L::ByCause)) } (by_cause(context, &groups))
-                @if has_boxes && shows_some(context) { p.table-notice { (context.label(L::GroupsNeedNoFilter)) } } }
+            section.sheet.bare { h2 { (context.label(L::ByCause)) } (by_cause(context, &groups, &problems))
+                @if has_boxes && shows_some(context) { p.table-notice { (context.label(L::GroupsNeedNoFilter)) } }
+                @if acts_on_groups(context) { (all_problems(context, &groups)) } }
             section.sheet.bare { h2 { (context.label(L::OneByOne)) } (one_by_one(context, &rows, &names, has_boxes)) (pager(context, next.as_deref())) }
             @if has_boxes { (chosen(context, &rows)) }
         }
@@ -68,7 +77,7 @@ pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
     Ok(Sheet { name: "parked", columns, rows: rows.into_iter().map(cells).collect(), next })
 }
 
-/// A click on a group sets the filters by cause and actor.
+/// A click on a group's cause sets the filters by cause and actor.
 fn filters(context: &PageContext) -> Markup {
     let (cause, actor) = (context.given("cause_class"), context.given("boundary"));
     html! { form.sheet.stack method="get" role="search" {
@@ -98,33 +107,72 @@ fn states(context: &PageContext) -> Markup {
     } } }
 }
 
-/// A group action affects the open dead letters of a cause and an actor. Beside a filtered list it would affect more than the page shows.
+/// A group action affects the open dead letters of a cause, an actor and a problem. Beside a list with other filters,
+/// it would affect more than the page shows.
 fn acts_on_groups(context: &PageContext) -> bool {
     context.may_operate() && context.given("state") != "resolved" && !shows_some(context)
 }
 
 fn shows_some(context: &PageContext) -> bool {
-    ["problem_id", "search", "since"].iter().any(|name| !context.given(name).is_empty())
+    ["search", "since"].iter().any(|name| !context.given(name).is_empty())
 }
 
-fn by_cause(context: &PageContext, groups: &[Group]) -> Markup {
+fn by_cause(context: &PageContext, groups: &[Group], problems: &Names) -> Markup {
     html! {
-        div.scroll { table.cards {
+        div.scroll { table.cards #parked-groups {
             thead { tr {
-                th { (context.label(L::Cause)) } th.number { (context.label(L::Count)) } th { (context.label(L::FirstSeen)) }
+                th { (context.label(L::Problem)) } th { (context.label(L::Cause)) }
+                th.number { (context.label(L::Count)) } th { (context.label(L::FirstSeen)) }
                 th { (context.label(L::LastSeen)) } th { (context.label(L::Example)) }
                 @if acts_on_groups(context) { th { span.skip { (context.label(L::Actions)) } } }
             } }
-            tbody { @for group in groups { (group_row(context, group)) } }
+            tbody { @for group in groups { (group_row(context, group, problems)) } }
         } }
     }
 }
 
-fn group_row(context: &PageContext, group: &Group) -> Markup {
-    let sends = [("cause_class", group.cause_class.as_str()), ("boundary", group.boundary.as_str())];
+/// The buttons for a cause that has hit several problems, such as an outage. They appear once that cause is chosen.
+fn all_problems(context: &PageContext, groups: &[Group]) -> Markup {
+    let sends = ["cause_class", "boundary"].map(|name| (name, context.given(name)));
+    let sends: Vec<_> = sends.into_iter().filter(|(_, value)| !value.is_empty()).collect();
+    let causes: HashSet<_> = groups.iter().map(|group| (&group.cause_class, &group.boundary)).collect();
     html! {
-        tr data-key={ (group.cause_class) " " (group.boundary) } {
-            td { a href=(context.with(&[sends[0], sends[1], ("after", "")])) { (context.preferences.word(&group.cause_class)) } small.below { (verbatim(&group.boundary)) } }
+        @if causes.len() < groups.len() {
+            @if context.given("cause_class").is_empty() {
+                p.table-notice { (context.label(L::ChooseCauseForAll)) }
+            } @else {
+                div.table-notice #all-problems {
+                    @if groups.iter().any(|group| group.redrivable > 0) {
+                        (redrive(context, &sends, context.label(L::RedriveAllProblems)))
+                    }
+                    @if groups.iter().any(|group| group.dismissable > 0) {
+                        (dismissal(context, &sends, L::DismissAllProblems))
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn group_row(context: &PageContext, group: &Group, problems: &Names) -> Markup {
+    let cause = ("cause_class", group.cause_class.as_str());
+    let actor = ("boundary", group.boundary.as_str());
+    let problem_id = group.example.problem_id.as_deref();
+    let problem = problem_id.map_or((WITHOUT_PROBLEM, "true"), |id| ("problem_id", id));
+    let sends = [cause, actor, problem];
+    html! {
+        tr data-key={ (group.cause_class) " " (group.boundary) " " (problem_id.unwrap_or_default()) } {
+            td {
+                @if let Some(id) = problem_id {
+                    a href=(context.with(&[cause, actor, problem, ("after", "")])) {
+                        (name_and_id(id, problems.get(NameKind::Problem, id)))
+                    }
+                } @else { "–" }
+            }
+            td {
+                a href=(context.with(&[cause, actor, ("after", "")])) { (context.preferences.word(&group.cause_class)) }
+                small.below { (verbatim(&group.boundary)) }
+            }
             td.number { (number(group.count)) }
             td { (time(context, group.first_seen)) }
             td { (time(context, group.last_seen)) }
@@ -156,7 +204,9 @@ fn dismissal(context: &PageContext, sends: &[(&str, &str)], label: L) -> Markup 
     html! {
         form.act.bar data-with-chosen[sends.is_empty()] data-url=(context.api("admin/dead-letters:dismiss")) data-preview="matched"
                     data-confirm=(context.label(L::DismissDeadLetters)) data-ask=(context.label(L::DismissAsks)) {
-            @for (name, value) in sends { input type="hidden" name=(name) value=(value); }
+            @for (name, value) in sends {
+                input type="hidden" name=(name) value=(value) data-kind=[(*name == WITHOUT_PROBLEM).then_some("json")];
+            }
             label { span { (context.label(L::Reason)) } input name="reason" required maxlength="128"; }
             button.plain { (context.label(label)) }
         }
@@ -228,6 +278,7 @@ pub(super) async fn dead_letter(context: &PageContext, id: &str) -> Result<Page,
                     (context.message(dead_letter.resolution.as_deref().unwrap_or_default())) } }
             }
         } }
+        (explanations::checker_failure(context, found.checker_failure.as_ref()))
         @if let Some(payload) = &found.payload {
             section.sheet { h2 { (context.label(L::KeptWithIt)) }
                 @match payload { Payload::Text(text) | Payload::Base64(text) => (json::bounded(context, text, &format!("admin/dead-letters/{id}"))) } }

@@ -211,9 +211,10 @@ labels! {
     Error "Error" "错误"
     NotNeeded "not needed any more" "不再需要"
     // Dead letters and quarantine.
-    DeadLettersHelp "Work that needs an operator, by cause. Remove the cause, then redrive." "无法自动继续的内容，按起因分组。排除起因后重新投递。"
+    DeadLettersHelp "Work that needs an operator, by problem and cause. Remove the cause, then redrive."
+        "无法自动继续的内容，按题目和起因分组。排除起因后重新投递。"
     NoDeadLetters "Nothing parked matches." "没有匹配的搁置项。"
-    ByCause "By cause" "按起因"
+    ByCause "By problem and cause" "按题目和起因"
     OneByOne "One by one" "逐项"
     FirstSeen "First seen" "首次出现"
     LastSeen "Last seen" "最近出现"

@@ -12,7 +12,14 @@ labels! {
     RedriveThese "Redrive {}" "重新投递 {} 项"
     ChooseParkedToCancel "Choose parked submissions to cancel" "选择要撤回的搁置提交"
     DismissThese "Dismiss {}" "关闭 {} 项"
-    GroupsNeedNoFilter "To act on a whole cause, remove the search and the filters by problem and time. Or select rows below." "要处理整个起因，请去掉搜索词以及题目和时间条件，或在下方勾选。"
+    GroupsNeedNoFilter "To act on a whole group, remove the search and the filter by time. Or select rows below."
+        "要处理整个分组，请去掉搜索词和时间条件，或在下方勾选。"
+    ChooseCauseForAll "To act on a cause in all problems at once, click that cause."
+        "要一次处理所有题目中的同一起因，请点击该起因。"
+    RedriveAllProblems "Redrive this cause in all problems" "重新投递所有题目中此起因的搁置项"
+    DismissAllProblems "Dismiss this cause in all problems" "关闭所有题目中此起因的搁置项"
+    ParkedNeedOperator "waiting for an operator" "等待操作员处理"
+    NothingIsParked "nothing needs an operator" "无需操作员处理"
 
     // The audit log.
     SearchAuditWords "Person, action, reason, user, problem or id" "操作者、操作、原因、用户、题目或编号"

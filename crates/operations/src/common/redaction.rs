@@ -70,6 +70,7 @@ impl<T: Redact> Redact for Option<T> {
 impl Redact for Journey {
     fn redact(&mut self, clearance: Clearance) {
         clearance.service_text(self.blocked_by.as_mut());
+        self.checker_failure.take_if(|_| clearance < Clearance::OwnTenant);
         for attempt in &mut self.attempts {
             match attempt.close_reason.as_deref() {
                 // The cause of an outage may be the answer to another tenant's request.

@@ -3,9 +3,13 @@
 use std::collections::{HashMap, HashSet};
 
 use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::job::result::CheckerFailure;
 use judge_relay_store::audit::Answered;
-use judge_relay_store::operator::dead_letters::{self as store, Dismissal, Handled, TOGETHER_MAX, TenantScope};
+use judge_relay_store::operator::dead_letters::{
+    self as store, DeadLetter, DeadLetterFilter, Dismissal, Handled, TOGETHER_MAX, TenantScope,
+};
 use judge_relay_store::operator::redrive::{self, DeadLetterRef, Redriven};
+use judge_relay_store::reports::journey;
 use judge_relay_store::reports::names::{self, NamedSubmission};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -33,6 +37,8 @@ command! {
         pub cause_class: Option<String>,
         /// With `cause_class`: only those that this actor wrote.
         pub boundary: Option<String>,
+        /// With `cause_class`: only those of submissions for this problem.
+        pub problem_id: Option<String>,
         /// Only show which submissions would be affected.
         pub dry_run: Option<bool>,
     }
@@ -49,6 +55,10 @@ command! {
         pub cause_class: Option<String>,
         /// With `cause_class`: only those that this actor wrote.
         pub boundary: Option<String>,
+        /// With `cause_class`: only those of submissions for this problem.
+        pub problem_id: Option<String>,
+        /// With `cause_class`: only those without a known submission, and so without a problem.
+        pub without_problem: Option<bool>,
         /// The reason, as free text.
         pub reason: String,
         /// Only show the outcome for each, without changing anything.
@@ -117,36 +127,46 @@ impl DeadLetterAnswer {
 
 enum Which {
     Ids(Vec<Uuid>),
-    /// With the actor, if one is given.
-    Cause(String, Option<String>),
+    /// The filter has a cause, and may narrow it.
+    Cause(DeadLetterFilter),
 }
 
 impl Which {
-    fn validate(
-        ids: Option<Vec<Uuid>>,
-        cause: Option<String>,
-        boundary: Option<String>,
-        validation: &mut Validation,
-    ) -> Which {
+    fn validate(ids: Option<Vec<Uuid>>, group: DeadLetterFilter, validation: &mut Validation) -> Which {
         let is_unreadable = validation.is_reported("$.ids") || validation.is_reported("$.cause_class");
         validation.count("$.ids", ids.as_deref(), TOGETHER_MAX);
-        validation.id("$.cause_class", cause.as_deref());
-        validation.id("$.boundary", boundary.as_deref());
-        if boundary.is_some() && ids.is_some() {
-            validation.report_all(vec![InvalidField::new("$.boundary", "must be left out when ids are given")]);
+        validation.id("$.cause_class", group.cause_class.as_deref());
+        validation.id("$.boundary", group.boundary.as_deref());
+        validation.id("$.problem_id", group.problem_id.as_deref());
+        for (path, is_given) in [
+            ("$.boundary", group.boundary.is_some()),
+            ("$.problem_id", group.problem_id.is_some()),
+            ("$.without_problem", group.has_problem.is_some()),
+        ] {
+            if is_given && ids.is_some() {
+                validation.report_all(vec![InvalidField::new(path, "must be left out when ids are given")]);
+            }
         }
-        if ids.is_some() == cause.is_some() && !is_unreadable {
+        if group.problem_id.is_some() && group.has_problem.is_some() {
+            validation.report("$.without_problem", "cannot be combined with problem_id; give one of them");
+        }
+        if ids.is_some() == group.cause_class.is_some() && !is_unreadable {
             validation.report_all(vec![InvalidField::new("$.ids", "must be given, or cause_class, and not both")]);
         }
-        cause.map_or_else(|| Which::Ids(ids.unwrap_or_default()), |cause| Which::Cause(cause, boundary))
+        if group.cause_class.is_some() { Which::Cause(group) } else { Which::Ids(ids.unwrap_or_default()) }
     }
 
     /// For the audit log.
     fn target(&self) -> String {
         match self {
             Which::Ids(ids) => format!("{} dead letters", ids.len()),
-            Which::Cause(cause, None) => format!("cause {cause}"),
-            Which::Cause(cause, Some(boundary)) => format!("cause {cause} in {boundary}"),
+            Which::Cause(group) => {
+                let mut target = format!("cause {}", group.cause_class.as_deref().unwrap_or_default());
+                target.extend(group.boundary.iter().map(|boundary| format!(" in {boundary}")));
+                target.extend(group.problem_id.iter().map(|problem| format!(" for problem {problem}")));
+                target.extend(group.has_problem.map(|_| " without a problem"));
+                target
+            }
         }
     }
 
@@ -159,8 +179,7 @@ impl Which {
     ) -> Outcome<(Vec<Uuid>, i64)> {
         match self {
             Which::Ids(ids) => Ok((ids.clone(), i64::try_from(ids.len()).unwrap_or(i64::MAX))),
-            Which::Cause(cause, boundary) => {
-                let group = (cause.as_str(), boundary.as_deref());
+            Which::Cause(group) => {
                 session.store(store::oldest_open(session.pool, scope, group, is_waited_for, TOGETHER_MAX)).await
             }
         }
@@ -171,8 +190,9 @@ impl Which {
 pub async fn redrive(session: Session<'_>, input: Input<RedriveDeadLetters>) -> Outcome<DeadLetterPage> {
     let Session { pool, tenant, by, .. } = session;
     let (which, dry_run) =
-        input.validated(|RedriveDeadLetters { ids, cause_class, boundary, dry_run }, validation| {
-            (Which::validate(ids, cause_class, boundary, validation), dry_run.unwrap_or(false))
+        input.validated(|RedriveDeadLetters { ids, cause_class, boundary, problem_id, dry_run }, validation| {
+            let group = DeadLetterFilter { cause_class, boundary, problem_id, ..DeadLetterFilter::default() };
+            (Which::validate(ids, group, validation), dry_run.unwrap_or(false))
         })?;
     let (named, matched) = which.page(session, TenantScope { tenant, include_unowned: false }, true).await?;
     let found = session.store(redrive::dead_letters_by_id(pool, tenant, &named)).await?;
@@ -222,11 +242,13 @@ pub async fn dismiss(
     scope: TenantScope<'_>,
     input: Input<DismissDeadLetters>,
 ) -> Outcome<DeadLetterPage> {
-    let (which, reason, dry_run) =
-        input.validated(|DismissDeadLetters { ids, cause_class, boundary, reason, dry_run }, validation| {
-            validation.id("$.reason", Some(&reason));
-            (Which::validate(ids, cause_class, boundary, validation), reason, dry_run.unwrap_or(false))
-        })?;
+    let (which, reason, dry_run) = input.validated(|command: DismissDeadLetters, validation| {
+        let DismissDeadLetters { ids, cause_class, boundary, problem_id, without_problem, reason, dry_run } = command;
+        let has_problem = (without_problem == Some(true)).then_some(false);
+        let group = DeadLetterFilter { cause_class, boundary, problem_id, has_problem, ..Default::default() };
+        validation.id("$.reason", Some(&reason));
+        (Which::validate(ids, group, validation), reason, dry_run.unwrap_or(false))
+    })?;
     let (ids, matched) = which.page(session, scope, false).await?;
     let dismissal = Dismissal { scope, by: session.by, reason: &reason, target: &which.target(), dry_run };
     let handled = session.store(store::dismiss(session.pool, &ids, &dismissal)).await?;
@@ -248,6 +270,13 @@ fn dismissed(Handled { id, submission_id, cause_class, answer }: Handled, dry_ru
         Answered::Missing => ("not_found", None),
     };
     DeadLetterAnswer { dead_letter_id: id, submission_id, cause_class, outcome, reason, ..Default::default() }
+}
+
+/// The failure of a checker for which the dead letter's submission is parked. Only operators may see it.
+pub async fn checker_failure(session: Session<'_>, dead_letter: &DeadLetter) -> Outcome<Option<CheckerFailure>> {
+    let Some(id) = dead_letter.submission_id.filter(|_| dead_letter.is_waited_for) else { return Ok(None) };
+    let journey = session.store(journey::journey(session.pool, session.tenant, id)).await?;
+    Ok(journey.and_then(|journey| journey.checker_failure))
 }
 
 async fn names_of(session: Session<'_>, ids: impl Iterator<Item = Uuid>) -> Outcome<Vec<NamedSubmission>> {

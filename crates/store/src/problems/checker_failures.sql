@@ -1,4 +1,5 @@
--- Returns the submissions that have a result in which the checker or interactor failed, each with the message.
+-- Returns the submissions that have a result in which the checker or interactor failed, each with the message and
+-- what that program has written.
 
 select
     submission_id,
@@ -7,7 +8,12 @@ select
             'the checker or interactor does not compile: ',
             report #>> '{{result,extra,interactor,compileMessage}}', report #>> '{{result,extra,spj,compileMessage}}'
         )
-        else coalesce(failed ->> 'extraMessage', failed ->> 'kind')
+        else concat_ws(
+            E'\n',
+            coalesce(failed ->> 'extraMessage', failed ->> 'kind'),
+            nullif(report #>> '{{checker_failure,case,checker_output,text}}', ''),
+            nullif(report #>> '{{checker_failure,error_output,text}}', '')
+        )
     end
 from results
 cross join lateral jsonb_path_query_first(

@@ -1,6 +1,6 @@
 //! Dead letters: which of them lead to a submission that can be redriven.
 
-use judge_relay_store::operator::dead_letters::{TenantScope, oldest_open};
+use judge_relay_store::operator::dead_letters::{DeadLetterFilter, TenantScope, oldest_open};
 use judge_relay_store::operator::redrive::dead_letters_by_id;
 
 use crate::harness::database::TestDatabase;
@@ -15,7 +15,10 @@ async fn a_cause_shows_only_open_dead_letters_of_parked_submissions_of_the_tenan
     database.apply(&[finish(&resolved, "Accepted")]).await;
     let redrivable = async |tenant: &str, group: (&str, Option<&str>), limit: usize| {
         let scope = TenantScope { tenant, include_unowned: false };
-        let (ids, number) = oldest_open(&database.pool, scope, group, true, limit).await.unwrap();
+        let (cause, actor) = group;
+        let cause_class = Some(cause.to_owned());
+        let filter = DeadLetterFilter { cause_class, boundary: actor.map(str::to_owned), ..Default::default() };
+        let (ids, number) = oldest_open(&database.pool, scope, &filter, true, limit).await.unwrap();
         let found = dead_letters_by_id(&database.pool, tenant, &ids).await.unwrap();
         (found.iter().map(|one| one.submission).collect::<Vec<_>>(), number)
     };

@@ -54,7 +54,9 @@ pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
     let notices = notices::of_panel(context, &facts, is_wall);
     let (status, oldest_attempt) = controller.current().map(|(status, oldest)| (status, *oldest)).unzip();
     let title = context.label(if is_wall { L::WallScreen } else { L::Overview });
-    let tiles = Tiles::of(context, statistics.current().map(|(_, recent, _)| recent), oldest.current(), status);
+    let recent = statistics.current().map(|(_, recent, _)| recent);
+    let dead_letters = facts.current().map(|facts| facts.dead_letters.as_slice());
+    let tiles = Tiles::of(context, recent, oldest.current(), dead_letters, status);
     let body = html! {
         @if is_wall { h1 { span.skip { (title) " " } (summary(context, &notices, &tiles, facts.current().is_some())) } } @else {
             div.lead {

@@ -4,6 +4,7 @@ use chrono::TimeDelta;
 use judge_relay_protocol::controller::report::working;
 use judge_relay_store::delivery::controller::status::ControllerStatus;
 use judge_relay_store::delivery::lanes::OldestWaiting;
+use judge_relay_store::operator::dead_letters::Group;
 use judge_relay_store::reports::statistics::{Stage, Statistics};
 use maud::{Markup, html};
 
@@ -28,7 +29,7 @@ struct Tile {
 }
 
 /// The tiles, each with its key and title.
-pub(super) struct Tiles([(&'static str, L, Tile); 5]);
+pub(super) struct Tiles([(&'static str, L, Tile); 6]);
 
 impl Tiles {
     /// An argument is `None` while its panel is not current.
@@ -36,6 +37,7 @@ impl Tiles {
         context: &PageContext,
         recent: Option<&Statistics>,
         oldest: Option<&Option<OldestWaiting>>,
+        dead_letters: Option<&[Group]>,
         controller: Option<&ControllerStatus>,
     ) -> Tiles {
         let recent = recent.filter(|recent| context.now - recent.counted_until < COUNTED_WITHIN);
@@ -48,6 +50,7 @@ impl Tiles {
             ("verdicts", L::VerdictsPerMinute, recent.and_then(|recent| per_minute(context, recent, Stage::Verdict))),
             ("latency", L::TimeToVerdict, recent.and_then(|recent| latency(context, recent))),
             ("oldest", L::OldestWaiting, oldest.map(|oldest| waiting(context, oldest.as_ref()))),
+            ("parked", L::DeadLetters, dead_letters.map(|groups| parked(context, groups))),
             (
                 "judgers",
                 controller.map_or(L::Judgers, super::judgers_label),
@@ -116,6 +119,13 @@ fn waiting(context: &PageContext, oldest: Option<&OldestWaiting>) -> Tile {
         colour: colour_of(wait),
         page: (oldest.tenant == context.caller.tenant).then(|| format!("submissions/{}", oldest.id)),
     }
+}
+
+fn parked(context: &PageContext, groups: &[Group]) -> Tile {
+    let count: i64 = groups.iter().map(|group| group.count).sum();
+    let note = if count > 0 { L::ParkedNeedOperator } else { L::NothingIsParked };
+    let colour = if count > 0 { "bad" } else { "" };
+    Tile { value: number(count), note: context.label(note).to_owned(), colour, page: Some("dead-letters".to_owned()) }
 }
 
 fn judgers(context: &PageContext, controller: &ControllerStatus) -> Tile {

@@ -1,8 +1,9 @@
 //! Why a case has its result: input, expected and received output side by side, and the first difference.
+//! The failure of a checker is shown in the same way.
 
 use judge_relay_api::report::ReportedCase;
 use judge_relay_base::visible::is_invisible;
-use judge_relay_protocol::job::result::{Difference, Excerpt, Explanation};
+use judge_relay_protocol::job::result::{CheckerFailure, Difference, Excerpt, Explanation, ProblemProgram};
 use maud::{Markup, html};
 use uuid::Uuid;
 
@@ -45,6 +46,40 @@ pub(super) fn section(
             }
             @if !errors.text.is_empty() {
                 (pane(context, L::ExcerptOfErrors, L::OnlyItsEnd, errors, &marked(&errors.text, " \t\n")))
+            }
+        }
+    }
+}
+
+/// Why a problem's checker, interactor or driver has failed, with the output that it was given.
+pub(in crate::pages) fn checker_failure(context: &PageContext, failure: Option<&CheckerFailure>) -> Markup {
+    let Some(CheckerFailure { program, message, error_output, case }) = failure else { return html! {} };
+    let title = match program {
+        ProblemProgram::Checker => L::CheckerHasFailed,
+        ProblemProgram::Interactor => L::InteractorHasFailed,
+        ProblemProgram::Driver => L::DriverHasFailed,
+    };
+    let data =
+        |title, excerpt: &Excerpt| pane(context, title, L::OnlyItsBeginning, excerpt, &lines(&excerpt.text, None));
+    let errors = marked(&error_output.text, " \t\n");
+    html! {
+        section.sheet.explanation #checker-failure data-key="checker-failure" {
+            h2 {
+                (context.label(title)) " "
+                @if let Some(case) = case { small { (context.label(L::ExplainedCase)) " " (verbatim(&case.name)) } " " }
+                span.badge.warn { (context.label(L::SecretCase)) }
+            }
+            p lang="en" { (verbatim(message)) }
+            div.error-output.from-end[case.is_some()] {
+                (pane(context, L::ItsErrorOutput, L::OnlyItsEnd, error_output, &errors))
+            }
+            @if let Some(case) = case {
+                @if !case.checker_output.text.is_empty() { (data(L::ItsOutput, &case.checker_output)) }
+                div.excerpts {
+                    @if let Some(output) = &case.output { (data(L::OutputOfSubmitted, output)) }
+                    (data(L::ExcerptOfInput, &case.input))
+                    @if let Some(expected) = &case.expected { (data(L::ExcerptOfExpected, expected)) }
+                }
             }
         }
     }

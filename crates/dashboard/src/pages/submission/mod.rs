@@ -1,7 +1,7 @@
 //! One submission: its status, explanations, judgings, source code, cases, compiler message and history.
 
 mod cases;
-mod explanations;
+pub(super) mod explanations;
 mod highlight;
 mod history;
 mod judgings;
@@ -77,6 +77,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
                 (current_status(context, &answer))
             }
         }
+        (explanations::checker_failure(context, answer.checker_failure.as_ref()))
         section.sheet data-key="facts" { (facts(context, &answer, &outline, journey.problem.as_ref())) }
         @if let Some(groups) = &summary.groups { (scores::groups(context, groups)) }
         @for one in &answer.explanations { (explanations::section(context, one, &answer.cases, version)) }

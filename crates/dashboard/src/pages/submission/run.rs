@@ -22,7 +22,7 @@ pub(in crate::pages) async fn page(context: &PageContext, id: &str) -> Result<Pa
     Ok(Page::live(title, body))
 }
 
-fn result(context: &PageContext, Run { failure, details, .. }: &Run) -> Markup {
+fn result(context: &PageContext, Run { failure, checker_failure, details, .. }: &Run) -> Markup {
     html! {
         div #ended-run {
             @if let Some(failure) = failure {
@@ -31,6 +31,7 @@ fn result(context: &PageContext, Run { failure, details, .. }: &Run) -> Markup {
                     @if let Some(detail) = &failure.detail { p.code { (detail) } }
                 }
             }
+            (explanations::checker_failure(context, checker_failure.as_ref()))
             (compiler_message(context, details.compile_message.as_deref()))
             @for one in &details.explanations { (explanations::section(context, one, &details.cases, None)) }
             @if !details.cases.is_empty() { (cases::section(context, &details.cases, None)) }

@@ -2,7 +2,7 @@
 
 use chrono::{DateTime, TimeDelta, Utc};
 use judge_relay_protocol::Verdict;
-use judge_relay_protocol::job::result::{Difference, ExceededLimit, Excerpt};
+use judge_relay_protocol::job::result::{CheckerFailure, Difference, ExceededLimit, Excerpt};
 use judge_relay_protocol::submission::State;
 use judge_relay_store::OrUnknown;
 use judge_relay_store::problems::runs::{FailureRow, LIFETIME_MINUTES, RunRow};
@@ -30,6 +30,10 @@ pub struct Run {
     /// Why it has failed.
     #[schema(required)]
     pub failure: Option<RunFailure>,
+    /// Why the problem's checker, interactor or driver failed. For operators only.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub checker_failure: Option<CheckerFailure>,
     /// The same cases in the form of a submission's, for pages and terminals.
     #[serde(skip)]
     pub details: Details,
@@ -114,6 +118,7 @@ impl Run {
             compile_message: details.compile_message.clone(),
             cases: cases_of(&details),
             failure: (state == RunState::Failed).then(|| failure_of(row.failure, row.updated_at - row.created_at)),
+            checker_failure: row.checker_failure.as_ref().and_then(CheckerFailure::read),
             details,
         }
     }
@@ -121,6 +126,7 @@ impl Run {
 
 impl Redact for Run {
     fn redact(&mut self, clearance: Clearance) {
+        self.checker_failure.take_if(|_| clearance < Clearance::OwnTenant);
         if let Some(failure) = self.failure.as_mut().filter(|_| clearance < Clearance::OwnTenant) {
             failure.detail = None;
         }

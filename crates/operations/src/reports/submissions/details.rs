@@ -1,6 +1,6 @@
 //! The details of a verdict, read from the judge's report, and who may see which of them.
 
-use judge_relay_protocol::job::result::{EXPLANATIONS_MAX, ExceededLimit, Explanation};
+use judge_relay_protocol::job::result::{CheckerFailure, EXPLANATIONS_MAX, ExceededLimit, Explanation};
 use judge_relay_store::reports::journey::Journey;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -22,6 +22,9 @@ pub struct Details {
     /// The sandbox that judged it. Only operators get it, in a read of the submission.
     #[serde(skip)]
     pub sandbox: Option<String>,
+    /// A failure in a case that did not decide the verdict. Only operators get it, in the same way.
+    #[serde(skip)]
+    pub checker_failure: Option<CheckerFailure>,
 }
 
 impl Details {
@@ -41,6 +44,7 @@ impl Details {
             compile_message: text("/result/extra/user/compileMessage"),
             explanations: explanations.filter_map(|one| Explanation::deserialize(one).ok()).collect(),
             sandbox: text("/result/sandbox"),
+            checker_failure: CheckerFailure::read(&report["checker_failure"]),
         }
     }
 
@@ -48,6 +52,7 @@ impl Details {
     pub fn remove_secrets(&mut self) {
         self.explanations.retain(|explanation| explanation.public);
         self.sandbox = None;
+        self.checker_failure = None;
     }
 
     /// Removes the texts that can quote a program.

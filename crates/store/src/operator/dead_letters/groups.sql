@@ -1,4 +1,6 @@
 -- Groups dead letters by cause and actor, largest group first, as JSON for `Group`.
+--
+-- Placeholder `columns` has those that the dead letters of a group share.
 
 select json_build_object(
     'cause_class', cause_class,
@@ -13,6 +15,6 @@ select json_build_object(
 from (
     {matching}
 ) l
-group by cause_class, boundary
-order by count(*) desc, cause_class, boundary
+group by {columns}
+order by count(*) desc, {columns}
 limit 200

@@ -6,6 +6,7 @@
 -- `include_unowned`: whether to include dead letters without a known submission
 -- `is_open`: true for open ones, false for resolved ones, null for both
 -- `boundary`: actor that wrote them, or null
+-- `has_problem`: false for those without a known submission, or null
 -- `since`: earliest creation time, or null
 -- `before`: only dead letters with a lower id
 
@@ -27,6 +28,7 @@ where (s.tenant = {tenant} or {include_unowned} and s.id is null)
     and ({cause_class}::text is null or d.cause_class = {cause_class})
     and ({boundary}::text is null or d.boundary = {boundary})
     and ({problem_id}::text is null or s.problem_id = {problem_id})
+    and ({has_problem}::bool is null or (s.id is not null) = {has_problem})
     and ({since}::timestamptz is null or d.created_at >= {since})
     and d.id < {before}
     and {has_words}

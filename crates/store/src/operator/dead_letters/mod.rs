@@ -40,6 +40,8 @@ pub struct DeadLetterFilter {
     pub boundary: Option<String>,
     /// Of submissions for this problem.
     pub problem_id: Option<String>,
+    /// False: only those without a known submission, and so without a problem.
+    pub has_problem: Option<bool>,
     /// Of submissions that the [search](crate::reports::search) finds for these words.
     pub search: Option<String>,
     /// Written at this time or later.
@@ -127,6 +129,7 @@ fn matching<'a>(scope: TenantScope<'a>, filter: &'a DeadLetterFilter, words: &[S
         cause_class = &filter.cause_class,
         boundary = &filter.boundary,
         problem_id = &filter.problem_id,
+        has_problem = filter.has_problem,
         since = filter.since,
         before = filter.before.unwrap_or(Uuid::max()),
         index_condition,
@@ -149,10 +152,36 @@ pub async fn list(
 
 /// Groups the dead letters by cause and actor, and returns the 200 largest groups.
 pub async fn groups(pool: &Pool, scope: TenantScope<'_>, filter: &DeadLetterFilter) -> StoreResult<Vec<Group>> {
+    groups_by(pool, scope, filter, sql!("cause_class, boundary")).await
+}
+
+/// Like [`groups`], but all dead letters of a group also have the problem of its example.
+pub async fn groups_by_problem(
+    pool: &Pool,
+    scope: TenantScope<'_>,
+    filter: &DeadLetterFilter,
+) -> StoreResult<Vec<Group>> {
+    groups_by(pool, scope, filter, sql!("cause_class, boundary, problem_id")).await
+}
+
+async fn groups_by(
+    pool: &Pool,
+    scope: TenantScope<'_>,
+    filter: &DeadLetterFilter,
+    columns: Sql<'_>,
+) -> StoreResult<Vec<Group>> {
     let words = words_for_list(pool, filter.search.as_deref()).await;
     let matching = matching(scope, filter, &words, None);
-    let rows: Vec<String> = sql_file!("groups.sql", matching).load(&mut pool.get().await?).await?;
+    let rows: Vec<String> = sql_file!("groups.sql", matching, columns).load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
+}
+
+/// Counts the open dead letters, up to `limit`.
+pub async fn count_open(pool: &Pool, scope: TenantScope<'_>, limit: i64) -> StoreResult<i64> {
+    let open = DeadLetterFilter { is_open: Some(true), ..DeadLetterFilter::default() };
+    let matching = matching(scope, &open, &[], None);
+    let count = sql!("select count(*) from (select from ({matching}) l limit {limit}) counted", matching, limit);
+    Ok(count.get_result(&mut pool.get().await?).await?)
 }
 
 /// Counts the tenant's open dead letters for a language that the judger does not offer.
@@ -186,17 +215,16 @@ pub async fn read(pool: &Pool, scope: TenantScope<'_>, id: Uuid) -> StoreResult<
     rows.into_iter().next().map(|(text, payload)| Ok((decoded(&text)?, payload))).transpose()
 }
 
-/// Returns the ids of the oldest `limit` open dead letters of a cause, and their total number. `boundary` restricts them to one
-/// actor. Those that are waited for can be redriven, and the others dismissed.
+/// Returns the ids of the oldest `limit` open dead letters that match, and their total number. Those that are waited
+/// for can be redriven, and the others dismissed.
 pub async fn oldest_open(
     pool: &Pool,
     scope: TenantScope<'_>,
-    (cause, boundary): (&str, Option<&str>),
+    filter: &DeadLetterFilter,
     is_waited_for: bool,
     limit: usize,
 ) -> StoreResult<(Vec<Uuid>, i64)> {
-    let (cause_class, boundary) = (Some(cause.to_owned()), boundary.map(str::to_owned));
-    let filter = DeadLetterFilter { is_open: Some(true), cause_class, boundary, ..DeadLetterFilter::default() };
+    let filter = DeadLetterFilter { is_open: Some(true), ..filter.clone() };
     let limit = i64::try_from(limit).unwrap_or(i64::MAX);
     let statement = sql_file!("oldest.sql", matching = matching(scope, &filter, &[], None), is_waited_for, limit);
     let rows: Vec<(Uuid, i64)> = statement.load(&mut pool.get().await?).await?;

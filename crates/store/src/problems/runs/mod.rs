@@ -105,6 +105,8 @@ row! {
         pub created_at: DateTime<Utc>,
         pub updated_at: DateTime<Utc>,
         pub report: Option<serde_json::Value>,
+        /// As the judge has reported it.
+        pub checker_failure: Option<serde_json::Value>,
         /// Why the service gave up, if it did.
         pub failure: Option<FailureRow>,
     }

@@ -110,6 +110,16 @@ select json_build_object(
         ),
         '[]'
     ),
+    'checker_failure', (
+        select report -> 'checker_failure'
+        from results
+        where s.state <> 'judged'
+            and submission_id = {id}
+            and generation = s.generation
+            and disposition = 'system_error'
+        order by received_at desc
+        limit 1
+    ),
     -- A large report is read separately.
     'report', (
         select json_build_object(

@@ -6,6 +6,7 @@ use chrono::{DateTime, Utc};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::heng::request::{Warning, warnings};
+use judge_relay_protocol::job::result::CheckerFailure;
 use judge_relay_protocol::problem::scoring::{GroupScore, Points};
 use judge_relay_protocol::submission::{AttemptState, State};
 use serde::{Deserialize, Deserializer};
@@ -228,6 +229,9 @@ pub struct Journey {
     pub results: Vec<ResultRow>,
     /// Its newest dead letters, the oldest of them first.
     pub dead_letters: Vec<DeadLetterRow>,
+    /// What the last system error says of a failed checker, until the current generation has its verdict.
+    #[serde(deserialize_with = "checker_failure_of")]
+    pub checker_failure: Option<CheckerFailure>,
     /// The controller's report for the current verdict.
     #[serde(deserialize_with = "Option::deserialize")]
     pub report: Option<StoredReport>,
@@ -235,6 +239,10 @@ pub struct Journey {
 
 fn warnings_of<'de, D: Deserializer<'de>>(request: D) -> Result<Vec<Warning>, D::Error> {
     Ok(Option::<String>::deserialize(request)?.as_deref().map(warnings).unwrap_or_default())
+}
+
+fn checker_failure_of<'de, D: Deserializer<'de>>(reported: D) -> Result<Option<CheckerFailure>, D::Error> {
+    Ok(CheckerFailure::read(&serde_json::Value::deserialize(reported)?))
 }
 
 /// A version of an uploaded problem.

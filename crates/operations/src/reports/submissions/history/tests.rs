@@ -46,6 +46,7 @@ pub fn journey(state: &str) -> Journey {
         is_shadow: false,
         now: later(0),
         lane_paused: false,
+        checker_failure: None,
         imported_at: None,
         has_request: true,
         warnings: Vec::new(),
