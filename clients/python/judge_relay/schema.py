@@ -52,6 +52,15 @@ class Excerpt(TypedDict):
     truncated: bool
 
 
+class FailedCheck(TypedDict):
+    checker_output: Excerpt
+    expected: NotRequired[Excerpt | None]
+    input: Excerpt
+    name: str
+    number: int
+    output: NotRequired[Excerpt | None]
+
+
 GroupRule: TypeAlias = Literal["all", "each"]
 
 
@@ -230,6 +239,9 @@ class ProblemGroup(TypedDict):
 class ProblemLanguage(TypedDict):
     name: str
     time_limit_ms: int
+
+
+ProblemProgram: TypeAlias = Literal["checker", "interactor", "driver"]
 
 
 class ProblemVersion(TypedDict):
@@ -544,6 +556,13 @@ class BatchItemAnswer(TypedDict):
     submission: NotRequired[AcceptedSubmission | None]
 
 
+class CheckerFailure(TypedDict):
+    case: NotRequired[FailedCheck | None]
+    error_output: Excerpt
+    message: str
+    program: ProblemProgram
+
+
 class Explanation(TypedDict):
     case: int
     difference: NotRequired[OutputDifference | None]
@@ -577,6 +596,7 @@ class ProblemChange(TypedDict):
 
 class Run(TypedDict):
     cases: list[RunCase]
+    checker_failure: NotRequired[CheckerFailure]
     compile_message: str | None
     created_at: str
     failure: RunFailure | None
@@ -618,6 +638,7 @@ class SubmissionAnswer(SubmissionSummary):
     attempts_used: int
     can_be_rejudged: bool
     cases: list[ReportedCase]
+    checker_failure: NotRequired[CheckerFailure]
     compile_message: NotRequired[str | None]
     explanations: NotRequired[list[Explanation]]
     imported_at: NotRequired[str | None]

@@ -305,6 +305,12 @@ export interface components {
             /** Format: int32 */
             cases_total: number;
         };
+        CheckerFailure: {
+            case?: components["schemas"]["FailedCheck"] | null;
+            error_output: components["schemas"]["Excerpt"];
+            message: string;
+            program: components["schemas"]["ProblemProgram"];
+        };
         /** @enum {string} */
         CheckerPoints: "fraction" | "percent" | "points" | "pc_only" | "hydro" | "icpc" | "icpc_legacy";
         /** @enum {string} */
@@ -355,6 +361,14 @@ export interface components {
             output?: components["schemas"]["Excerpt"] | null;
             public: boolean;
             signal?: string | null;
+        };
+        FailedCheck: {
+            checker_output: components["schemas"]["Excerpt"];
+            expected?: components["schemas"]["Excerpt"] | null;
+            input: components["schemas"]["Excerpt"];
+            name: string;
+            number: number;
+            output?: components["schemas"]["Excerpt"] | null;
         };
         /** @enum {string} */
         GroupRule: "all" | "each";
@@ -521,6 +535,8 @@ export interface components {
             /** Format: int32 */
             time_limit_ms: number;
         };
+        /** @enum {string} */
+        ProblemProgram: "checker" | "interactor" | "driver";
         ProblemVersion: {
             after_interactor?: string | null;
             arguments: string[];
@@ -649,6 +665,7 @@ export interface components {
         };
         Run: {
             cases: components["schemas"]["RunCase"][];
+            checker_failure?: components["schemas"]["CheckerFailure"];
             compile_message: string | null;
             /** Format: date-time */
             created_at: string;
@@ -737,6 +754,7 @@ export interface components {
             attempts_used: number;
             can_be_rejudged: boolean;
             cases: components["schemas"]["ReportedCase"][];
+            checker_failure?: components["schemas"]["CheckerFailure"];
             compile_message?: string | null;
             explanations?: components["schemas"]["Explanation"][];
             /** Format: date-time */

@@ -115,7 +115,7 @@ impl SubmissionAnswer {
             warnings: journey.warnings.clone(),
             cases: details.cases,
             explanations: details.explanations,
-            checker_failure: journey.checker_failure.clone().or(details.checker_failure),
+            checker_failure: journey.checker_failure().or(details.checker_failure),
             sandbox: details.sandbox,
             compile_message: details.compile_message,
             report_truncated,

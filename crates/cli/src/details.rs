@@ -22,7 +22,7 @@ pub(super) async fn add(session: Session<'_>, journey: &Journey, output: &mut Co
     output.json["compile_message"] = json!(details.compile_message);
     output.json["explanations"] = json!(details.explanations);
     output.json["sandbox"] = json!(details.sandbox);
-    add_checker_failure(journey.checker_failure.as_ref().or(details.checker_failure.as_ref()), output);
+    add_checker_failure(journey.checker_failure().or(details.checker_failure).as_ref(), output);
     Ok(())
 }
 

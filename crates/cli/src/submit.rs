@@ -208,7 +208,7 @@ pub(super) async fn add_outcome(session: Session<'_>, journey: &Journey, output:
     output.json["verdict"] = json!(row.verdict);
     let Some(verdict) = row.verdict.as_ref().filter(|_| row.state == State::Judged) else {
         output.text += &format!("\n{}, held by {}", row.state, current_status(journey).holder);
-        details::add_checker_failure(journey.checker_failure.as_ref(), output);
+        details::add_checker_failure(journey.checker_failure().as_ref(), output);
         output.is_done = false;
         return Ok(());
     };

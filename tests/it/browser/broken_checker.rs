@@ -14,7 +14,7 @@ read_number(sys.stdin)";
 
 const SUBMISSIONS: &str = "
     select enqueue_source(problem, student, 'python', 'print(\"root is\", 2)', gen_random_uuid()::text)
-    from (values ('root', 'ann'), ('root', 'bob'), ('mean', 'ann')) submitted (problem, student)";
+    from (values ('root', 'ann'), ('mean', 'ann')) submitted (problem, student)";
 
 #[actix::test]
 #[ignore = "slow"]
@@ -26,7 +26,7 @@ async fn from_the_overview_to_the_exception() {
         upload_zip(&app.database.pool, "default", problem, &zip_of(&files), options.unwrap()).await.unwrap();
     }
     rows(&app.database.client, SUBMISSIONS).await;
-    until(&app.database.client, "select count(*) from submissions where state = 'parked'", "3").await;
+    until(&app.database.client, "select count(*) from submissions where state = 'parked'", "2").await;
     let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
     let browser = &dashboard.browser;
 
@@ -34,7 +34,7 @@ async fn from_the_overview_to_the_exception() {
     dashboard.go("").await;
     let top = |selector| format!("document.querySelector('{selector}').getBoundingClientRect().top");
     browser.until(&format!("{} < {} && {} < {}", top("h1"), top("#notices"), top("#notices"), top(".glance"))).await;
-    browser.until("document.querySelector('.tile.bad[data-key=parked] a')?.innerText === '3'").await;
+    browser.until("document.querySelector('.tile.bad[data-key=parked] a')?.innerText === '2'").await;
     browser.press(".tile[data-key=parked] a").await;
     browser.press("#parked-groups [data-key$=mean] td.wide a").await;
     browser.until_it_says("ValueError: could not convert string to float").await;
@@ -50,9 +50,15 @@ async fn from_the_overview_to_the_exception() {
         ("checker-dead-letter", dead_letter.as_str().unwrap().to_owned()),
         ("checker-submission", format!("submissions/{submission}")),
     ];
-    dashboard.check_in_all_views(&pages).await;
+    for width in [1280, 390] {
+        browser.size(width, 900).await;
+        for (name, page) in &pages {
+            dashboard.go(page).await;
+            dashboard.check(&format!("{name}-{width}")).await;
+        }
+    }
 
-    dashboard.go("look?language=en&to=dead-letters").await;
+    dashboard.go("dead-letters").await;
     browser.press("#parked-groups [data-key$=mean] button").await;
     browser.press("dialog button[value=yes]").await;
     let redriven = "select problem_id from dead_letters d join submissions s on s.id = d.submission_id

@@ -115,7 +115,7 @@ async fn only_operators_read_a_crashed_checker() {
     let dead_letter = site.database.row(&format!("select id from dead_letters where submission_id = '{parked}'")).await;
     let run = json!({"problem_id": "echo", "language": "python", "source": source});
     let run = site.post("/v1/runs", "client", "run", &run).await.json()["id"].as_str().unwrap().to_owned();
-    until(&site.database.client, &format!("select state from submissions where id = '{run}'"), "parked").await;
+    until(&site.database.client, &format!("select state from submissions where id = '{run}'"), "cancelled").await;
 
     let exception = format!("could not convert string to float: '{SECRET}'");
     for path in [

@@ -129,8 +129,8 @@ fn outdated(context: &PageContext, results: &ResultTable, comparisons: &[OpenCom
                     p { a href=(address) { b { (context.label(L::ComparisonIsOpen)) } } }
                 } @else {
                     p { (context.label(L::CompareToUpdate)) }
+                    code translate="no" { (command) " --shadow" }
                 }
-                code translate="no" { (command) " --shadow" }
             }
             @if context.may_operate() { (rejudge_form::compare_outdated(context, id)) }
         }

@@ -18,8 +18,8 @@ labels! {
         "要一次处理所有题目中的同一起因，请点击该起因。"
     RedriveAllProblems "Redrive this cause in all problems" "重新投递所有题目中此起因的搁置项"
     DismissAllProblems "Dismiss this cause in all problems" "关闭所有题目中此起因的搁置项"
-    ParkedNeedOperator "waiting for an operator" "等待操作员处理"
-    NothingIsParked "nothing needs an operator" "无需操作员处理"
+    ParkedNeedOperator "for an operator" "等待操作员处理"
+    NothingIsParked "nothing is parked" "无需操作员处理"
 
     // The audit log.
     SearchAuditWords "Person, action, reason, user, problem or id" "操作者、操作、原因、用户、题目或编号"

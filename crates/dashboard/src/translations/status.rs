@@ -150,7 +150,7 @@ wording! {
     JudgerIsBroken "Submissions to several problems ended in system errors within a minute: a worker is broken" "一分钟内多道题目出现系统错误：有评测节点发生故障"
     BrokenJudgerAdvice "请通过评测节点日志找到并停止它。这些错误不计入尝试次数。"
     CheckerFails "题目 {} 的驱动程序、校验器或交互器在 {} 前出错"
-    CheckerAdvice "该题提交的历史中有评测后端的消息。请修复后重判这些提交，否则它们会在最后一次尝试后被搁置。"
+    CheckerAdvice "操作员可在这些提交的页面上查看其错误输出。请修复后重判这些提交，否则它们会在最后一次尝试后被搁置。"
     SystemErrors "最近的提交都以系统错误结束"
     SystemErrorsAdvice "提交的历史中有评测后端的消息。请先检查题目的校验器和测试数据，再检查评测节点。"
     ResultsPileUp "评测后端中有 {} 个任务的结果尚未送达"

@@ -164,17 +164,17 @@ impl CaseRun<'_> {
 
     /// Returns the outcomes of the user's program and of the interactor.
     async fn talk(&self, interactor: Command<'_>, wall_max: Duration) -> Result<[Outcome; 2], SandboxError> {
-        let user = self.user.command(vec![Peer, Peer, ErrorOutput(ERROR_OUTPUT_BYTES)], self.extra_time);
+        let mut user = self.user.command(vec![Peer, Peer, ErrorOutput(ERROR_OUTPUT_BYTES)], self.extra_time);
+        user.idle_sandboxes = Some(self.idle_sandboxes);
         self.talk_with(user, interactor, wall_max).await
     }
 
-    pub async fn talk_with<'a>(
-        &'a self,
-        mut user: Command<'a>,
+    pub async fn talk_with(
+        &self,
+        mut user: Command<'_>,
         mut interactor: Command<'_>,
         wall_max: Duration,
     ) -> Result<[Outcome; 2], SandboxError> {
-        user.idle_sandboxes = Some(self.idle_sandboxes);
         user.limits.wall = user.limits.wall.min(wall_max);
         // If both wait for each other, the user's time must end first.
         interactor.limits.wall += user.limits.wall;

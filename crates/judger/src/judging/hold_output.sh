@@ -13,7 +13,11 @@ if [ -p /dev/stdin ] && [ -w /dev/stdout ]; then
     exec 5<&0
     run_jury "$@" <&5 5<&- &
     jury=$!
-    until only_listens && sleep 0.2 && only_listens && sleep 0.2 && only_listens; do sleep 0.1; done &
+    {
+        # A filter of the error output waits for its end.
+        exec 2>/dev/null
+        until only_listens && sleep 0.2 && only_listens && sleep 0.2 && only_listens; do sleep 0.1; done
+    } &
     exec >/dev/null
     wait $jury
 else

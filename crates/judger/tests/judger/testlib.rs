@@ -49,7 +49,7 @@ fn exit_codes_rule(rig: &Rig) {
         ("50 partially correct (50) half", "WrongAnswer"),
     ];
     let job = checked(job("plaintext", "3", &table.map(|(input, _)| (input, ""))), jury("testlib", "shell", obeys));
-    rig.expect_message(&job, &table.map(|(_, kind)| kind).join(" "), "exited with code 7");
+    rig.expect_message(&job, &table.map(|(_, kind)| kind).join(" "), "gives points that the problem does not expect");
 }
 
 fn the_interactors_file_is_checked(rig: &Rig) {

@@ -161,11 +161,16 @@ impl Which {
         match self {
             Which::Ids(ids) => format!("{} dead letters", ids.len()),
             Which::Cause(group) => {
-                let mut target = format!("cause {}", group.cause_class.as_deref().unwrap_or_default());
-                target.extend(group.boundary.iter().map(|boundary| format!(" in {boundary}")));
-                target.extend(group.problem_id.iter().map(|problem| format!(" for problem {problem}")));
-                target.extend(group.has_problem.map(|_| " without a problem"));
-                target
+                let cause = group.cause_class.as_deref().unwrap_or_default();
+                let target = match &group.boundary {
+                    Some(boundary) => format!("cause {cause} in {boundary}"),
+                    None => format!("cause {cause}"),
+                };
+                match (&group.problem_id, group.has_problem) {
+                    (Some(problem), _) => format!("problem {problem}, {target}"),
+                    (None, Some(false)) => format!("no problem, {target}"),
+                    (None, _) => target,
+                }
             }
         }
     }
@@ -276,7 +281,7 @@ fn dismissed(Handled { id, submission_id, cause_class, answer }: Handled, dry_ru
 pub async fn checker_failure(session: Session<'_>, dead_letter: &DeadLetter) -> Outcome<Option<CheckerFailure>> {
     let Some(id) = dead_letter.submission_id.filter(|_| dead_letter.is_waited_for) else { return Ok(None) };
     let journey = session.store(journey::journey(session.pool, session.tenant, id)).await?;
-    Ok(journey.and_then(|journey| journey.checker_failure))
+    Ok(journey.and_then(|journey| journey.checker_failure()))
 }
 
 async fn names_of(session: Session<'_>, ids: impl Iterator<Item = Uuid>) -> Outcome<Vec<NamedSubmission>> {

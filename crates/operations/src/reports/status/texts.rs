@@ -146,7 +146,7 @@ crate::common::phrase::texts! {
     JudgerIsBroken "Several problems ended in system errors within a minute: a worker is broken"
     BrokenJudgerAdvice "Find it in the workers' logs and stop it. These errors cost no attempt."
     CheckerFails "The driver, checker or interactor of problem {} failed {} ago"
-    CheckerAdvice "The history of its submissions has the judge's message. Repair it and rejudge them; otherwise they are parked after their last attempt."
+    CheckerAdvice "Operators find its error output with each of these submissions. Repair it and rejudge them; otherwise they are parked after their last attempt."
     SystemErrors "The latest submissions ended in system errors"
     SystemErrorsAdvice "Their history has the judge's message. Check the problem's checker and test data, then the workers."
     ResultsPileUp "The judge holds {} jobs whose result it has not delivered"

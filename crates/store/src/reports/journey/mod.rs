@@ -229,20 +229,23 @@ pub struct Journey {
     pub results: Vec<ResultRow>,
     /// Its newest dead letters, the oldest of them first.
     pub dead_letters: Vec<DeadLetterRow>,
-    /// What the last system error says of a failed checker, until the current generation has its verdict.
-    #[serde(deserialize_with = "checker_failure_of")]
-    pub checker_failure: Option<CheckerFailure>,
+    /// As the judge has sent it. See [`Journey::checker_failure`].
+    #[serde(deserialize_with = "Option::deserialize")]
+    pub checker_failure: Option<serde_json::Value>,
     /// The controller's report for the current verdict.
     #[serde(deserialize_with = "Option::deserialize")]
     pub report: Option<StoredReport>,
 }
 
-fn warnings_of<'de, D: Deserializer<'de>>(request: D) -> Result<Vec<Warning>, D::Error> {
-    Ok(Option::<String>::deserialize(request)?.as_deref().map(warnings).unwrap_or_default())
+impl Journey {
+    /// What the last system error says of a failed checker, until the current generation has its verdict.
+    pub fn checker_failure(&self) -> Option<CheckerFailure> {
+        self.checker_failure.as_ref().and_then(CheckerFailure::read)
+    }
 }
 
-fn checker_failure_of<'de, D: Deserializer<'de>>(reported: D) -> Result<Option<CheckerFailure>, D::Error> {
-    Ok(CheckerFailure::read(&serde_json::Value::deserialize(reported)?))
+fn warnings_of<'de, D: Deserializer<'de>>(request: D) -> Result<Vec<Warning>, D::Error> {
+    Ok(Option::<String>::deserialize(request)?.as_deref().map(warnings).unwrap_or_default())
 }
 
 /// A version of an uploaded problem.
