@@ -155,9 +155,11 @@ async fn only_operators_read_a_crashed_checker() {
     let stored = "select payload::text from outbox_events union all select payload::text from event_log
                   union all select concat(summary, message) from dead_letters
                   union all select concat(reason, report -> 'result') from results
-                  union all select state::text from controller_state state";
+                  union all select model::text from controller_state";
     assert!(!rows(&site.database.client, stored).await.concat().contains(SECRET));
-    assert!(!site.log().contains(SECRET) && !site.print(&["status"]).contains(SECRET));
+    let status = String::from_utf8(site.command(&["status"]).output().unwrap().stdout).unwrap();
+    assert!(status.contains("echo") && !status.contains(SECRET), "{status}");
+    assert!(!site.log().contains(SECRET));
 }
 
 /// Each case uploads the version of `echo` that it needs.
