@@ -24,6 +24,8 @@ spec:
   # Their nodes may have no room for one more.
   strategy:
     rollingUpdate: { maxUnavailable: 1, maxSurge: 0 }
+  # Before the next old sandbox goes, the new one must have passed the 30 s of DNS's cache, and have been tested.
+  minReadySeconds: 40
   selector:
     matchLabels: { app.kubernetes.io/name: {{ $name }} }
   template:
