@@ -397,13 +397,6 @@ groups:
           summary: Programs fail in the sandbox {{ $labels.sandbox }} through no fault of their own
           action: These failures gave no verdicts. The judger's log names their kind. Check the load, the memory and the file store of that host.
 
-      - alert: JudgeRelaySandboxImpaired
-        expr: sum by (sandbox) (increase(judge_relay_judger_unconfirmed_failures_total[15m])) > 3
-        labels: { severity: ticket }
-        annotations:
-          summary: Programs fail in the sandbox {{ $labels.sandbox }} through no fault of their own
-          action: These failures gave no verdicts. The judger's log names their kind. Check the load, the memory and the file store of that host.
-
       - alert: JudgeRelayWebhookParked
         expr: sum(increase(judge_relay_webhook_requests_total{outcome="parked"}[1h])) > 0
         labels: { severity: ticket }
