@@ -23,7 +23,7 @@ const STANDBY_WAIT: Duration = Duration::from_millis(500);
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(2);
 /// How long a poll waits for a lookup before it uses the previous one. A name server may have died with the judger.
 const LOOKUP_SLICE: Duration = Duration::from_millis(250);
-/// An address that has left DNS is polled until this long after its last answer. The judger there may still have jobs.
+/// An address that has left DNS is polled until this long after it was last needed. Its judger may still have jobs.
 const UNLISTED_FOR: Duration = Duration::from_secs(60);
 
 /// One replica's view of the judgers.
@@ -46,7 +46,8 @@ struct Endpoint {
     client: Controller,
     /// The start id in the last poll, or why there was none.
     polled: Result<String, String>,
-    answered_at: Option<Instant>,
+    /// When it last answered while it was listed, or while its judger had no listed address.
+    needed_at: Option<Instant>,
 }
 
 impl Judgers {
@@ -73,13 +74,13 @@ impl Judgers {
             let answer = answers.remove(address).unwrap_or_else(|| Err(format!("no answer within {POLL_LIMIT:?}")));
             endpoint.polled = answer.as_ref().map(|status| status.start_id.clone()).map_err(String::clone);
             let Ok(status) = answer else { continue };
-            endpoint.answered_at = Some(Instant::now());
             let is_listed = self.listed.contains(address);
             match poll.heard.iter_mut().find(|heard| heard.status.start_id == status.start_id) {
                 Some(same) => same.is_listed |= is_listed,
                 None => poll.heard.push(Heard { status, is_listed }),
             }
         }
+        self.note_needed(&poll);
         let answers_at = |address| self.endpoints.get(address).is_some_and(|endpoint| endpoint.polled.is_ok());
         poll.is_cut_off = self.active_at.iter().any(|address| self.listed.contains(address))
             && !self.active_at.iter().any(answers_at);
@@ -87,6 +88,16 @@ impl Judgers {
             self.several_at = Some(Instant::now());
         }
         poll
+    }
+
+    /// A judger that answers at a listed address needs no other, such as that of its former proxy.
+    fn note_needed(&mut self, poll: &Poll) {
+        for (address, endpoint) in &mut self.endpoints {
+            let heard = endpoint.polled.as_ref().ok().and_then(|start_id| poll.of(start_id));
+            if heard.is_some_and(|heard| !heard.is_listed || self.listed.contains(address)) {
+                endpoint.needed_at = Some(Instant::now());
+            }
+        }
     }
 
     async fn look_up(&mut self) {
@@ -104,12 +115,12 @@ impl Judgers {
                 self.listed = found;
             }
         }
-        self.endpoints.retain(|address, endpoint| self.listed.contains(address) || is_recent(endpoint.answered_at));
+        self.endpoints.retain(|address, endpoint| self.listed.contains(address) || is_recent(endpoint.needed_at));
         for address in &self.listed {
             self.endpoints.entry(*address).or_insert_with(|| {
                 let Controller { config, tls, .. } = self.controller.clone();
                 let client = Controller::new(config, tls).following(SharedRoute::new(Route::Judger(vec![*address])));
-                Endpoint { client, polled: Err(String::new()), answered_at: None }
+                Endpoint { client, polled: Err(String::new()), needed_at: None }
             });
         }
     }
