@@ -21,11 +21,12 @@ use crate::{DataFolder, Storage, Variables};
 /// The output of `pg_dumpall` in a backup that was made by hand.
 const PLAIN_DUMP: &str = "dump.sql";
 /// The settings with which a copy would use the original's servers, ports or files.
-const NOT_SHARED: [&str; 8] = [
+const NOT_SHARED: [&str; 9] = [
     "BASE_URL",
     "REDIS_URL",
     "JUDGE_RELAY_REDIS_PASSWORD_FILE",
     "HENG_BASE_URL",
+    "HENG_ADDRESSES",
     "JUDGER_LISTEN",
     "JUDGER_SANDBOX",
     "JUDGE_RELAY_ARCHIVE_DIRECTORY",

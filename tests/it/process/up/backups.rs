@@ -42,6 +42,7 @@ fn a_backup_made_by_hand_becomes_a_copy() {
         judge-relay webhooks create site --url "$RELAY/hook"
         mkdir backup && cp "$JUDGE_RELAY_DATA/settings.env" backup
         echo "JUDGER_WORK_DIR=$PWD" >>backup/settings.env
+        echo "HENG_ADDRESSES=${RELAY#http://}" >>backup/settings.env
         printf JUDGER_SANDBOX=%s "$RELAY" >>backup/settings.env
         pg_dumpall --dbname "$DATABASE_URL" --file backup/dump.sql"#,
     );
@@ -52,7 +53,8 @@ fn a_backup_made_by_hand_becomes_a_copy() {
 
     assert!(installation.shell("judge-relay webhooks list").contains("disabled"));
     assert_ne!(installation.shell("echo $RELAY"), address);
-    assert!(fs::read_to_string(installation.path("current.env")).unwrap().contains("JUDGER_SANDBOX=local\n"));
+    let settings = fs::read_to_string(installation.path("current.env")).unwrap();
+    assert!(settings.contains("JUDGER_SANDBOX=local\n") && !settings.contains("HENG_ADDRESSES=127"));
 }
 
 #[tokio::test]
