@@ -28,10 +28,16 @@ struct Transient(String);
 
 /// The caller limits the time. `service` is how the URLs of the service's own files begin.
 pub async fn get(settings: &Settings, url: &Url, known: Option<&Validator>, service: Option<&str>) -> Downloaded {
-    match get_once(settings, &settings.client, url, known, service).await {
-        Err(error) if error.is::<Transient>() => {
-            get_once(settings, &settings.patient_client, url, known, service).await
-        }
+    with_retry(settings, |client| get_once(settings, client, url, known, service)).await
+}
+
+/// Repeats a request once after a transient failure. Each try gets its client for the service.
+async fn with_retry<'a, T, Try: Future<Output = anyhow::Result<T>>>(
+    settings: &'a Settings,
+    request: impl Fn(&'a HttpClient) -> Try,
+) -> anyhow::Result<T> {
+    match request(&settings.client).await {
+        Err(error) if error.is::<Transient>() => request(&settings.patient_client).await,
         result => result,
     }
 }
@@ -65,9 +71,15 @@ async fn get_once(
 
 /// Asks the service for one of its files, and reads only the status of the answer.
 pub async fn check_ticket(settings: &Settings, url: &Url) -> anyhow::Result<()> {
-    let status = send(&settings.client, url, None).await?.status().as_u16();
-    ensure!(status == 200, "the server answers {status}");
-    Ok(())
+    with_retry(settings, |client| check_ticket_once(client, url)).await
+}
+
+async fn check_ticket_once(client: &HttpClient, url: &Url) -> anyhow::Result<()> {
+    match send(client, url, None).await?.status().as_u16() {
+        200 => Ok(()),
+        status @ 500.. => bail!(Transient(format!("the server answers {status}"))),
+        status => bail!("the server answers {status}"),
+    }
 }
 
 /// Whether the URL names one of the service's files. A path with escapes does not: a proxy may decode them into `../`.

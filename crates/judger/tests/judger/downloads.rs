@@ -227,8 +227,15 @@ fn a_hash_opens_no_cache_of_others(rig: &Rig) {
 }
 
 fn a_cached_file_of_the_service_needs_a_ticket(rig: &Rig) {
-    for (ticket, status, kind) in [("a", 200, "Accepted"), ("b", 403, "SystemError"), ("c", 200, "Accepted")] {
-        let url = rig.web.on(&format!("/heng/file/0/ab?ticket={ticket}"), move |_| answer(status, "", b"3"));
+    for (ticket, statuses, kind) in [
+        ("a", [200, 200], "Accepted"),
+        ("b", [403, 200], "SystemError"),
+        ("c", [503, 200], "Accepted"),
+        ("d", [503, 503], "SystemError"),
+    ] {
+        let tries = AtomicUsize::new(0);
+        let in_turn = move |_: &_| answer(statuses[tries.fetch_add(1, Ordering::Relaxed).min(1)], "", b"3");
+        let url = rig.web.on(&format!("/heng/file/0/ab?ticket={ticket}"), in_turn);
         let finish = format!("/heng/finish/{ticket}");
         let urls = json!({"update": rig.web.url("/update"), "finish": rig.web.url(&finish)});
         rig.signed("POST", JUDGES, &with(expecting(hashed(&url, "3")), "/callbackUrls", urls).to_string());
