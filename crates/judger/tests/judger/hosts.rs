@@ -6,6 +6,7 @@ use std::process::Command;
 
 use judge_relay_judger::Isolation;
 use judge_relay_judger::stand_in::Traits;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
 
 use crate::contract::check_rows;
@@ -73,6 +74,20 @@ fn huge_pages_give_a_warning() {
         let warnings = judger(&[&sandbox], "plaintext", &[]).ready().status().sandboxes.remove(0).warnings;
         assert_eq!(warnings.concat().contains("transparent_hugepage"), has_huge_pages, "{warnings:?}");
     }
+}
+
+/// Otherwise a program of the judger's user could keep it from sending descriptors to any watcher.
+#[test]
+fn the_judger_may_open_more_files_than_programs() {
+    const PROGRAMS_FILES_MAX: u64 = 4096;
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    let hard_limit = maximum.unwrap_or(u64::MAX);
+    setrlimit(Resource::Nofile, Rlimit { current: Some(hard_limit.min(PROGRAMS_FILES_MAX)), maximum }).unwrap();
+    let rig = Rig::new(Sandbox::Local, "shell", &[]);
+    let programs_files = (hard_limit / 2).min(PROGRAMS_FILES_MAX);
+    let expected = programs_files.to_string();
+    rig.expect(&job("shell", "ulimit -Hn", &[("", expected.as_str())]), "Accepted");
+    assert!(getrlimit(Resource::Nofile).current >= Some(2 * programs_files));
 }
 
 /// The ids of the processes with this text in their command line.

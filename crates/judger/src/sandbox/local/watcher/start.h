@@ -51,6 +51,14 @@ static void set_limit(int resource, rlim_t value) {
     setrlimit(resource, &limit);
 }
 
+/* The command gets at most half of the judger's limit, which the watcher has inherited. Otherwise the descriptors
+ * that it sends to a socket could keep the judger from sending its own: see ETOOMANYREFS in unix(7). */
+static void limit_open_files(void) {
+    struct rlimit judgers;
+    getrlimit(RLIMIT_NOFILE, &judgers);
+    set_limit(RLIMIT_NOFILE, judgers.rlim_cur / 2 < OPEN_FILES_MAX ? judgers.rlim_cur / 2 : OPEN_FILES_MAX);
+}
+
 /* RLIMIT_NPROC counts a user's processes; since Linux 5.14, those in one user namespace. It suits only if it counts
  * nothing but the watcher and the command. A fork under a limit of 2 shows that. */
 static pid_t fork_with_task_limit(void) {
@@ -117,7 +125,7 @@ static void execute(void) {
     set_limit(RLIMIT_CPU, options.cpu_ms / 1000 + 5);
     /* A file of this size is too large both as output and as a scratch file. */
     set_limit(RLIMIT_FSIZE, larger(options.memory, options.output) + (1 << 20));
-    set_limit(RLIMIT_NOFILE, OPEN_FILES_MAX);
+    limit_open_files();
     /* A program may raise its stack, which counts as memory. */
     set_soft_limit(RLIMIT_STACK, options.stack);
     /* A program that was just written is busy while another starting process has inherited its descriptor. */
