@@ -71,7 +71,8 @@ impl RecentPrograms {
     }
 
     pub fn add(&mut self, key: Key, program: RecentProgram, size: u64, now: Instant) {
-        let bytes = size.max(ENTRY_BYTES_MIN);
+        // The message is in the judger's memory, and may be larger than the program.
+        let bytes = (size + program.report.message.len() as u64).max(ENTRY_BYTES_MIN);
         // A program that can never fit must not push out the others first.
         if bytes > self.bytes_max {
             return;
@@ -137,6 +138,15 @@ mod tests {
             add(&mut programs, tenant, size, Instant::now());
             assert_eq!(kept(&programs), expected);
         }
+    }
+
+    #[test]
+    fn a_message_takes_room() {
+        let mut programs = RecentPrograms::new(ROOM);
+        add(&mut programs, 'a', 1, Instant::now());
+        let report = CompilerResult { time: 0, message: "x".repeat(2 * ENTRY_BYTES_MIN as usize) };
+        programs.add(key('b'), RecentProgram { file: Rc::new(File::of_no_sandbox()), report }, 1, Instant::now());
+        assert_eq!(kept(&programs), "");
     }
 
     #[test]
