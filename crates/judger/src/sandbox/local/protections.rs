@@ -44,6 +44,7 @@ named_enum! {
 pub fn warnings(isolation: Isolation, protections: &[Protection]) -> Vec<String> {
     let lacks = |protection| !protections.contains(&protection);
     let is_bubblewrap = isolation == Isolation::Bubblewrap;
+    let finds_children = is_bubblewrap || Path::new("/proc/thread-self/children").exists();
     let runs_as_root = isolation != Isolation::None && user::is_root() && lacks(Protection::OwnUser);
     let conditions = [
         (isolation == Isolation::None, NO_ISOLATION),
@@ -53,7 +54,7 @@ pub fn warnings(isolation: Isolation, protections: &[Protection]) -> Vec<String>
         (is_bubblewrap && lacks(Protection::SystemCallFilter), NO_FILTER),
         (lacks(Protection::ProcessLimit), NO_PROCESS_LIMIT),
         (lacks(Protection::Cgroup), NO_CGROUP),
-        (lacks(Protection::Cgroup) && !Path::new("/proc/thread-self/children").exists(), NO_CHILDREN),
+        (lacks(Protection::Cgroup) && !finds_children, NO_CHILDREN),
     ];
     let mut warnings: Vec<&str> = conditions.into_iter().filter_map(|(holds, text)| holds.then_some(text)).collect();
     if isolation == Isolation::Landlock && lacks(Protection::OwnUser) {
