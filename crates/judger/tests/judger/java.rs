@@ -34,7 +34,8 @@ fn with_tools(tools: &[(&str, &str)], test: impl Fn(&Rig)) {
     }
     let path = folder.path().display();
     let languages = languages_file(&format!(
-        "java.paths = ['{path}']\njava.contest.environment = ['LC_CTYPE=C.UTF-8', 'PATH={path}:/usr/local/bin:/usr/bin']"
+        "java.paths = ['{path}']\n\
+         java.contest.environment = ['LC_CTYPE=C.UTF-8', 'PATH={path}:/usr/local/bin:/usr/bin']"
     ));
     test(&Rig::new(Sandbox::Local, "java", &["--languages", languages.to_str().unwrap()]));
 }

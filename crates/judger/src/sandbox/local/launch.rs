@@ -31,8 +31,8 @@ pub trait Launcher: Send + Sync {
 pub struct Launch<'a> {
     pub command: &'a Command<'a>,
     pub limits: Limits,
-    /// The command's own folder. It has the [`WORKING_FOLDER`], the [`INPUT_FOLDER`], and a file for each descriptor that
-    /// is written, named by its number.
+    /// The command's own folder. It has the [`WORKING_FOLDER`], the [`INPUT_FOLDER`], and a file for each descriptor
+    /// that is written, named by its number.
     pub folder: &'a Path,
     /// Those files of the folder that are hard links to cached files, by their relative paths.
     pub linked: Vec<PathBuf>,
