@@ -36,7 +36,7 @@ pub struct FailedChecker {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckedSubmission {
     pub id: SubmissionId,
-    /// `None` if its request brings the test data and the checker.
+    /// `None` if its request brings the test data and the checker. These ids sort by their time of upload.
     pub version: Option<Uuid>,
 }
 
@@ -47,10 +47,10 @@ impl FailedChecker {
     }
 
     /// Does this verdict in its problem show a repair? Except for `accepted`, a verdict can come about without the
-    /// checker, so it counts only for another version, or for the submission that the checker failed on.
+    /// checker, so it counts only for a later version, or for the submission that the checker failed on.
     fn is_repaired_by(&self, judged: CheckedSubmission, verdict: Verdict) -> bool {
-        let is_other_version = |failed: CheckedSubmission| judged.version.is_some() && judged.version != failed.version;
-        verdict == Verdict::Accepted || self.on.is_some_and(|failed| failed.id == judged.id || is_other_version(failed))
+        let is_later_version = |failed: CheckedSubmission| judged.version > failed.version;
+        verdict == Verdict::Accepted || self.on.is_some_and(|failed| failed.id == judged.id || is_later_version(failed))
     }
 }
 

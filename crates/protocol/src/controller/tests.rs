@@ -135,6 +135,7 @@ fn only_a_repair_ends_the_report_of_a_checker() {
     for (failed_on, judged, is_reported) in [
         (Some(checked(1, Some(7))), checked(2, Some(7)), true),
         (Some(checked(1, Some(7))), checked(2, None), true),
+        (Some(checked(1, Some(7))), checked(2, Some(6)), true),
         (Some(checked(1, Some(7))), checked(2, Some(8)), false),
         (Some(checked(1, None)), checked(2, None), true),
         (Some(checked(1, None)), checked(1, None), false),
