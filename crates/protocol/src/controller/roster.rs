@@ -15,7 +15,8 @@ use crate::judger_status::{JudgerStatus, SandboxStatus};
 
 /// An active judger that no replica has confirmed for this long gives way to a tested one.
 const UNCONFIRMED_MAX: Duration = Duration::from_secs(5);
-/// After the first doubt, the other replicas get this long to confirm it. They may all have been without PostgreSQL.
+/// After the first doubt, the other replicas get this long to confirm it. They may all have been without PostgreSQL,
+/// and they store the confirmation of an idle judger only every few seconds.
 const DOUBT_MIN: Duration = Duration::from_secs(2);
 /// Then a judger that does not answer gives way even to an untested one, whose status says what is wrong.
 const UNTESTED_AFTER: Duration = Duration::from_secs(30);
