@@ -368,7 +368,7 @@ fn each_free_slot_of_the_judger_gets_one_job_beyond_the_limit() {
         Room::new(&ControllerModel::default(), 1, Vec::new(), running, Some(&report), replicas, at(second))
     };
     assert_eq!([room(0, 1, 1.0), room(3, 1, 1.0), room(9, 1, 1.0)].map(|room| room.free(0)), [5, 2, 1]);
-    assert_eq!([room(0, 2, 1.0), room(0, 1, 9.0)].map(|room| room.free(0)), [3, 1], "shared, and only while fresh");
+    assert_eq!([room(0, 2, 1.0), room(0, 1, 13.0)].map(|room| room.free(0)), [3, 1], "shared, and only while fresh");
     let mut room = room(0, 1, 1.0);
     (0..5).for_each(|id| room.sent(Uuid::from_u128(id)));
     for id in 0..4 {
