@@ -1,4 +1,5 @@
-# judge-relay on one machine, with its stores, the judger and a go-judge sandbox. docs/deployment.md has the steps.
+# judge-relay on one machine, with its stores, the judger and a go-judge sandbox.
+# docs/operating/deployment.md has the steps.
 # The secrets come from the file .env. Use letters and digits only, because the passwords are put into URLs.
 name: judge-relay
 
@@ -66,7 +67,8 @@ services:
     privileged: true
     # Under cgroup v2, go-judge divides the cgroup that it runs in. A private cgroup namespace hides its name.
     cgroup: host
-    # Its file cache, which takes only the memory that it uses. This holds the largest cases in four slots: docs/sandbox.md.
+    # Its file cache, which takes only the memory that it uses. This holds the largest cases in four slots:
+    # docs/reference/sandbox.md.
     shm_size: ${SANDBOX_CACHE:-5g}
     # The judger limits the jobs. -parallelism only has to allow its slots, at most 256, and four tasks of its own.
     # -silent keeps the token out of the log with any image. Our image still logs warnings and errors.

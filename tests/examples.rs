@@ -1,4 +1,4 @@
-//! Runs the manual's examples against the demo or `up`. docs/testing.md explains the marks that a page may use.
+//! Runs the manual's examples against the demo or `up`. docs/internals/testing.md explains the marks that a page may use.
 #![allow(clippy::panic, clippy::expect_used, clippy::unwrap_used, reason = "all of it is tests")]
 
 #[path = "tidy/pages.rs"]
@@ -23,20 +23,20 @@ const LIMIT: Duration = Duration::from_secs(240);
 /// The pages whose examples need real judging. The others choose verdicts and delays with comments, as the fake controller reads them.
 const REALLY_JUDGED: [&str; 7] = [
     "README.md",
-    "docs/exercises.md",
-    "docs/explanations.md",
-    "docs/runs.md",
-    "docs/languages.md",
-    "docs/problems.md",
-    "docs/request.md",
+    "docs/guides/exercises.md",
+    "docs/guides/explanations.md",
+    "docs/guides/runs.md",
+    "docs/reference/languages.md",
+    "docs/guides/problems.md",
+    "docs/reference/request.md",
 ];
 
 /// The pages that start `judge-relay up` themselves, and so need no demo.
-const TUTORIAL: &str = "docs/tutorial.md";
-const COURSE: &str = "docs/course.md";
-const ONE_MACHINE: &str = "docs/one-machine.md";
+const TUTORIAL: &str = "docs/start/tutorial.md";
+const COURSE: &str = "docs/start/course.md";
+const ONE_MACHINE: &str = "docs/start/one-machine.md";
 /// Its examples continue those of [`ONE_MACHINE`].
-const BACKUPS: &str = "docs/backups.md";
+const BACKUPS: &str = "docs/operating/backups.md";
 
 /// Stops the last command that [`in_another_terminal`] has started.
 const CTRL_C: &str = r#"if [ -n "${RUNNING-}" ]; then kill "$RUNNING"; wait "$RUNNING"; fi"#;

@@ -113,4 +113,4 @@ jobs:
           GH_REPO: ${{ github.repository }}
         run: |
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "judge-relay ${GITHUB_REF_NAME#v}" \
-            --notes "What has changed: $GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/docs/upgrading.md" ./*
+            --notes "What has changed: $GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md" ./*

@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: No replica of judge-relay reports metrics
           action: >-
-            Check whether its pods run and why they exited (exit codes: docs/deployment.md), then whether Prometheus reaches /metrics. Submissions cannot be
+            Check whether its pods run and why they exited (exit codes: docs/operating/deployment.md), then whether Prometheus reaches /metrics. Submissions cannot be
             made, and the judge repeats its callbacks for a while only.
 
       - alert: JudgeRelayCollectorFailed
@@ -64,7 +64,7 @@ groups:
           action: >-
             "judge-relay data-loss show" has the time range. First repeat its problem uploads.
             Have clients repeat their requests of that range with the same keys, then
-            acknowledge the loss (docs/data-loss.md).
+            acknowledge the loss (docs/operating/data-loss.md).
 
       - alert: JudgeRelaySeveralPrimaries
         expr: max(judge_relay_several_primaries) > 0
@@ -72,7 +72,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: Several PostgreSQL servers take writes
-          action: GET /v1/status names them. Stop the one that should not be the primary, or remove it from DATABASE_URL (docs/data-loss.md).
+          action: GET /v1/status names them. Stop the one that should not be the primary, or remove it from DATABASE_URL (docs/operating/data-loss.md).
 
       - alert: JudgeRelayOriginalOrCopy
         expr: max(judge_relay_awaits_copy_decision) > 0
@@ -80,7 +80,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: Jobs and webhooks wait, because the database may be a copy
-          action: Run "judge-relay database original" or "judge-relay database copy" (docs/backups.md).
+          action: Run "judge-relay database original" or "judge-relay database copy" (docs/operating/backups.md).
 
       - alert: JudgeRelayActorDown
         expr: judge_relay_actor_up == 0
@@ -297,7 +297,7 @@ groups:
         annotations:
           summary: 'Replication slot {{ $labels.slot }} is {{ $labels.status }}'
           action: >-
-            If it is unreserved, let its reader catch up now or raise max_slot_wal_keep_size. If it is lost, drop it and set its reader up again (docs/cdc.md).
+            If it is unreserved, let its reader catch up now or raise max_slot_wal_keep_size. If it is lost, drop it and set its reader up again (docs/guides/cdc.md).
 
       - alert: JudgeRelayDeadRows
         expr: max by (table) (judge_relay_table_dead_rows > 1e6 > judge_relay_table_live_rows)

@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains the installation, and docs/configuration.md the variables.
+# docs/operating/kubernetes.md explains the installation, and docs/reference/configuration.md the variables.
 
 # Built from the Dockerfile and pushed to your registry.
 image: judge-relay:0.5.0
@@ -35,7 +35,7 @@ database:
 # A processor limit would only add latency when a contest begins.
 resources:
   requests: { cpu: 250m, memory: 256Mi }
-  # The sum in docs/performance.md#memory.
+  # The sum in docs/operating/performance.md#memory.
   limits: { memory: 2097Mi }
 
 # Each replica's temporary folder, which holds uploads while they are checked.
@@ -96,7 +96,7 @@ judger:
   replicas: 2
   # By default `image`. With its own, an upgrade of the service does not restart the judger.
   image: ""
-  # Its flags as variables, such as JUDGER_ONLY_LANGUAGES; see docs/judges.md.
+  # Its flags as variables, such as JUDGER_ONLY_LANGUAGES; see docs/operating/judges.md.
   env: {}
   # The contents of the files that JUDGER_LANGUAGES, JUDGER_TESTLIB and JUDGER_CA_FILE name, by variable.
   files: {}
@@ -131,7 +131,7 @@ sandbox:
   # go-judge's file cache, which counts as memory. By default 2Gi, and 768Mi for each slot.
   cacheSize: ""
   # A core for each slot keeps times comparable. Unless you set a memory limit, the memory follows from the slots:
-  # two request 7168Mi, with a limit of 9984Mi. See docs/sandbox.md.
+  # two request 7168Mi, with a limit of 9984Mi. See docs/reference/sandbox.md.
   resources:
     requests: { cpu: 2 }
   nodeSelector: {}

@@ -131,7 +131,7 @@ async fn redis(streams: &Streams) -> anyhow::Result<String> {
     }
     let tried = async { streams.takes_writes().await.and(streams.lengths(&[Destination::EVENTS]).await) };
     let advice = "REDIS_URL must lead to a primary with free memory, whose ACL allows the keys of JUDGE_RELAY_REDIS_PREFIX and the \
-                  commands in docs/stores.md";
+                  commands in docs/operating/stores.md";
     tried.await.map(|_| "it takes writes".to_owned()).map_err(|error| anyhow!("{error}; {advice}"))
 }
 

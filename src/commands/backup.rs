@@ -70,7 +70,7 @@ pub(super) fn restore(options: &RestoreOptions) -> ExitCode {
         Purpose::TrialCopy => out!("Restored as a trial copy, as of {since}. Start it with: {start}"),
         Purpose::Replacement => {
             out!("Restored. Stop the original if it still runs, then: {start}");
-            out!("Repeat the uploads and requests since {since}, which the backup lacks (docs/backups.md).");
+            out!("Repeat the uploads and requests since {since}, which the backup lacks (docs/operating/backups.md).");
         }
     }
     ExitCode::SUCCESS

@@ -17,7 +17,7 @@ use super::client::Client;
 use super::progress::Display;
 use super::{LOOK_EVERY, STANDSTILL};
 
-const ALTERNATIVES: &str = "Alternatives: --judge URL uses a go-judge (docs/judges.md). Without --judge the demo needs no sandbox, \
+const ALTERNATIVES: &str = "Alternatives: --judge URL uses a go-judge (docs/operating/judges.md). Without --judge the demo needs no sandbox, \
     and only imitates judging.";
 /// A go-judge that has a fault for this long is not merely starting.
 const FAULT_LIMIT: Duration = Duration::from_secs(8);

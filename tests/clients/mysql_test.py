@@ -1,4 +1,4 @@
-"""The example site of docs/mysql.md, on a MariaDB and a `judge-relay up` of its own."""
+"""The example site of docs/guides/mysql.md, on a MariaDB and a `judge-relay up` of its own."""
 
 import contextlib
 import getpass

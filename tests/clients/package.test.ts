@@ -56,7 +56,7 @@ test("only authentic and recent webhooks pass", () => {
 });
 
 test("a signature is that of the manual", () => {
-  const manual = readFileSync("../../docs/webhooks.md", "utf8");
+  const manual = readFileSync("../../docs/guides/webhooks.md", "utf8");
   const secret = manual.match(/`(whsec_\w+=*)`/)?.[1] ?? "";
   const text = manual.match(/^\{"id".*/m)?.[0] ?? "";
   for (const [name, value] of Object.entries(signWebhook(secret, text, { at: new Date(1896091201000) }))) {

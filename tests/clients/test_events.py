@@ -20,7 +20,7 @@ from judge_relay import (
 )
 from judge_relay.schema import SubmissionJudgedData, SubmissionParkedData
 
-MANUAL = Path("../../docs/webhooks.md").read_text()
+MANUAL = Path("../../docs/guides/webhooks.md").read_text()
 SECRET = re.findall(r"`(whsec_\w+=*)`", MANUAL)[0]
 BODY = re.findall(r'^\{"id".*', MANUAL, re.MULTILINE)[0]
 

@@ -1,4 +1,4 @@
-//! The claims in `docs/testing.md` against the drills and tests that they name. Whether one shows what its row says, only a reader can tell.
+//! The claims in `docs/internals/testing.md` against the drills and tests that they name. Whether one shows what its row says, only a reader can tell.
 
 use judge_relay_lab::drill::DRILLS;
 
@@ -8,7 +8,7 @@ use super::{assert_none, text_of};
 
 #[test]
 fn every_claim_names_drills_and_tests_that_exist_and_every_drill_is_named() {
-    let page = text_of("docs/testing.md");
+    let page = text_of("docs/internals/testing.md");
     let mut problems = Vec::new();
     for name in quoted(&page) {
         let exists = match name.strip_prefix("drill ") {
@@ -35,7 +35,7 @@ fn every_claim_names_drills_and_tests_that_exist_and_every_drill_is_named() {
 fn the_main_test_of_every_guarantee_always_runs() {
     assert!(is_slow("it::faults::interleaving::promises_are_kept_at_every_cut_point"));
     assert!(is_system_test("it::process::up::open_submissions_survive_a_kill_of_everything"));
-    let page = text_of("docs/testing.md");
+    let page = text_of("docs/internals/testing.md");
     let guarantees = page.split("\n## ").find(|section| section.starts_with("Guarantees\n")).expect("the section");
     let tests: Vec<&str> = quoted(guarantees).filter(|name| name.contains("::")).collect();
     assert!(tests.len() > 20, "only {} tests were found", tests.len());

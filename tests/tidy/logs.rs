@@ -17,7 +17,7 @@ const SUBJECTS: [(&str, &str); 9] = [
 
 #[test]
 fn lines_have_the_ids_of_their_subjects() {
-    let manual = text_of("docs/monitoring.md");
+    let manual = text_of("docs/operating/monitoring.md");
     let mut problems = Vec::new();
     for (path, text) in sources(PRODUCT) {
         let starts = ["log::error!(", "log::warn!(", "log::info!(", "log::debug!("];
@@ -30,7 +30,7 @@ fn lines_have_the_ids_of_their_subjects() {
                 problems.push(format!("{path}: {message} lacks the field {name}"));
             }
             for name in names.iter().filter(|name| !name.is_empty() && !manual.contains(&format!("`{name}`"))) {
-                problems.push(format!("{path}: docs/monitoring.md lacks the field {name} of {message}"));
+                problems.push(format!("{path}: docs/operating/monitoring.md lacks the field {name} of {message}"));
             }
         }
     }

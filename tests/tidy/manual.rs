@@ -35,7 +35,7 @@ fn every_variable_is_listed_as_in_the_help() {
         };
         format!("| `{}` | {default} | {} |", variable.name, variable.meaning)
     });
-    assert_table("docs/configuration.md", "variable", rows);
+    assert_table("docs/reference/configuration.md", "variable", rows);
 }
 
 #[test]
@@ -50,12 +50,12 @@ fn every_metric_is_listed_with_its_labels() {
             Some((_, labels)) => format!("| `{name}` | {} |", labels.replace(['"', ']'], "")),
             None => format!("| `{name}` | |"),
         });
-    assert_table("docs/monitoring.md", "metric", rows);
+    assert_table("docs/reference/metrics.md", "metric", rows);
 }
 
 #[test]
 fn every_code_of_the_status_is_listed() {
-    let page = text_of("docs/monitoring.md");
+    let page = text_of("docs/reference/notices.md");
     let mut codes = Vec::new();
     for (_, text) in sources("crates/operations/src/reports/status") {
         let text: String = text.split_whitespace().collect();
@@ -70,7 +70,7 @@ fn every_code_of_the_status_is_listed() {
 
 #[test]
 fn every_command_is_listed() {
-    let page = text_of("docs/operations.md");
+    let page = text_of("docs/operating/operations.md");
     let table = page.split("\n\n").find(|block| block.starts_with("| purpose | commands |")).expect("the table");
     let program = judge_relay::commands::definition();
     let commands: BTreeSet<&str> = program.get_subcommands().map(|command| command.get_name()).collect();
@@ -138,7 +138,7 @@ fn files_routes_and_variables_in_the_text_exist() {
 
 #[test]
 fn consumers_of_every_kind_get_the_same_rule_for_duplicates() {
-    for page in ["cdc", "events", "operations", "own-events", "webhooks"] {
+    for page in ["guides/cdc", "guides/events", "guides/own-events", "guides/webhooks", "operating/operations"] {
         let text = text_of(&format!("docs/{page}.md"));
         assert!(text.contains("#apply-each-event-once)"), "docs/{page}.md does not link to the rule");
         assert!(

@@ -3,12 +3,19 @@
 use std::fs;
 use std::path::Path;
 
+/// The folders of `docs` that hold pages.
+const PARTS: [&str; 5] = ["start", "guides", "operating", "reference", "internals"];
+const OUTSIDE_THE_PARTS: [&str; 5] = ["README.md", "CONTRIBUTING.md", "SECURITY.md", "actors.md", "docs/README.md"];
+
 /// Path from the root of the repository, and text, of every page.
 pub fn pages() -> Vec<(String, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let docs = fs::read_dir(root.join("docs")).expect("the directory").flatten();
-    let mut paths = ["README.md", "CONTRIBUTING.md", "SECURITY.md", "actors.md"].map(str::to_owned).to_vec();
-    paths.extend(docs.map(|file| format!("docs/{}", file.file_name().display())).filter(|path| path.ends_with(".md")));
+    let mut paths = OUTSIDE_THE_PARTS.map(str::to_owned).to_vec();
+    for part in PARTS {
+        let files = fs::read_dir(root.join("docs").join(part)).expect("the directory").flatten();
+        let files = files.map(|file| format!("docs/{part}/{}", file.file_name().display()));
+        paths.extend(files.filter(|path| path.ends_with(".md")));
+    }
     paths.sort();
     paths.iter().map(|path| (path.clone(), fs::read_to_string(root.join(path)).expect("a readable page"))).collect()
 }

@@ -187,7 +187,7 @@ impl std::fmt::Debug for Secret {
     }
 }
 
-/// One variable, for `--help` and docs/configuration.md.
+/// One variable, for `--help` and docs/reference/configuration.md.
 #[derive(Clone, Copy, Debug)]
 pub struct Variable {
     pub name: &'static str,

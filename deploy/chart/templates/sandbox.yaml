@@ -2,7 +2,7 @@
 {{- $sandbox := .Values.sandbox }}
 {{- $name := print (include "judge-relay.name" .) "-sandbox" }}
 {{- $this := dict "root" . "name" $name }}
-{{- /* In MiB; docs/sandbox.md explains the numbers. */}}
+{{- /* In MiB; docs/reference/sandbox.md explains the numbers. */}}
 {{- $files := mul $sandbox.slots 768 }}
 {{- $programs := mul $sandbox.slots 2304 }}
 {{- $cacheSize := $sandbox.cacheSize | default (printf "%dMi" (add 2048 $files)) }}

@@ -1,4 +1,4 @@
-//! Every route, with every role and a foreign tenant, against the tables of `docs/security.md`.
+//! Every route, with every role and a foreign tenant, against the tables of `docs/reference/security.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -25,7 +25,7 @@ const SERVICE_ERROR: &str = "service-error";
 
 /// The first two cells of each row of a table of the manual.
 fn table(heading: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
-    let mut blocks = include_str!("../../../docs/security.md").split("\n\n");
+    let mut blocks = include_str!("../../../docs/reference/security.md").split("\n\n");
     blocks.find(|block| block.starts_with(&format!("| {heading} |"))).unwrap().lines().skip(2).map(|row| {
         let cells: Vec<&str> = row.split('|').map(str::trim).collect();
         (cells[1], cells[2])
@@ -74,7 +74,7 @@ fn the_manual_lists_every_route() {
     }
     let listed: BTreeSet<String> = routes().map(|route| format!("{} {}", route.method, route.path)).collect();
     let different: Vec<_> = served.symmetric_difference(&listed).collect();
-    assert!(different.is_empty(), "the routes in docs/security.md differ from the code: {different:?}");
+    assert!(different.is_empty(), "the routes in docs/reference/security.md differ from the code: {different:?}");
 }
 
 #[derive(Clone, Copy, Debug)]

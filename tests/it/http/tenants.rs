@@ -1,4 +1,4 @@
-//! The rules behind `docs/security.md` that its table of routes does not show: shared controls, tokens, sign-in, error texts.
+//! The rules behind `docs/reference/security.md` that its table of routes does not show: shared controls, tokens, sign-in, error texts.
 
 use actix::{Actor, Arbiter, Context, Supervised};
 use futures_util::future::join_all;

@@ -1,4 +1,4 @@
-//! The resource limits of `docs/security.md`, on a real process.
+//! The resource limits of `docs/reference/security.md`, on a real process.
 
 use futures_util::StreamExt;
 use futures_util::future::join_all;
@@ -139,7 +139,7 @@ async fn waits_and_bodies_at_their_limits_stay_below_the_sum_of_the_formula() {
         "{without_waits} MiB at first, {with_waits} MiB with the waits, {peak} MiB with all; \
          {batches} batches and {finishes} finishes were stored"
     );
-    let manual = include_str!("../../../docs/performance.md").split_once("| sum | | ").unwrap().1;
+    let manual = include_str!("../../../docs/operating/performance.md").split_once("| sum | | ").unwrap().1;
     assert!(peak + saved_mib < manual.split(' ').next().unwrap().replace(',', "").parse().unwrap(), "{peak} MiB");
 }
 

@@ -1,4 +1,4 @@
-//! Bounds on what one caller can use of a replica. `docs/security.md` lists them.
+//! Bounds on what one caller can use of a replica. `docs/reference/security.md` lists them.
 
 pub(super) mod bodies;
 pub mod connections;

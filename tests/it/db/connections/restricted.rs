@@ -13,7 +13,7 @@ use crate::harness::database::{rows, until};
 
 /// The manual's rules for the user `relay`, with the password `secret`.
 fn documented_acl() -> &'static str {
-    include_str!("../../../../docs/stores.md").lines().find_map(|line| line.strip_prefix("user ")).unwrap()
+    include_str!("../../../../docs/operating/stores.md").lines().find_map(|line| line.strip_prefix("user ")).unwrap()
 }
 
 async fn judges_before_and_after_a_flush(server: &PrivateRedis, url: &str) -> TestApp<Processes> {

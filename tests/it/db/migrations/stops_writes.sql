@@ -12,7 +12,7 @@ begin
                 and mode in ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')
         )
     then
-        raise exception 'it stops writes while it reads a large table; see "Write a migration" in docs/database.md';
+        raise exception 'it stops writes while it reads a large table; see "Write a migration" in docs/internals/database.md';
     end if;
 end
 $$;

@@ -98,7 +98,10 @@ async fn sources_match_the_migrations() {
     migrations::run(&database.stores.database_url).await.unwrap();
     let migrated = objects(&database).await;
     let differences = differences(&migrated, &make_from_sources(&database).await);
-    assert!(differences.is_empty(), "{differences:#?}\nSee \"Change a function, view or trigger\" in docs/database.md");
+    assert!(
+        differences.is_empty(),
+        "{differences:#?}\nSee \"Change a function, view or trigger\" in docs/internals/database.md"
+    );
 }
 
 #[tokio::test]

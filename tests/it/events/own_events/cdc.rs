@@ -14,7 +14,8 @@ const CREATE_SLOT: &str = "select pg_create_logical_replication_slot('connector'
 
 /// Runs the manual's script, and returns the connector's configuration.
 fn set_up(service_url: &str, admin_url: &str) -> Value {
-    let script = include_str!("../../../../docs/cdc.md").split("```").nth(1).unwrap().strip_prefix("sh").unwrap();
+    let script =
+        include_str!("../../../../docs/guides/cdc.md").split("```").nth(1).unwrap().strip_prefix("sh").unwrap();
     let directory = tempfile::tempdir().unwrap();
     let urls = [("DATABASE_URL", service_url), ("ADMIN_URL", admin_url)];
     let output = Command::new("bash").args(["-ec", script]).envs(urls).current_dir(&directory).output().unwrap();

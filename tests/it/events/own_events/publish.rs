@@ -114,7 +114,8 @@ async fn each_limit_is_exact_and_its_error_names_the_argument() {
 async fn a_role_needs_the_grant_and_keeps_to_its_tenants() {
     let database = TestDatabase::fresh().await;
     let role = format!("role_{}", Uuid::new_v4().simple());
-    let grant = include_str!("../../../../docs/own-events.md").lines().find(|line| line.starts_with("grant ")).unwrap();
+    let grant =
+        include_str!("../../../../docs/guides/own-events.md").lines().find(|line| line.starts_with("grant ")).unwrap();
     for (change, expected) in [
         (format!("create role {role}"), ["42501", "42501"]),
         (grant.replace("judge", &role), ["ok", "ok"]),

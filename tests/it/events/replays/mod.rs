@@ -103,7 +103,7 @@ async fn finished(relay: &TestApp<ByHand>, id: Uuid) -> Replay {
     }
 }
 
-/// The consumer's rule in docs/events.md: unseen ids that are not older than what is known take effect.
+/// The consumer's rule in docs/guides/events.md: unseen ids that are not older than what is known take effect.
 fn effects(entries: &[Seen]) -> usize {
     let (mut inbox, mut newest, mut effects) = (HashSet::new(), HashMap::new(), 0);
     for entry in entries {

@@ -212,7 +212,7 @@ async fn own_events_arrive_signed_and_in_order() {
 
 #[actix::test]
 async fn the_request_in_the_manual_has_a_valid_signature_and_the_form_of_a_real_one() {
-    let manual = include_str!("../../../../docs/webhooks.md");
+    let manual = include_str!("../../../../docs/guides/webhooks.md");
     let between = |start: &str, end: &str| manual.split_once(start).unwrap().1.split_once(end).unwrap().0;
     let (head, body) = between("POST /webhook HTTP/1.1\n", "\n```").split_once("\n\n").unwrap();
     let headers: BTreeMap<_, _> = head.lines().map(|line| line.split_once(": ").unwrap()).collect();

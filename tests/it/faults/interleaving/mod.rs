@@ -1,5 +1,5 @@
 //! The crash sweep: a seed interleaves the actors of several processes and crashes (cuts) them. One such run is a
-//! `Story`. docs/testing.md explains what a seed determines, and how to run more seeds.
+//! `Story`. docs/internals/testing.md explains what a seed determines, and how to run more seeds.
 
 mod callers;
 mod cuts;

@@ -10,7 +10,7 @@ use crate::harness::database::TestDatabase;
 
 const COMMANDS: &str = include_str!("../../../../crates/judger/src/languages/built_in.toml");
 const PROGRAMS: &str = include_str!("../../../../scripts/programs.toml");
-const MANUAL: &str = include_str!("../../../../docs/languages.md");
+const MANUAL: &str = include_str!("../../../../docs/reference/languages.md");
 
 /// The first parts of the names of a TOML file's tables. `plaintext` is left out, since it is no programming language.
 fn languages_in(toml: &str) -> BTreeSet<&str> {
@@ -45,7 +45,10 @@ async fn all_lists_agree() {
         assert_eq!(aliases_in_judger(name), language.aliases, "built_in.toml has other aliases for {name}");
         let row = MANUAL.lines().find(|line| line.starts_with(&format!("| `{name}`"))).unwrap_or_default();
         for spelling in language.names() {
-            assert!(row.contains(&format!("`{spelling}`")), "the table in docs/languages.md lacks {spelling}");
+            assert!(
+                row.contains(&format!("`{spelling}`")),
+                "the table in docs/reference/languages.md lacks {spelling}"
+            );
             assert_sql_agrees(&database, &spelling.to_uppercase()).await;
         }
     }

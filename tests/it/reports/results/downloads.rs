@@ -44,7 +44,7 @@ fn grade(site: &TestApp<Processes>, files: &[&str], options: &[&str]) -> Graded 
 }
 
 pub(super) fn pattern_in_manual(platform: &str) -> &'static str {
-    let mut lines = include_str!("../../../../docs/results.md").lines();
+    let mut lines = include_str!("../../../../docs/guides/results.md").lines();
     lines.find(|line| line.starts_with(&format!("| {platform} |"))).unwrap().split('\'').nth(1).unwrap()
 }
 

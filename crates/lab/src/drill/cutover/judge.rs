@@ -1,4 +1,4 @@
-//! A back end with two pipelines, as docs/cutover.md describes it. It counts every verdict that either gives it, so only the
+//! A back end with two pipelines, as docs/guides/cutover.md describes it. It counts every verdict that either gives it, so only the
 //! service's answers keep a submission from being counted twice.
 
 use std::cell::RefCell;

@@ -138,7 +138,7 @@ mod tests {
             }
         }
         // The manual lists every code between backticks.
-        let codes = include_str!("../../../../../docs/monitoring.md").split('`');
+        let codes = include_str!("../../../../../docs/reference/notices.md").split('`');
         codes.for_each(|code| follow(&[code]));
     }
 }

@@ -2,7 +2,7 @@
 -- that it wrote; the others have a key that is taken or a lane that does not exist. Each array has one element for each
 -- submission.
 --
--- The inserts into `submissions`, `judge_requests` and `outbox_events` fire triggers. "Triggers" in docs/database.md
+-- The inserts into `submissions`, `judge_requests` and `outbox_events` fire triggers. "Triggers" in docs/internals/database.md
 -- lists them, with their files.
 --
 -- enqueue() runs it with the owner's rights and with our schema in the search path, where other roles may be able to
