@@ -51,7 +51,7 @@ fn every_metric_is_listed() {
 
 #[test]
 fn the_example_adds_a_language_and_changes_one() {
-    assert!(text_of("reference/languages.md").contains(&text_of("examples/languages.toml")));
+    assert!(text_of("operating/add-languages.md").contains(&text_of("examples/languages.toml")));
     let rig = Rig::new(Sandbox::Local, "perl,cpp", &["--languages", &format!("{DOCS}/examples/languages.toml")]);
     rig.expect(&sum(program("pl", "print 1 + 2;")), "Accepted");
     rig.expect(
