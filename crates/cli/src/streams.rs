@@ -83,19 +83,20 @@ fn stream_table(streams: &[StreamReport]) -> String {
     table(&head, &streams.iter().flat_map(lines).collect::<Vec<_>>())
 }
 
-/// Lists the processes.
+/// Lists the replicas.
 pub(super) fn instances(arguments: &InstanceArguments) -> ExitCode {
     arguments.operation.run(async |pool| {
         let rows = instances::list(pool).await?;
         let row = |row: &InstanceReport| {
-            let life = if row.is_alive { "lives" } else { "is silent" };
+            let state = if row.is_alive { "up" } else { "down" };
             let mut cells =
-                vec![row.instance_id.to_string(), row.hostname.clone(), row.version.clone(), life.to_owned()];
+                vec![row.instance_id.to_string(), row.hostname.clone(), row.version.clone(), state.to_owned()];
             cells.extend([time(row.started_at), time(row.heartbeat_at), row.sending.to_string()]);
             cells.push(row.troubled_actors.join(", "));
             cells
         };
-        let head = ["process", "host", "version", "", "heard since", "last heard", "sending", "actors not running"];
+        let head =
+            ["replica", "host", "version", "state", "up since", "last heartbeat", "sending", "actors not running"];
         let text = table(&head, &rows.iter().map(row).collect::<Vec<_>>());
         Ok(CommandOutput::of(&rows, text, true))
     })

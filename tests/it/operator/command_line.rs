@@ -85,7 +85,8 @@ async fn streams_and_processes_are_listed() {
     database
         .execute("insert into instances (instance_id, hostname, version) values (gen_random_uuid(), 'pod-7', '0')")
         .await;
-    assert!(text(&database, &["instances"]).contains("pod-7"));
+    let replicas = text(&database, &["instances"]);
+    assert!(replicas.contains("last heartbeat") && replicas.contains("pod-7"), "{replicas}");
 }
 
 #[tokio::test]
