@@ -110,6 +110,9 @@ impl<'a> Story<'a> {
         let mut story = Story::new(seed, world, cuts).await;
         let already = story.fate.below(4);
         story.begins(already).await;
+        if aim(seed).0 == steward::NAME {
+            story.commands_the_steward().await;
+        }
         for _ in 0..STEPS {
             story.step().await;
         }
@@ -157,6 +160,19 @@ impl<'a> Story<'a> {
             self.all_end();
             self.calms_down().await;
         }
+    }
+
+    /// Without a command, the Steward's pass is mostly one statement, and so has no point at which to cut it.
+    async fn commands_the_steward(&mut self) {
+        self.calms_down().await;
+        self.note("an operator has a command for process 0".to_owned());
+        let command = format!(
+            "insert into actor_orders (id, instance_id, actor, what, ordered_by)
+             values (gen_random_uuid(), '{}', 'NoSuchActor', 'restart', 'ann')",
+            self.replicas[0].engine.instance
+        );
+        awake(self.world.database.execute(&command)).await;
+        self.wake(0, steward::NAME);
     }
 
     /// The controller has a finish for every job that it has not ended.
