@@ -10,6 +10,7 @@ fn files_of(test: &str) -> Vec<String> {
     parts.pop();
     let directory = match parts.first() {
         Some(&"judge_relay") | None => "src".to_owned(),
+        Some(&"judger") => "crates/judger/tests/judger".to_owned(),
         Some(name) => match name.strip_prefix("judge_relay_") {
             Some(member) => format!("crates/{}/src", member.replace('_', "-")),
             None => format!("tests/{name}"),

@@ -16,7 +16,7 @@ fn local() {
 
 #[test]
 fn go_judge() {
-    run_cases(&Rig::new(Sandbox::GoJudge, LANGUAGES, &[]), &[&validators, &interactors]);
+    run_cases(&Rig::new(Sandbox::GoJudge, LANGUAGES, &[]), &[&the_comparison, &validators, &interactors]);
 }
 
 fn icpc(program: Value, arguments: Value) -> Value {

@@ -1,4 +1,4 @@
-//! The way to the service and the sandboxes: dead replicas behind a load balancer, slow hosts, and IPv6.
+//! The way to the service and the sandboxes: dead replicas and sandboxes, slow hosts, and IPv6.
 
 use std::io::Write;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
@@ -10,7 +10,7 @@ use serde_json::json;
 use socket2::{Domain, SockFilter, SockRef, Socket, Type};
 
 use crate::harness::{GoJudge, JUDGES, Rig, Sandbox, by_url, kinds_of, plain, with};
-use crate::sandboxes::judger;
+use crate::sandboxes::{judger, slow, until_working};
 use crate::web::{self, Message, Web, answer};
 
 /// From now on, the packets to this socket vanish, as if its host had lost power.
@@ -94,4 +94,26 @@ fn everything_may_have_an_ipv6_address() {
     service.file("/heng/file/1", "3");
     let finish = submit(&rig, &service.url(""), 1);
     assert_eq!(kinds_of(&service.until_request(&finish).json()["result"]), "Accepted");
+}
+
+#[test]
+fn the_jobs_of_a_dead_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
+    let (dying, other) = (GoJudge::start(), GoJudge::start());
+    let rig = judger(&[&dying, &other], "shell", &[]);
+    until_working(&rig, 2);
+    dying.server.hang(true);
+    let jobs = [rig.submit(&slow()), rig.submit(&slow())];
+    let address = dying.address;
+    drop(dying);
+    assert_eq!(jobs.map(|job| kinds_of(&rig.result(job))), ["Accepted"; 2]);
+    until_working(&rig, 1);
+    assert!(rig.get("/metrics").body.contains(&format!("judge_relay_judger_sandbox_up{{sandbox=\"{address}\"}} 0")));
+
+    drop(other);
+    until_working(&rig, 0);
+    assert_eq!(rig.get("/readyz").word(), "503");
+    let waiting = rig.submit(&slow());
+    let _returned = GoJudge::at(address, Traits::default());
+    assert_eq!(kinds_of(&rig.result(waiting)), "Accepted");
+    assert!(jobs.iter().all(|job| rig.web.requests(&format!("/job/{job}/finish")).len() == 1));
 }

@@ -26,30 +26,8 @@ pub fn until_fault(rig: &Rig, text: &str) {
     until(|| rig.status().sandboxes.pop()?.fault, |fault| fault.as_ref().is_some_and(|fault| fault.contains(text)));
 }
 
-fn slow() -> Value {
+pub fn slow() -> Value {
     sum(program("shell", "sleep 1; echo 3"))
-}
-
-#[test]
-fn the_jobs_of_a_dead_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
-    let (dying, other) = (GoJudge::start(), GoJudge::start());
-    let rig = judger(&[&dying, &other], "shell", &[]);
-    until_working(&rig, 2);
-    dying.server.hang(true);
-    let jobs = [rig.submit(&slow()), rig.submit(&slow())];
-    let address = dying.address;
-    drop(dying);
-    assert_eq!(jobs.map(|job| kinds_of(&rig.result(job))), ["Accepted"; 2]);
-    until_working(&rig, 1);
-    assert!(rig.get("/metrics").body.contains(&format!("judge_relay_judger_sandbox_up{{sandbox=\"{address}\"}} 0")));
-
-    drop(other);
-    until_working(&rig, 0);
-    assert_eq!(rig.get("/readyz").word(), "503");
-    let waiting = rig.submit(&slow());
-    let _returned = GoJudge::at(address, Traits::default());
-    assert_eq!(kinds_of(&rig.result(waiting)), "Accepted");
-    assert!(jobs.iter().all(|job| rig.web.requests(&format!("/job/{job}/finish")).len() == 1));
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod steps;
 
 use tokio_postgres::Client;
 
+use self::receiver::Receiver;
 use crate::harness::database::rows;
 
 /// Logs events with names such as `a1`: the letter is the aggregate, and the whole name is the type.
@@ -20,6 +21,20 @@ async fn log_events(database: &Client, tenant: &str, names: &str) {
     );
     rows(database, &sql).await;
     rows(database, "select append_event_log(10000, true)").await;
+}
+
+#[actix::test]
+async fn a_failed_event_is_sent_again_before_the_next() {
+    let app = service::start().await;
+    let receiver = Receiver::start().await;
+    service::run(&app, &format!("webhooks create hook --url {}", receiver.url()), 0).await;
+    log_events(&app.database.client, "default", "a1 a2").await;
+    let failed = receiver.answer(500).await;
+    let repeated = receiver.answer(200).await;
+    let next = receiver.answer(200).await;
+    assert_eq!(failed.event["type"], "a1");
+    assert_eq!(repeated.event["id"], failed.event["id"]);
+    assert_eq!(next.event["type"], "a2");
 }
 
 #[test]

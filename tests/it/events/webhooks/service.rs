@@ -15,7 +15,7 @@ use crate::harness::wait::until_contains;
 const ALLOW: (&str, &str) = ("JUDGE_RELAY_WEBHOOK_ALLOW", "127.0.0.1");
 
 /// A request outlasts the test, unless the test answers it.
-async fn start() -> TestApp<Processes> {
+pub async fn start() -> TestApp<Processes> {
     let variables = [
         ALLOW,
         ("JUDGE_RELAY_WEBHOOK_TIMEOUT_MS", "600000"),
@@ -26,7 +26,7 @@ async fn start() -> TestApp<Processes> {
 }
 
 /// Runs a command that must exit with `code`, and returns its JSON.
-async fn run(service: &TestApp<Processes>, arguments: &str, code: i32) -> Value {
+pub async fn run(service: &TestApp<Processes>, arguments: &str, code: i32) -> Value {
     let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
     command
         .args(arguments.split(' '))
