@@ -1,5 +1,5 @@
 # judge-relay on one machine, with its stores, the judger and a go-judge sandbox.
-# docs/operating/deployment.md has the steps.
+# docs/operating/compose.md has the steps.
 # The secrets come from the file .env. Use letters and digits only, because the passwords are put into URLs.
 name: judge-relay
 
@@ -9,7 +9,7 @@ x-logging: &logging
   options: { max-size: 20m, max-file: "5" }
 
 x-judge-relay: &judge-relay
-  image: judge-relay:0.5.0
+  image: judge-relay:0.6.0
   pull_policy: never
   restart: unless-stopped
   logging: *logging
@@ -56,7 +56,7 @@ services:
     depends_on: [relay, sandbox]
 
   sandbox:
-    image: judge-relay-sandbox:0.5.0
+    image: judge-relay-sandbox:0.6.0
     pull_policy: never
     build:
       context: deploy/go-judge

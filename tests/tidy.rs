@@ -4,6 +4,8 @@
 
 #[path = "tidy/alerts.rs"]
 mod alerts;
+#[path = "it/harness/generated.rs"]
+mod generated;
 #[path = "tidy/guarantees.rs"]
 mod guarantees;
 #[path = "tidy/logs.rs"]
@@ -14,6 +16,8 @@ mod manual;
 mod packaging;
 #[path = "tidy/pages.rs"]
 mod pages;
+#[path = "tidy/reference/mod.rs"]
+mod reference;
 #[path = "tidy/sql.rs"]
 mod sql;
 #[path = "tidy/subjects.rs"]

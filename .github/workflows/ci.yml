@@ -45,7 +45,7 @@ jobs:
           save-if: ${{ github.ref == 'refs/heads/main' }}
       - uses: taiki-e/install-action@v2
         with:
-          tool: cargo-nextest
+          tool: cargo-nextest,mdbook
       - if: env.RUNS_ALL == 'false'
         run: .ci/run
       - if: env.RUNS_ALL == 'true'

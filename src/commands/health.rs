@@ -9,7 +9,7 @@ use clap::Args;
 use judge_relay_base::environment::{clean, from_process};
 use judge_relay_base::{tls, visible};
 use judge_relay_cli::output::fail;
-use judge_relay_config::VARIABLES;
+use judge_relay_config::known_variables;
 use judge_relay_http_client::{read_whole, send, trusted_client};
 
 const LIMIT: Duration = Duration::from_secs(3);
@@ -35,7 +35,7 @@ pub(super) fn health(options: &HealthOptions) -> ExitCode {
 /// A server that listens on all addresses is asked on the loopback address of IPv4, which every host has.
 fn readyz_at(listen: Option<String>) -> String {
     let listen = listen.and_then(|listen| clean(&listen).ok()).filter(|listen| !listen.is_empty());
-    let default = VARIABLES.iter().find(|variable| variable.name == LISTEN).and_then(|variable| variable.default);
+    let default = known_variables().find(|variable| variable.name == LISTEN).and_then(|variable| variable.default);
     let listen = listen.as_deref().or(default).unwrap_or_default();
     match listen.rsplit_once(':') {
         Some(("0.0.0.0" | "[::]", port)) => format!("http://127.0.0.1:{port}/readyz"),

@@ -6,26 +6,31 @@ use actix_rt::Arbiter;
 use judge_relay_base::environment::from_process;
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::{fail, refuse};
-use judge_relay_config::{Config, EXIT_CONFIGURATION, VARIABLES, unknown_variable};
+use judge_relay_config::{Config, EXIT_CONFIGURATION, VARIABLE_GROUPS, Variable, unknown_variable};
 
 use crate::app::{App, Unsupported};
 
 /// The table of variables at the end of `serve --help`.
 pub(super) fn variables_help() -> String {
     let mut help = "Environment variables (an empty one counts as unset):\n".to_owned();
-    for variable in VARIABLES {
-        let default = match variable.default {
-            None => "required".to_owned(),
-            Some("") => "optional".to_owned(),
-            Some(default) => format!("default {default}"),
-        };
-        help.push_str(&format!("\n  {}  ({default})\n      {}\n", variable.name, variable.meaning));
+    for group in VARIABLE_GROUPS {
+        help.push_str(&format!("\n{}:\n", group.subject));
+        help.extend(group.variables.iter().map(variable_help));
     }
     help.push_str(
         "\nExit codes: 0 after a drain, 64 configuration or unusable store, 70 an actor kept failing, 71 a thread was stuck.\n\
          RUST_LOG chooses what is logged (default warn,judge_relay=info).\n",
     );
     help
+}
+
+fn variable_help(variable: &Variable) -> String {
+    let default = match variable.default {
+        None => "required".to_owned(),
+        Some("") => "optional".to_owned(),
+        Some(default) => format!("default {default}"),
+    };
+    format!("\n  {}  ({default})\n      {}\n", variable.name, variable.meaning)
 }
 
 /// A warning for each variable of this process that looks like ours and is not.

@@ -1,12 +1,12 @@
 //! The manual against the code: its tables, links, paths and routes. `tests/examples.rs` checks its examples.
 
-use std::collections::BTreeSet;
+use std::fs;
 use std::path::Path;
 
-use judge_relay_config::VARIABLES;
+use judge_relay_config::known_variables;
 
 use super::pages::{pages, prose, quoted};
-use super::{assert_none, sources, text_of};
+use super::{PRODUCT, assert_none, files, sources, text_of};
 
 /// Compares all tables of `page` whose first column is headed `heading` with `expected`, the first cells of each row. Order is free.
 fn assert_table(page: &str, heading: &str, expected: impl Iterator<Item = String>) {
@@ -23,19 +23,6 @@ fn assert_table(page: &str, heading: &str, expected: impl Iterator<Item = String
     }
     problems.extend(rows.iter().map(|row| format!("{page} must not have: {row}")));
     assert_none(&problems);
-}
-
-#[test]
-fn every_variable_is_listed_as_in_the_help() {
-    let rows = VARIABLES.iter().map(|variable| {
-        let default = match variable.default {
-            None => "required".to_owned(),
-            Some("") => "optional".to_owned(),
-            Some(default) => format!("`{default}`"),
-        };
-        format!("| `{}` | {default} | {} |", variable.name, variable.meaning)
-    });
-    assert_table("docs/reference/configuration.md", "variable", rows);
 }
 
 #[test]
@@ -68,15 +55,6 @@ fn every_code_of_the_status_is_listed() {
     assert_none(&codes);
 }
 
-#[test]
-fn every_command_is_listed() {
-    let page = text_of("docs/operating/operations.md");
-    let table = page.split("\n\n").find(|block| block.starts_with("| purpose | commands |")).expect("the table");
-    let program = judge_relay::commands::definition();
-    let commands: BTreeSet<&str> = program.get_subcommands().map(|command| command.get_name()).collect();
-    assert_eq!(quoted(table).collect::<BTreeSet<_>>(), commands);
-}
-
 /// The anchors that GitHub gives to a page's headings.
 fn anchors(page: &str) -> impl Iterator<Item = String> {
     prose(page).filter(|line| line.starts_with('#')).map(|heading| {
@@ -86,23 +64,59 @@ fn anchors(page: &str) -> impl Iterator<Item = String> {
 }
 
 #[test]
-fn every_link_leads_somewhere_and_the_index_links_to_every_page() {
-    let (root, index) = (Path::new(env!("CARGO_MANIFEST_DIR")), text_of("docs/README.md"));
+fn the_index_and_the_book_list_every_page() {
+    let index = text_of("docs/README.md");
+    let summary = text_of("book/SUMMARY.md");
     let mut problems = Vec::new();
     for (path, text) in pages() {
         let from_index = path.strip_prefix("docs/").map_or_else(|| format!("../{path}"), str::to_owned);
         if path != "docs/README.md" && !index.contains(&format!("]({from_index})")) {
             problems.push(format!("docs/README.md has no link to {path}"));
         }
+        let title = text.lines().next().unwrap_or_default().trim_start_matches("# ");
+        let entry = format!("[{title}]({path})");
+        if !summary.contains(&entry) {
+            problems.push(format!("book/SUMMARY.md lacks {entry}"));
+        }
+    }
+    assert_none(&problems);
+}
+
+/// Whether the book gets this file through one of its symbolic links.
+fn is_in_book(file: &Path) -> bool {
+    let links = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/book")).expect("the folder").flatten();
+    let mut linked = links.filter_map(|link| link.path().canonicalize().ok());
+    file.canonicalize().is_ok_and(|file| file.is_file() && linked.any(|place| file.starts_with(place)))
+}
+
+#[test]
+fn links_work_in_the_book() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let mut problems = Vec::new();
+    for (path, text) in pages() {
         let links = prose(&text).flat_map(|line| line.split("](").skip(1)).filter_map(|rest| rest.split(')').next());
         for link in links.filter(|link| !link.starts_with("https://")) {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let target = if file.is_empty() { root.join(&path) } else { root.join(&path).with_file_name(file) };
             let has_anchor = || anchors(&text_of(&target.to_string_lossy())).any(|known| known == anchor);
-            if !(target.exists() && (anchor.is_empty() || has_anchor())) {
-                problems.push(format!("{path}: broken link {link}"));
+            if !(is_in_book(&target) && (anchor.is_empty() || has_anchor())) {
+                problems.push(format!("{path}: {link} is no file or heading of the book"));
             }
         }
+    }
+    assert_none(&problems);
+}
+
+#[test]
+fn pages_that_messages_name_exist() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let deployed = ["yaml", "service"].into_iter().flat_map(|extension| files("deploy", extension));
+    let mut problems = Vec::new();
+    for (path, text) in sources(PRODUCT).into_iter().chain(files(PRODUCT, "toml")).chain(deployed) {
+        let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"/.-".contains(c));
+        let named = words.filter_map(|word| word.trim_end_matches('.').get(word.find("docs/")?..));
+        let missing = named.filter(|page| page.ends_with(".md") && !root.join(page).exists());
+        problems.extend(missing.map(|page| format!("{path}: there is no {page}")));
     }
     assert_none(&problems);
 }
@@ -121,7 +135,7 @@ fn files_routes_and_variables_in_the_text_exist() {
         } else if first.starts_with("JUDGE_RELAY_") || first.starts_with("HENG_") {
             first == judge_relay_stack::DATA_VARIABLE
                 || judge_relay_config::up::VARIABLES.contains(&first)
-                || VARIABLES.iter().any(|variable| variable.name == first)
+                || known_variables().any(|variable| variable.name == first)
         } else if let Some((method, path)) = code.split_once(' ').filter(|(_, path)| path.starts_with("/v1/")) {
             endpoints.iter().any(|known| known.method == method && path.split('?').next() == Some(&known.path))
         } else {

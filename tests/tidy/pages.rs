@@ -5,7 +5,8 @@ use std::path::Path;
 
 /// The folders of `docs` that hold pages.
 const PARTS: [&str; 5] = ["start", "guides", "operating", "reference", "internals"];
-const OUTSIDE_THE_PARTS: [&str; 5] = ["README.md", "CONTRIBUTING.md", "SECURITY.md", "actors.md", "docs/README.md"];
+const OUTSIDE_THE_PARTS: [&str; 6] =
+    ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "actors.md", "docs/README.md"];
 
 /// Path from the root of the repository, and text, of every page.
 pub fn pages() -> Vec<(String, String)> {

@@ -14,8 +14,8 @@ use utoipa::openapi::HttpMethod;
 use super::error::ApiError;
 use super::signature::Signature;
 use super::{
-    Api, admin, cutover, feed, languages, listing, live_status, monitoring, own_events, problem_files, problems, reads,
-    results, runs, submissions, tokens,
+    Api, Permission, admin, cutover, feed, languages, listing, live_status, monitoring, own_events, problem_files,
+    problems, reads, results, runs, submissions, tokens,
 };
 
 /// Makes [`endpoints`] and [`Documented`] from a list of `module => handler`.
@@ -171,6 +171,11 @@ impl Endpoint {
             _ => Method::GET,
         };
         Endpoint { method, path: P::path(), mount, signature }
+    }
+
+    /// What the caller's token must allow; `None` if the route needs no token.
+    pub fn permission(&self) -> Option<Permission> {
+        (self.signature)().permission
     }
 }
 

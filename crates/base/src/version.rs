@@ -12,7 +12,7 @@ pub fn set(version: &'static str) {
     VERSION.get_or_init(|| version);
 }
 
-/// The version with the id of its sources: `0.5.0+3fa9c1d2`.
+/// The version with the id of its sources: `0.6.0+3fa9c1d2`.
 pub fn get() -> &'static str {
     VERSION.get().unwrap_or(&env!("CARGO_PKG_VERSION"))
 }

@@ -3,7 +3,7 @@
 use std::str::FromStr;
 use std::time::Duration;
 
-use super::VARIABLES;
+use super::known_variables;
 
 /// Where variables come from.
 pub trait Environment {
@@ -40,7 +40,7 @@ impl<'a> Reader<'a> {
     }
 
     pub(super) fn text(&mut self, name: &'static str) -> String {
-        let Some(variable) = VARIABLES.iter().find(|variable| variable.name == name) else {
+        let Some(variable) = known_variables().find(|variable| variable.name == name) else {
             self.problem(name, "is not a known variable");
             return String::new();
         };

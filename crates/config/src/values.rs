@@ -2,13 +2,13 @@
 
 use strsim::normalized_damerau_levenshtein;
 
-use super::VARIABLES;
+use super::known_variables;
 
 const PREFIX: &str = "JUDGE_RELAY_";
 
 /// A warning if the name resembles one of our variables but is unknown.
 pub fn unknown_variable(name: &str, value: &str) -> Option<String> {
-    let names = || VARIABLES.iter().map(|variable| variable.name).chain(crate::up::VARIABLES);
+    let names = || known_variables().map(|variable| variable.name).chain(crate::up::VARIABLES);
     if !name.starts_with(PREFIX)
         || names().chain([judge_relay_base::kill_point::VARIABLE]).any(|known| known == name)
         || is_service_link(name, value)

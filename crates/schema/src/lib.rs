@@ -1,5 +1,5 @@
 //! The tables as diesel sees them. Generated from the migrations; change those, then run
-//! `JUDGE_RELAY_UPDATE_SCHEMA=1 cargo test schema_matches_the_migrations`. Not a place for anything written by hand.
+//! `TEST_UPDATE=1 cargo test schema_matches_the_migrations`. Not a place for anything written by hand.
 
 diesel::table! {
     actor_orders (id) {

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use clap::CommandFactory;
-use judge_relay_config::{VARIABLES, closest_variable, unknown_variable};
+use judge_relay_config::{closest_variable, known_variables, unknown_variable};
 
 use crate::Variables;
 
@@ -15,7 +15,7 @@ const PATH_ENDINGS: [&str; 5] = ["_FILE", "DIR", "_DIRECTORY", "JUDGER_LANGUAGES
 fn known_names() -> Vec<String> {
     let judger = judge_relay_judger::Options::command();
     let of_judger = judger.get_arguments().filter_map(|flag| flag.get_env()?.to_str());
-    let of_service = VARIABLES.iter().map(|variable| variable.name).chain(judge_relay_config::up::VARIABLES);
+    let of_service = known_variables().map(|variable| variable.name).chain(judge_relay_config::up::VARIABLES);
     of_judger.map(str::to_owned).chain(of_service.chain(UNLISTED).map(str::to_owned)).collect()
 }
 

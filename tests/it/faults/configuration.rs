@@ -2,7 +2,7 @@
 
 use std::process::{Command, Stdio};
 
-use judge_relay_config::{Config, VARIABLES};
+use judge_relay_config::{Config, known_variables};
 use judge_relay_lab::variables::variables_for;
 
 fn problems(changes: &[(&str, &str)]) -> Vec<String> {
@@ -21,7 +21,7 @@ fn without_a_required_variable_serve_names_it_and_ends_with_its_own_code() {
     let output = command.output().unwrap();
     assert_eq!(output.status.code(), Some(64));
     let text = String::from_utf8(output.stderr).unwrap();
-    for variable in VARIABLES.iter().filter(|variable| variable.default.is_none()) {
+    for variable in known_variables().filter(|variable| variable.default.is_none()) {
         assert!(text.contains(variable.name), "{} is missing in {text}", variable.name);
     }
 }

@@ -7,6 +7,7 @@ pub mod course;
 pub mod database;
 pub mod engine;
 pub mod frozen;
+pub mod generated;
 pub mod load;
 pub mod manual_actor;
 pub mod problems;

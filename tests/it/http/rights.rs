@@ -1,4 +1,4 @@
-//! Every route, with every role and a foreign tenant, against the tables of `docs/reference/security.md`.
+//! Every route, with every role and a foreign tenant, against what the manual says of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -39,13 +39,23 @@ struct Route {
     path: &'static str,
 }
 
+impl Route {
+    /// From its name in the manual: `GET /v1/status` in backticks.
+    fn named(name: &'static str, needs: &'static str) -> Route {
+        let (method, path) = name.trim_matches('`').split_once(' ').unwrap();
+        Route { needs, method, path }
+    }
+}
+
+/// The API's routes that need a token, and the table of all others.
 fn routes() -> impl Iterator<Item = Route> {
-    table("needs").flat_map(|(needs, routes)| {
-        routes.split(", ").map(move |route| {
-            let (method, path) = route.trim_matches('`').split_once(' ').unwrap();
-            Route { needs, method, path }
-        })
-    })
+    let sections = include_str!("../../../docs/reference/routes.md").split("\n### ");
+    let with_token = sections.filter_map(|section| {
+        let (needs, _) = section.split_once("\nPermission: [")?.1.split_once(']')?;
+        Some(Route::named(section.lines().next()?, needs))
+    });
+    let others = table("needs").flat_map(|(needs, names)| names.split(", ").map(move |name| Route::named(name, needs)));
+    with_token.chain(others)
 }
 
 /// actix cannot list its routes, so those outside the API's table are read from the source.
@@ -74,7 +84,7 @@ fn the_manual_lists_every_route() {
     }
     let listed: BTreeSet<String> = routes().map(|route| format!("{} {}", route.method, route.path)).collect();
     let different: Vec<_> = served.symmetric_difference(&listed).collect();
-    assert!(different.is_empty(), "the routes in docs/reference/security.md differ from the code: {different:?}");
+    assert!(different.is_empty(), "routes.md and security.md of docs/reference differ from the code: {different:?}");
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -1,7 +1,7 @@
 //! Variables as people set them.
 
 use judge_relay_base::environment::clean;
-use judge_relay_config::{Config, DATABASE_URL, REDIS_URL, VARIABLES, unknown_variable};
+use judge_relay_config::{Config, DATABASE_URL, REDIS_URL, known_variables, unknown_variable};
 use judge_relay_fake_controller::Config as Fake;
 use judge_relay_lab::variables::{ADMIN_TOKEN, variables_for};
 use proptest::prelude::*;
@@ -14,7 +14,7 @@ use crate::harness::command::run_on;
 fn read(written: impl Fn(&str, &str) -> String) -> Result<Config, Vec<String>> {
     let given = variables_for("postgres://db.example/relay", "redis://redis.example/0", "http://c.example/c/v1", 8080);
     Config::read(&|name: &str| {
-        let default = VARIABLES.iter().find(|variable| variable.name == name)?.default;
+        let default = known_variables().find(|variable| variable.name == name)?.default;
         Some(written(name, given.iter().find(|(other, _)| other == name).map(|(_, value)| &**value).or(default)?))
     })
 }
@@ -26,7 +26,7 @@ fn whitespace_and_quotes_are_removed_from_every_variable_and_inner_line_breaks_a
     for form in ["{}\n", " {}\r\n", "\"{}\"", "'{}'\n", "\u{feff}{}\u{a0}", "\" {}\n\""] {
         assert_eq!(shown(read(|_, value| form.replace("{}", value)).unwrap()), plain, "{form:?}");
     }
-    for variable in VARIABLES {
+    for variable in known_variables() {
         let problems = read(|name, value| if name == variable.name { "hunter\n2" } else { value }.to_owned())
             .unwrap_err()
             .concat();

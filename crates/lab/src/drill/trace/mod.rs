@@ -11,7 +11,7 @@ mod tests;
 
 use std::collections::HashSet;
 
-use judge_relay_config::VARIABLES;
+use judge_relay_config::known_variables;
 use judge_relay_protocol::submission::Budget;
 use judge_relay_store::{Pool, StoreResult};
 pub use replay::replay;
@@ -72,7 +72,7 @@ impl Replayed {
 pub fn rules_of(variables: &[(String, String)]) -> ModelRules {
     let number = |name: &str| {
         let own = variables.iter().rev().find(|(other, _)| other == name).map(|(_, value)| &**value);
-        let default = VARIABLES.iter().find(|variable| variable.name == name).and_then(|variable| variable.default);
+        let default = known_variables().find(|variable| variable.name == name).and_then(|variable| variable.default);
         own.or(default).and_then(|text| text.parse().ok()).unwrap_or(u32::MAX)
     };
     let (attempts_max, rescues_max) = (number("JUDGE_RELAY_ATTEMPTS_MAX"), number("JUDGE_RELAY_RESCUES_MAX"));

@@ -1,0 +1,95 @@
+//! The page of the routes, from the OpenAPI document.
+
+use judge_relay_api::{Endpoint, Permission};
+use serde_json::Value;
+
+use super::markdown::{escaped, sentences, table};
+use super::schemas::{meaning_of, type_of};
+use super::{fields, items, string};
+
+/// The page of the types, seen from this one.
+const TYPES: &str = "json.md";
+/// The answers that the introduction explains for all routes.
+const USUAL_ANSWERS: [&str; 3] = ["401", "408", "415"];
+
+const INTRODUCTION: &str = "\
+This page and [JSON](json.md) show the [OpenAPI document](openapi.json). The service has it at `GET /openapi.json`, and
+`judge-relay openapi` prints it.
+
+A route with a permission needs the header `Authorization: Bearer TOKEN`, and answers 401 without a valid token. The
+environment's administrator may add `?tenant=` to choose another tenant.
+
+An error is a [ProblemDetails](json.md#problemdetails) object. A body that comes too slowly gets 408, and one with the
+wrong content type or with compression 415.";
+
+pub fn blocks(document: &Value) -> Vec<String> {
+    let endpoints = judge_relay_api::endpoints();
+    let mut operations = Vec::new();
+    for (path, methods) in fields(&document["paths"]) {
+        let named = |(method, operation): (&String, _)| (format!("{} {path}", method.to_uppercase()), operation);
+        operations.extend(fields(methods).map(named));
+    }
+    operations.extend(fields(&document["webhooks"]).map(|(event, methods)| (event.clone(), &methods["post"])));
+
+    let mut blocks = vec!["# Routes".to_owned(), INTRODUCTION.to_owned()];
+    for tag in items(&document["tags"]) {
+        blocks.push(format!("## {}", string(&tag["description"])));
+        for (name, operation) in operations.iter().filter(|(_, operation)| operation["tags"][0] == tag["name"]) {
+            let endpoint = endpoints.iter().find(|one| format!("{} {}", one.method, one.path) == *name);
+            blocks.extend(section(name, operation, endpoint.and_then(Endpoint::permission)));
+        }
+    }
+    let sections = blocks.iter().filter(|block| block.starts_with("### ")).count();
+    assert_eq!(sections, operations.len(), "a route has a tag that the document does not declare");
+    blocks
+}
+
+fn section(name: &str, operation: &Value, permission: Option<Permission>) -> Vec<String> {
+    let description = ["summary", "description"].map(|key| escaped(string(&operation[key])));
+    let mut blocks = vec![format!("### `{name}`"), sentences(&description)];
+    blocks.extend(permission.map(|needed| format!("Permission: [{}](security.md#roles).", name_of(needed))));
+    if let Some(body) = content(&operation["requestBody"]) {
+        blocks.push(sentences(&[format!("Body: {body}"), escaped(string(&operation["requestBody"]["description"]))]));
+    }
+    let parameters = items(&operation["parameters"]).filter(|parameter| parameter["name"] != "tenant");
+    blocks.push(table(["parameter", "in", "type", "meaning"], parameters.map(parameter)));
+    let answers = fields(&operation["responses"]).filter(|(status, _)| !USUAL_ANSWERS.contains(&status.as_str()));
+    blocks.push(table(["answer", "meaning"], answers.map(|(status, one)| [status.clone(), answer(status, one)])));
+    blocks
+}
+
+/// The permission's name in the manual's table of roles.
+fn name_of(permission: Permission) -> &'static str {
+    match permission {
+        Permission::Read => "read",
+        Permission::Submit => "submit",
+        Permission::ReadStatus => "inspect",
+        Permission::Operate => "operate",
+        Permission::SharedControls => "control",
+        Permission::ManageTokens => "manage",
+    }
+}
+
+fn parameter(parameter: &Value) -> [String; 4] {
+    let place = string(&parameter["in"]);
+    let place =
+        if parameter["required"] == true && place != "path" { format!("{place}, required") } else { place.into() };
+    let meaning = sentences(&[escaped(string(&parameter["description"])), meaning_of(&parameter["schema"])]);
+    [format!("`{}`", string(&parameter["name"])), place, type_of(&parameter["schema"], TYPES), meaning]
+}
+
+fn answer(status: &str, answer: &Value) -> String {
+    let mut meaning = vec![escaped(string(&answer["description"]))];
+    if status.starts_with('2') {
+        meaning.extend(content(answer).map(|body| format!("Body: {body}")));
+    }
+    let header = |(name, header): (&String, &Value)| format!("`{name}`: {}", escaped(string(&header["description"])));
+    meaning.extend(fields(&answer["headers"]).map(header));
+    sentences(&meaning)
+}
+
+/// The type of a request's or an answer's body, if it has one.
+fn content(message: &Value) -> Option<String> {
+    let (media_type, content) = fields(&message["content"]).next()?;
+    Some(if media_type.ends_with("json") { type_of(&content["schema"], TYPES) } else { format!("`{media_type}`") })
+}
