@@ -80,7 +80,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: Jobs and webhooks wait, because the database may be a copy
-          action: Run "judge-relay database original" or "judge-relay database copy" (docs/operating/backups.md).
+          action: Run "judge-relay database original" or "judge-relay database copy" (docs/operating/move-database.md).
 
       - alert: JudgeRelayActorDown
         expr: judge_relay_actor_up == 0
@@ -88,7 +88,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ $labels.actor }} of {{ $labels.instance }} does not work'
-          action: GET /v1/status shows its last error. Most often a store or the judge is unavailable; actors.md says what waits for it.
+          action: GET /v1/status shows its last error. Most often a store or the judge is unavailable; see docs/operating/failure-modes.md.
 
       - alert: JudgeRelayActorRestarts
         expr: delta(judge_relay_actor_restarts[15m]) > 2

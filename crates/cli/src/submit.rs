@@ -47,7 +47,7 @@ pub(super) struct Arguments {
     ///
     /// An example is `(?<user>[^/]+)/solution\.py`. A group `name` may capture the user's display name. Each matching
     /// program is a submission. The exit code is 1 if a hand-in gets no grade, or if its files use each other and none
-    /// is accepted. The manual's page Results has the patterns for Moodle, Canvas and Blackboard.
+    /// is accepted. docs/guides/results.md has the patterns for Moodle, Canvas and Blackboard.
     #[arg(long, value_name = "REGEX", requires = "problem", conflicts_with = "user", value_parser = Pattern::parse)]
     pub(super) pattern: Option<Pattern>,
     /// For a folder: write a text file for each hand-in into this other folder, under the hand-in's own path.

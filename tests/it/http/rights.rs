@@ -58,6 +58,25 @@ fn routes() -> impl Iterator<Item = Route> {
     with_token.chain(others)
 }
 
+/// The page of routes is generated, so it would follow a mistake in the code. These rules do not.
+#[test]
+fn permissions_follow_the_rules() {
+    const PRIVATE_PARTS: [&str; 5] = ["/request", "/source", "/report", "/zip", "/cases/{number}"];
+    for route in routes().filter(|route| route.path.starts_with("/v1/") && !route.path.ends_with("/live")) {
+        let is_read = route.method == "GET";
+        let expected = match route.path.split('/').skip(2).collect::<Vec<_>>()[..] {
+            ["admin", "tokens" | "webhooks", ..] => "manage",
+            ["admin", "lanes" | "actors", ..] if !is_read => "control",
+            ["admin", ..] if !is_read || PRIVATE_PARTS.iter().any(|end| route.path.ends_with(end)) => "operate",
+            ["admin" | "status", ..] => "inspect",
+            ["runs" | "problems", ..] => "submit",
+            _ if is_read => "read",
+            _ => "submit",
+        };
+        assert_eq!(route.needs, expected, "{route:?}");
+    }
+}
+
 /// actix cannot list its routes, so those outside the API's table are read from the source.
 fn mounted_in(source: &str, prefix: &str) -> Vec<String> {
     let mounts = source.split(".route(\"").skip(1).chain(source.split("resource(\"").skip(1));

@@ -9,7 +9,7 @@ use super::markdown::{escaped, sentences, table};
 const PLAIN_OPERATOR_COMMAND: &str = "instances";
 
 const INTRODUCTION: &str = "\
-`judge-relay COMMAND --help` prints the same. A name in capitals is an environment variable that can replace the option.";
+Each command prints the same with `--help`. A second name after an option is an environment variable that can replace it.";
 
 const OPERATOR_COMMANDS: &str = "\
 These commands need the database. With `judge-relay up`, set `JUDGE_RELAY_DATA` to its folder; otherwise set

@@ -48,13 +48,15 @@ fn section(name: &str, operation: &Value, permission: Option<Permission>) -> Vec
     let description = ["summary", "description"].map(|key| escaped(string(&operation[key])));
     let mut blocks = vec![format!("### `{name}`"), sentences(&description)];
     blocks.extend(permission.map(|needed| format!("Permission: [{}](security.md#roles).", name_of(needed))));
-    if let Some(body) = content(&operation["requestBody"]) {
-        blocks.push(sentences(&[format!("Body: {body}"), escaped(string(&operation["requestBody"]["description"]))]));
+    let request = &operation["requestBody"];
+    if let Some(body) = content(request) {
+        let label = if request["required"] == true { "Body" } else { "Optional body" };
+        blocks.push(sentences(&[format!("{label}: {body}"), escaped(string(&request["description"]))]));
     }
     let parameters = items(&operation["parameters"]).filter(|parameter| parameter["name"] != "tenant");
     blocks.push(table(["parameter", "in", "type", "meaning"], parameters.map(parameter)));
     let answers = fields(&operation["responses"]).filter(|(status, _)| !USUAL_ANSWERS.contains(&status.as_str()));
-    blocks.push(table(["answer", "meaning"], answers.map(|(status, one)| [status.clone(), answer(status, one)])));
+    blocks.push(table(["answer", "meaning"], answers.map(|(status, one)| [status.clone(), answer(one)])));
     blocks
 }
 
@@ -78,9 +80,9 @@ fn parameter(parameter: &Value) -> [String; 4] {
     [format!("`{}`", string(&parameter["name"])), place, type_of(&parameter["schema"], TYPES), meaning]
 }
 
-fn answer(status: &str, answer: &Value) -> String {
+fn answer(answer: &Value) -> String {
     let mut meaning = vec![escaped(string(&answer["description"]))];
-    if status.starts_with('2') {
+    if answer["content"].get("application/problem+json").is_none() {
         meaning.extend(content(answer).map(|body| format!("Body: {body}")));
     }
     let header = |(name, header): (&String, &Value)| format!("`{name}`: {}", escaped(string(&header["description"])));
@@ -91,5 +93,8 @@ fn answer(status: &str, answer: &Value) -> String {
 /// The type of a request's or an answer's body, if it has one.
 fn content(message: &Value) -> Option<String> {
     let (media_type, content) = fields(&message["content"]).next()?;
-    Some(if media_type.ends_with("json") { type_of(&content["schema"], TYPES) } else { format!("`{media_type}`") })
+    if media_type.ends_with("json") {
+        return Some(type_of(&content["schema"], TYPES));
+    }
+    Some(sentences(&[format!("`{media_type}`"), meaning_of(&content["schema"])]))
 }

@@ -12,8 +12,8 @@ const INTRODUCTION: &str = "\
 The bodies of the [routes](routes.md) and the events, as the [OpenAPI document](openapi.json) has them. A field is
 required unless it is marked as optional.";
 
-/// The keywords of JSON Schema that restrict a value, with the words for them.
-const RULES: [(&str, &str); 7] = [
+/// The keywords of JSON Schema that restrict or show a value, with the words for them.
+const RULES: [(&str, &str); 8] = [
     ("minimum", "Minimum"),
     ("maximum", "Maximum"),
     ("minLength", "Minimum length"),
@@ -21,6 +21,7 @@ const RULES: [(&str, &str); 7] = [
     ("minItems", "Minimum number"),
     ("maxItems", "Maximum number"),
     ("default", "Default"),
+    ("example", "Example"),
 ];
 
 pub fn blocks(document: &Value) -> Vec<String> {

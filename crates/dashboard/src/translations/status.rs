@@ -31,7 +31,7 @@ wording! {
     DiskIsNearlyFull "PostgreSQL 的磁盘即将写满：已使用约 {} MiB，共 {} MiB"
     DiskAdvice "Enlarge the disk, delete other files on it, drop unused replication slots, or shorten the retention. The metrics `table_bytes` and `slot_retained_bytes` show what takes the space." "请扩容磁盘、清理磁盘上的其他文件、删除不用的复制槽或缩短保留期。指标 `table_bytes` 和 `slot_retained_bytes` 显示空间的去向。"
     NewerPostgres "已安装更新的 PostgreSQL，但数据仍需要旧版本"
-    NewerPostgresAdvice "迁移数据之前，请勿卸载旧版本（docs/start/one-machine.md）。"
+    NewerPostgresAdvice "迁移数据之前，请勿卸载旧版本（docs/operating/postgresql-upgrade.md）。"
     ArchiveIsStalled "过期的行已等待归档 {}"
     ArchiveAdvice "Check that a replica has `JUDGE_RELAY_ARCHIVE_DIRECTORY` and can write there. To turn the archive off, run `judge-relay archive stop`." "请确认有副本设置了 `JUDGE_RELAY_ARCHIVE_DIRECTORY` 且可写入。要关闭归档，请运行 `judge-relay archive stop`。"
     LaneIsPaused "通道 {} 已暂停；等待中：{}"

@@ -30,7 +30,7 @@ crate::common::phrase::texts! {
     DiskIsNearlyFull "PostgreSQL's disk is nearly full: about {} of {} MiB are in use"
     DiskAdvice "Enlarge the disk, delete other files on it, drop unused replication slots, or shorten the retention. The metrics table_bytes and slot_retained_bytes show what takes the space."
     NewerPostgres "A newer PostgreSQL is installed, but the data still needs the old one"
-    NewerPostgresAdvice "Keep the old version installed until you have moved the data (docs/start/one-machine.md)."
+    NewerPostgresAdvice "Keep the old version installed until you have moved the data (docs/operating/postgresql-upgrade.md)."
     ArchiveIsStalled "Expired rows have waited {} for the archive"
     ArchiveAdvice "Check that a replica has JUDGE_RELAY_ARCHIVE_DIRECTORY and can write there. To turn the archive off, run judge-relay archive stop."
     LaneIsPaused "Lane {} is paused; waiting in it: {}"
