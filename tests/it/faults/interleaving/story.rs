@@ -162,7 +162,7 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// Without a command, the Steward's pass is mostly one statement, and so has no point at which to cut it.
+    /// The Steward is seldom woken, and reaches its last cut point only with a command.
     async fn commands_the_steward(&mut self) {
         self.calms_down().await;
         self.note("an operator has a command for process 0".to_owned());
