@@ -9,13 +9,12 @@ use judge_relay_protocol::job::result::CompilerResult;
 use judge_relay_protocol::languages::language_of_extension;
 
 use super::confirmation::{ExtraTime, Symptom};
-use super::precompiling::Purpose;
+use super::headers::Purpose;
 use super::recent_programs::{Key, RecentProgram};
 use super::{Runner, compiler_message, killed_pass};
 use crate::content::Content;
 use crate::job::{AdmittedProgram, Role};
-use crate::languages::precompiled::Precompiled;
-use crate::languages::{Language, Recipe};
+use crate::languages::{Language, Recipe, header};
 use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, PROGRAM, SandboxError};
 
 const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
@@ -52,12 +51,10 @@ impl Compilation {
         matches!(self.result, Ok(_) | Err(End::CpuLimit)) || self.symptom.is_some_and(Symptom::is_transient)
     }
 
-    fn may_be_fault_of(&self, precompiled: Precompiled) -> bool {
+    fn may_be_headers_fault(&self) -> bool {
         match self.result {
             Ok(_) | Err(End::CpuLimit | End::WallLimit) => false,
-            Err(End::Exited(_)) => {
-                self.report.as_ref().is_none_or(|report| precompiled.may_have_caused(&report.message))
-            }
+            Err(End::Exited(_)) => self.report.as_ref().is_none_or(|report| header::may_have_caused(&report.message)),
             Err(End::Signalled(_) | End::MemoryLimit | End::OutputLimit) => true,
         }
     }
@@ -214,17 +211,17 @@ impl Runner {
         purpose: Purpose,
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
-        let compilation = self.try_with_precompiled(program, recipe, sources, purpose, extra_time).await?;
+        let compilation = self.try_with_header(program, recipe, sources, purpose, extra_time).await?;
         if recipe.warnings.is_empty() || !compilation.has_failed_with_warnings() {
             return Ok(compilation);
         }
         let mut without_warnings = recipe.clone();
         without_warnings.warnings.clear();
-        self.try_with_precompiled(program, &without_warnings, sources, purpose, extra_time).await
+        self.try_with_header(program, &without_warnings, sources, purpose, extra_time).await
     }
 
-    /// Uses the recipe's precompiled file if that is ready.
-    async fn try_with_precompiled(
+    /// Uses the precompiled header if that is ready.
+    async fn try_with_header(
         &self,
         program: &AdmittedProgram,
         recipe: &Recipe,
@@ -233,11 +230,11 @@ impl Runner {
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
         if program.role == Role::User
-            && let Some(kind) = recipe.precompiled
-            && let Some(file) = self.precompiled_file(kind.plan(recipe), purpose)
+            && recipe.can_use_header
+            && let Some(header) = self.header_for(recipe, purpose)
         {
-            match self.compile_once(program, recipe, sources, Some((kind, &*file)), extra_time).await {
-                Ok(compilation) if compilation.may_be_fault_of(kind) => {}
+            match self.compile_once(program, recipe, sources, Some(&header), extra_time).await {
+                Ok(compilation) if compilation.may_be_headers_fault() => {}
                 other => return other,
             }
         }
@@ -249,7 +246,7 @@ impl Runner {
         program: &AdmittedProgram,
         recipe: &Recipe,
         sources: &Sources,
-        precompiled: Option<(Precompiled, &File)>,
+        precompiled: Option<&File>,
         extra_time: ExtraTime,
     ) -> Result<Compilation, SandboxError> {
         let mut included = Vec::new();
@@ -298,7 +295,7 @@ impl Runner {
         recipe: &Recipe,
         source: &Content,
         included: &[(String, Rc<File>)],
-        precompiled: Option<(Precompiled, &File)>,
+        precompiled: Option<&File>,
         limits: Limits,
     ) -> Result<Outcome, SandboxError> {
         let source = self.sandbox.put(source).await?;
@@ -318,9 +315,9 @@ impl Runner {
             ..Command::new(recipe.compile.clone(), vec![Descriptor::Empty, message, Descriptor::Log], limits)
         };
         command.arguments.extend_from_slice(&recipe.warnings);
-        if let Some((kind, file)) = precompiled {
-            command.large_file = Some((kind.path(), file));
-            command.arguments.extend(kind.arguments().iter().map(ToString::to_string));
+        if let Some(precompiled) = precompiled {
+            command.large_file = Some((header::PATH, precompiled));
+            command.arguments.extend(header::ARGUMENTS.map(str::to_owned));
         }
         let [outcome] = self.run([command]).await?;
         Ok(outcome)

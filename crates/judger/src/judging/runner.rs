@@ -9,7 +9,7 @@ use std::time::Instant;
 use bytes::Bytes;
 
 use super::compiler::Compilation;
-use super::precompiling::PrecompiledFiles;
+use super::headers::Headers;
 use super::recent_programs::RecentPrograms;
 use crate::cache::{Cache, ENTRY_BYTES_MIN};
 use crate::content::Content;
@@ -29,7 +29,7 @@ pub struct Runner {
     uploads: Cache<Rc<File>>,
     pub(super) programs: Cache<Compilation>,
     pub(super) recent_programs: RefCell<RecentPrograms>,
-    pub(super) precompiled: RefCell<PrecompiledFiles>,
+    pub(super) headers: RefCell<Headers>,
     /// The languages whose preferred toolchain has worked here.
     preferring: RefCell<BTreeSet<String>>,
 }
@@ -42,7 +42,7 @@ impl Runner {
             uploads: Cache::new(cache_bytes),
             programs: Cache::new(PROGRAMS_MAX * ENTRY_BYTES_MIN),
             recent_programs: RefCell::new(RecentPrograms::new(cache_bytes / RECENT_PROGRAMS_DIVISOR)),
-            precompiled: RefCell::default(),
+            headers: RefCell::default(),
             preferring: RefCell::default(),
         }
     }
@@ -66,7 +66,7 @@ impl Runner {
         self.uploads.clear();
         self.programs.clear();
         self.recent_programs.borrow_mut().clear();
-        self.precompiled.borrow_mut().clear();
+        self.headers.borrow_mut().clear();
     }
 
     pub fn forget_expired_programs(&self) {
@@ -76,7 +76,7 @@ impl Runner {
     /// Deletes all cached files, and fails if the store is still full. Nothing else may run in the sandbox.
     pub(super) async fn make_room(&self) -> Result<(), SandboxError> {
         self.forget_files();
-        self.precompiled.borrow_mut().pause();
+        self.headers.borrow_mut().pause();
         self.sandbox.check().await?;
         self.check_room(ROOM_MIN).await
     }

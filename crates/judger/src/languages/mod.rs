@@ -1,9 +1,8 @@
 //! The languages: the built-in ones with the operator's changes.
 
 mod adaptation;
-mod header;
+pub mod header;
 mod java;
-pub mod precompiled;
 mod recipe;
 mod retry;
 mod table;

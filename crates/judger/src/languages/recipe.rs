@@ -9,7 +9,6 @@ use judge_relay_protocol::problem::stored::LanguageOptions;
 use serde_json::Value;
 
 use super::adaptation::{self, Adaptation};
-use super::precompiled::Precompiled;
 use super::retry::{Commands, ONLINE_JUDGE, OWN_HEADERS_LAST, Retry};
 use super::table::Table;
 use super::{Language, header, java};
@@ -47,8 +46,8 @@ pub struct Recipe {
     pub compile: Vec<String>,
     /// Further arguments of `compile`, which warn a submitter of likely mistakes.
     pub warnings: Vec<String>,
-    /// What `compile` may be given.
-    pub precompiled: Option<Precompiled>,
+    /// Whether `compile` may be given the precompiled [`header`].
+    pub can_use_header: bool,
     /// Whether each compilation may give another program.
     pub may_use_compile_time: bool,
     pub run: Vec<String>,
@@ -157,7 +156,8 @@ impl<'a> Request<'a> {
             retries: self.retries(&compile)?,
             compile,
             warnings: table.warnings.clone(),
-            precompiled: self.precompiled(without_mark.unwrap_or(self.text)),
+            // A header is kept for one command, and the names of a problem's sources would be a part of that.
+            can_use_header: self.included.is_none() && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
             may_use_compile_time: self.text.is_empty() || COMPILE_TIME_MACROS.iter().any(is_named),
             may_use_signals: self.may_use_signals(&run),
             run,
@@ -169,15 +169,6 @@ impl<'a> Request<'a> {
             stack_bytes: self.stack_bytes(),
             extra_memory: u64::from(table.extra_memory_mib) * MIB,
         })
-    }
-
-    fn precompiled(&self, text: &str) -> Option<Precompiled> {
-        let compile = &self.table().compile;
-        // A header is kept for one command, and the names of a problem's sources would be a part of that.
-        if self.included.is_none() && header::suits(compile, text) {
-            return Some(Precompiled::Header);
-        }
-        Precompiled::takes_javac_archive(compile).then_some(Precompiled::JavacArchive)
     }
 
     /// Only C and C++ are known to send no signal that their source does not name.

@@ -16,7 +16,6 @@ mod hosts;
 mod icpc;
 mod included;
 mod isolation;
-mod java;
 mod javascript;
 mod jobs;
 mod leftovers;

@@ -36,7 +36,7 @@ impl JobScheduler {
         let sensitive = self.jobs.values().filter(|open| open.judging.neighbours() != Neighbours::Any);
         let kept_clear: BTreeSet<_> = sensitive.filter_map(|open| open.sandbox.as_ref()).collect();
         for (name, state) in &mut self.sandboxes {
-            state.runner.forbid_precompiling(kept_clear.contains(name));
+            state.runner.forbid_header_builds(kept_clear.contains(name));
             state.lending.forget_borrowers();
         }
         for (number, steps) in starting {
@@ -89,6 +89,6 @@ impl JobScheduler {
             });
             open.running.insert(step, RunningStep { future, start: state.lending.mark() });
         }
-        state.lending.note(number, open.running.len(), state.runner.is_precompiling());
+        state.lending.note(number, open.running.len(), state.runner.is_building_header());
     }
 }

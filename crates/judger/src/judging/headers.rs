@@ -1,4 +1,4 @@
-//! The precompiled files of one sandbox. The first job that could use one starts its build, and no job waits for it.
+//! The precompiled headers of one sandbox. The first job that could use one starts its build, and no job waits for it.
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -11,27 +11,30 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::Runner;
-use crate::languages::precompiled::{Plan, Precompiled};
+use crate::languages::{Recipe, header};
 use crate::sandbox::Descriptor::{Discard, Empty, Message};
 use crate::sandbox::{Command, End, File, PROGRAM, SandboxError};
 
-/// Of each kind. Further sets of flags get no file. To replace one would cost more than a compilation saves.
-const FILES_MAX: usize = 3;
+/// Further sets of flags get no header. To replace one would cost more than a compilation saves.
+const HEADERS_MAX: usize = 3;
 const BUILD_LIMITS: Limits = Limits { cpu_ms: 60_000, memory_bytes: 2 << 30, output_bytes: 256 << 20 };
 const MESSAGE_BYTES: usize = 300;
-/// How long no file is built after a failed build, or after the sandbox has lacked room.
+/// How long no header is built after a failed build, or after the sandbox has lacked room.
 const PAUSE: Duration = Duration::from_secs(30 * 60);
+
+/// The compiler's environment and arguments.
+type Flags = Vec<String>;
 
 #[derive(Clone, Copy)]
 pub enum Purpose {
     FirstTry,
-    /// Its file only makes compile errors quicker, so it never takes the last place.
+    /// Its header only makes compile errors quicker, so it never takes the last place.
     Retry,
 }
 
 #[derive(Default)]
-pub struct PrecompiledFiles {
-    built: HashMap<Plan, Rc<File>>,
+pub struct Headers {
+    built: HashMap<Flags, Rc<File>>,
     /// A build runs beside the slots, so there is only one at a time.
     build: Option<Build>,
     paused_until: Option<Instant>,
@@ -40,7 +43,7 @@ pub struct PrecompiledFiles {
 
 /// Dropping this ends the compiler.
 struct Build {
-    plan: Plan,
+    flags: Flags,
     task: JoinHandle<Result<Option<File>, SandboxError>>,
 }
 
@@ -50,7 +53,7 @@ impl Drop for Build {
     }
 }
 
-impl PrecompiledFiles {
+impl Headers {
     pub fn clear(&mut self) {
         self.build = None;
         self.built.clear();
@@ -64,68 +67,66 @@ impl PrecompiledFiles {
         let Some(build) = &mut self.build else { return };
         match (&mut build.task).now_or_never() {
             None => return,
-            Some(Ok(Ok(file))) => self.built.extend(file.map(|file| (build.plan.clone(), Rc::new(file)))),
+            Some(Ok(Ok(file))) => self.built.extend(file.map(|file| (build.flags.clone(), Rc::new(file)))),
             Some(_) => self.pause(),
         }
         self.build = None;
     }
 
-    fn may_build(&self, kind: Precompiled, purpose: Purpose) -> bool {
+    fn may_build(&self, purpose: Purpose) -> bool {
         let places = match purpose {
-            Purpose::FirstTry => FILES_MAX,
-            Purpose::Retry => FILES_MAX - 1,
+            Purpose::FirstTry => HEADERS_MAX,
+            Purpose::Retry => HEADERS_MAX - 1,
         };
         let is_paused = self.paused_until.is_some_and(|end| Instant::now() < end);
-        let taken = self.built.keys().filter(|plan| plan.kind == kind).count();
-        !is_paused && !self.is_forbidden && self.build.is_none() && taken < places
+        !is_paused && !self.is_forbidden && self.build.is_none() && self.built.len() < places
     }
 }
 
 impl Runner {
-    /// `None` if the source must be compiled without the file. That is never an error.
-    pub(super) fn precompiled_file(&self, plan: Plan, purpose: Purpose) -> Option<Rc<File>> {
-        let mut files = self.precompiled.borrow_mut();
-        files.take_finished_build();
-        let file = files.built.get(&plan).cloned();
-        if file.is_none() && files.may_build(plan.kind, purpose) {
-            files.build = Some(self.start_build(plan));
+    /// `None` if the source must be compiled without a header. That is never an error.
+    pub(super) fn header_for(&self, recipe: &Recipe, purpose: Purpose) -> Option<Rc<File>> {
+        let flags = [&recipe.environment[..], &recipe.compile].concat();
+        let mut headers = self.headers.borrow_mut();
+        headers.take_finished_build();
+        let header = headers.built.get(&flags).cloned();
+        if header.is_none() && headers.may_build(purpose) {
+            headers.build = Some(self.start_build(flags, recipe.clone()));
         }
-        file
+        header
     }
 
     /// Forbidding ends the running build. A later job starts it again.
-    pub fn forbid_precompiling(&self, is_forbidden: bool) {
-        let mut files = self.precompiled.borrow_mut();
-        files.is_forbidden = is_forbidden;
-        files.build.take_if(|build| is_forbidden && !build.task.is_finished());
+    pub fn forbid_header_builds(&self, is_forbidden: bool) {
+        let mut headers = self.headers.borrow_mut();
+        headers.is_forbidden = is_forbidden;
+        headers.build.take_if(|build| is_forbidden && !build.task.is_finished());
     }
 
-    pub fn is_precompiling(&self) -> bool {
-        self.precompiled.borrow().build.as_ref().is_some_and(|build| !build.task.is_finished())
+    pub fn is_building_header(&self) -> bool {
+        self.headers.borrow().build.as_ref().is_some_and(|build| !build.task.is_finished())
     }
 
-    fn start_build(&self, plan: Plan) -> Build {
+    fn start_build(&self, flags: Flags, recipe: Recipe) -> Build {
         let runner = Runner::new(self.name.clone(), Arc::clone(&self.sandbox), 0);
-        let followed = plan.clone();
         #[expect(clippy::disallowed_methods, reason = "`Build` owns the task, and a panic counts as a failed build")]
         let task = actix::spawn(async move {
-            runner.precompile(&followed).await.inspect_err(|error| {
-                let path = followed.kind.path();
-                log::warn!("sandbox {} cannot build {path}, so C++ and Java compile slower: {error}", runner.name);
+            runner.build_header(&recipe).await.inspect_err(|error| {
+                log::warn!("sandbox {} cannot precompile bits/stdc++.h, so C++ compiles slower: {error}", runner.name);
             })
         });
-        Build { plan, task }
+        Build { flags, task }
     }
 
     /// `None` if the compiler does not know a flag, which says nothing of the sandbox.
-    async fn precompile(&self, plan: &Plan) -> Result<Option<File>, SandboxError> {
-        let source = self.sandbox.put(&plan.source.to_owned().into()).await?;
+    async fn build_header(&self, recipe: &Recipe) -> Result<Option<File>, SandboxError> {
+        let source = self.sandbox.put(&header::SOURCE.to_owned().into()).await?;
         let descriptors = vec![Empty, Discard, Message(MESSAGE_BYTES)];
         let command = Command {
-            environment: &plan.environment,
-            files: vec![(&plan.source_name, &source)],
+            environment: &recipe.environment,
+            files: vec![(&recipe.source, &source)],
             kept_file: Some(PROGRAM),
-            ..Command::new(plan.arguments.clone(), descriptors, BUILD_LIMITS.into())
+            ..Command::new(header::build_command(&recipe.compile), descriptors, BUILD_LIMITS.into())
         };
         let [outcome] = self.run([command]).await?;
         let message = outcome.messages.concat();
