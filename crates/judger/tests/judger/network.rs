@@ -98,7 +98,8 @@ fn everything_may_have_an_ipv6_address() {
 
 #[test]
 fn the_jobs_of_a_dead_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
-    let (dying, other) = (GoJudge::start(), GoJudge::start());
+    let dying = GoJudge::start();
+    let other = GoJudge::start();
     let rig = judger(&[&dying, &other], "shell", &[]);
     until_working(&rig, 2);
     dying.server.hang(true);
