@@ -48,9 +48,10 @@ fn parked_work_is_found_by_names_and_a_button_acts_on_its_row() {
         browser.write("main [name=search]", "ore lukasz\n").await;
         browser.until(&shows_only("Łukasz Øre · Prefix Sums")).await;
 
-        // Both groups have the same cause.
+        // Both groups have the same problem and cause, so only the actor tells them apart.
+        rows(&database, &format!("update submissions set problem_id = '1000' where id = '{second}'")).await;
         dashboard.go("dead-letters").await;
-        browser.press("tr[data-key$=PelReaper] form[data-url$=':redrive'] button").await;
+        browser.press("tr[data-key*=PelReaper] form[data-url$=':redrive'] button").await;
         browser.until_it_says("Redrive 1 parked item").await;
         browser.press("dialog button[value=yes]").await;
         browser.until(&shows_only("Ann Lee · Two Sums")).await;
@@ -58,7 +59,7 @@ fn parked_work_is_found_by_names_and_a_button_acts_on_its_row() {
 
         dashboard.call(&format!("/v1/admin/submissions/{first}:cancel"), &Value::Null).await;
         dashboard.go("audit?q=lukasz").await;
-        browser.until(&shows_only("Łukasz Øre · Prefix Sums")).await;
+        browser.until(&shows_only("Łukasz Øre · Two Sums")).await;
         dashboard.call("/v1/admin/lanes/contest:pause", &Value::Null).await;
         let pages = [
             ("named-parked", "dead-letters?state=all"),
