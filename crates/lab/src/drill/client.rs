@@ -9,6 +9,7 @@ use futures_util::future::try_join_all;
 use judge_relay_operations::common::api_client::{ApiClient, Outcome, Request, Retry};
 use serde_json::{Value, json};
 
+use super::run::DrillParameters;
 use crate::variables::ADMIN_TOKEN;
 use crate::workload;
 
@@ -18,6 +19,9 @@ const ANSWER_LIMIT: Duration = Duration::from_secs(10);
 const RETRY: Retry = Retry { pause: Duration::from_millis(100), limit: Duration::from_secs(120) };
 /// Requests in progress at once.
 const CONCURRENCY: usize = 64;
+/// The replicas of a short drill have few connections to PostgreSQL. On a busy machine, they would answer most of a
+/// larger number with 503, and by chance one submission every time.
+const SHORT_CONCURRENCY: usize = 8;
 /// Unexpected answers that are kept.
 const ANOMALIES_MAX: usize = 20;
 
@@ -60,16 +64,18 @@ impl Client {
         self.heard.borrow().clone()
     }
 
-    /// Submits this many, spread evenly over `duration`, and continues at that pace while `goes_on` says so. Returns how many there were. What is
+    /// Submits the drill's count, spread evenly over its duration, and continues at that pace while `goes_on` says so. Returns how many there were. What is
     /// submitted comes from `templates`, again and again with other keys. Errors: a submission was not taken for two minutes.
     pub(super) async fn submit_all(
         &self,
         templates: &[Submission],
-        (count, duration): (usize, Duration),
+        parameters: &DrillParameters<'_>,
         goes_on: impl Fn() -> bool,
     ) -> anyhow::Result<usize> {
+        let count = parameters.size.count;
+        let concurrency = if parameters.is_short { SHORT_CONCURRENCY } else { CONCURRENCY };
         let (began, next) = (Instant::now(), Cell::new(0));
-        let gap = duration.div_f64(count.max(1) as f64);
+        let gap = Duration::from_secs_f64(parameters.size.seconds / count.max(1) as f64);
         let worker = async || {
             while next.get() < count || goes_on() {
                 let number = next.replace(next.get() + 1);
@@ -79,7 +85,7 @@ impl Client {
             }
             anyhow::Ok(())
         };
-        try_join_all((0..CONCURRENCY).map(|_| worker())).await?;
+        try_join_all((0..concurrency).map(|_| worker())).await?;
         Ok(next.get())
     }
 

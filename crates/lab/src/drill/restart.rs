@@ -77,8 +77,7 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
     let began = SystemTime::now();
     let saboteur = Saboteur::new(&environment, &watcher, parameters.say);
     // Every failure comes under load.
-    let pace = (parameters.size.count, Duration::from_secs_f64(parameters.size.seconds));
-    let load = client.submit_all(&submissions, pace, || !saboteur.is_done.get());
+    let load = client.submit_all(&submissions, parameters, || !saboteur.is_done.get());
     let work = watcher.during(Box::pin(try_join(load, saboteur.run(parameters)))).await;
     let standstill = match work {
         Ok(Ok((count, ()))) => watcher.until_settled(count as u64).await,

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::path::Path;
 use std::pin::Pin;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use futures_util::future::try_join;
 use judge_relay_fake_controller::{CallbackOutcome, CreateAnswer, Journal};
@@ -71,7 +71,7 @@ async fn once(plan: &Plan, parameters: &DrillParameters<'_>) -> anyhow::Result<D
     let injector = Injector::new((&environment, plan), (&client, watcher.pool()), watcher.subscribe(), say);
     let (began, is_over) = (SystemTime::now(), Cell::new(false));
     let goes_on = || plan.submits_to_the_end && !is_over.get();
-    let load = client.submit_all(&templates, (size.count, Duration::from_secs_f64(size.seconds)), goes_on);
+    let load = client.submit_all(&templates, parameters, goes_on);
     let faults = async {
         injector.run().await?;
         is_over.set(true);

@@ -71,8 +71,7 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
     };
     let body = json!({ "problem_id": "sum", "user_id": "steady", "request": ONE_LINE.request(1) });
     let templates = [Submission { key: String::new(), body }];
-    let load = (parameters.size.count, Duration::from_secs_f64(parameters.size.seconds));
-    tokio::try_join!(faults, stages.client.submit_all(&templates, load, || !has_ended.get()))?;
+    tokio::try_join!(faults, stages.client.submit_all(&templates, parameters, || !has_ended.get()))?;
     second.check_running()?;
     stages.examine().await
 }
