@@ -19,8 +19,8 @@ const ANSWER_LIMIT: Duration = Duration::from_secs(10);
 const RETRY: Retry = Retry { pause: Duration::from_millis(100), limit: Duration::from_secs(120) };
 /// Requests in progress at once.
 const CONCURRENCY: usize = 64;
-/// The replicas of a short drill have few connections to PostgreSQL. On a busy machine, they would answer most of a
-/// larger number with 503, and by chance one submission every time.
+/// Requests in progress at once in a short drill. More can overload its small replicas on a busy machine, so that a
+/// submission gets 503 until the limit of [`RETRY`].
 const SHORT_CONCURRENCY: usize = 8;
 /// Unexpected answers that are kept.
 const ANOMALIES_MAX: usize = 20;
