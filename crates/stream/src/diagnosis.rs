@@ -36,7 +36,8 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
         "its TLS certificate is not valid now; have it renewed, or correct this machine's clock"
     } else if says(&["peer certificate"]) {
         "its TLS certificate is not trusted; name that certificate or its private authority with sslrootcert in \
-         REDIS_URL or with JUDGE_RELAY_REDIS_CA_FILE, and add sslmode=verify-ca if it is for another host name"
+         REDIS_URL or with JUDGE_RELAY_REDIS_CA_FILE, and add sslmode=verify-ca if it is for another host name; also \
+         check that Redis sends its intermediate certificates"
     } else if says(&["CertificateRequired", "UnknownCA", "BadCertificate"]) {
         "it requires a client certificate that it trusts; name one with sslcert and sslkey in REDIS_URL"
     } else if says(&["NOPERM", "NoPerm"]) {

@@ -128,7 +128,9 @@ fn advice(error: &str) -> String {
     match judge_relay_base::tls::certificate_fault(error) {
         Some(fault) => format!("; {fault}"),
         None if ["UnknownIssuer", "CaUsedAsEndEntity"].iter().any(|words| error.contains(words)) => {
-            "; add its authority, or the certificate itself if it is self-signed, to JUDGE_RELAY_WEBHOOK_CA_FILE"
+            "; check that the receiver sends its intermediate certificates. If its authority is private, add that, \
+             or the certificate itself if it is self-signed, to JUDGE_RELAY_WEBHOOK_CA_FILE; only setting that \
+             variable needs a restart"
                 .to_owned()
         }
         None => String::new(),

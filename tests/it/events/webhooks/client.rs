@@ -1,9 +1,6 @@
 //! The HTTP client, against receivers that the tests have started.
 
-use std::io::{Read, Write};
 use std::net::SocketAddr;
-use std::path::Path;
-use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,8 +9,6 @@ use judge_relay::actors::events::webhook_sender::client::{Client, Request};
 use judge_relay_base::tls;
 use judge_relay_http_client::Resolver;
 use judge_relay_protocol::webhook::delivery::DeliveryOutcome;
-use rustls::pki_types::PrivateKeyDer;
-use rustls::pki_types::pem::PemObject;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
@@ -25,7 +20,7 @@ fn client(allow: &str, resolver: Resolver) -> Client {
     Client::new(policy(allow, ""), PATIENCE, Arc::new(tls::client_config(None).unwrap()), resolver)
 }
 
-fn request_to(url: String) -> Request {
+pub(super) fn request_to(url: String) -> Request {
     Request { url, id: "id".to_owned(), at: DateTime::UNIX_EPOCH, signature: "v1,x".to_owned(), body: "{}".into() }
 }
 
@@ -138,48 +133,5 @@ async fn the_target_of_a_redirect_is_kept() {
         let ((_, attempt), _) = tokio::join!(client.send(&request), answer);
         assert_eq!(attempt.location.as_deref(), kept);
         assert!(!attempt.summary().contains(target), "{attempt:?}");
-    }
-}
-
-/// Answers one request over TLS with 204, and returns it. The directory gets `ca.crt`, which has signed `server.crt`, and the
-/// self-signed `own.crt`. Both are for ::1.
-fn tls_receiver(directory: &Path, name: &str) -> (SocketAddr, std::thread::JoinHandle<String>) {
-    let script = r#"
-        make() { n=$1; shift; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=$n -keyout $n.key -out $n.crt "$@"; }
-        make ca
-        make own -addext subjectAltName=IP:::1
-        make server -CA ca.crt -CAkey ca.key -addext subjectAltName=IP:::1 -addext basicConstraints=CA:FALSE"#;
-    let made = Command::new("sh").args(["-ec", script]).current_dir(directory).output().unwrap();
-    assert!(made.status.success(), "{made:?}");
-    let chain = tls::certificates(&directory.join(format!("{name}.crt"))).unwrap();
-    let key = PrivateKeyDer::from_pem_file(directory.join(format!("{name}.key"))).unwrap();
-    let config = rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key).unwrap();
-    let listener = std::net::TcpListener::bind("[::1]:0").unwrap();
-    let address = listener.local_addr().unwrap();
-    let serve = move || {
-        let connection = rustls::ServerConnection::new(Arc::new(config)).unwrap();
-        let (mut stream, mut request) =
-            (rustls::StreamOwned::new(connection, listener.accept().unwrap().0), Vec::new());
-        while !request.ends_with(b"{}") {
-            let mut byte = [0];
-            stream.read_exact(&mut byte).unwrap();
-            request.extend(byte);
-        }
-        stream.write_all(b"HTTP/1.1 204 No Content\r\n\r\n").unwrap();
-        String::from_utf8(request).unwrap()
-    };
-    (address, std::thread::spawn(serve))
-}
-
-#[actix::test]
-async fn an_ipv6_address_is_reached_with_tls_and_a_self_signed_certificate_can_be_trusted() {
-    for (name, ca_file) in [("server", "ca.crt"), ("own", "own.crt")] {
-        let directory = tempfile::tempdir().unwrap();
-        let (address, receiver) = tls_receiver(directory.path(), name);
-        let trusted = Arc::new(tls::client_config(Some(&directory.path().join(ca_file))).unwrap());
-        let client = Client::new(policy("::1", ""), PATIENCE, trusted, |_| Vec::new());
-        let (outcome, attempt) = client.send(&request_to(format!("https://{address}/"))).await;
-        assert_eq!(outcome, DeliveryOutcome::Answered(204, None), "{attempt:?}");
-        assert!(receiver.join().unwrap().contains(&format!("host: {address}\r\n")));
     }
 }

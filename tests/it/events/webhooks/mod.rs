@@ -2,6 +2,7 @@
 
 mod addresses;
 mod api;
+mod certificates;
 mod client;
 pub mod receiver;
 mod service;

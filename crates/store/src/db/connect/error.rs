@@ -105,7 +105,8 @@ impl From<tokio_postgres::Error> for ConnectError {
             }
             _ if text.contains("invalid peer certificate") => (
                 ConnectCause::Rejected,
-                "; name the server's certificate authority with sslrootcert in DATABASE_URL or with JUDGE_RELAY_DATABASE_CA_FILE",
+                "; name the server's certificate authority with sslrootcert in DATABASE_URL or with \
+                 JUDGE_RELAY_DATABASE_CA_FILE, and check that the server sends its intermediate certificates",
             ),
             _ if text.contains("does not support TLS") => {
                 (ConnectCause::Rejected, "; turn it on there, or change sslmode")
