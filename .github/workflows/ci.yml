@@ -49,7 +49,7 @@ jobs:
       - if: env.RUNS_ALL == 'false'
         run: .ci/run
       - if: env.RUNS_ALL == 'true'
-        uses: azure/setup-helm@v4
+        uses: azure/setup-helm@v5
       - if: env.RUNS_ALL == 'true'
         name: Install the tools whose tests would be skipped
         run: |
@@ -57,7 +57,7 @@ jobs:
           apt-get install -y --no-install-recommends bubblewrap
           ln -s /usr/share/dotnet/dotnet /usr/local/bin/dotnet
       - if: env.RUNS_ALL == 'true'
-        uses: actions/setup-dotnet@v4
+        uses: actions/setup-dotnet@v6
         env:
           DOTNET_INSTALL_DIR: /usr/share/dotnet
         with:
@@ -65,14 +65,19 @@ jobs:
       - if: env.RUNS_ALL == 'true'
         run: scripts/test --all --no-skips
 
-  # Without a container, the judger meets Ubuntu's own compilers, Python and kernel settings, and gets Landlock.
+  # Without a container, the judger meets Ubuntu's own compilers, Python and kernel settings. It gets Landlock
+  # there, unless user namespaces are allowed.
   judger:
     strategy:
       fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
+        isolation: [landlock, bubblewrap]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
+    env:
+      JUDGER_ISOLATION: ${{ matrix.isolation }}
+      TEST_SKIPS_FILE: /tmp/skips
     steps:
       - uses: actions/checkout@v5
         with:
@@ -80,6 +85,11 @@ jobs:
       - run: scripts/install
       - name: Install Ubuntu's crash reporter for Python, as a server has it
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends python3-apport
+      - if: matrix.isolation == 'bubblewrap'
+        name: Install bubblewrap, and allow user namespaces
+        run: |
+          sudo apt-get install -y --no-install-recommends bubblewrap
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - uses: Swatinem/rust-cache@v2
         with:
           save-if: ${{ github.ref == 'refs/heads/main' }}
@@ -87,6 +97,8 @@ jobs:
         with:
           tool: cargo-nextest
       - run: cargo nextest run --locked --workspace --test judger
+      - name: Check that no test has skipped this isolation
+        run: if grep --no-messages "the isolation $JUDGER_ISOLATION" "$TEST_SKIPS_FILE"; then exit 1; fi
 
   advisories:
     runs-on: ubuntu-24.04

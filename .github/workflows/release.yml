@@ -38,7 +38,7 @@ jobs:
       - run: scripts/install
       - run: scripts/package --output release
       - run: lintian --fail-on error release/*.deb
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: release
@@ -51,7 +51,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: packages
       - run: sudo apt-get update
@@ -75,7 +75,7 @@ jobs:
           for image in judge-relay judge-relay-sandbox; do
             docker save "$image:$version" | gzip >"release/$image-$version-image.tar.gz"
           done
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: images
           path: release
@@ -91,7 +91,7 @@ jobs:
       - run: python3 -m pip wheel --no-deps --wheel-dir release ./clients/python
       - run: npm install && npm pack --pack-destination ../../release
         working-directory: clients/typescript
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: clients
           path: release
@@ -103,7 +103,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - run: sha256sum judge* >SHA256SUMS

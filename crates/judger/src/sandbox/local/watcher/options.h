@@ -57,7 +57,7 @@ static number number_option(char **words, const char *name) {
 /* Returns whether there is a command. */
 static int read_options(char **arguments) {
     char **separator = arguments;
-    while (*separator && strcmp(*separator, "--")) separator++;
+    while (*separator && strcmp(*separator, "--") != 0) separator++;
     if (!separator[0] || !separator[1]) return 0;
     *separator = NULL;
     options.command = separator + 1;

@@ -40,7 +40,10 @@ static int receive_request(void) {
     } control;
     struct iovec part = {text, sizeof text - 1};
     struct msghdr message = {
-        .msg_iov = &part, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control,
+        .msg_iov = &part,
+        .msg_iovlen = 1,
+        .msg_control = &control,
+        .msg_controllen = sizeof control,
     };
     ssize_t length = recvmsg(0, &message, MSG_CMSG_CLOEXEC);
     if (length == 0) return 0;

@@ -45,9 +45,9 @@ static int record_file(const char *path, const struct stat *found, int kind, str
     (void)place;
     if (kind == FTW_NS) return 1;
     number attributes[] = {
-        found->st_ino,          found->st_mode,         found->st_uid,         found->st_gid,
-        found->st_mtim.tv_sec,  found->st_mtim.tv_nsec, found->st_ctim.tv_sec, found->st_ctim.tv_nsec,
-        llistxattr(path, NULL, 0),
+        found->st_ino,         found->st_mode,         found->st_uid,
+        found->st_gid,         found->st_mtim.tv_sec,  found->st_mtim.tv_nsec,
+        found->st_ctim.tv_sec, found->st_ctim.tv_nsec, llistxattr(path, NULL, 0),
     };
     record(attributes, sizeof attributes);
     return !taken->is_whole;
