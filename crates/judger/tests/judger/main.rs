@@ -21,6 +21,7 @@ mod jobs;
 mod leftovers;
 mod manual;
 mod network;
+mod other_processes;
 mod parallel;
 mod points;
 mod protocol;

@@ -2,6 +2,25 @@
 //! that reach other processes or files without opening a file.
 //!
 //! Each filter also ends a process that makes a call of another architecture, such as a 32-bit one.
+//!
+//! Under bubblewrap, a program can name no process outside its sandbox. Under Landlock, these are the calls that can
+//! change another process of the same user. `tests/judger/other_processes.rs` tries each one.
+//!
+//! | changes | calls | stopped by |
+//! |---|---|---|
+//! | cores, policy | [`SCHEDULING`] | ignored for any id but 0 |
+//! | priority | `setpriority`, `ioprio_set` | [`IGNORED`] |
+//! | resource limits | `prlimit64` | refused for any id but 0 |
+//! | memory | `process_vm_writev`, `process_madvise`, `move_pages`, `migrate_pages` | Landlock's rule for `ptrace` |
+//! | execution, descriptors | `ptrace`, `pidfd_getfd` | the same |
+//! | signals | `kill`, `tkill`, `tgkill`, `pidfd_send_signal` | Landlock's scope |
+//! | signals with data | `rt_sigqueueinfo`, `rt_tgsigqueueinfo` | the same |
+//! | settings in `/proc`, such as `oom_score_adj` | `openat` | Landlock, which makes `/proc` read-only |
+//! | counters, keys | `perf_event_open`, `keyctl` | [`HIDDEN`] |
+//!
+//! The scope needs Linux 6.12, and also covers the signals that `fcntl(F_SETOWN)` arranges. `prctl(PR_SCHED_CORE)`
+//! follows the rule for `ptrace`. `setpgid` reaches only the program's own session, and `process_mrelease` only a
+//! process that is already dying.
 
 use std::collections::BTreeMap;
 
@@ -87,7 +106,13 @@ const IGNORED: &[c_long] = &[
     REMOVEXATTRAT,
     FILE_SETATTR,
     libc::SYS_setpriority,
+    libc::SYS_ioprio_set,
 ];
+
+/// The first argument of these calls is a thread's id, or 0 for the caller. A filter cannot tell a program's own
+/// threads from others. So with an id, they report success and do nothing: an error would make `pthread_create` fail.
+const SCHEDULING: &[c_long] =
+    &[libc::SYS_sched_setaffinity, libc::SYS_sched_setattr, libc::SYS_sched_setparam, libc::SYS_sched_setscheduler];
 
 /// By system call, the arguments with which it is filtered. An empty list stands for any arguments.
 type Calls = BTreeMap<c_long, Vec<SeccompRule>>;
@@ -127,7 +152,11 @@ pub fn for_landlock() -> anyhow::Result<Vec<BpfProgram>> {
     // A datagram socket can send to any address, also if it is one of a pair. SOCK_RAW has the same bit.
     let datagram = libc::SOCK_DGRAM as u64;
     refused.insert(libc::SYS_socketpair, if_argument(1, SeccompCmpOp::MaskedEq(datagram), datagram)?);
-    Ok(vec![hiding()?, answering(refused, libc::EACCES as u32)?, answering(with_any_arguments(IGNORED), 0)?])
+    let mut ignored = with_any_arguments(IGNORED);
+    for call in SCHEDULING {
+        ignored.insert(*call, if_argument(0, SeccompCmpOp::Ne, 0)?);
+    }
+    Ok(vec![hiding()?, answering(refused, libc::EACCES as u32)?, answering(ignored, 0)?])
 }
 
 fn with_any_arguments(calls: &[c_long]) -> Calls {
