@@ -180,6 +180,7 @@ impl Controller {
             .append_pair("user", &origin.user)
             .append_pair("lane", &origin.lane)
             .append_pair("weight", &origin.weight.to_string())
+            .extend_pairs(origin.rejudge_age_ms.map(|age| ("rejudge_age_ms", age.to_string())))
             .finish();
         format!("{JUDGES}?{query}")
     }

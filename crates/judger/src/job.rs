@@ -1,5 +1,7 @@
 //! A job that the judger has checked, with the commands of its languages.
 
+use std::time::{Duration, Instant};
+
 use judge_relay_protocol::JudgeId;
 use judge_relay_protocol::callback_url::{files_beside, submission_in};
 use judge_relay_protocol::job::{Check, Job, JuryProgram, Program};
@@ -22,6 +24,8 @@ pub struct AdmittedJob {
     pub finish_url: Url,
     pub reader: Reader,
     pub log_ids: LogIds,
+    /// When the job's rejudge was requested, or slightly later. `None` if it is no rejudge.
+    pub rejudged_at: Option<Instant>,
 }
 
 /// The fields of the log lines about a job, in the form that the service logs.
@@ -89,7 +93,20 @@ impl AdmittedJob {
         let reader = Reader { tenant: spec.origin.tenant.clone(), service_files: files_beside(finish_url.as_str()) };
         let submission = submission_in(finish_url.as_str()).map(|id| id.to_string());
         let log_ids = LogIds { submission, attempt: JudgeId(spec.id) };
-        Ok(AdmittedJob { spec, user, interactor, checker, icpc_comparison, update_url, finish_url, reader, log_ids })
+        let rejudge_age = spec.origin.rejudge_age_ms.map(Duration::from_millis);
+        let rejudged_at = rejudge_age.and_then(|age| Instant::now().checked_sub(age));
+        Ok(AdmittedJob {
+            spec,
+            user,
+            interactor,
+            checker,
+            icpc_comparison,
+            update_url,
+            finish_url,
+            reader,
+            log_ids,
+            rejudged_at,
+        })
     }
 
     /// The user's program first.

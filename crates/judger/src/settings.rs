@@ -131,6 +131,7 @@ fn local_sandbox(folder: &Path, options: &Options, languages: &Languages) -> any
     let toolchains = toolchains(folder, languages)?;
     let sandbox = LocalSandbox::new(folder, &options.isolation, &toolchains)
         .map_err(|cause| anyhow!("--sandbox local: {cause}. Or use a go-judge server: --sandbox http://HOST:5050"))?;
+    LocalSandbox::empty_core_dumps();
     log::info!("the local sandbox's isolation is {}; protections: {:?}", sandbox.isolation, sandbox.protections());
     for warning in sandbox.warnings() {
         log::warn!("local sandbox: {warning}");

@@ -42,6 +42,7 @@ async fn at_controller(relay: &TestApp<ByHand>) -> ToSend {
         body: String::new(),
         definition: None,
         details: None,
+        rejudge_age_ms: None,
         tenant: String::new(),
         user_id: String::new(),
         is_rescue: false,

@@ -463,6 +463,7 @@ async fn never_called_back(relay: &TestApp<ByHand>) -> ToSend {
         body: String::new(),
         definition: None,
         details: None,
+        rejudge_age_ms: None,
         tenant: String::new(),
         user_id: String::new(),
         is_rescue: false,

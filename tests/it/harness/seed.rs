@@ -263,6 +263,7 @@ pub fn unknown_attempt(submission: SubmissionId, generation: i32) -> ToSend {
         body: String::new(),
         definition: None,
         details: None,
+        rejudge_age_ms: None,
         tenant: String::new(),
         user_id: String::new(),
         is_rescue: false,

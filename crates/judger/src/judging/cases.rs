@@ -6,7 +6,7 @@ use judge_relay_protocol::job::result::{CaseResult, ExceededLimit, Kind, RUN_EXC
 use judge_relay_protocol::problem::Convention;
 
 use super::compiler::Executable;
-use super::confirmation::{ExtraTime, Symptom};
+use super::confirmation::{ExtraTime, Placement, Symptom};
 use super::progress::CaseContext;
 use super::rulings::{self, MESSAGE_BYTES, Ruling};
 use super::{Runner, comparison, icpc};
@@ -40,6 +40,8 @@ pub struct CaseRun<'a> {
     pub extra_time: ExtraTime,
     /// For a dialogue.
     pub pipes: Pipes,
+    /// For a dialogue.
+    pub placement: Placement,
     pub context: &'a CaseContext,
     /// Only for the user's program.
     pub idle_sandboxes: &'a IdleSandboxes,

@@ -17,7 +17,7 @@ use crate::job::{AdmittedProgram, Role};
 use crate::languages::{Language, Recipe, header};
 use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, PROGRAM, SandboxError};
 
-const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
+pub const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
 
 /// The files from which a program is made.
 pub struct Sources {
@@ -26,11 +26,20 @@ pub struct Sources {
     pub included: Vec<(String, Content)>,
     /// The tenant whose next jobs may take the compiled program, if any.
     pub tenant: Option<String>,
+    /// See [`AdmittedJob::rejudged_at`](crate::job::AdmittedJob::rejudged_at).
+    pub rejudged_at: Option<Instant>,
+}
+
+impl Sources {
+    /// A rejudge may be meant for a library that has just been mended, so it takes no program from before it.
+    fn may_reuse(&self, compiled_at: Instant) -> bool {
+        self.rejudged_at.is_none_or(|rejudged_at| compiled_at >= rejudged_at)
+    }
 }
 
 impl From<String> for Sources {
     fn from(text: String) -> Sources {
-        Sources { own: text.into(), included: Vec::new(), tenant: None }
+        Sources { own: text.into(), included: Vec::new(), tenant: None, rejudged_at: None }
     }
 }
 
@@ -87,9 +96,13 @@ pub struct Compiled {
     pub(super) file: Rc<File>,
     /// The included files that the program finds when it runs.
     pub(super) beside: Vec<(String, Rc<File>)>,
+    /// Those of [`Recipe::run_files`].
+    run_files: Vec<(String, Rc<File>)>,
     pub(super) recipe: Recipe,
     /// Empty unless the driver is a script.
     pub(super) driver_text: String,
+    /// When the compiler started.
+    began_at: Instant,
 }
 
 /// A program that is ready to run.
@@ -105,11 +118,11 @@ impl<'p> Executable<'p> {
 
     pub fn command<'a>(&'a self, descriptors: Vec<Descriptor<'a>>, extra_time: ExtraTime) -> Command<'a> {
         let recipe = &self.compiled.recipe;
-        let name = if recipe.compile.is_empty() { &recipe.source } else { PROGRAM };
         let limits = extra_time.widen(self.program.spec.limits.into());
         let limits = Limits { memory: limits.memory + recipe.extra_memory, stack: recipe.stack_bytes, ..limits };
-        let mut files: Vec<_> = self.compiled.beside.iter().map(|(path, file)| (path.as_str(), &**file)).collect();
-        files.push((name, &*self.compiled.file));
+        let further_files = self.compiled.beside.iter().chain(&self.compiled.run_files);
+        let mut files: Vec<_> = further_files.map(|(path, file)| (path.as_str(), &**file)).collect();
+        files.push((&recipe.run_name, &*self.compiled.file));
         Command {
             environment: &recipe.environment,
             files,
@@ -159,7 +172,9 @@ impl Runner {
             "{:?}",
             (&sources.own.hash, &spec.language, &spec.options, spec.defaults, spec.limits.memory_bytes)
         );
-        let renew = async |cached: Option<Compilation>| match cached.filter(|cached| cached.result.is_ok()) {
+        let is_usable =
+            |cached: &Compilation| cached.result.as_ref().is_ok_and(|made| sources.may_reuse(made.began_at));
+        let renew = async |cached: Option<Compilation>| match cached.filter(is_usable) {
             Some(compilation) => Ok((compilation, 0)),
             None => Ok((self.try_recipes(program, sources, extra_time).await?, 0)),
         };
@@ -262,17 +277,24 @@ impl Runner {
         {
             driver_text += &String::from_utf8_lossy(&content.read().await?);
         }
-        let compiled = |file| Rc::new(Compiled { file, beside, recipe: recipe.clone(), driver_text });
+        let mut run_files = Vec::new();
+        for (name, content) in recipe.run_files.iter().filter(|(name, _)| beside.iter().all(|(path, _)| path != name)) {
+            run_files.push((name.clone(), self.upload(content).await?));
+        }
+        let compiled = |file, began_at| {
+            Rc::new(Compiled { file, beside, run_files, recipe: recipe.clone(), driver_text, began_at })
+        };
+        let began_at = Instant::now();
         let hint = recipe.hint.clone();
         let source = recipe.text.clone().map_or_else(|| sources.own.clone(), Content::from);
         if recipe.compile.is_empty() {
             let file = Rc::new(self.sandbox.put(&source).await?);
-            return Ok(Compilation { result: Ok(compiled(file)), report: None, symptom: None, hint });
+            return Ok(Compilation { result: Ok(compiled(file, began_at)), report: None, symptom: None, hint });
         }
-        let key = Key::new(recipe, &source, sources, program.spec.compiler_limits);
+        let key = Key::new(recipe, &source, sources, program.spec.compiler_limits).await?;
         let recent = key.as_ref().and_then(|key| self.recent_programs.borrow().find(key));
-        if let Some(RecentProgram { file, report }) = recent {
-            return Ok(Compilation { result: Ok(compiled(file)), report: Some(report), symptom: None, hint });
+        if let Some(RecentProgram { file, report, began_at }) = recent.filter(|made| sources.may_reuse(made.began_at)) {
+            return Ok(Compilation { result: Ok(compiled(file, began_at)), report: Some(report), symptom: None, hint });
         }
         let limits = extra_time.widen(program.spec.compiler_limits.into());
         let mut outcome = self.run_compiler(recipe, &source, &included, precompiled, limits).await?;
@@ -283,10 +305,10 @@ impl Runner {
         };
         if let Some(key) = key {
             let size = self.sandbox.get(&file, 0).await?.size;
-            let recent = RecentProgram { file: Rc::clone(&file), report: report.clone() };
-            self.recent_programs.borrow_mut().add(key, recent, size, Instant::now());
+            let recent = RecentProgram { file: Rc::clone(&file), report: report.clone(), began_at };
+            self.recent_programs.borrow_mut().add(key, recent, size);
         }
-        Ok(Compilation { result: Ok(compiled(file)), report: Some(report), symptom: None, hint })
+        Ok(Compilation { result: Ok(compiled(file, began_at)), report: Some(report), symptom: None, hint })
     }
 
     /// Whatever this gives the compiler must be a part of [`Key`].

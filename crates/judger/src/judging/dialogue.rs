@@ -9,7 +9,7 @@ use judge_relay_protocol::problem::credit::Credit;
 
 use super::cases::{ANSWER, CaseOutcome, CaseRun, ERROR_OUTPUT_BYTES, INPUT, NeedsDrainedPipes};
 use super::compiler::Executable;
-use super::confirmation::Symptom;
+use super::confirmation::{Placement, Symptom};
 use super::icpc;
 use super::rulings::{self, Ruling};
 use crate::sandbox::Descriptor::{Discard, ErrorOutput, Log, Peer, Read};
@@ -87,7 +87,9 @@ impl CaseRun<'_> {
             if !is_icpc && let Some(waited) = self.repeat_with_open_input(command, &run, &jury, kind).await? {
                 run = waited;
             } else {
-                let symptom = Symptom::stronger(waited_for_jury(&run, &jury).or(Symptom::of_end(&run)), jury_symptom);
+                let own_symptom = waited_for_jury(&run, &jury).or(Symptom::of_end(&run));
+                let cpu_limit = (run.end == End::CpuLimit).then_some(Symptom::DialogueCpuLimit);
+                let symptom = Symptom::stronger(Symptom::stronger(own_symptom, jury_symptom), cpu_limit);
                 return Ok(CaseOutcome { run, output: None, ruling: failure, symptom });
             }
         }
@@ -178,7 +180,8 @@ impl CaseRun<'_> {
         user.limits.wall = user.limits.wall.min(wall_max);
         // If both wait for each other, the user's time must end first.
         interactor.limits.wall += user.limits.wall;
-        self.runner.run([user, interactor].map(|command| Command { pipes: self.pipes, ..command })).await
+        let shares_core = self.placement == Placement::OneCore;
+        self.runner.run([user, interactor].map(|command| Command { pipes: self.pipes, shares_core, ..command })).await
     }
 }
 

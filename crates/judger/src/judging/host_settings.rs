@@ -12,6 +12,11 @@ struct Setting {
     warning: &'static str,
 }
 
+/// A dump is cheap if the filter leaves the memory out. A limit of 1 prevents one to a pipe (`|`), but not to a
+/// socket (`@`).
+const DUMPS_MEMORY: &str = "grep -q '[^0]' /proc/self/coredump_filter && { grep -q '^@' /proc/sys/kernel/core_pattern \
+    || { grep -q '^|' /proc/sys/kernel/core_pattern && ! grep -Eq '^Max core file size +1 ' /proc/self/limits; }; }";
+
 const SETTINGS: [Setting; 4] = [
     Setting {
         // dd reads the description of its own buffer, which is large enough for a huge page.
@@ -31,9 +36,7 @@ const SETTINGS: [Setting; 4] = [
                   run `sysctl vm.overcommit_memory=1` there",
     },
     Setting {
-        // A dump is cheap if the filter leaves the memory out, and a limit of 1 prevents it.
-        test: "grep -q '^|' /proc/sys/kernel/core_pattern && grep -q '[^0]' /proc/self/coredump_filter \
-               && ! grep -Eq '^Max core file size +1 ' /proc/self/limits",
+        test: DUMPS_MEMORY,
         warning: "the host sends a crashed program's memory to a crash reporter, so a crash can exceed the time \
                   limit; run `sysctl kernel.core_pattern=core` there, or use the image of deploy/go-judge",
     },
@@ -46,5 +49,34 @@ impl Runner {
         let printed = outcome.messages.first().map_or("", String::as_str);
         let found = printed.lines().filter_map(|index| SETTINGS.get(index.parse::<usize>().ok()?));
         Ok(found.map(|setting| setting.warning.to_owned()).collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{fs, process};
+
+    use super::DUMPS_MEMORY;
+    use crate::sandbox::local::children;
+
+    #[test]
+    fn dumps_to_a_reporter_are_found() {
+        let folder = tempfile::tempdir().unwrap();
+        let script = DUMPS_MEMORY.replace("/proc/self/", "").replace("/proc/sys/kernel/", "");
+        for (pattern, filter, limit, is_found) in [
+            ("core", "00000033", 0, false),
+            ("|/usr/share/apport/apport", "00000033", 0, true),
+            ("|/usr/share/apport/apport", "00000033", 1, false),
+            ("|/usr/share/apport/apport", "00000000", 0, false),
+            ("@/run/systemd/coredump", "00000033", 1, true),
+            ("@@/run/systemd/coredump", "00000033", 1, true),
+            ("@/run/systemd/coredump", "00000000", 1, false),
+        ] {
+            fs::write(folder.path().join("core_pattern"), pattern).unwrap();
+            fs::write(folder.path().join("coredump_filter"), filter).unwrap();
+            fs::write(folder.path().join("limits"), format!("Max core file size   {limit}   {limit}   bytes")).unwrap();
+            let ended = children::output(process::Command::new("sh").args(["-c", &script]).current_dir(&folder));
+            assert_eq!(ended.unwrap().status.success(), is_found, "{pattern} {filter} {limit}");
+        }
     }
 }

@@ -33,7 +33,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use compiler::{Compilation, Compiled};
-use confirmation::{Conditions, Decision, ExtraTime, Run, decide};
+use confirmation::{Conditions, Decision, Run, conditions_after, decide};
 use judge_relay_protocol::job::result::{Finish, Kind};
 pub use known_good::PassedTest;
 use progress::{CaseContext, Progress, all_failed};
@@ -322,13 +322,9 @@ impl Judging {
                 return false;
             }
         }
-        for earlier in self.repeated.iter().filter(|earlier| earlier.step == run.step) {
-            if run.confirms(earlier) {
-                // The program itself is at fault, so its further cases get no more time.
-                self.conditions.extra_time = ExtraTime::default();
-            } else {
-                report_unconfirmed(earlier, &self.job.log_ids);
-            }
+        self.conditions = conditions_after(run, &self.repeated, self.conditions);
+        for earlier in self.repeated.iter().filter(|earlier| earlier.step == run.step && !run.confirms(earlier)) {
+            report_unconfirmed(earlier, &self.job.log_ids);
         }
         true
     }

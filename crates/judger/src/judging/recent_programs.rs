@@ -7,11 +7,11 @@ use std::time::{Duration, Instant};
 use judge_relay_protocol::job::Limits;
 use judge_relay_protocol::job::result::CompilerResult;
 
-use super::compiler::Sources;
+use super::compiler::{READ_SOURCE_BYTES_MAX, Sources};
 use crate::cache::ENTRY_BYTES_MIN;
 use crate::content::Content;
-use crate::languages::Recipe;
-use crate::sandbox::File;
+use crate::languages::{Recipe, names_compile_time};
+use crate::sandbox::{File, SandboxError};
 
 /// From the compilation on. It is short, because the judger does not notice an upgrade of the compiler.
 const LIFETIME: Duration = Duration::from_secs(5 * 60);
@@ -29,13 +29,26 @@ pub struct Key {
 
 impl Key {
     /// `None` if the program must not be kept. `source` is the text that is compiled.
-    pub fn new(recipe: &Recipe, source: &Content, sources: &Sources, limits: Limits) -> Option<Key> {
-        let tenant = sources.tenant.clone().filter(|_| !recipe.may_use_compile_time)?;
+    pub async fn new(
+        recipe: &Recipe,
+        source: &Content,
+        sources: &Sources,
+        limits: Limits,
+    ) -> Result<Option<Key>, SandboxError> {
+        let Some(tenant) = sources.tenant.clone().filter(|_| !recipe.may_use_compile_time) else { return Ok(None) };
+        // A source can include any file, whatever its name is.
+        for (_, content) in &sources.included {
+            if content.size > READ_SOURCE_BYTES_MAX
+                || names_compile_time(&String::from_utf8_lossy(&content.read().await?))
+            {
+                return Ok(None);
+            }
+        }
         let mut files = vec![(recipe.source.clone(), source.hash.clone())];
         files.extend(recipe.testlib.iter().map(|testlib| (Recipe::TESTLIB.to_owned(), testlib.hash.clone())));
         files.extend(sources.included.iter().map(|(path, content)| (path.clone(), content.hash.clone())));
         let arguments = [&recipe.compile[..], &recipe.warnings].concat();
-        Some(Key { files, tenant, arguments, environment: recipe.environment.clone(), limits })
+        Ok(Some(Key { files, tenant, arguments, environment: recipe.environment.clone(), limits }))
     }
 }
 
@@ -44,13 +57,14 @@ impl Key {
 pub struct RecentProgram {
     pub file: Rc<File>,
     pub report: CompilerResult,
+    /// When the compiler started.
+    pub began_at: Instant,
 }
 
 struct Entry {
     key: Key,
     program: RecentProgram,
     bytes: u64,
-    expires_at: Instant,
     /// A full store can cut a program without an error, so only one that has run is given out.
     has_run: bool,
 }
@@ -70,14 +84,16 @@ impl RecentPrograms {
         self.entries.iter().find(|entry| entry.has_run && entry.key == *key).map(|entry| entry.program.clone())
     }
 
-    pub fn add(&mut self, key: Key, program: RecentProgram, size: u64, now: Instant) {
+    pub fn add(&mut self, key: Key, program: RecentProgram, size: u64) {
+        // A rejudge has compiled it again, and the earlier program may be outdated.
+        self.entries.retain(|entry| entry.key != key || entry.program.began_at >= program.began_at);
         // The message is in the judger's memory, and may be larger than the program.
         let bytes = (size + program.report.message.len() as u64).max(ENTRY_BYTES_MIN);
         // A program that can never fit must not push out the others first.
         if bytes > self.bytes_max {
             return;
         }
-        self.entries.push_front(Entry { key, program, bytes, expires_at: now + LIFETIME, has_run: false });
+        self.entries.push_front(Entry { key, program, bytes, has_run: false });
         let mut sum = 0;
         self.entries.retain(|entry| {
             sum += entry.bytes;
@@ -93,7 +109,7 @@ impl RecentPrograms {
     }
 
     pub fn expire(&mut self, now: Instant) {
-        self.entries.retain(|entry| now < entry.expires_at);
+        self.entries.retain(|entry| now < entry.program.began_at + LIFETIME);
     }
 
     pub fn clear(&mut self) {
@@ -115,7 +131,7 @@ mod tests {
     fn add(programs: &mut RecentPrograms, tenant: char, size: u64, now: Instant) {
         let file = Rc::new(File::of_no_sandbox());
         let report = CompilerResult { time: 0, message: String::new() };
-        programs.add(key(tenant), RecentProgram { file: Rc::clone(&file), report }, size, now);
+        programs.add(key(tenant), RecentProgram { file: Rc::clone(&file), report, began_at: now }, size);
         programs.confirm(&file);
     }
 
@@ -145,7 +161,8 @@ mod tests {
         let mut programs = RecentPrograms::new(ROOM);
         add(&mut programs, 'a', 1, Instant::now());
         let report = CompilerResult { time: 0, message: "x".repeat(2 * ENTRY_BYTES_MIN as usize) };
-        programs.add(key('b'), RecentProgram { file: Rc::new(File::of_no_sandbox()), report }, 1, Instant::now());
+        let program = RecentProgram { file: Rc::new(File::of_no_sandbox()), report, began_at: Instant::now() };
+        programs.add(key('b'), program, 1);
         assert_eq!(kept(&programs), "");
     }
 

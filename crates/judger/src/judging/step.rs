@@ -150,7 +150,7 @@ impl Task {
         let source = source.with_context(|| format!("judge.{}.source", role.field()))?;
         let may_be_kept = role == Role::User && self.runner.sandbox.protects_files();
         let tenant = may_be_kept.then(|| self.job.spec.origin.tenant.clone());
-        let mut sources = Sources { own: source, included: Vec::new(), tenant };
+        let mut sources = Sources { own: source, included: Vec::new(), tenant, rejudged_at: self.job.rejudged_at };
         for (path, file) in program.spec.included.iter().flat_map(|included| &included.files) {
             let content = data.file(file, &self.job.reader).await.with_context(|| format!("included file {path}"))?;
             sources.included.push((path.clone(), content));
@@ -181,6 +181,7 @@ impl Task {
             answer,
             extra_time: self.conditions.extra_time,
             pipes: if is_direct { Pipes::Direct } else { Pipes::Drained },
+            placement: self.conditions.placement,
             context: &self.context,
             idle_sandboxes: &self.idle_sandboxes,
         };

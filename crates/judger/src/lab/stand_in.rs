@@ -137,6 +137,7 @@ struct WireCommand {
     copy_in: HashMap<String, WireFile>,
     copy_out_cached: Vec<String>,
     copy_out_max: u64,
+    cpu_set_limit: String,
 }
 
 #[derive(Default, Deserialize)]
@@ -350,6 +351,7 @@ impl WireCommand {
             may_use_signals: true,
             kept_file: self.kept_file(),
             pipes,
+            shares_core: !self.cpu_set_limit.is_empty(),
             idle_sandboxes: None,
         })
     }

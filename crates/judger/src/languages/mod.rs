@@ -18,8 +18,8 @@ use judge_relay_protocol::problem::stored::LanguageOptions;
 use regex_lite::Regex;
 use serde_json::Value;
 
-pub use self::recipe::Recipe;
 use self::recipe::Request;
+pub use self::recipe::{Recipe, names_compile_time};
 use self::table::Tables;
 use crate::content::Content;
 use crate::sandbox::PROGRAM;
@@ -201,6 +201,11 @@ fn patterns(texts: &[String]) -> anyhow::Result<Vec<Regex>> {
 fn check(recipe: &Recipe) -> anyhow::Result<()> {
     ensure!(!recipe.run.is_empty(), "run must list a command and its arguments");
     ensure!(!recipe.source.is_empty() && !recipe.source.contains('/'), "source must be a file name without folder");
+    ensure!(!recipe.run_name.contains('/'), "program_suffix must be the end of a file name, such as .dll");
+    for (name, _) in &recipe.run_files {
+        let is_own_name = !["", ".", "..", &recipe.run_name].contains(&name.as_str()) && !name.contains('/');
+        ensure!(is_own_name, "run_files must have file names without folder, other than the program's, not {name:?}");
+    }
     ensure!(
         recipe.compile.is_empty() || recipe.compile.iter().any(|argument| argument.contains(PROGRAM)),
         "compile must write its result to {{program}}"

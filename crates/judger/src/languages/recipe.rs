@@ -29,8 +29,8 @@ const OUTPUT_PATHS: [&str; 2] = ["/dev/stdout", "/fd/1"];
 /// program even if it ignores that signal.
 const SIGNAL_WORDS: [&str; 11] =
     ["SIG", "signal", "sigqueue", "kill", "raise", "syscall", "fork", "exec", "spawn", "system", "popen"];
-/// The beginnings of the macros by which C and C++ learn when they are compiled.
-const COMPILE_TIME_MACROS: [&str; 2] = ["__DATE", "__TIME"];
+/// The beginnings of the macros by which C, C++ and Pascal learn when they are compiled. Pascal ignores their case.
+const COMPILE_TIME_MACROS: [&str; 4] = ["__DATE", "__TIME", "%DATE", "%TIME"];
 /// Every language gets these variables unless it sets them, so they also hold in an operator's own Python.
 const COMMON_ENVIRONMENT: [(&str, &str); 2] = [("PYTHONINTMAXSTRDIGITS", "0"), ("TZ", "UTC")];
 
@@ -48,9 +48,13 @@ pub struct Recipe {
     pub warnings: Vec<String>,
     /// Whether `compile` may be given the precompiled [`header`].
     pub can_use_header: bool,
-    /// Whether each compilation may give another program.
+    /// Whether each compilation of the source itself may give another program.
     pub may_use_compile_time: bool,
     pub run: Vec<String>,
+    /// The name under which `run` finds the compiled program, or the source of a language without a compiler.
+    pub run_name: String,
+    /// The language's own files for `run`, with their names.
+    pub run_files: Vec<(String, Content)>,
     pub may_use_signals: bool,
     /// `NAME=value`, for both commands.
     pub environment: Vec<String>,
@@ -149,6 +153,9 @@ impl<'a> Request<'a> {
             // If a system header hides the problem's, C would take each of its functions to return an int.
             compile.push("-Werror=implicit-function-declaration".to_owned());
         }
+        let run_name = if compile.is_empty() { source.clone() } else { format!("{PROGRAM}{}", table.program_suffix) };
+        let run_files = table.run_files.iter().map(|(name, text)| (placeholders.fill(name), text.clone().into()));
+        let run_files = run_files.collect();
         Ok(Recipe {
             language: Arc::clone(self.language),
             source,
@@ -158,9 +165,11 @@ impl<'a> Request<'a> {
             warnings: table.warnings.clone(),
             // A header is kept for one command, and the names of a problem's sources would be a part of that.
             can_use_header: self.included.is_none() && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
-            may_use_compile_time: self.text.is_empty() || COMPILE_TIME_MACROS.iter().any(is_named),
+            may_use_compile_time: self.text.is_empty() || names_compile_time(self.text),
             may_use_signals: self.may_use_signals(&run),
             run,
+            run_name,
+            run_files,
             environment,
             syntax_check: placeholders.with_sources(vec![SOURCE.to_owned()]).fill_all(&table.syntax_check),
             hint: self.language.hint_for(self.text),
@@ -327,6 +336,12 @@ impl<'a> Request<'a> {
             ("young_heap_kib", kib(young_heap)),
         ])
     }
+}
+
+/// Whether a file that a compiler reads may put the time of the compilation into the program.
+pub fn names_compile_time(text: &str) -> bool {
+    let text = text.to_ascii_uppercase();
+    COMPILE_TIME_MACROS.iter().any(|name| text.contains(name))
 }
 
 fn with_common_variables(mut environment: Vec<String>) -> Vec<String> {

@@ -30,6 +30,12 @@ pub struct Table {
     #[serde(default)]
     pub warnings: Vec<String>,
     pub run: Vec<String>,
+    /// By name, the text of each further file that `run` needs.
+    #[serde(default)]
+    pub run_files: BTreeMap<String, String>,
+    /// What `run` needs at the end of the compiled program's name.
+    #[serde(default)]
+    pub program_suffix: String,
     #[serde(default)]
     pub environment: Vec<String>,
     #[serde(default)]

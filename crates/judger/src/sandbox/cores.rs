@@ -18,11 +18,13 @@ impl Cores {
         Cores(numbers.into_iter().map(Arc::new).collect())
     }
 
-    /// A core with the fewest dialogues. Among those the choice is random, because several sandboxes may share a host.
-    pub fn take(&self) -> Option<Core> {
-        let first = Uuid::new_v4().as_fields().0 as usize % self.0.len().max(1);
-        let (before, rest) = self.0.split_at(first);
-        rest.iter().chain(before).min_by_key(|core| Arc::strong_count(core)).cloned()
+    /// An allowed core with the fewest dialogues. Among those the choice is random, because several sandboxes may share
+    /// a host.
+    pub fn take(&self, is_allowed: impl Fn(usize) -> bool) -> Option<Core> {
+        let allowed: Vec<&Core> = self.0.iter().filter(|core| is_allowed(***core)).collect();
+        let first = Uuid::new_v4().as_fields().0 as usize % allowed.len().max(1);
+        let (before, rest) = allowed.split_at(first);
+        rest.iter().chain(before).copied().min_by_key(|core| Arc::strong_count(core)).cloned()
     }
 }
 
@@ -35,13 +37,21 @@ mod tests {
     #[test]
     fn an_idle_core_comes_first() {
         let cores = Cores::new(10..30);
-        let mut taken: Vec<Core> = (0..20).filter_map(|_| cores.take()).collect();
+        let mut taken: Vec<Core> = (0..20).filter_map(|_| cores.take(|_| true)).collect();
         assert_eq!(BTreeSet::from_iter(&taken).len(), 20);
         let freed = *taken.remove(7);
-        taken.extend(cores.take());
+        taken.extend(cores.take(|_| true));
         assert_eq!(*taken[19], freed);
         // Beyond the number of cores, dialogues share them.
-        assert!(cores.take().is_some());
-        assert_eq!(Cores::default().take(), None);
+        assert!(cores.take(|_| true).is_some());
+        assert_eq!(Cores::default().take(|_| true), None);
+    }
+
+    #[test]
+    fn only_allowed_cores_are_taken() {
+        let cores = Cores::new(0..4);
+        let taken: Vec<Core> = (0..3).filter_map(|_| cores.take(|core| core == 2)).collect();
+        assert_eq!(taken, [2, 2, 2].map(Arc::new));
+        assert_eq!(cores.take(|_| false), None);
     }
 }

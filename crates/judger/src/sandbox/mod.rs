@@ -69,8 +69,7 @@ pub trait Sandbox: Send + Sync {
 
     async fn get(&self, file: &File, bytes_max: u64) -> Result<Beginning, SandboxError>;
 
-    /// Runs one command, or two that talk through [`Descriptor::Peer`], on one core if it can. Dropping the future ends
-    /// them.
+    /// Runs one command, or two that talk through [`Descriptor::Peer`]. Dropping the future ends them.
     async fn run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError>;
 }
 
@@ -181,6 +180,8 @@ pub struct Command<'a> {
     pub kept_file: Option<&'a str>,
     /// The kind of its input, if that is [`Descriptor::Peer`].
     pub pipes: Pipes,
+    /// Whether it runs on one core with its peer, if the sandbox can arrange that.
+    pub shares_core: bool,
     /// Where the local sandbox may find the sandbox of an earlier run of this command, and leave its own.
     pub idle_sandboxes: Option<&'a IdleSandboxes>,
 }
@@ -198,6 +199,7 @@ impl<'a> Command<'a> {
             may_use_signals: true,
             kept_file: None,
             pipes: Pipes::Drained,
+            shares_core: false,
             idle_sandboxes: None,
         }
     }

@@ -3,11 +3,12 @@
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt, symlink};
 
+use judge_relay_judger::Isolation;
 use tempfile::TempDir;
 
 use crate::contract::check_local;
 use crate::harness::{Rig, Sandbox, kinds_of, languages_file, until};
-use crate::skips::has_command;
+use crate::skips::{has_command, isolated_judger};
 use crate::typed::job;
 
 const MODERN: &str = "Console.Write(3);";
@@ -86,4 +87,22 @@ fn a_job_waits_for_a_dotnet_that_has_worked() {
 
     fs::remove_file(broken).unwrap();
     assert_eq!(kinds_of(&rig.result(waiting)), "Accepted");
+}
+
+#[test]
+#[ignore = "slow"]
+fn cases_share_a_sandbox() {
+    // The first program of a sandbox has the process id 2.
+    let source = "class A { static void Main() { \
+                  System.Console.Write(System.Diagnostics.Process.GetCurrentProcess().Id == 2); } }";
+    for (command, is_preferred) in [("dotnet", true), ("mcs", false)] {
+        if !has_command(command) {
+            continue;
+        }
+        let file = languages_file(&format!("csharp.preferred_toolchain = {is_preferred}"));
+        let flags = ["--slots", "1", "--languages", file.to_str().unwrap()];
+        let Some(rig) = isolated_judger(Isolation::Bubblewrap, "csharp", &flags) else { return };
+        assert_eq!(warns_of_mono(&rig), !is_preferred);
+        rig.expect(&job("csharp", source, &[("", "True"), ("", "False")]), "Accepted Accepted");
+    }
 }

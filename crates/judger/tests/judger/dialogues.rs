@@ -4,12 +4,17 @@ use serde_json::Value;
 
 use crate::harness::{GoJudge, Rig, Sandbox, with};
 use crate::sandboxes::judger;
-use crate::typed::{jury, obeying};
+use crate::skips::has_two_cores;
+use crate::typed::{CPU, jury, obeying};
 
 /// Sends its input to the program, and accepts the reply 3.
 const WANTS_THREE: &str = r#"cat $1; echo; read reply; [ "$reply" = 3 ]"#;
 /// Writes more than a pipe holds, so it still writes after the interactor has ended.
 const WRITES_ON: &str = "exec head -c 2000000 /dev/zero";
+
+/// Spins unless it has several cores, like a program whose threads wait for each other in a loop.
+const NEEDS_CORES: &str = "[ $(nproc) = 1 ] && while :; do :; done; echo 3";
+const SPINS: &str = "while :; do :; done";
 
 /// In each case, the program executes one of these lines.
 fn dialogue(lines: &[&str], interactor: &str) -> Value {
@@ -43,5 +48,20 @@ fn both_sides_share_a_core() {
     let compares = format!(r#"cat $1; echo; read theirs; [ "$theirs" -eq "$({cores})" ]"#);
     for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
         Rig::new(sandbox, "shell", &[]).expect(&dialogue(&[cores], &compares), "Accepted");
+    }
+}
+
+#[test]
+fn a_time_out_is_repeated_on_all_cores() {
+    if !has_two_cores() {
+        return;
+    }
+    let needs_one_core = "[ $(nproc) = 1 ] && echo 3";
+    for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
+        let rig = Rig::new(sandbox, "shell", &["--slots", "1"]);
+        let judge = |lines: &[&str], kinds| rig.expect(&with(dialogue(lines, WANTS_THREE), CPU, 200), kinds);
+        // These are more cases than a job has second chances.
+        judge(&[NEEDS_CORES; 3], "Accepted Accepted Accepted");
+        judge(&[SPINS, needs_one_core], "TimeLimitExceeded Accepted");
     }
 }

@@ -36,6 +36,7 @@ fn each_contains_programs() {
         &[
             &a_validator_writes_its_message,
             &a_checker_without_tmp_rejects_nobody,
+            &core_dumps_are_empty,
             &listed_protections_are_in_place,
             &mapped_input_is_not_memory,
             &own_files_cannot_fail_the_sandbox,
@@ -62,6 +63,12 @@ fn a_checker_without_tmp_rejects_nobody(judgers: &Judgers) {
     let checker = jury("testlib", "python", "open('/tmp/judge-relay-notes', 'w')");
     for rig in judgers.with(&[Isolation::Landlock]) {
         rig.expect(&with(three("echo 3"), "/check", json!({"checker": checker})), "SystemRuntimeError");
+    }
+}
+
+fn core_dumps_are_empty(judgers: &Judgers) {
+    for rig in judgers.with(Isolation::ANY) {
+        rig.expect(&obeying(&[("cat /proc/self/coredump_filter", "00000000")]), "Accepted");
     }
 }
 

@@ -8,7 +8,7 @@ use crate::cases::run_cases;
 use crate::harness::{GoJudge, Rig, Sandbox, languages_file, until, with};
 use crate::sandboxes::judger;
 use crate::skips::isolated_judger;
-use crate::typed::{CPU, job};
+use crate::typed::{CPU, job, jury};
 
 /// A language whose compiler joins its sources to a script, and prints another message each time.
 fn languages() -> TempPath {
@@ -44,7 +44,13 @@ fn only_what_is_unchanged_is_kept() {
     for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
         run_cases(
             &Rig::new(sandbox, "joined", &["--languages", languages.to_str().unwrap()]),
-            &[&the_key_is_complete, &a_program_must_have_run, &the_compile_time_is_new, &a_case_cannot_change_it],
+            &[
+                &the_key_is_complete,
+                &a_program_must_have_run,
+                &the_compile_time_is_new,
+                &a_rejudge_compiles_again,
+                &a_case_cannot_change_it,
+            ],
         );
     }
 }
@@ -82,8 +88,36 @@ fn a_program_must_have_run(rig: &Rig) {
 }
 
 fn the_compile_time_is_new(rig: &Rig) {
-    let job = joined("echo 3 # __TIME__");
-    assert_ne!(compilation(rig, &job, "Accepted"), compilation(rig, &job, "Accepted"));
+    let with_header = |text: &str| {
+        let included = json!({"files": {"seed.h": {"text": text}}, "compiled": [], "includes_submission": false});
+        with(joined("echo 3"), "/program/included", included)
+    };
+    let longest_read = " ".repeat(1 << 20);
+    for (name, job, is_kept) in [
+        ("source", joined("echo 3 # __TIME__"), false),
+        ("Pascal", joined("echo 3 # {$I %time%}"), false),
+        ("header", with_header("#define SEED __TIME__"), false),
+        ("long header", with_header(&longest_read), true),
+        ("unread header", with_header(&format!("{longest_read}__DATE__")), false),
+    ] {
+        assert_eq!(compilation(rig, &job, "Accepted") == compilation(rig, &job, "Accepted"), is_kept, "{name}");
+    }
+}
+
+fn a_rejudge_compiles_again(rig: &Rig) {
+    let checker = jury("testlib", "joined", "true");
+    let job = with(joined("echo 3 # rejudged"), "/check", json!({"checker": checker}));
+    let compilations = |job: &Value| {
+        let result = rig.expect(job, "Accepted");
+        ["user", "spj"].map(|role| result["extra"][role]["compileMessage"].as_str().unwrap().to_owned())
+    };
+    let rejudge = |age_ms: u64| with(job.clone(), "/origin/rejudge_age_ms", age_ms);
+    let first = compilations(&job);
+    let second = compilations(&rejudge(0));
+    assert!(first[0] != second[0] && first[1] != second[1], "{first:?} {second:?}");
+    // The further jobs of a batch, and new submissions, get the new programs.
+    assert_eq!(compilations(&rejudge(3_600_000)), second);
+    assert_eq!(compilations(&job), second);
 }
 
 fn a_case_cannot_change_it(rig: &Rig) {

@@ -31,6 +31,14 @@ pub fn has_command(command: &str) -> bool {
     exists
 }
 
+pub fn has_two_cores() -> bool {
+    let has_two = rustix::thread::sched_getaffinity(None).unwrap().count() >= 2;
+    if !has_two {
+        report("two cores");
+    }
+    has_two
+}
+
 /// Test runners hide what a passing test prints, so `scripts/test` collects the skips in a file.
 fn report(missing: &str) {
     let line = format!("{} skipped what needs {missing}\n", std::thread::current().name().unwrap_or("a test"));

@@ -64,6 +64,10 @@ pub struct Origin {
     pub lane: String,
     /// The weight of the lane.
     pub weight: u32,
+    /// For a rejudge: how long ago it was requested. The judger takes no older program from its caches. A judger that
+    /// does not know this field ignores it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rejudge_age_ms: Option<u64>,
 }
 
 /// The signed URLs for the job's [`Update`](result::Update)s and its [`Finish`](result::Finish).

@@ -87,6 +87,7 @@ impl DispatcherState {
             user: hex::encode(&Sha256::digest(&attempt.user_id)[..16]),
             lane: lane.map(|lane| lane.name.clone()).unwrap_or_default(),
             weight: lane.map_or(1, |lane| lane.weight.unsigned_abs()),
+            rejudge_age_ms: attempt.rejudge_age_ms,
         };
         let callbacks = self.controller.callbacks(attempt.submission, attempt.generation, attempt.judge_id);
         Envelope { id: attempt.judge_id.0, origin, callbacks }

@@ -1,10 +1,12 @@
 //! An operator's languages file wins over the built-in tables.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt;
 
 use judge_relay_lab::judger::PrivateJudger;
 
 use super::{command, expect, start, submit};
+use crate::harness::database::until;
 
 const CHANGES: &str = r#"
 [c]
@@ -45,6 +47,34 @@ async fn own_defaults_and_languages_are_kept() {
     }
     let folder = command(&site, &["submissions", "submit", sources.path().to_str().unwrap(), "--problem", "p"]);
     assert_eq!(folder["submissions"].as_array().unwrap().len(), 3, "{folder:#}");
+}
+
+#[actix::test]
+async fn a_rejudge_uses_a_mended_library() {
+    // TMPDIR may be in /dev/shm, and all of /dev is refused.
+    let folder = tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o755)).tempdir_in("/tmp").unwrap();
+    let library = folder.path().join("library.sh");
+    let changes = format!(
+        "[joined]\nsource = 'src.sh'\ncompile = ['sh', '-c', 'cat {} {{source}} >{{program}}']\n\
+         run = ['sh', '{{program}}']\ntest = 'echo ok'\npaths = ['{}']",
+        library.display(),
+        folder.path().display()
+    );
+    fs::write(&library, "letter=e\n").unwrap();
+    let site = start("joined", &changes).await;
+    let first = submit(&site, "source", b"echo $letter", &["--language", "joined"]);
+    assert_eq!(first["verdict"], "wrong_answer");
+    let id = first["id"].as_str().unwrap();
+    let newest_verdict = "select count(verdict), (array_agg(verdict order by judged_at desc))[1], \
+                          max(verdict_generation) from submissions";
+
+    fs::write(&library, "letter=é\n").unwrap();
+    command(&site, &["rejudge", "submission", id, "--reason", "mended"]);
+    until(&site.database.client, newest_verdict, "1 accepted 2").await;
+
+    fs::write(&library, "letter=e\n").unwrap();
+    command(&site, &["rejudge", "batch", "--problem", "p", "--shadow", "--reason", "compared"]);
+    until(&site.database.client, newest_verdict, "2 wrong_answer 2").await;
 }
 
 #[actix::test]

@@ -43,6 +43,26 @@ pub struct Conditions {
     pub extra_time: ExtraTime,
     /// Whether the other slots of the sandbox are empty, because neighbours may have taken its memory or room.
     pub is_alone: bool,
+    pub placement: Placement,
+}
+
+/// Where the two sides of a dialogue run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Placement {
+    /// A message wakes no other core, which saves CPU time. But a thread that spins keeps the one that it waits for
+    /// from running.
+    #[default]
+    OneCore,
+    AnyCores,
+}
+
+impl Placement {
+    fn other(self) -> Placement {
+        match self {
+            Placement::OneCore => Placement::AnyCores,
+            Placement::AnyCores => Placement::OneCore,
+        }
+    }
 }
 
 /// What is known of the sandbox at the time of a run.
@@ -115,6 +135,17 @@ pub fn allows_direct_pipes(repeated: &[Run]) -> bool {
     has_second_chance(repeated) && !repeated.iter().any(|earlier| earlier.needs_drained_pipes)
 }
 
+/// The conditions for the job's further steps, once `run` has counted.
+pub fn conditions_after(run: &Run, repeated: &[Run], present: Conditions) -> Conditions {
+    match repeated.iter().find(|earlier| run.confirms(earlier)) {
+        // The program itself is at fault, so its further cases get neither more time nor another placement.
+        Some(first) => {
+            Conditions { extra_time: ExtraTime::default(), placement: first.conditions.placement, ..present }
+        }
+        None => present,
+    }
+}
+
 fn has_second_chance(repeated: &[Run]) -> bool {
     repeated.iter().filter(|earlier| earlier.lacks_sign_of_fault()).count() < SECOND_CHANCES_MAX
 }
@@ -125,6 +156,7 @@ fn check_for(symptom: Symptom, conditions: Conditions) -> Check {
         Symptom::Killed { memory } if conditions.is_alone => Check::Memory(memory),
         // Beside neighbours, a further program would only get them killed too.
         Symptom::Killed { .. } => Check::Room,
+        Symptom::DialogueCpuLimit => Check::Room,
         Symptom::Error | Symptom::ShellCode | Symptom::MemoryLimit | Symptom::CutOutput => Check::Languages,
     }
 }
@@ -138,6 +170,11 @@ fn repetition(run: &Run, symptom: Symptom, check: PassedCheck, repeated: &[Run])
         Symptom::ShellCode | Symptom::CutOutput => {
             let is_allowed = run.evidence.is_impaired || has_second_chance(repeated);
             (alike.is_empty() && is_allowed).then_some(same)
+        }
+        Symptom::DialogueCpuLimit => {
+            // A time-out beside a borrower is first repeated as it was.
+            let is_due = !run.evidence.had_borrower && alike.iter().all(|earlier| earlier.evidence.had_borrower);
+            (is_due && has_second_chance(repeated)).then_some(Conditions { placement: same.placement.other(), ..same })
         }
         // Each sandbox has its own page cache.
         Symptom::MemoryLimit => alike.iter().all(|earlier| earlier.sandbox != run.sandbox).then_some(same),
@@ -171,7 +208,9 @@ impl Run {
             Some(Symptom::WallLimit { interactor_time }) => {
                 interactor_time.is_zero() && self.evidence.check.is_some_and(|check| check.slowdown > SLOWDOWN_HARMLESS)
             }
-            Some(Symptom::Error | Symptom::ShellCode | Symptom::MemoryLimit) | None => false,
+            Some(Symptom::Error | Symptom::ShellCode | Symptom::MemoryLimit | Symptom::DialogueCpuLimit) | None => {
+                false
+            }
         }
     }
 
@@ -182,7 +221,10 @@ impl Run {
     }
 
     fn lacks_sign_of_fault(&self) -> bool {
-        let is_ambiguous = matches!(self.symptom, Some(Symptom::ShellCode | Symptom::CutOutput));
-        self.needs_drained_pipes || (is_ambiguous && !self.evidence.is_impaired)
+        match self.symptom {
+            Some(Symptom::ShellCode | Symptom::CutOutput) => !self.evidence.is_impaired,
+            Some(Symptom::DialogueCpuLimit) => !self.evidence.had_borrower,
+            _ => self.needs_drained_pipes,
+        }
     }
 }

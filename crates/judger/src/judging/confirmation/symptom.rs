@@ -22,6 +22,9 @@ pub enum Symptom {
     MemoryLimit,
     /// A full store may have cut the output, or the message of a checker. Any program can print such an output.
     CutOutput,
+    /// The program of a dialogue has used up its CPU time, which depends on the [`Placement`](super::Placement). Any
+    /// program can do that.
+    DialogueCpuLimit,
 }
 
 impl Symptom {
@@ -69,6 +72,7 @@ impl Symptom {
             Symptom::ShellCode => "exited with code 126 or 137",
             Symptom::MemoryLimit => "just exceeded its memory limit",
             Symptom::CutOutput => "lost a part of its output",
+            Symptom::DialogueCpuLimit => "exceeded its time limit in a dialogue",
         }
     }
 }

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use super::Symptom::{CutOutput, Error, MemoryLimit, ShellCode};
+use super::Symptom::{CutOutput, DialogueCpuLimit, Error, MemoryLimit, ShellCode};
 use super::{
-    Check, Conditions, Decision, Evidence, ExtraTime, PassedCheck, Run, Step, Symptom, allows_direct_pipes, decide,
+    Check, Conditions, Decision, Evidence, ExtraTime, PassedCheck, Placement, Run, Step, Symptom, allows_direct_pipes,
+    conditions_after, decide,
 };
 use crate::sandbox::{End, ErrorOutput, Limits, Outcome};
 
@@ -21,7 +22,7 @@ fn failed(case: usize, symptom: Symptom) -> Run {
         sandbox: "first".to_owned(),
         conditions: Conditions::default(),
         symptom: Some(symptom),
-        is_time_out: symptom.is_same_kind(WALL_LIMIT),
+        is_time_out: symptom.is_same_kind(WALL_LIMIT) || symptom == DialogueCpuLimit,
         needs_drained_pipes: false,
         evidence: Evidence { check: Some(PassedCheck { slowdown: 1 }), ..Evidence::default() },
     }
@@ -117,6 +118,7 @@ fn the_second_failure_counts() {
         (MemoryLimit, "repeat count"),
         (WALL_LIMIT, "repeat count"),
         (BUSY_INTERACTOR, "repeat count"),
+        (DialogueCpuLimit, "repeat count"),
         (KILLED, "alone count"),
     ] {
         assert_eq!(decisions(vec![failed(0, symptom); 2]), expected, "{symptom:?}");
@@ -129,6 +131,7 @@ fn a_job_has_two_second_chances() {
     for (symptoms, expected) in [
         ([CutOutput; 4], "repeat repeat count count"),
         ([ShellCode, CutOutput, ShellCode, CutOutput], "repeat repeat count count"),
+        ([DialogueCpuLimit, CutOutput, DialogueCpuLimit, CutOutput], "repeat repeat count count"),
         ([WALL_LIMIT, MemoryLimit, CutOutput, CutOutput], "repeat repeat repeat repeat"),
         ([CutOutput, CutOutput, BUSY_INTERACTOR, KILLED], "repeat repeat repeat alone"),
     ] {
@@ -149,6 +152,30 @@ fn direct_pipes_take_one_second_chance() {
     ] {
         assert_eq!(allows_direct_pipes(&repeated), is_allowed, "{repeated:?}");
     }
+}
+
+#[test]
+fn a_dialogue_tries_the_other_placement() {
+    for placement in [Placement::OneCore, Placement::AnyCores] {
+        let first =
+            Run { conditions: Conditions { placement, ..Conditions::default() }, ..failed(0, DialogueCpuLimit) };
+        let Decision::Repeat(conditions) = decide(&first, &[]) else { panic!("{first:?} counts") };
+        assert_ne!(conditions.placement, placement);
+        let failed_again = Run { conditions, ..first.clone() };
+        let passed = Run { symptom: None, ..failed_again.clone() };
+        let repeated = [first];
+        assert_eq!(conditions_after(&passed, &repeated, conditions), conditions);
+        assert_eq!(conditions_after(&failed_again, &repeated, conditions).placement, placement);
+    }
+}
+
+#[test]
+fn borrowers_leave_before_the_placement_changes() {
+    let alone = |case| failed(case, DialogueCpuLimit);
+    let mut crowded = alone(0);
+    crowded.evidence.had_borrower = true;
+    assert_eq!(decide(&crowded, &[]), Decision::Repeat(Conditions::default()));
+    assert_eq!(decisions([crowded, alone(0), alone(0), alone(1), alone(2)]), "repeat repeat count repeat count");
 }
 
 #[test]

@@ -154,7 +154,7 @@ impl GoJudge {
     }
 
     async fn post_run(&self, commands: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
-        let core = if commands.len() == 2 { self.take_core().await? } else { None };
+        let core = if commands.iter().any(|command| command.shares_core) { self.take_core().await? } else { None };
         self.post_run_on(core.as_deref().copied(), commands).await
     }
 

@@ -24,7 +24,7 @@ impl GoJudge {
                 locked(&self.cores).get_or_insert(found).clone()
             }
         };
-        Ok(cores.take())
+        Ok(cores.take(|_| true))
     }
 
     async fn find_cores(&self) -> Result<Cores, SandboxError> {

@@ -148,7 +148,8 @@ impl LocalSandbox {
         for pipe in [&from_first, &from_second] {
             drop(rustix::fs::fchmod(pipe, rustix::fs::Mode::from_raw_mode(0o666)).map_err(io::Error::from));
         }
-        let taken = self.cores.take();
+        let allowed = if first.shares_core { processor::allowed_cores() } else { Vec::new() };
+        let taken = self.cores.take(|core| allowed.binary_search(&core).is_ok());
         let core = taken.as_deref().copied();
         let outcomes = tokio::try_join!(
             self.run_peer(first, Peer { input: from_second, output: to_second, core }),

@@ -16,6 +16,8 @@ use crate::work_folder::{self, WorkFolder};
 pub const WATCHER: &str = "watcher";
 /// `build.rs` compiles it from `watcher/`.
 const WATCHER_OBJECT: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/watcher.o"));
+/// Makes the relocated tables read-only, and the stack not executable. See also `watcher/compile_flags.txt`.
+const LINKER_HARDENING: &str = "-Wl,-z,relro,-z,now,-z,noexecstack";
 /// Far more than a program may have.
 const OPEN_FILES: u64 = 65_536;
 
@@ -59,6 +61,16 @@ impl LocalSandbox {
         ))
     }
 
+    /// Leaves the memory out of the core dumps of this process and its later children. A dump's time counts as the
+    /// program's, and no resource limit prevents a dump to a socket. The watcher cannot do this, because its `/proc`
+    /// may be read-only. `up` must not, because the stores would inherit it.
+    pub fn empty_core_dumps() {
+        // A kernel without core dumps lacks the file. If the setting matters, the status warns of it.
+        if let Err(error) = fs::write("/proc/self/coredump_filter", "0") {
+            log::debug!("the filter of core dumps stays as it is: {error}");
+        }
+    }
+
     /// Links the watcher again if a cleaner of temporary files has deleted it.
     pub(super) fn restore_watcher(&self) -> Result<(), SandboxError> {
         work_folder::restore(&self.folder)?;
@@ -80,21 +92,41 @@ fn raise_open_files() {
     }
 }
 
-/// A static watcher starts sooner, but not every system has the static C library.
+/// A static watcher starts sooner, but not every system has the static C library, or one for random addresses.
 fn link_watcher(folder: &Path) -> Result<(), String> {
     let cannot_write = |error| format!("cannot write to {}: {error}", folder.display());
     let object = folder.join("watcher.o");
     fs::write(&object, WATCHER_OBJECT).map_err(cannot_write)?;
-    let link = |options: &[&str]| {
+    let link = |kind: &str| {
         let mut compiler = process::Command::new("cc");
-        match children::output(compiler.args(options).arg("-o").arg(folder.join(WATCHER)).arg(&object)) {
+        match children::output(
+            compiler.args([kind, LINKER_HARDENING, "-s"]).arg("-o").arg(folder.join(WATCHER)).arg(&object),
+        ) {
             Ok(output) if output.status.success() => Ok(()),
             Ok(output) => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
             Err(error) => Err(error.to_string()),
         }
     };
-    link(&["-s", "-static"]).or_else(|_| link(&[])).map_err(|why| {
+    link("-static-pie").or_else(|_| link("-static")).or_else(|_| link("-pie")).map_err(|why| {
         format!("the local sandbox needs a C compiler, and cc fails: {why}. Install gcc; scripts/install does")
     })?;
     fs::set_permissions(folder.join(WATCHER), fs::Permissions::from_mode(READ_ONLY)).map_err(cannot_write)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_watcher_is_hardened() {
+        let folder = tempfile::tempdir().unwrap();
+        link_watcher(folder.path()).unwrap();
+        let mut readelf = process::Command::new("readelf");
+        readelf.args(["--wide", "--segments", "--dynamic", "--symbols", WATCHER, "watcher.o"]).env("LC_ALL", "C");
+        let printed = String::from_utf8(children::output(readelf.current_dir(&folder)).unwrap().stdout).unwrap();
+        for sign in ["file type is DYN", "GNU_RELRO", "BIND_NOW", "__stack_chk_fail", "printf_chk"] {
+            assert!(printed.contains(sign), "{sign} is missing: {printed}");
+        }
+        assert!(!printed.contains("RWE"), "{printed}");
+    }
 }

@@ -109,7 +109,7 @@ impl Trial<'_> {
         };
         let cgroups = self.cgroups.filter(|_| requested.contains(&Protection::Cgroup)).cloned();
         let folder = self.folder.to_owned();
-        let cores = Cores::new(processor::allowed_cores());
+        let cores = Cores::new(processor::POSSIBLE_CORES);
         let mut sandbox =
             LocalSandbox { folder, isolation: self.isolation, protections, cgroups, cores, can_reuse: false, launcher };
         let arguments = ["sh", "-c", SHOW_SETUP].map(str::to_owned).to_vec();

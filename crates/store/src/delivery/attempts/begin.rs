@@ -10,6 +10,7 @@ use judge_relay_protocol::submission::{AttemptState, Begin, Budget, Lifecycle, L
 use judge_relay_protocol::{Generation, JudgeId, SubmissionId};
 use uuid::Uuid;
 
+use crate::db::hidden_tenant::HiddenTenant;
 use crate::db::sql::{Sql, column, row, sql, sql_file};
 use crate::db::transaction::Transaction;
 use crate::delivery::lifecycle::LifecycleRow;
@@ -55,6 +56,8 @@ pub struct ToSend {
     pub definition: Option<String>,
     /// The details of that version as JSON, if it has any.
     pub details: Option<String>,
+    /// For a rejudge or its shadow: how long ago it was requested.
+    pub rejudge_age_ms: Option<u64>,
     /// Whether it repeats an attempt whose sender died. That does not count against the attempt budget.
     pub is_rescue: bool,
 }
@@ -86,7 +89,12 @@ row! {
         body: Option<String>,
         definition: Option<String>,
         details: Option<String>,
+        rejudge_age_ms: Option<i64>,
     }
+}
+
+fn rejudge_age() -> Sql<'static> {
+    sql_file!("rejudge_age.sql", is_hidden = HiddenTenant::Shadows.matches_column("s.tenant"))
 }
 
 row! {
@@ -224,6 +232,7 @@ async fn begin_fast(
         event_ids = column(requests, |request| request.event_id),
         stream_ids = column(requests, |request| &*request.stream_id),
         instance = rules.instance,
+        rejudge_age = rejudge_age(),
         factor,
         queue_allowance_ms = milliseconds(queue_allowance),
         floor_ms = milliseconds(floor),
@@ -232,7 +241,7 @@ async fn begin_fast(
     let started: Vec<StartedRow> = statement.load(connection).await?;
     let mut bodies: HashMap<Uuid, Texts> = started.into_iter().map(|row| (row.judge_id, row.texts)).collect();
     let to_send = |(request, judge_id): (&JudgingRequest, Uuid)| {
-        let Texts { tenant, user_id, body, definition, details } = bodies.remove(&judge_id)?;
+        let Texts { tenant, user_id, body, definition, details, rejudge_age_ms } = bodies.remove(&judge_id)?;
         Some(ToSend {
             judge_id: JudgeId(judge_id),
             submission: request.submission,
@@ -242,6 +251,7 @@ async fn begin_fast(
             body: body?,
             definition,
             details,
+            rejudge_age_ms: rejudge_age_ms.map(|age| age.try_into().unwrap_or(0)),
             is_rescue: false,
         })
     };
@@ -315,7 +325,7 @@ async fn lock_and_read(shared: &AsyncPgConnection, requests: &[JudgingRequest]) 
     let (lock, rows) = tokio::join!(
         biased;
         lock_submissions(&ids).execute(&mut &*shared),
-        sql_file!("begin_read.sql", ids = &ids).load::<ReadRow>(&mut &*shared),
+        sql_file!("begin_read.sql", ids = &ids, rejudge_age = rejudge_age()).load::<ReadRow>(&mut &*shared),
     );
     lock?;
     rows?.into_iter().map(|row| Ok((row.id, Locked::of(row)?))).collect()
@@ -330,7 +340,7 @@ fn plan(
 ) -> Result<Planned, String> {
     let missing = || "the request's text is missing".to_owned();
     let row = submission.ok_or_else(missing)?;
-    let Texts { tenant, user_id, body, definition, details } = std::mem::take(&mut row.texts);
+    let Texts { tenant, user_id, body, definition, details, rejudge_age_ms } = std::mem::take(&mut row.texts);
     let mut body = body.ok_or_else(missing)?;
     let deadlines = match row.limits.take() {
         Some(LimitsRow { case_count, cpu_time_ms, compile_time_ms }) => {
@@ -352,6 +362,7 @@ fn plan(
         body,
         definition,
         details,
+        rejudge_age_ms: rejudge_age_ms.map(|age| age.try_into().unwrap_or(0)),
         is_rescue,
     };
     Ok(Planned { position, request: request.clone(), to_send, deadlines })

@@ -17,7 +17,7 @@ with requested as materialized (
 ),
 
 pending as materialized (
-    select s.id, s.generation, s.tenant, s.user_id
+    select s.id, s.generation, s.tenant, s.user_id, s.idempotency_key
     from submissions s
     where s.id = any({submissions})
         and s.state = 'pending'
@@ -39,10 +39,10 @@ pending as materialized (
 
 ready as materialized (
     select
-        requested.*, pending.tenant, pending.user_id, r.body, r.problem_version,
+        requested.*, s.tenant, s.user_id, r.body, r.problem_version, {rejudge_age} as rejudge_age_ms,
         greatest(r.case_count, 1)::float8 * r.cpu_time_ms * {factor} + r.compile_time_ms as running_ms
     from requested
-    join pending on pending.id = requested.submission_id and pending.generation = requested.generation
+    join pending s on s.id = requested.submission_id and s.generation = requested.generation
     cross join lateral (
         select *
         from judge_requests stored
@@ -82,6 +82,6 @@ judging as (
     where s.id = any(array(select submission_id from begun))
 )
 
-select judge_id, begun.tenant, begun.user_id, body, v.definition::text, v.details::text
+select judge_id, begun.tenant, begun.user_id, body, v.definition::text, v.details::text, rejudge_age_ms
 from begun
 left join lateral (select definition, details from problem_versions where id = begun.problem_version offset 0) v on true

@@ -24,7 +24,7 @@ with live as materialized (
 
 select
     s.id, s.state, s.generation, s.last_generation, s.attempts_used, s.rescues_used,
-    s.tenant, s.user_id, r.body, v.definition::text, v.details::text,
+    s.tenant, s.user_id, r.body, v.definition::text, v.details::text, {rejudge_age} as rejudge_age_ms,
     r.case_count, r.cpu_time_ms, r.compile_time_ms, live.judge_id, live.state, live.stream_id
 from submissions s
 left join judge_requests r on r.submission_id = s.id and r.generation = s.generation
