@@ -13,10 +13,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use actix_rt::{Arbiter, ArbiterHandle};
 use actix_web::dev::ServerHandle;
 use actix_web::{App as WebApp, HttpServer, web};
 use anyhow::Context as _;
-use judge_relay_api::{Api, ApiOptions};
+use judge_relay_api::{Api, ApiOptions, OpenFiles};
 use judge_relay_base::environment::hostname;
 use judge_relay_config::Config;
 use judge_relay_protocol::Destination;
@@ -49,6 +50,9 @@ pub struct App {
     edge_streams: Streams,
     listener: TcpListener,
     verifier: actix::Addr<CallbackVerifier>,
+    /// The thread of the API's owners of shared work. Like the actors' threads, it outlives the HTTP server.
+    intake_thread: ArbiterHandle,
+    open_files: OpenFiles,
     _watchdog: Watchdog,
 }
 
@@ -68,7 +72,21 @@ impl App {
         let edge_streams = streams(&config, 2)?;
         startup::hold(&engine, &registry);
         let verifier = crate::actors::start::all(&engine, pools.heartbeat.clone(), &registry, &watchdog)?;
-        Ok(App { config, engine, registry, pools, edge_streams, listener, verifier, _watchdog: watchdog })
+        let intake_thread = Arbiter::new().handle();
+        watchdog.watch("intake", &intake_thread);
+        let open_files = OpenFiles::raise(&config.access);
+        Ok(App {
+            config,
+            engine,
+            registry,
+            pools,
+            edge_streams,
+            listener,
+            verifier,
+            intake_thread,
+            open_files,
+            _watchdog: watchdog,
+        })
     }
 
     /// The address that the server listens on.
@@ -132,7 +150,7 @@ impl App {
 
     fn api(&self) -> web::Data<Api> {
         let engine = Arc::clone(&self.engine);
-        web::Data::new(Api::new(ApiOptions {
+        let options = ApiOptions {
             pool: self.pools.edge.clone(),
             streams: self.edge_streams.clone(),
             registry: self.registry.clone(),
@@ -147,11 +165,12 @@ impl App {
             secure_cookies: self.config.secure_cookies,
             access: self.config.access.clone(),
             events: judge_relay_api::EventOptions {
-                config: self.config.events,
+                config: self.open_files.fit(self.config.events),
                 keys: self.config.callbacks.keys.clone(),
                 logged: Arc::clone(&self.engine.logged),
             },
-        }))
+        };
+        web::Data::new(Api::new(options, &self.intake_thread))
     }
 
     fn server(&self, api: web::Data<Api>) -> anyhow::Result<actix_web::dev::Server> {
@@ -166,7 +185,7 @@ impl App {
                 .configure(|service| judge_relay_dashboard::configure(service, panels))
                 .configure(|service| judge_relay_api::configure(service, api))
         });
-        let connections = judge_relay_api::Connections::new(&self.config.access);
+        let connections = judge_relay_api::Connections::new(&self.config.access, self.open_files);
         let server = server
             .on_connect(move |stream, data| {
                 connections.admit(stream, data);

@@ -55,15 +55,11 @@ impl Pools {
         let edge_limit = STORE_LIMIT * config.store_timeout_factor;
         let edge = |size, is_reserved| part("judge-relay edge", edge_limit, size, is_reserved);
         let heartbeat = part("judge-relay heartbeat", Duration::from_secs(2), 1, false);
-
-        // Two or more each, so that a batch does not hold up single submissions.
-        let parts = (shares.intake / 2).clamp(1, u32::try_from(config.http_workers).unwrap_or(1));
-        let intake = (0..parts).map(|number| edge((shares.intake + number) / parts, true)).collect();
         let actors = vec![engine(shares.relay, false), engine(shares.dispatch, false), engine(shares.results, true)];
         let pool = |parts, reserved| Pool::divided(&connector, parts, reserved);
         Ok(Pools {
             engine: pool(actors, None),
-            edge: pool(vec![edge(shares.reads, false)], Some(pool(intake, None))),
+            edge: pool(vec![edge(shares.reads, false)], Some(pool(vec![edge(shares.intake, true)], None))),
             heartbeat: pool(vec![heartbeat], None),
         })
     }

@@ -12,11 +12,11 @@ use judge_relay_operations::common::redaction::{Clearance, Redact};
 use judge_relay_operations::operator::tokens::{ENVIRONMENT_ADMIN, Role};
 use judge_relay_protocol::token::hash_of;
 use judge_relay_store::StoreError;
-use judge_relay_store::operator::tokens::{self, Token};
+use judge_relay_store::operator::tokens::Token;
 use subtle::ConstantTimeEq;
 
-use super::limits::connections;
-use super::limits::lookups::Lookups;
+use super::limits::{connections, party};
+use super::shared::reads::TokenHistory;
 use super::{Api, ApiError};
 
 /// How long a valid token is cached, and so how long other replicas may accept it after it was revoked.
@@ -107,6 +107,8 @@ pub async fn caller(api: &Api, request: &HttpRequest, permission: Permission) ->
         }
         caller.tenant = tenant;
     }
+    party::set(&caller.tenant, permission);
+    connections::admit_party(request)?;
     request.extensions_mut().insert(Tenant(caller.tenant.clone()));
     Ok(caller)
 }
@@ -137,21 +139,12 @@ pub async fn holder(api: &Api, token: &str) -> Result<Caller, ApiError> {
         None => {
             let asked_at = Instant::now();
             let was_valid = api.tokens.entries().known.contains_key(&hash);
-            let (lookups, pool) = if was_valid {
-                (&api.tokens.rechecks, api.pool.reserved())
-            } else {
-                (&api.tokens.first_checks, &api.verdict_pool)
-            };
-            let row = api.store(lookups.find(pool, hash)).await?;
+            let history = if was_valid { TokenHistory::WasValid } else { TokenHistory::Unknown };
+            let row = api.shared_reads.token(hash, history).await?;
             let left = row.as_ref().and_then(|row| row.seconds_left);
             let left = left.map_or(KNOWN_FOR, |left| Duration::try_from_secs_f64(left).unwrap_or_default());
             let found = row.map(caller_of).transpose()?;
             api.tokens.put(hash, found.clone(), asked_at, left);
-            if found.is_some()
-                && let Err(error) = api.within_limit(tokens::note_use(pool, &hash)).await
-            {
-                log::debug!("cannot record the last use of a token: {error}");
-            }
             found
         }
     };
@@ -184,9 +177,6 @@ fn bearer(request: &HttpRequest) -> Option<&str> {
 #[derive(Default)]
 pub(super) struct TokenCache {
     entries: Mutex<Entries>,
-    /// Tokens that were valid before do not queue behind unknown ones, and use the connections reserved for submissions.
-    rechecks: Lookups,
-    first_checks: Lookups,
 }
 
 #[derive(Default)]

@@ -1,6 +1,6 @@
 //! The API's errors: one enum, each kind with its status and message.
 //!
-//! Internal causes (SQL, addresses, panics) are logged where the error is created, and are never sent.
+//! Internal causes (SQL, addresses, panics) go to the log, and are never sent.
 
 use std::fmt;
 
@@ -19,6 +19,8 @@ use judge_relay_stream::StreamError;
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
+
+use crate::limits::count_hit;
 
 /// The content type of every error (RFC 9457).
 pub const PROBLEM_JSON: &str = "application/problem+json";
@@ -77,6 +79,10 @@ pub enum ApiError {
     TooManyRuns,
     /// 503: PostgreSQL did not answer in time. Nothing is known to have happened, so the same request may be sent again.
     StoreUnavailable,
+    /// 503: more requests wait for PostgreSQL than can be served. This one was not sent.
+    Overloaded,
+    /// 503: the replica is close to its limit on open files.
+    TooManyConnections,
     /// 503: the budget for request bodies is used up.
     Busy,
     /// 503: this replica, or the tenant's part of it, has no room for another upload.
@@ -85,6 +91,8 @@ pub enum ApiError {
     UploadTooLarge(u64),
     /// 503: this limit on open waits is reached.
     TooManyWaits(usize, &'static str),
+    /// 503: one submission has this many live status streams already.
+    TooManyStreams(usize),
     /// 503: a table of results, a search or an export did not get its turn in time.
     TooManyReports,
     /// 503: the replica shuts down before it could answer a wait.
@@ -146,12 +154,32 @@ impl ApiError {
             ApiError::TooManyRuns => StatusCode::TOO_MANY_REQUESTS,
             ApiError::StoreUnavailable
             | ApiError::StreamsUnavailable
+            | ApiError::Overloaded
+            | ApiError::TooManyConnections
             | ApiError::Busy
             | ApiError::TooManyUploads
             | ApiError::TooManyWaits(..)
+            | ApiError::TooManyStreams(_)
             | ApiError::TooManyReports
             | ApiError::ShuttingDown => StatusCode::SERVICE_UNAVAILABLE,
             ApiError::Internal => StatusCode::INTERNAL_SERVER_ERROR,
+        }
+    }
+
+    /// Seconds after which the same request may be sent again.
+    fn retry_after(&self) -> Option<u32> {
+        let passes = [StatusCode::SERVICE_UNAVAILABLE, StatusCode::TOO_MANY_REQUESTS].contains(&self.status());
+        passes.then_some(RETRY_AFTER_SECONDS)
+    }
+
+    /// For the operator: which limit of an overloaded replica has refused the request.
+    pub(crate) const fn reached_limit(&self) -> Option<&'static str> {
+        match self {
+            ApiError::TooManyConnections => Some("too many connections are open for the limit on open files"),
+            ApiError::Busy => Some("request bodies have reached JUDGE_RELAY_BODY_BYTES"),
+            ApiError::TooManyWaits(..) => Some("waits have reached JUDGE_RELAY_WAITS_MAX, or the limit on open files"),
+            ApiError::TooManyReports => Some("too many tables of results, searches or exports wait for a connection"),
+            _ => None,
         }
     }
 
@@ -170,8 +198,11 @@ impl ApiError {
             ApiError::UrlInvalid => ("url-invalid", "The signed URL is not valid"),
             ApiError::UrlExpired => ("url-expired", "The signed URL has expired"),
             ApiError::CursorExpired(_) => ("cursor-expired", "The cursor is older than the event log"),
-            ApiError::TooManyWaits(..) => ("too-many-waits", "Too many requests are waiting"),
+            ApiError::TooManyWaits(..) | ApiError::TooManyStreams(_) => {
+                ("too-many-waits", "Too many requests are waiting")
+            }
             ApiError::TooManyReports => ("busy", "Too many reports are waiting"),
+            ApiError::Overloaded | ApiError::TooManyConnections => ("busy", "This replica is overloaded"),
             ApiError::TooManyRuns => ("too-many-runs", "Too many runs are waiting"),
             ApiError::ShuttingDown => ("shutting-down", "This replica is shutting down"),
             ApiError::BodyTooSlow => ("body-too-slow", "The body did not arrive in time"),
@@ -202,7 +233,11 @@ impl ApiError {
             ),
             ApiError::TooManyWaits(limit, what) => format!(
                 "This replica allows {limit} {what}. Try again in {RETRY_AFTER_SECONDS} seconds, or read without waiting. \
-                 JUDGE_RELAY_WAITS_MAX sets the limits of the replica and its tenants."
+                 JUDGE_RELAY_WAITS_MAX and the limit on open files set the limits of the replica and its tenants."
+            ),
+            ApiError::TooManyStreams(limit) => format!(
+                "This replica allows {limit} live status streams per submission. Close some, and try again in \
+                 {RETRY_AFTER_SECONDS} seconds."
             ),
             ApiError::TooManyRuns => {
                 format!("A tenant may have {OPEN_MAX} unfinished runs, and a user {OPEN_OF_USER_MAX}. \
@@ -211,6 +246,10 @@ impl ApiError {
             ApiError::TooManyReports => "Results, searches and exports take turns. Try again in a few seconds. If this \
                  happens often, read them less often, or raise JUDGE_RELAY_DATABASE_CONNECTIONS."
                 .to_owned(),
+            ApiError::Overloaded | ApiError::TooManyConnections => format!(
+                "Send the same request again in {RETRY_AFTER_SECONDS} seconds. If this happens often, send fewer \
+                 requests; the status tells the operator what else helps."
+            ),
             ApiError::ShuttingDown => "Send the request again on a new connection.".to_owned(),
             ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),
             ApiError::Unauthenticated => {
@@ -275,18 +314,11 @@ impl ApiError {
     /// The body that is sent.
     pub fn problem_details(&self) -> ProblemDetails {
         let (name, title) = self.kind();
-        let (mut problems, mut submission_id, mut retry_after) = (Vec::new(), None, None);
+        let mut problems = Vec::new();
+        let mut submission_id = None;
         match self {
             ApiError::Invalid(found) => problems.clone_from(found),
             ApiError::KeyTaken(id) => submission_id = Some(id.to_string()),
-            ApiError::StoreUnavailable
-            | ApiError::StreamsUnavailable
-            | ApiError::Busy
-            | ApiError::TooManyUploads
-            | ApiError::TooManyWaits(..)
-            | ApiError::TooManyReports
-            | ApiError::TooManyRuns
-            | ApiError::ShuttingDown => retry_after = Some(RETRY_AFTER_SECONDS),
             _ => {}
         }
         ProblemDetails {
@@ -296,7 +328,7 @@ impl ApiError {
             detail: self.detail(),
             problems,
             submission_id,
-            retry_after,
+            retry_after: self.retry_after(),
             oldest_cursor: if let ApiError::CursorExpired(oldest) = self { Some(oldest.to_string()) } else { None },
         }
     }
@@ -309,17 +341,10 @@ impl ApiError {
             ApiError::MethodNotAllowed(methods) => {
                 response.insert_header((ALLOW, listed(methods)));
             }
-            ApiError::StoreUnavailable
-            | ApiError::StreamsUnavailable
-            | ApiError::Busy
-            | ApiError::TooManyUploads
-            | ApiError::TooManyWaits(..)
-            | ApiError::TooManyReports
-            | ApiError::TooManyRuns
-            | ApiError::ShuttingDown => {
-                response.insert_header((RETRY_AFTER, RETRY_AFTER_SECONDS));
-            }
             _ => {}
+        }
+        if let Some(seconds) = self.retry_after() {
+            response.insert_header((RETRY_AFTER, seconds));
         }
     }
 }
@@ -356,10 +381,11 @@ impl From<StoreError> for ApiError {
             return ApiError::NotNow(why.to_owned());
         }
         match error {
-            StoreError::Unavailable { message: cause, .. } | StoreError::Temporary { message: cause, .. } => {
-                log::warn!("a request was answered 503: {cause}");
-                ApiError::StoreUnavailable
+            _ if error.is_overload() => {
+                count_hit("queue");
+                ApiError::Overloaded
             }
+            StoreError::Unavailable { .. } | StoreError::Temporary { .. } => ApiError::StoreUnavailable,
             // The problem was deleted while a submission was being stored.
             StoreError::Refused(cause) if cause.starts_with(DELETED) => ApiError::NotNow(DELETED.to_owned()),
             StoreError::Refused(cause) => {

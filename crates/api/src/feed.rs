@@ -89,8 +89,7 @@ pub async fn list_events(mut call: Call<Read>, query: QueryString<FeedQuery>) ->
         call.store(feed::subscribe_to_judging(&call.api.verdict_pool, call.tenant())).await?;
     }
     loop {
-        let (page, cursor) =
-            call.api.waits.feed_reads.run(&call.api, read_page(&call.api, &call.caller, &query)).await?;
+        let (page, cursor) = call.api.waits.reads.run(&call.api, read_page(&call.api, &call.caller, &query)).await?;
         if !page.items.is_empty() || Instant::now() >= deadline || call.api.registry.draining() {
             return Ok(HttpResponse::Ok().json(page));
         }
@@ -102,6 +101,10 @@ pub async fn list_events(mut call: Call<Read>, query: QueryString<FeedQuery>) ->
                 return Ok(HttpResponse::Ok().json(page));
             }
             call.recheck().await?;
+            // The shared poll has seen no event, so the page would be empty again.
+            if matches!(outcome, Outcome::TimedOut) {
+                return Ok(HttpResponse::Ok().json(page));
+            }
         }
     }
 }

@@ -12,7 +12,6 @@ pub mod error;
 mod feed;
 mod idempotency;
 mod in_flight;
-mod intake;
 mod languages;
 pub mod limits;
 pub mod listing;
@@ -24,16 +23,17 @@ mod openapi_events;
 mod openapi_routes;
 mod own_events;
 pub mod paging;
+mod pools;
 mod problem_files;
 mod problems;
 pub mod query;
 pub mod reads;
-mod recent;
 mod refusals;
 pub mod report;
 pub mod results;
 pub mod routes;
 mod runs;
+mod shared;
 mod signature;
 mod spooled_body;
 mod submissions;
@@ -45,24 +45,26 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use actix_rt::ArbiterHandle;
 pub use auth::{Caller, Permission};
 pub use error::{ApiError, PROBLEM_JSON, ProblemDetails};
-pub use intake::Intake;
 use judge_relay_config::AccessConfig;
 use judge_relay_operations::Session;
 use judge_relay_operations::delivery::languages::LanguageNames;
-use judge_relay_store::delivery::lanes;
 use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::Streams;
 use judge_relay_supervision::Registry;
 pub use limits::connections::{Connections, limit_anonymous};
+pub use limits::open_files::OpenFiles;
 use limits::read_queue::ReadQueue;
 pub use openapi::{CALLBACK_PATHS, document};
-use recent::Recent;
+use pools::ApiPools;
 pub use routes::{Endpoint, configure, endpoints};
+pub use shared::intake::{Intake, Written};
+use shared::reads::SharedReads;
 pub use waits::EventOptions;
 
-/// The longest wait for one call of the store: a caller gets its 503 within two seconds.
+/// The longest wait for one call of the store. Shared work may also wait this long in its queue.
 pub const STORE_LIMIT: Duration = Duration::from_millis(1_800);
 
 /// The dependencies and settings of the API.
@@ -115,10 +117,12 @@ impl Default for BodyLimits {
 
 /// What every handler works with. One per process, shared by the HTTP workers.
 pub struct Api {
-    /// For every request that has no other pool. Of four or more connections, it leaves a quarter to `verdict_pool`.
+    /// For every request that has no other pool.
     pub pool: Pool,
-    /// For what a user or the judger waits for: verdicts, runs, test data, and the tokens of those requests.
+    /// See [`ApiPools`] for this pool and the next two.
     verdict_pool: Pool,
+    download_pool: Pool,
+    lookup_pool: Pool,
     /// The queue for tables of results.
     result_tables: ReadQueue,
     /// The queue for searches, counts, and the pages of exported lists.
@@ -137,9 +141,9 @@ pub struct Api {
     uploads: limits::uploads::Slots,
     pub live_pages: limits::live::LivePageSlots,
     tokens: auth::TokenCache,
-    lanes: Recent<Arc<[String]>>,
-    languages: Recent<Arc<LanguageNames>>,
+    shared_reads: SharedReads,
     intake: Intake,
+    refusals: refusals::RefusalLog,
     pub health: Arc<judge_relay_operations::delivery::health::Health>,
     excerpts: report::Cache,
     events: EventOptions,
@@ -154,20 +158,19 @@ impl fmt::Debug for Api {
 }
 
 impl Api {
-    /// Creates the API, which connects on first use.
-    pub fn new(options: ApiOptions) -> Api {
+    /// Creates the API, which connects on first use. The owners of shared work run on `thread` until it is dropped.
+    pub fn new(options: ApiOptions, thread: &ArbiterHandle) -> Api {
         let connections = options.pool.size();
-        let (pool, verdict_pool) = if connections > 3 {
-            (options.pool.limited(connections * 3 / 4), options.pool.clone())
-        } else {
-            // A table and a search can hold two connections for seconds, which leaves none to keep for verdicts.
-            (options.pool.clone(), options.pool.reserved().clone())
-        };
+        let pools = ApiPools::new(&options.pool);
         Api {
             health: options.health,
-            intake: Intake::new(options.pool.reserved().clone(), options.has_backlog),
-            pool,
-            verdict_pool,
+            shared_reads: SharedReads::start(&pools, options.store_limit, thread),
+            intake: Intake::start(pools.intake, options.has_backlog, options.store_limit, thread),
+            refusals: refusals::RefusalLog::start(thread),
+            pool: pools.others,
+            verdict_pool: pools.verdicts,
+            download_pool: pools.downloads,
+            lookup_pool: pools.lookups,
             result_tables: ReadQueue::for_reports(connections),
             searches: ReadQueue::for_reports(connections),
             streams: options.streams,
@@ -184,11 +187,9 @@ impl Api {
             live_pages: limits::live::LivePageSlots::new(options.access.live_pages_per_token),
             access: options.access,
             tokens: auth::TokenCache::default(),
-            lanes: Recent::empty(),
-            languages: Recent::empty(),
             excerpts: report::Cache::default(),
             events: options.events,
-            waits: waits::Waits::new(),
+            waits: waits::Waits::new(connections),
             in_flight: in_flight::InFlight::default(),
         }
     }
@@ -214,22 +215,20 @@ impl Api {
     }
 
     async fn within_limit<T>(&self, call: impl Future<Output = StoreResult<T>>) -> StoreResult<T> {
-        let limit = self.store_limit;
-        let silent = |_| StoreError::no_answer(limit);
-        tokio::time::timeout(limit, call).await.map_err(silent)?
+        within(self.store_limit, call).await
     }
 
-    /// The names of the lanes, at most a second old.
+    /// The names of the lanes: at most a second old, or ten while PostgreSQL is slow.
     pub async fn lane_names(&self) -> Result<Arc<[String]>, ApiError> {
-        let read = async {
-            let lanes = self.store(lanes::list(self.pool.reserved())).await?;
-            Ok(lanes.into_iter().map(|lane| lane.name).collect())
-        };
-        self.lanes.get(read).await
+        Ok(self.shared_reads.lanes().await?)
     }
 
-    /// The languages that the judger offers, at most a second old.
+    /// The languages that the judger offers, as recent as the lanes.
     pub async fn language_names(&self) -> Result<Arc<LanguageNames>, ApiError> {
-        self.languages.get(async { self.store(LanguageNames::read(self.pool.reserved())).await.map(Arc::new) }).await
+        Ok(self.shared_reads.languages().await?)
     }
+}
+
+async fn within<T>(limit: Duration, call: impl Future<Output = StoreResult<T>>) -> StoreResult<T> {
+    tokio::time::timeout(limit, call).await.map_err(|_| StoreError::no_answer(limit))?
 }

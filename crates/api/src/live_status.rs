@@ -6,13 +6,12 @@ use std::time::Duration;
 use actix_web::http::header::{
     ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue,
 };
-use actix_web::{HttpRequest, HttpResponse, ResponseError, web};
+use actix_web::{HttpRequest, HttpResponse, web};
 use chrono::{DateTime, SubsecRound, Utc};
 use futures_util::{StreamExt, stream};
 use judge_relay_protocol::SubmissionId;
-use judge_relay_store::db::clock;
 use judge_relay_store::db::hidden_tenant::HiddenTenant;
-use judge_relay_store::delivery::live_status::{self, LiveStatus};
+use judge_relay_store::delivery::live_status::LiveStatus;
 use serde::Serialize;
 use tokio::time::Instant;
 use utoipa::ToSchema;
@@ -23,7 +22,9 @@ use super::auth::Caller;
 use super::call::{Call, Public, Read, Reply};
 use super::error::ApiError;
 use super::limits::connections;
+use super::limits::read_queue::unless_shutdown;
 use super::query::{QueryString, query};
+use super::shared::reads::ReadFor;
 use super::waits::{Outcome, Seen, WaitPermit};
 
 /// How long a signed URL is valid, by the database's clock.
@@ -31,9 +32,9 @@ const URL_LIFETIME: Duration = Duration::from_secs(600);
 /// A comment is sent this often, which keeps proxies from closing the stream and reveals a reader that has lost its network.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
-async fn own_status(api: &Api, caller: &Caller, id: &str) -> Result<LiveStatus, ApiError> {
+async fn own_status(api: &Api, caller: &Caller, id: &str, purpose: ReadFor) -> Result<LiveStatus, ApiError> {
     let missing = || ApiError::NotFound("submission");
-    let found = api.store(live_status::read(&api.verdict_pool, id.parse().map_err(|_| missing())?)).await?;
+    let found = api.shared_reads.status(id.parse().map_err(|_| missing())?, purpose).await?;
     let is_own = |tenant: &str| tenant == caller.tenant || tenant == HiddenTenant::Shadows.of(&caller.tenant);
     found.filter(|(tenant, _)| is_own(tenant)).map(|(_, status)| status).ok_or_else(missing)
 }
@@ -48,7 +49,7 @@ pub(super) async fn wait_for_change(
     seconds: u16,
 ) -> Result<(), ApiError> {
     let deadline = Instant::now() + Duration::from_secs(seconds.into());
-    let status = api.waits.status_reads.run(api, own_status(api, caller, id)).await?;
+    let status = unless_shutdown(api, own_status(api, caller, id, ReadFor::Wait)).await?;
     if version.map_or(!status.is_final(), |version| version == status.version()) {
         WaitPermit::take(api, request, &caller.tenant, None)?.wait(Seen::Version(status), deadline).await;
     }
@@ -74,8 +75,8 @@ pub struct LiveUrl {
     ),
 )]
 pub async fn sign_url(call: Call<Read>, id: web::Path<String>) -> Reply {
-    let id = SubmissionId(own_status(&call.api, &call.caller, &id).await?.id);
-    let expires_at = call.store(clock::now(&call.api.verdict_pool)).await?.trunc_subsecs(0) + URL_LIFETIME;
+    let id = SubmissionId(own_status(&call.api, &call.caller, &id, ReadFor::Request).await?.id);
+    let expires_at = call.api.shared_reads.now(ReadFor::Request).await?.trunc_subsecs(0) + URL_LIFETIME;
     let url = format!("/v1/submissions/{id}/live?ticket={}", call.api.events.keys.ticket(id, expires_at.timestamp()));
     Ok(HttpResponse::Ok().json(LiveUrl { url, expires_at }))
 }
@@ -107,7 +108,7 @@ query! {
 pub async fn follow(call: Public, id: web::Path<String>, query: QueryString<LiveQuery>) -> HttpResponse {
     let ticket = query.read_lenient().ok().and_then(|query| query.ticket).unwrap_or_default();
     let mut response =
-        open_stream(&call.api, &call.request, &id, &ticket).await.unwrap_or_else(|error| error.error_response());
+        open_stream(&call.api, &call.request, &id, &ticket).await.unwrap_or_else(HttpResponse::from_error);
     response.headers_mut().insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
     response
 }
@@ -129,8 +130,10 @@ pub async fn preflight(_: Public) -> HttpResponse {
 async fn open_stream(api: &web::Data<Api>, request: &HttpRequest, id: &str, ticket: &str) -> Reply {
     let id: Uuid = id.parse().map_err(|_| ApiError::UrlInvalid)?;
     let expires = api.events.keys.verify_ticket(SubmissionId(id), ticket).ok_or(ApiError::UrlInvalid)?;
-    let read = async { Ok((clock::now(&api.verdict_pool).await?, live_status::read(&api.verdict_pool, id).await?)) };
-    let (now, found) = api.waits.status_reads.run(api, api.store(read)).await?;
+    connections::admit_party(request)?;
+    let reads = &api.shared_reads;
+    let read = async { Ok((reads.now(ReadFor::Wait).await?, reads.status(id, ReadFor::Wait).await?)) };
+    let (now, found) = unless_shutdown(api, read).await?;
     let Ok(seconds_left @ 1..) = u64::try_from(expires - now.timestamp()) else { return Err(ApiError::UrlExpired) };
     let (tenant, status) = found.ok_or(ApiError::UrlInvalid)?;
     if status.is_final() && request.headers().get("last-event-id").is_some_and(|last| *last == status.version()) {

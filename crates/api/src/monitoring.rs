@@ -129,20 +129,21 @@ pub async fn metrics(call: Public) -> HttpResponse {
 pub async fn status(call: Call<ReadStatus>) -> Reply {
     let lanes = call.api.within_limit(lane_statuses(call.pool())).await;
     if let Err(cause) = &lanes {
-        log::warn!("the status is shown without its lanes: {cause}");
+        log::debug!("the status is shown without its lanes: {cause}");
     }
+    let outage = lanes.as_ref().err().filter(|error| !error.is_overload());
     let controller = if lanes.is_ok() { call.api.within_limit(controller::read(call.pool())).await.ok() } else { None };
     // Read separately: this is the slowest part under a large backlog, and the rest is useful without it.
     let facts = Facts::read(call.pool(), whose(&call.caller), oldest_seconds());
     let facts = if controller.is_some() { call.api.within_limit(facts).await.ok() } else { None };
-    let problems = problems(&call.api, &call.caller, call.caller.view(facts), lanes.as_ref().err()).await;
+    let problems = problems(&call.api, &call.caller, call.caller.view(facts), outage).await;
     let reasons = call.api.registry.ready().err().unwrap_or_default();
     Ok(HttpResponse::Ok().json(Status {
         version: env!("CARGO_PKG_VERSION"),
         ready: reasons.is_empty(),
         reasons,
         draining: call.api.registry.draining(),
-        store_answers: lanes.is_ok(),
+        store_answers: outage.is_none(),
         problems,
         lanes: lanes.ok(),
         controller: call.caller.view(controller),

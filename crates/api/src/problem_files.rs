@@ -18,9 +18,10 @@ use super::error::ApiError;
 use super::limits::connections::authenticated;
 use super::query::{QueryString, query};
 
-/// A download that breaks off starts again from its first byte, so a chunk gets several tries.
-const CHUNK_TRIES: u32 = 5;
-const CHUNK_PAUSE: Duration = Duration::from_millis(500);
+/// A download that breaks off starts again from its first byte, and a refused one costs its job an
+/// attempt. So each read gets several tries.
+const READ_TRIES: u32 = 5;
+const READ_PAUSE: Duration = Duration::from_millis(500);
 
 query! {
     /// The query of a signed URL.
@@ -55,8 +56,8 @@ pub async fn download_problem_file(
         return Err(ApiError::UrlExpired);
     }
     authenticated(&call.request);
-    let file =
-        call.api.store(downloads::find(&call.api.verdict_pool, version, hash)).await?.ok_or(ApiError::UrlInvalid)?;
+    let find = async || downloads::find(&call.api.download_pool, version, hash).await;
+    let file = with_retries(&call.api, find).await?.ok_or(ApiError::UrlInvalid)?;
     let chunks = stream::iter(0..file.chunks()).then(move |number| {
         let api = call.api.clone();
         async move {
@@ -81,12 +82,17 @@ fn signed_file(
 }
 
 async fn chunk(api: &Api, file: &StoredFile, number: i32) -> StoreResult<web::Bytes> {
+    let read = async || files::chunk(&api.download_pool, file, number).await;
+    Ok(with_retries(api, read).await?.unwrap_or_default().into())
+}
+
+async fn with_retries<T>(api: &Api, read: impl AsyncFn() -> StoreResult<T>) -> StoreResult<T> {
     let mut tries = 1;
     loop {
-        match api.within_limit(files::chunk(&api.verdict_pool, file, number)).await {
-            Err(error) if error.is_outage() && tries < CHUNK_TRIES => tries += 1,
-            read => return Ok(read?.unwrap_or_default().into()),
+        match api.within_limit(read()).await {
+            Err(error) if error.is_outage() && tries < READ_TRIES => tries += 1,
+            result => return result,
         }
-        tokio::time::sleep(CHUNK_PAUSE).await;
+        tokio::time::sleep(READ_PAUSE).await;
     }
 }

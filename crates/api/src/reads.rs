@@ -12,7 +12,7 @@ use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::job::result::{CheckerFailure, Explanation};
 use judge_relay_store::delivery::live_status::{CaseProgress, LiveStatus};
 use judge_relay_store::delivery::submissions::Mode;
-use judge_relay_store::reports::journey::{self, Journey};
+use judge_relay_store::reports::journey::{Journey, JourneyKey};
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -21,10 +21,12 @@ use super::Api;
 use super::auth::Caller;
 use super::call::{Call, Read, Reply};
 use super::error::ApiError;
+use super::limits::read_queue::unless_shutdown;
 use super::live_status::wait_for_change;
 use super::openapi_routes::WAIT_REFUSED;
 use super::query::{QueryString, query};
 use super::report::{self, Excerpt, ReportedCase};
+use super::shared::reads::ReadFor;
 use super::waits::SECONDS_MAX;
 
 /// The URL of a submission.
@@ -153,23 +155,30 @@ query! {
 )]
 pub async fn read(mut call: Call<Read>, id: web::Path<String>, query: QueryString<ReadQuery>) -> Reply {
     let ReadQuery { report, wait, version } = query.read_lenient()?;
-    let is_full = report.is_some();
-    let Some(seconds @ 1..) = wait else { return respond(&call.api, &call.caller, &id, is_full).await };
-    wait_for_change(&call.api, &call.request, &call.caller, &id, version.as_deref(), seconds).await?;
-    call.recheck().await?;
-    call.api.waits.status_reads.run(&call.api, Box::pin(respond(&call.api, &call.caller, &id, is_full))).await
+    let journey = match wait {
+        Some(seconds @ 1..) => {
+            wait_for_change(&call.api, &call.request, &call.caller, &id, version.as_deref(), seconds).await?;
+            call.recheck().await?;
+            unless_shutdown(&call.api, find(&call.api, &call.caller, &id, ReadFor::Wait)).await?
+        }
+        _ => journey(&call.api, &call.caller, &id).await?,
+    };
+    // Boxed, so that an open wait does not hold the memory for it.
+    Box::pin(respond(&call.api, &call.caller, journey, report.is_some())).await
 }
 
-async fn respond(api: &Api, caller: &Caller, id: &str, is_full: bool) -> Reply {
-    let journey = journey(api, caller, id).await?;
+async fn respond(api: &Api, caller: &Caller, journey: Journey, is_full: bool) -> Reply {
     let report = if is_full { report::whole(api, &journey).await? } else { report::bounded(api, &journey).await? };
     Ok(HttpResponse::Ok().json(SubmissionAnswer::of(caller, &journey, report)))
 }
 
 /// The submission of the caller's tenant with this id.
 pub async fn journey(api: &Api, caller: &Caller, id: &str) -> Result<Journey, ApiError> {
+    find(api, caller, id, ReadFor::Request).await
+}
+
+async fn find(api: &Api, caller: &Caller, id: &str, purpose: ReadFor) -> Result<Journey, ApiError> {
     let missing = || ApiError::NotFound("submission");
-    let id = Uuid::parse_str(id).map_err(|_| missing())?;
-    let journey = api.store(journey::journey(&api.verdict_pool, &caller.tenant, id)).await?.ok_or_else(missing)?;
-    Ok(caller.view(journey))
+    let key = JourneyKey { tenant: caller.tenant.clone(), id: Uuid::parse_str(id).map_err(|_| missing())? };
+    Ok(caller.view(api.shared_reads.journey(key, purpose).await?.ok_or_else(missing)?))
 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 use actix_web::http::header::LOCATION;
 use actix_web::{HttpResponse, web};
 use judge_relay_operations::problems::runs::{self, Run, RunState, StartRun};
-use judge_relay_store::delivery::live_status;
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -13,6 +12,7 @@ use super::call::{Call, Reply, Submit};
 use super::error::ApiError;
 use super::openapi_routes::WAIT_REFUSED;
 use super::query::{QueryString, query};
+use super::shared::reads::ReadFor;
 use super::waits::{Outcome, SECONDS_MAX, Seen, WaitPermit};
 
 query! {
@@ -101,13 +101,13 @@ impl Wait {
 
     /// Returns the run as it is at its end, or at the deadline.
     async fn until_end(self, mut call: Call<Submit>, id: Uuid) -> Result<Run, ApiError> {
-        let mut status = call.store(live_status::read(&call.api.verdict_pool, id)).await?.map(|(_, status)| status);
+        let mut status = call.api.shared_reads.status(id, ReadFor::Request).await?.map(|(_, status)| status);
         while let Some(seen) = status.filter(|status| !RunState::of(&status.state).is_final()) {
             let Outcome::Status(changed) = self.permit.wait(Seen::Status(seen), self.deadline).await else { break };
             status = changed;
         }
         call.recheck().await?;
         let read = async { Ok(call.caller.view(runs::read(call.verdict_session(), id).await?)) };
-        call.api.waits.status_reads.run(&call.api, read).await
+        call.api.waits.reads.run(&call.api, read).await
     }
 }

@@ -16,8 +16,8 @@ use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
-use judge_relay_store::OrUnknown;
-use judge_relay_store::delivery::submissions::{Mode, NewSubmission, Submitted, states, submit_all, tenant_problem};
+use judge_relay_store::delivery::submissions::{Mode, NewSubmission, Submitted, tenant_problem};
+use judge_relay_store::{OrUnknown, StoreError};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -25,7 +25,7 @@ use super::body::read_json;
 use super::call::{Call, Reply, Submit};
 use super::error::{ApiError, ProblemDetails};
 use super::idempotency::{REPLAYED, required_key};
-use super::{Api, reads};
+use super::{Api, Written, reads};
 
 /// The answer to a submission that is committed, now or by an earlier request with the same key and content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
@@ -108,6 +108,7 @@ enum Outcome {
 )]
 pub async fn submit(call: Call<Submit>, body: web::Payload) -> Reply {
     let body = read_json(&call.request, body, call.api.body_limits.single).await?;
+    refuse_early(&call)?;
     let lanes = call.api.lane_names().await?;
     let checked = submission_body::single(&body, required_key(&call.request), &lanes);
     let mut outcomes = counted(store(&call.api, call.tenant(), vec![checked], |_| "$".to_owned()).await)?;
@@ -131,11 +132,21 @@ pub async fn submit(call: Call<Submit>, body: web::Payload) -> Reply {
 )]
 pub async fn submit_batch(call: Call<Submit>, body: web::Payload) -> Reply {
     let body = read_json(&call.request, body, call.api.body_limits.batch).await?;
+    refuse_early(&call)?;
     let lanes = call.api.lane_names().await?;
     let checked = submission_body::batch(&body, &lanes).map_err(ApiError::Invalid)?;
     let outcomes = counted(store(&call.api, call.tenant(), checked, |at| format!("$.items[{at}]")).await)?;
     let items = outcomes.into_iter().map(item_answer).collect();
     Ok(HttpResponse::Ok().json(BatchAnswer { items }))
+}
+
+/// Spares an overloaded replica the validation of what it would not write.
+fn refuse_early(call: &Call<Submit>) -> Result<(), ApiError> {
+    if call.api.intake.has_room(call.tenant()) {
+        Ok(())
+    } else {
+        counted(Err(StoreError::overloaded().into())).map(drop)
+    }
 }
 
 /// Counts each answer by its kind.
@@ -217,45 +228,16 @@ async fn store(
         return Ok(planned.into_iter().filter_map(Result::err).map(Outcome::Invalid).collect());
     }
     KillPoint::Checked.pass();
-    let submitted = commit(api, tenant, &distinct).await?;
+    let written = api.intake.submit(tenant, distinct.clone()).await?;
     KillPoint::Submitted.pass();
-    if submitted.iter().any(|one| matches!(one, Submitted::New | Submitted::Shadow(_))) {
+    if written.iter().any(|one| matches!(one.submitted, Submitted::New | Submitted::Shadow(_))) {
         (api.wake)();
     }
     let outcome = |(at, item): (usize, Result<Planned, Vec<InvalidField>>)| match item {
         Err(fields) => Outcome::Invalid(fields),
-        Ok(plan) => outcome_of(&plan, &distinct[plan.index], &submitted[plan.index], || path_of(at)),
+        Ok(plan) => outcome_of(&plan, &distinct[plan.index], &written[plan.index], || path_of(at)),
     };
-    with_current_states(api, planned.into_iter().enumerate().map(outcome).collect()).await
-}
-
-/// A repeated key is answered with the state that its submission has now.
-async fn with_current_states(api: &Api, mut outcomes: Vec<Outcome>) -> Result<Vec<Outcome>, ApiError> {
-    let replayed = outcomes.iter_mut().filter_map(|outcome| match outcome {
-        Outcome::Committed { submission, is_replay: true } => Some(submission),
-        _ => None,
-    });
-    let replayed: Vec<&mut AcceptedSubmission> = replayed.collect();
-    if !replayed.is_empty() {
-        let ids: Vec<_> = replayed.iter().map(|submission| submission.id.0).collect();
-        let states = api.store(states(&api.verdict_pool, &ids)).await?;
-        for submission in replayed {
-            if let Some((generation, state)) = states.get(&submission.id.0) {
-                submission.generation = *generation;
-                submission.state = state.clone();
-            }
-        }
-    }
-    Ok(outcomes)
-}
-
-/// Commits the items and returns their outcomes. A single item shares its statement with concurrent requests.
-async fn commit(api: &Api, tenant: &str, items: &[Arc<NewSubmission>]) -> Result<Vec<Submitted>, ApiError> {
-    if let [only] = items {
-        return Ok(vec![api.store(api.intake.submit(tenant, only)).await?]);
-    }
-    let items: Vec<(&str, &NewSubmission)> = items.iter().map(|item| (tenant, &**item)).collect();
-    api.store(submit_all(api.pool.reserved(), &items)).await
+    Ok(planned.into_iter().enumerate().map(outcome).collect())
 }
 
 /// How a valid item of the request relates to the submissions that go to the store.
@@ -273,7 +255,8 @@ enum KeyUse {
     RepeatedWithOtherBody,
 }
 
-fn outcome_of(plan: &Planned, stored: &NewSubmission, submitted: &Submitted, path: impl Fn() -> String) -> Outcome {
+fn outcome_of(plan: &Planned, stored: &NewSubmission, written: &Written, path: impl Fn() -> String) -> Outcome {
+    let Written { submitted, current } = written;
     let owner = match submitted {
         Submitted::New => stored.id,
         Submitted::Known(owner) | Submitted::Shadow(owner) | Submitted::KeyTaken(owner) => *owner,
@@ -295,8 +278,9 @@ fn outcome_of(plan: &Planned, stored: &NewSubmission, submitted: &Submitted, pat
         return Outcome::KeyTaken(owner);
     }
     let mode = if matches!(submitted, Submitted::Shadow(_)) { Mode::Shadow } else { Mode::Live };
-    Outcome::Committed {
-        submission: AcceptedSubmission::of(owner, mode, stored.warnings.clone()),
-        is_replay: plan.key_use != KeyUse::First || owner != stored.id,
+    let mut submission = AcceptedSubmission::of(owner, mode, stored.warnings.clone());
+    if let Some(current) = current {
+        (submission.generation, submission.state) = current.clone();
     }
+    Outcome::Committed { submission, is_replay: plan.key_use != KeyUse::First || owner != stored.id }
 }

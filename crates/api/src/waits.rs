@@ -42,8 +42,8 @@ pub struct EventOptions {
 pub(super) struct Waits {
     state: Mutex<State>,
     pub(super) departures: Departures,
-    pub(super) status_reads: ReadQueue,
-    pub(super) feed_reads: ReadQueue,
+    /// For pages of the feed, and runs that have ended.
+    pub(super) reads: ReadQueue,
 }
 
 #[derive(Default)]
@@ -55,13 +55,8 @@ struct State {
 }
 
 impl Waits {
-    pub(super) fn new() -> Waits {
-        Waits {
-            state: Mutex::default(),
-            departures: Departures::default(),
-            status_reads: ReadQueue::for_waits(),
-            feed_reads: ReadQueue::for_waits(),
-        }
+    pub(super) fn new(connections: usize) -> Waits {
+        Waits { state: Mutex::default(), departures: Departures::default(), reads: ReadQueue::for_waits(connections) }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -79,12 +74,16 @@ enum Quota {
 }
 
 impl Quota {
-    fn limit(&self, waits_max: usize) -> (usize, &'static str) {
+    /// The error of one more wait, if `taken` has reached the limit.
+    fn refusal(&self, taken: usize, waits_max: usize) -> Option<ApiError> {
+        let of_waits = |limit, what| (taken >= limit).then_some(ApiError::TooManyWaits(limit, what));
         match self {
-            Quota::Replica => (waits_max, "open waits"),
-            Quota::Tenant(_) => (waits_max / 2, "open waits per tenant"),
-            Quota::TenantStreams(_) => (waits_max / 4, "live status streams per tenant"),
-            Quota::SubmissionStreams(_) => (STREAMS_PER_SUBMISSION, "live status streams per submission"),
+            Quota::Replica => of_waits(waits_max, "open waits"),
+            Quota::Tenant(_) => of_waits(waits_max / 2, "open waits per tenant"),
+            Quota::TenantStreams(_) => of_waits(waits_max / 4, "live status streams per tenant"),
+            Quota::SubmissionStreams(_) => {
+                (taken >= STREAMS_PER_SUBMISSION).then_some(ApiError::TooManyStreams(STREAMS_PER_SUBMISSION))
+            }
         }
     }
 }
@@ -136,12 +135,12 @@ impl WaitPermit {
         if let Some(submission) = stream {
             quotas.extend([Quota::TenantStreams(tenant.to_owned()), Quota::SubmissionStreams(submission)]);
         }
+        let waits_max = api.events.config.waits_max;
         let mut state = api.waits.state();
         for quota in &quotas {
-            let (limit, what) = quota.limit(api.events.config.waits_max);
-            if state.places.get(quota).is_some_and(|taken| *taken >= limit) {
+            if let Some(refusal) = state.places.get(quota).and_then(|taken| quota.refusal(*taken, waits_max)) {
                 METRICS.http_limited_total.with_label_values(&["waits"]).inc();
-                return Err(ApiError::TooManyWaits(limit, what));
+                return Err(refusal);
             }
         }
         for quota in &quotas {
@@ -214,7 +213,7 @@ async fn poll_while_needed(api: web::Data<Api>) {
         }
         let (ids, tenants) = (Vec::from_iter(ids), Vec::from_iter(tenants));
         METRICS.http_wait_polls_total.inc();
-        let polled = api.within_limit(live_status::poll(&api.verdict_pool, &ids, &tenants)).await;
+        let polled = api.within_limit(live_status::poll(&api.lookup_pool, &ids, &tenants)).await;
         match polled {
             Ok(polled) => waiters = waiters.into_iter().filter_map(|waiter| waiter.unless_answered(&polled)).collect(),
             Err(error) => log::debug!("open waits continue without PostgreSQL: {error}"),

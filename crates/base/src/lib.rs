@@ -1,7 +1,9 @@
-//! What every part of a process may use: clock, environment, logs, metrics, TLS and text for terminals.
+//! What every part of a process may use: clock, environment, logs, metrics, fair queues, TLS and text for terminals.
 
 pub mod clock;
 pub mod environment;
+pub mod fair_queue;
+pub mod fair_semaphore;
 pub mod jitter;
 pub mod kill_point;
 pub mod listener;

@@ -28,6 +28,7 @@ use actix_web::middleware::from_fn;
 use actix_web::{HttpRequest, HttpResponse, Scope, web};
 use judge_relay_api::error::ApiError;
 use judge_relay_api::{Api, listing, routes};
+use judge_relay_store::StoreError;
 
 use self::context::PageContext;
 use self::navigation::ParkedCount;
@@ -135,13 +136,7 @@ async fn rendered(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Re
 
 /// Lets all queries of a page share the timeout of one API call.
 async fn in_time<T>(api: &Api, page: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
-    match tokio::time::timeout(api.store_limit, page).await {
-        Ok(rendered) => rendered,
-        Err(_) => {
-            log::warn!("a dashboard page timed out: PostgreSQL did not answer within {:?}", api.store_limit);
-            Err(ApiError::StoreUnavailable)
-        }
-    }
+    tokio::time::timeout(api.store_limit, page).await.map_err(|_| StoreError::no_answer(api.store_limit))?
 }
 
 fn html(mut response: actix_web::HttpResponseBuilder, document: String) -> HttpResponse {

@@ -28,8 +28,10 @@ pub enum HealthCause {
     Starting,
     /// The process waits for the migrations of its version.
     Migrating,
-    /// A limit of the service itself is reached.
+    /// More submissions arrive than the process can write.
     Overloaded,
+    /// More reads or other requests arrive than the process can serve. Submissions are not affected.
+    ReadsOverloaded,
     /// It has reached `maxmemory`.
     RedisFull,
     /// It is a replica, lacks replicas, or cannot save.
@@ -47,9 +49,14 @@ impl HealthCause {
         serde_json::json!(self).as_str().unwrap_or_default().to_owned()
     }
 
-    /// Submissions do not need Redis.
+    /// Whether it is a fault of Redis.
+    pub const fn is_of_redis(self) -> bool {
+        matches!(self, HealthCause::RedisFull | HealthCause::RedisReadOnly | HealthCause::RedisUnreachable)
+    }
+
+    /// Submissions need neither Redis nor the connections of reads.
     pub const fn refuses_submissions(self) -> bool {
-        !matches!(self, HealthCause::RedisFull | HealthCause::RedisReadOnly | HealthCause::RedisUnreachable)
+        !self.is_of_redis() && !matches!(self, HealthCause::ReadsOverloaded)
     }
 
     /// Whether it is a state of the start and no fault. The process is not ready then, so callers use other replicas.
@@ -60,6 +67,7 @@ impl HealthCause {
 
 /// A cause, and what the store said.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "StoredFault", into = "StoredFault")]
 pub struct StoreFault {
     /// What is wrong.
     pub cause: HealthCause,
@@ -73,11 +81,49 @@ impl From<HealthCause> for StoreFault {
     }
 }
 
+/// A [`StoreFault`] as the stores keep it. A replica of 0.6.0 would show an unknown cause as an outage, but ignores
+/// `starting` while any replica works. So [`HealthCause::ReadsOverloaded`] is kept as that, with a mark.
+#[derive(Serialize, Deserialize)]
+struct StoredFault {
+    cause: HealthCause,
+    detail: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    reads_overloaded: bool,
+}
+
+impl From<StoreFault> for StoredFault {
+    fn from(StoreFault { cause, detail }: StoreFault) -> StoredFault {
+        let reads_overloaded = cause == HealthCause::ReadsOverloaded;
+        StoredFault { cause: if reads_overloaded { HealthCause::Starting } else { cause }, detail, reads_overloaded }
+    }
+}
+
+impl From<StoredFault> for StoreFault {
+    fn from(StoredFault { cause, detail, reads_overloaded }: StoredFault) -> StoreFault {
+        StoreFault { cause: if reads_overloaded { HealthCause::ReadsOverloaded } else { cause }, detail }
+    }
+}
+
 /// The troubles of one process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HealthReport {
     /// Its host.
     pub hostname: String,
-    /// At most one that refuses submissions, and one of Redis.
+    /// At most one that refuses submissions, one that refuses reads, and one of Redis.
     pub troubles: Vec<StoreFault>,
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn refused_reads_are_stored_under_an_older_cause() {
+        let fault = StoreFault::from(HealthCause::ReadsOverloaded);
+        let stored = json!({"cause": "starting", "detail": null, "reads_overloaded": true});
+        assert_eq!(json!(fault), stored);
+        assert_eq!(serde_json::from_value::<StoreFault>(stored).unwrap(), fault);
+    }
 }

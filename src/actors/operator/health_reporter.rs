@@ -101,7 +101,7 @@ fn show(troubles: &[StoreFault]) {
     for (gauges, current) in [
         (&METRICS.start_waiting, of_kind(HealthCause::is_start)),
         (&METRICS.submissions_refused, of_kind(|cause| cause.refuses_submissions() && !cause.is_start())),
-        (&METRICS.redis_failing, of_kind(|cause| !cause.refuses_submissions())),
+        (&METRICS.redis_failing, of_kind(HealthCause::is_of_redis)),
     ] {
         for code in current.clone().into_iter().chain(by_label(gauges).into_iter().map(|(code, _)| code)) {
             gauges.with_label_values(&[&code]).set(i64::from(current.as_ref() == Some(&code)));

@@ -82,9 +82,15 @@ async fn no_connection_of_the_http_server_closes_while_a_request_is_in_flight() 
     let variables = [("JUDGE_RELAY_DRAIN_MS", "600000"), ("JUDGE_RELAY_BODY_TIMEOUT_MS", "600000")];
     let service = TestApp::builder().variables(&variables).log("info").serve().await;
     let database = connect(service.database_url()).await;
-    // The two workers take sockets in turn, so each opens a connection.
-    service.submit("first", "").await;
-    service.submit("second", "").await;
+    // The two workers take sockets in turn. While the first one's read is blocked, the second opens a connection too.
+    service.database.execute("begin; lock operator_actions").await;
+    let release = async {
+        let blocked = "select count(*) from pg_stat_activity where datname = current_database()
+                       and application_name = 'judge-relay edge' and wait_event_type = 'Lock'";
+        until(&database, blocked, "2").await;
+        service.database.execute("commit").await;
+    };
+    tokio::join!(service.get("/v1/admin/audit", ADMIN_TOKEN), service.get("/v1/admin/audit", ADMIN_TOKEN), release);
     let body = json!({"problem_id": "p", "user_id": "u", "request": crate::delivery::journey::request("")}).to_string();
     let head = format!(
         "POST /v1/submissions HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer {ADMIN_TOKEN}\r\nIdempotency-Key: slow\r\n\

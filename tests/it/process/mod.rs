@@ -8,6 +8,7 @@ pub mod demo;
 mod idle;
 mod inherited_files;
 mod limits;
+mod overload;
 mod private_stores;
 mod supervision;
 mod terminal;

@@ -1,9 +1,11 @@
 //! What people look through is read through indexes, however long the tables are.
 
 use judge_relay_store::reports::audit_log;
+use judge_relay_store::reports::journey::{self, JourneyKey};
 use judge_relay_store::reports::outbox_reads;
 
 use crate::harness::database::TestDatabase;
+use crate::harness::seed::TENANT;
 
 /// A backlog of one lane, published rows in front of it, and a long record of two tenants.
 const FILLED: &str = "
@@ -27,6 +29,17 @@ impl TestDatabase {
         self.execute(&format!("set jit = off; deallocate all; prepare looked as {sql}; {six_times}")).await;
         self.rows(&format!("explain execute looked {values}")).await.join("\n")
     }
+}
+
+#[tokio::test]
+async fn a_shared_read_keeps_tenants_apart() {
+    let database = TestDatabase::fresh().await;
+    let ids = database.submit(2).await;
+    let keys = [(TENANT, ids[1].0), ("other", ids[1].0), (TENANT, uuid::Uuid::nil()), (TENANT, ids[0].0)];
+    let keys = keys.map(|(tenant, id)| JourneyKey { tenant: tenant.to_owned(), id });
+    let found = journey::journeys(&database.pool, &keys).await.unwrap();
+    let found: Vec<_> = found.iter().map(|one| Some(one.as_ref()?.decode().unwrap().submission.id)).collect();
+    assert_eq!(found, [Some(ids[1].0), None, None, Some(ids[0].0)]);
 }
 
 #[tokio::test]

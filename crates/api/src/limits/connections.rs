@@ -2,15 +2,17 @@
 //!
 //! Nothing is known of a connection before its headers arrive, so a new one is never refused. It spends its first second among the new
 //! connections, which is enough for probes, callbacks and clients. Then it moves to the slow ones. A full group closes its oldest.
+//!
+//! Other connections are limited only by the [open files](super::open_files).
 
 use std::any::Any;
-use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::{BTreeMap, HashMap};
 use std::net::{Shutdown, TcpStream};
 use std::os::fd::AsFd;
 use std::pin::pin;
 use std::rc::Rc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -23,20 +25,22 @@ use actix_web::middleware::Next;
 use actix_web::{HttpMessage, HttpRequest};
 use futures_util::{StreamExt, stream};
 use judge_relay_config::AccessConfig;
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
-use super::{count_hit, lock};
+use super::open_files::OpenFiles;
+use super::{count_hit, lock, party};
 use crate::ApiError;
 
 /// How long a connection counts as new.
 const NEW_FOR: Duration = Duration::from_secs(1);
-/// New connections at once: twice the listen backlog, which can be accepted before any of it is read.
-const NEW_MAX: usize = 2_048;
 
-/// The anonymous connections of one replica.
+/// The connections of one replica.
 pub struct Connections {
+    open: AtomicUsize,
+    /// The open connections of each party, by their first authenticated request.
+    of_party: Mutex<HashMap<Arc<str>, usize>>,
+    open_files: OpenFiles,
     next_id: AtomicU64,
     new: Group,
     slow: Group,
@@ -72,20 +76,16 @@ fn close(socket: &TcpStream, limit: &str) {
 }
 
 impl Connections {
-    /// Also raises the process's limit on open files as far as it may. Anonymous connections get half of them at most.
-    pub fn new(config: &AccessConfig) -> Arc<Connections> {
-        let maximum = getrlimit(Resource::Nofile).maximum;
-        if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
-            log::debug!("the limit on open files stays as it is: {error}");
-        }
-        let files = getrlimit(Resource::Nofile).current.and_then(|files| usize::try_from(files).ok());
-        // Two groups, and two files for each connection.
-        let most = files.unwrap_or(usize::MAX) / 8;
-        let group = |capacity: usize| Group { capacity: capacity.min(most), sockets: Mutex::default() };
+    /// None is open yet.
+    pub fn new(config: &AccessConfig, open_files: OpenFiles) -> Arc<Connections> {
+        let group = |capacity| Group { capacity, sockets: Mutex::default() };
         Arc::new(Connections {
+            open: AtomicUsize::new(0),
+            of_party: Mutex::default(),
+            open_files,
             next_id: AtomicU64::new(0),
-            new: group(NEW_MAX),
-            slow: group(config.anonymous_connections),
+            new: group(open_files.new),
+            slow: group(open_files.slow),
             timeout: config.anonymous_timeout,
         })
     }
@@ -100,11 +100,13 @@ impl Connections {
         }
         #[expect(clippy::disallowed_methods, reason = "a timer that cannot panic and ends with its connection")]
         let timer = actix_rt::spawn(Arc::clone(self).expire(id));
+        self.open.fetch_add(1, Ordering::Relaxed);
         data.insert(Rc::new(Connection {
+            all: Arc::clone(self),
+            party: OnceCell::new(),
             anonymous: RefCell::new(Some(Registration { connections: Arc::clone(self), id, timer })),
             is_request_authenticated: Cell::new(false),
             chunked_body: Cell::new(None),
-            timeout: self.timeout,
         }));
     }
 
@@ -135,12 +137,47 @@ impl Drop for Registration {
 
 /// What is known of one connection. It carries one request at a time.
 struct Connection {
+    all: Arc<Connections>,
+    party: OnceCell<Arc<str>>,
     anonymous: RefCell<Option<Registration>>,
     /// A proxy sends requests of different callers over one connection.
     is_request_authenticated: Cell<bool>,
     /// actix reads a dropped chunked body to its end, without a time limit. If the body is kept, it closes the connection instead.
     chunked_body: Cell<Option<Rc<RefCell<Payload>>>>,
-    timeout: Duration,
+}
+
+impl Connection {
+    fn is_beyond(&self, most: usize) -> bool {
+        self.all.open.load(Ordering::Relaxed) > most
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        self.all.open.fetch_sub(1, Ordering::Relaxed);
+        if let Some(party) = self.party.take() {
+            let mut of_party = lock(&self.all.of_party);
+            if let Some(count @ 2..) = of_party.remove(&party) {
+                of_party.insert(party, count - 1);
+            }
+        }
+    }
+}
+
+/// Counts a new connection for the current party. While files are short, a party that has many is refused, before its
+/// request can wait in a queue and keep one more.
+pub(crate) fn admit_party(request: &HttpRequest) -> Result<(), ApiError> {
+    let is_new = |connection: &&Rc<Connection>| connection.party.get().is_none();
+    let Some(connection) = request.conn_data::<Rc<Connection>>().filter(is_new) else { return Ok(()) };
+    let files = connection.all.open_files;
+    let mut of_party = lock(&connection.all.of_party);
+    let count = of_party.entry(Arc::clone(connection.party.get_or_init(party::current))).or_default();
+    *count += 1;
+    if *count > files.of_party() && connection.is_beyond(files.short) {
+        count_hit("open_files");
+        return Err(ApiError::TooManyConnections);
+    }
+    Ok(())
 }
 
 /// The request has shown a valid token or a signed callback URL.
@@ -151,7 +188,8 @@ pub fn authenticated(request: &HttpRequest) {
     }
 }
 
-/// Middleware: limits the time of a request that does not authenticate, and closes an anonymous connection after its answer.
+/// Middleware: limits the time of a request that does not authenticate. After the answer, it closes an anonymous
+/// connection, and any other while too many are open.
 pub async fn limit_anonymous(
     mut request: ServiceRequest,
     next: Next<impl MessageBody>,
@@ -160,7 +198,7 @@ pub async fn limit_anonymous(
     connection.is_request_authenticated.set(false);
     connection.chunked_body.set(request.headers().contains_key(TRANSFER_ENCODING).then(|| share_body(&mut request)));
     let mut handling = pin!(next.call(request));
-    let answer = match timeout(connection.timeout, &mut handling).await {
+    let answer = match timeout(connection.all.timeout, &mut handling).await {
         Ok(answer) => answer,
         Err(_) if connection.is_request_authenticated.get() => handling.await,
         Err(_) => {
@@ -174,7 +212,7 @@ pub async fn limit_anonymous(
         InternalError::from_response(error, response)
     })?;
     let is_refused = response.status().is_client_error() && !connection.is_request_authenticated.get();
-    if is_refused || connection.anonymous.borrow().is_some() {
+    if is_refused || connection.anonymous.borrow().is_some() || connection.is_beyond(connection.all.open_files.kept) {
         response.response_mut().head_mut().set_connection_type(ConnectionType::Close);
     }
     Ok(response)

@@ -4,7 +4,8 @@ pub(super) mod bodies;
 pub mod connections;
 pub(super) mod departures;
 pub mod live;
-pub(super) mod lookups;
+pub mod open_files;
+pub(super) mod party;
 pub mod read_queue;
 pub(super) mod uploads;
 
@@ -13,7 +14,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use judge_relay_base::telemetry::METRICS;
 
 /// The state of each limit is consistent between statements, so a panic elsewhere does not invalidate it.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 

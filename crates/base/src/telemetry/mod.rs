@@ -42,12 +42,14 @@ macro_rules! metrics {
 metrics! {
     /// Submission requests, by answer.
     submissions_total: IntCounterVec ["answer"],
-    /// Single submissions that wait for their commit.
+    /// Submissions that wait for their commit.
     intake_uncommitted: IntGauge,
     /// Age of the oldest open transaction of PostgreSQL, if it is over a minute.
     long_transaction_seconds: GaugeVec ["pid", "user", "application"],
     /// Requests refused and connections closed by a resource limit.
     http_limited_total: IntCounterVec ["limit"],
+    /// Requests answered with 503 because of an overload or a fault of PostgreSQL.
+    http_refused_total: IntCounterVec ["request", "cause"],
     /// Open long polls and live status streams.
     http_waits_open: IntGauge,
     /// Database queries that all open waits have shared.
@@ -265,6 +267,8 @@ impl Metrics {
             "anonymous_connections",
             "anonymous_time",
             "live_pages",
+            "open_files",
+            "queue",
             "reports",
             "uploads",
             "waits",

@@ -1,4 +1,4 @@
-//! Why this process refuses submissions or cannot use Redis. It is kept in memory, so the status can report it while
+//! Why this process refuses requests or cannot use Redis. It is kept in memory, so the status can report it while
 //! the stores are down.
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,7 +10,7 @@ use judge_relay_store::{Pool, StoreError};
 use judge_relay_stream::StreamError;
 use tokio::time::Instant;
 
-/// A refused submission is reported at least this long.
+/// A refused request is reported at least this long.
 const REPORTED_MIN: Duration = Duration::from_secs(30);
 /// And this long if only an accepted submission can show that its cause has ended.
 const REPORTED_MAX: Duration = Duration::from_secs(15 * 60);
@@ -86,6 +86,7 @@ struct State {
     postgres: Probed,
     redis: Probed,
     refusal: Option<(Instant, StoreFault)>,
+    read_refusal: Option<(Instant, StoreFault)>,
 }
 
 /// What the probes and the answers to submissions have shown.
@@ -121,6 +122,11 @@ impl Health {
         self.state().refusal = Some((Instant::now(), trouble));
     }
 
+    /// Another request than a submission was answered with 503, because of the limit that `detail` names.
+    pub fn refused_read(&self, detail: Option<String>) {
+        self.state().read_refusal = Some((Instant::now(), StoreFault { cause: HealthCause::ReadsOverloaded, detail }));
+    }
+
     /// A submission was accepted.
     pub fn accepted(&self) {
         self.has_accepted.store(true, Ordering::Relaxed);
@@ -141,7 +147,10 @@ impl Health {
         let limit = |cause| if has_accepted || is_found_by_probes(cause) { REPORTED_MIN } else { REPORTED_MAX };
         let refusal = state.refusal.as_ref().filter(|(at, fault)| at.elapsed() < limit(fault.cause));
         let refusal = refusal.map(|(_, fault)| fault);
-        let troubles = state.postgres.trouble.as_ref().or(refusal).into_iter().chain(&state.redis.trouble);
+        let of_submissions = state.postgres.trouble.as_ref().or(refusal);
+        let of_reads =
+            state.read_refusal.as_ref().filter(|(at, _)| at.elapsed() < REPORTED_MIN).map(|(_, fault)| fault);
+        let troubles = of_submissions.into_iter().chain(of_reads).chain(&state.redis.trouble);
         HealthReport { hostname: judge_relay_base::environment::hostname(), troubles: troubles.cloned().collect() }
     }
 }

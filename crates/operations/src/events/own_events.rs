@@ -1,14 +1,17 @@
 //! Publishing the judge's own events. The SQL function `write_own_event` has the rules, which `publish()` shares.
 
+use std::sync::{Arc, LazyLock};
+
+use judge_relay_base::fair_semaphore::FairSemaphore;
+use judge_relay_store::StoreError;
 use judge_relay_store::events::own_events::{self, Committed, NewEvent, Written};
 use serde_json::value::RawValue;
-use tokio::sync::Semaphore;
 
 use crate::common::command::Input;
 use crate::{InvalidField, OperationError, Outcome, Session, command};
 
 /// Concurrent writes. They share their few connections with all reads and the dashboard.
-static WRITE_SLOTS: Semaphore = Semaphore::const_new(2);
+static WRITE_SLOTS: LazyLock<Arc<FairSemaphore>> = LazyLock::new(|| FairSemaphore::new(2));
 
 command! {
     /// An own event.
@@ -47,11 +50,11 @@ pub async fn publish(
     let PublishEvent { aggregate_type, aggregate_id, event_type, payload, schema_version } = command;
     let (payload, schema_version) = (payload.get(), schema_version.unwrap_or(1).into());
     let event = NewEvent { aggregate_type, aggregate_id, event_type, payload, schema_version, idempotency_key };
-    let write = async {
-        let _slot = WRITE_SLOTS.acquire().await;
-        own_events::write(session.pool, session.tenant, &event).await
-    };
-    match session.store(write).await? {
+    let slot = WRITE_SLOTS.acquire(session.tenant, session.store_limit).await;
+    let slot = slot.map_err(|refusal| StoreError::of_queue(refusal, session.store_limit))?;
+    let written = session.store(own_events::write(session.pool, session.tenant, &event)).await?;
+    slot.note_completed();
+    match written {
         Written::New(event) => Ok((event, false)),
         Written::Repeated(event) => Ok((event, true)),
         Written::KeyTaken(other) => Err(OperationError::KeyTaken("Event", other.event_id)),

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use diesel::result::{DatabaseErrorKind, Error};
+use judge_relay_base::fair_queue::Refusal;
 use judge_relay_protocol::health::HealthCause;
 
 use crate::db::pool;
@@ -48,6 +49,29 @@ impl StoreError {
     /// The caller stopped waiting for an answer after `limit`.
     pub fn no_answer(limit: Duration) -> StoreError {
         StoreError::Unavailable { cause: HealthCause::PostgresSlow, message: format!("no answer within {limit:?}") }
+    }
+
+    /// More requests wait for PostgreSQL than it can serve, so this one was not sent.
+    pub fn overloaded() -> StoreError {
+        let message = "more requests wait for PostgreSQL than this replica's connections can serve".to_owned();
+        StoreError::Unavailable { cause: HealthCause::Overloaded, message }
+    }
+
+    /// A request got no answer from a queue in which it may wait for `limit`.
+    pub fn of_queue(refusal: Refusal, limit: Duration) -> StoreError {
+        match refusal {
+            Refusal::Overloaded => StoreError::overloaded(),
+            Refusal::Stalled => StoreError::no_answer(limit),
+            Refusal::Abandoned => {
+                let message = "the task that sent the statement has crashed".to_owned();
+                StoreError::Unavailable { cause: HealthCause::Internal, message }
+            }
+        }
+    }
+
+    /// Whether it is [`StoreError::overloaded`].
+    pub fn is_overload(&self) -> bool {
+        matches!(self, StoreError::Unavailable { cause: HealthCause::Overloaded, .. })
     }
 
     /// The caller stopped waiting although PostgreSQL takes other writes.

@@ -75,7 +75,13 @@ impl LiveStatus {
 
 /// The tenant and the status of a submission.
 pub async fn read(pool: &Pool, id: Uuid) -> StoreResult<Option<(String, LiveStatus)>> {
-    Ok(load(pool, &[id], &[]).await?.pop().and_then(|(tenant, status, _)| Some((tenant, status?))))
+    Ok(read_all(pool, &[id]).await?.remove(&id))
+}
+
+/// The same for each of these submissions that exists, in one statement.
+pub async fn read_all(pool: &Pool, ids: &[Uuid]) -> StoreResult<HashMap<Uuid, (String, LiveStatus)>> {
+    let rows = load(pool, ids, &[]).await?.into_iter();
+    Ok(rows.filter_map(|(tenant, status, _)| status.map(|status| (status.id, (tenant, status)))).collect())
 }
 
 /// The result of one [`poll`].

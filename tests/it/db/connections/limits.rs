@@ -70,7 +70,7 @@ async fn the_smallest_maximum_holds_with_many_threads() {
     tokio::time::timeout(PATIENCE, join_all((0..24).map(submit_and_read))).await.unwrap();
     let database = &service.database.client;
     until(database, "select count(verdict) from submissions", "24").await;
-    // Verdicts are read on the connection of submissions, and a list opens that of the other reads.
+    // A list uses only the connection of reads, so that one is open too.
     service.send("GET", "/v1/submissions", ADMIN_TOKEN, &[], "").await;
     let open = "select count(*) from pg_stat_activity where datname = current_database() and application_name like 'judge-relay%'";
     until(database, open, "6").await;

@@ -11,6 +11,7 @@ mod restricted;
 mod start;
 mod strings;
 mod tls;
+mod turns;
 mod values;
 mod views;
 

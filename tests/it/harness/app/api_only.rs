@@ -58,7 +58,7 @@ impl Builder {
         };
         change(&mut options);
         let registry = options.registry.clone();
-        let server = serve(listener, web::Data::new(Api::new(options)));
+        let server = serve(listener, options);
         app.with(ApiOnly { pool, registry, wakes, server })
     }
 }
@@ -104,10 +104,11 @@ fn streams(url: &str, prefix: String, limit: Duration) -> Streams {
 }
 
 /// Serves on a thread of its own until it is stopped.
-fn serve(listener: TcpListener, api: web::Data<Api>) -> ServerHandle {
+fn serve(listener: TcpListener, options: ApiOptions) -> ServerHandle {
     let (sender, receiver) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
         actix_web::rt::System::new().block_on(async move {
+            let api = web::Data::new(Api::new(options, &actix::Arbiter::current()));
             let panels = web::Data::new(judge_relay_dashboard::Panels::default());
             let app = move || {
                 App::new()

@@ -15,6 +15,9 @@ use super::http::exchange;
 use super::{Answer, Builder, TestApp, Variables, value_of};
 use crate::harness::wait::Wait;
 
+/// Not a variable of the service: [`start`] applies it.
+const OPEN_FILES: &str = "TEST_OPEN_FILES";
+
 /// It dereferences to the first replica, since most tests have only one.
 pub struct Processes {
     pub replicas: Vec<ServeProcess>,
@@ -29,6 +32,11 @@ impl Deref for Processes {
 }
 
 impl Builder {
+    /// Gives the processes this hard limit on open files.
+    pub fn open_files(self, limit: usize) -> Builder {
+        self.variable(OPEN_FILES, &limit.to_string())
+    }
+
     /// Starts the processes, and returns when all are ready.
     pub async fn serve(self) -> TestApp<Processes> {
         let app = self.spawn().await;
@@ -144,7 +152,12 @@ impl Drop for ServeProcess {
 
 fn start(variables: &Variables, log: &Path) -> Child {
     let log = File::options().append(true).open(log).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
+    let program = env!("CARGO_BIN_EXE_judge-relay");
+    let mut command = Command::new(program);
+    if let Some((_, limit)) = variables.iter().find(|(name, _)| *name == OPEN_FILES) {
+        command = Command::new("prlimit");
+        command.arg(format!("--nofile={limit}")).arg(program);
+    }
     // A container that runs the tests must not name the replica.
     command.arg("serve").env_remove("HOSTNAME").envs(variables.clone());
     command.stdin(Stdio::null()).stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap()

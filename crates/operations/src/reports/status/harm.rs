@@ -37,7 +37,7 @@ impl Harm {
             | T::NoSandbox
             | T::NothingStarts => Harm::Everyone,
             T::LaneIsPaused | T::BacklogIsStuck => Harm::Lane,
-            T::BacklogIsOld => Harm::Many,
+            T::BacklogIsOld | T::ReadsAreRefused => Harm::Many,
             T::DeadLettersWait
             | T::QuarantineWaits
             | T::LanguageIsUnknown

@@ -126,8 +126,9 @@ impl StoreFacts {
     /// Does a store's fault, or an open decision about it, keep jobs from being sent?
     pub(super) fn stops_judging(&self) -> bool {
         let mut causes = self.reports.iter().flat_map(|report| &report.troubles).map(|trouble| trouble.cause);
-        let is_of_intake = |cause| matches!(cause, HealthCause::Overloaded | HealthCause::Internal);
-        causes.any(|cause| !cause.is_start() && !is_of_intake(cause)) || !self.undecided.is_empty()
+        let is_of_api =
+            |cause| matches!(cause, HealthCause::Overloaded | HealthCause::ReadsOverloaded | HealthCause::Internal);
+        causes.any(|cause| !cause.is_start() && !is_of_api(cause)) || !self.undecided.is_empty()
     }
 
     /// One problem for each cause, with the hosts that report it, and one for each open loss.
@@ -159,10 +160,11 @@ impl StoreFacts {
         let effect = match fault.cause {
             cause if cause.is_start() && self.is_served.is_none() => T::NotReadyYet,
             cause if cause.refuses_submissions() => T::SubmissionsAreRefused,
+            HealthCause::ReadsOverloaded => T::ReadsAreRefused,
             _ => T::DispatchWaits,
         };
-        let mut problem =
-            Notice::new(effect != T::NotReadyYet, &fault.cause.code(), effect, [Argument::text(cause)], advice);
+        let is_urgent = !matches!(effect, T::NotReadyYet | T::ReadsAreRefused);
+        let mut problem = Notice::new(is_urgent, &fault.cause.code(), effect, [Argument::text(cause)], advice);
         if !hosts.is_empty() {
             let values = [Argument::Phrase(problem.phrase), Argument::Verbatim(Vec::from_iter(hosts).join(", "))];
             let on_hosts = Notice::new(problem.urgent, &problem.code, T::OnHosts, values, advice);
@@ -267,6 +269,7 @@ const fn texts(cause: HealthCause) -> (T, T) {
         HealthCause::Starting => (T::CauseStarting, T::StartingAdvice),
         HealthCause::Migrating => (T::CauseMigrating, T::MigratingAdvice),
         HealthCause::Overloaded => (T::CauseOverloaded, T::OverloadedAdvice),
+        HealthCause::ReadsOverloaded => (T::CauseOverloaded, T::ReadsOverloadedAdvice),
         HealthCause::RedisFull => (T::CauseRedisFull, T::RedisFullAdvice),
         HealthCause::RedisReadOnly => (T::CauseRedisReadOnly, T::RedisReadOnlyAdvice),
         HealthCause::RedisUnreachable => (T::CauseRedisUnreachable, T::RedisUnreachableAdvice),

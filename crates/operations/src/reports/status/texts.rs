@@ -79,8 +79,12 @@ crate::common::phrase::texts! {
         transaction"
     MigrationWaitAdvice "It continues when that transaction ends; running replicas keep working meanwhile. Let a \
         backup finish, or end the process with pg_terminate_backend()."
-    CauseOverloaded "the service has reached one of its limits"
-    OverloadedAdvice "Send fewer or smaller requests at once, or add replicas."
+    CauseOverloaded "the replica is overloaded"
+    OverloadedAdvice "It accepts as many as it can write, and clients repeat the others. The log names the limit. Find \
+        the client that sends too much, or give PostgreSQL more processor time or a faster disk. More replicas help \
+        only if PostgreSQL has time to spare."
+    ReadsOverloadedAdvice "Submissions and verdicts are not affected. The log names the limit. Let clients wait for \
+        verdicts instead of polling, raise JUDGE_RELAY_DATABASE_CONNECTIONS or the named limit, or add replicas."
     CauseRedisFull "Redis is full"
     RedisFullAdvice "Raise maxmemory, or lower JUDGE_RELAY_EVENTS_AGE_MS. Submissions are accepted and wait in PostgreSQL."
     CauseRedisReadOnly "Redis takes no writes"
@@ -91,6 +95,7 @@ crate::common::phrase::texts! {
     InternalAdvice "The log of that replica has the error."
     OnHosts "{} ({})"
     SubmissionsAreRefused "Submissions are refused: {}"
+    ReadsAreRefused "Some reads are refused: {}"
     DispatchWaits "Judging and events wait: {}"
     DataWasLost "PostgreSQL has lost what was written from {} to {}; {}"
     SomeAreMissing "at least {} submissions are missing"

@@ -191,6 +191,11 @@ impl ReadyConnection {
         !state.is_retired && state.unanswered > 0 && !self.connection.is_broken()
     }
 
+    /// Whether the server has answered all that its user has sent.
+    pub(crate) fn has_answered(&mut self) -> bool {
+        self.link.state().unanswered == 0 && !self.connection.is_broken()
+    }
+
     /// Waits for the outstanding answers. The server answers in order, so they precede that of a new statement.
     pub(crate) async fn discard_answers(&mut self) {
         if self.connection.batch_execute("select 1").await.is_ok() {

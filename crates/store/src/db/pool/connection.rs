@@ -8,6 +8,7 @@ use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 
 use diesel_async::AsyncPgConnection;
+use judge_relay_base::fair_semaphore::FairPermit;
 use tokio::runtime::Handle;
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -21,13 +22,22 @@ pub struct Connection(Option<Borrowed>);
 
 struct Borrowed {
     session: bb8::PooledConnection<'static, Manager>,
-    /// Of a [limited](super::Pool::limited) pool.
-    _permit: Option<OwnedSemaphorePermit>,
+    _of_part: OwnedSemaphorePermit,
+    /// One for each [limited](super::Pool::limited) pool that it came through.
+    permits: Vec<FairPermit>,
 }
 
 impl Connection {
-    pub(super) fn new(session: bb8::PooledConnection<'static, Manager>, permit: Option<OwnedSemaphorePermit>) -> Self {
-        Connection(Some(Borrowed { session, _permit: permit }))
+    pub(super) fn new(session: bb8::PooledConnection<'static, Manager>, of_part: OwnedSemaphorePermit) -> Self {
+        Connection(Some(Borrowed { session, _of_part: of_part, permits: Vec::new() }))
+    }
+
+    /// Keeps the permit until the connection is back in its pool.
+    pub(super) fn holding(mut self, permit: Option<FairPermit>) -> Self {
+        if let Some(borrowed) = &mut self.0 {
+            borrowed.permits.extend(permit);
+        }
+        self
     }
 
     /// Announces that the caller raises `statement_timeout`, so that a long statement is not taken for a silent server.
@@ -40,8 +50,10 @@ impl Connection {
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        if let Some(mut borrowed) = self.0.take()
-            && borrowed.session.only_owes_answers()
+        let Some(mut borrowed) = self.0.take() else { return };
+        if borrowed.session.has_answered() {
+            borrowed.permits.iter().for_each(FairPermit::note_completed);
+        } else if borrowed.session.only_owes_answers()
             && let Ok(runtime) = Handle::try_current()
         {
             runtime.spawn(async move {

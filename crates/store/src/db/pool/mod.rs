@@ -10,10 +10,13 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use diesel_async::RunQueryDsl;
+use judge_relay_base::fair_queue::Refusal;
+use judge_relay_base::fair_semaphore::{FairPermit, FairSemaphore};
 use judge_relay_base::stale_connections::StaleConnectionCheck;
 use judge_relay_protocol::position::Timeline;
 use thread_local::ThreadLocal;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Semaphore;
+use tokio::time::{sleep, timeout};
 
 pub use self::connection::Connection;
 use crate::db::connect::{ConnectCause, ConnectError, Connector, Owner, Purpose, ReadyConnection};
@@ -22,6 +25,9 @@ use crate::{StoreError, StoreResult};
 
 /// Connections may lead to a server that a failover has made a standby.
 pub(crate) static NO_WRITES: StaleConnectionCheck = StaleConnectionCheck::none();
+
+/// A pool with a [fallback](Pool::or_else) also tries that after this wait for a connection of its own.
+const FALL_BACK_AFTER: Duration = Duration::from_millis(20);
 
 /// How a pool is made.
 #[derive(Clone, Debug)]
@@ -41,6 +47,8 @@ pub struct Part {
     manager: Manager,
     options: PoolOptions,
     pool: OnceLock<bb8::Pool<Manager>>,
+    /// Serves callers in order. With bb8 alone, one that returns a connection and asks again overtakes all others.
+    in_order: Arc<Semaphore>,
 }
 
 impl Part {
@@ -54,7 +62,16 @@ impl Part {
         };
         let manager =
             Manager { connector: connector.clone(), purpose, failure: Arc::default(), connecting: Arc::default() };
-        Part { manager, options, pool: OnceLock::new() }
+        let in_order = Arc::new(Semaphore::new(options.size as usize));
+        Part { manager, options, pool: OnceLock::new(), in_order }
+    }
+
+    async fn get(&self) -> StoreResult<Connection> {
+        let get = async {
+            let permit = Arc::clone(&self.in_order).acquire_owned().await.ok()?;
+            Some(Connection::new(self.pool().get_owned().await.ok()?, permit))
+        };
+        timeout(self.options.connect_limit, get).await.ok().flatten().ok_or_else(|| no_connection(self.why_none()))
     }
 
     fn pool(&self) -> &bb8::Pool<Manager> {
@@ -93,12 +110,23 @@ impl Part {
     }
 }
 
+fn no_connection(why: ConnectError) -> StoreError {
+    why.after("no connection").into()
+}
+
 /// Connections with a limit on every wait. Clones share them.
 #[derive(Clone)]
 pub struct Pool {
     shared: Arc<Shared>,
-    /// One for each connection that a [limited](Pool::limited) pool may hold.
-    permits: Option<Arc<Semaphore>>,
+    limit: Option<Limit>,
+    fallback: Option<Arc<Pool>>,
+}
+
+#[derive(Clone)]
+struct Limit {
+    /// One for each connection that the pool may hold.
+    permits: Arc<FairSemaphore>,
+    party_of_caller: fn() -> Arc<str>,
 }
 
 struct Shared {
@@ -120,12 +148,18 @@ impl Pool {
     pub fn divided(connector: &Connector, parts: Vec<Part>, reserved: Option<Pool>) -> Pool {
         let (part_of_thread, next_part) = Default::default();
         let shared = Shared { connector: connector.clone(), parts, part_of_thread, next_part, reserved };
-        Pool { shared: Arc::new(shared), permits: None }
+        Pool { shared: Arc::new(shared), limit: None, fallback: None }
     }
 
-    /// A pool of the same connections that holds at most `most` of them at once.
-    pub fn limited(&self, most: usize) -> Pool {
-        Pool { shared: Arc::clone(&self.shared), permits: Some(Arc::new(Semaphore::new(most))) }
+    /// A pool of the same connections that holds at most `most` of them at once. Parties get them in turn, and one that
+    /// asks for more than can be served is refused with [`StoreError::overloaded`].
+    pub fn limited(&self, most: usize, party_of_caller: fn() -> Arc<str>) -> Pool {
+        Pool { limit: Some(Limit { permits: FairSemaphore::new(most), party_of_caller }), ..self.clone() }
+    }
+
+    /// The same pool, which borrows from `fallback` while other pools hold its connections.
+    pub fn or_else(self, fallback: Pool) -> Pool {
+        Pool { fallback: Some(Arc::new(fallback)), ..self }
     }
 
     /// The most connections of all its parts.
@@ -145,21 +179,45 @@ impl Pool {
 
     /// A connection, within the pool's limit. Never call it while holding one: a part may have only one.
     pub async fn get(&self) -> StoreResult<Connection> {
-        let Shared { connector, parts, part_of_thread, next_part, .. } = &*self.shared;
-        let none = |why: ConnectError| StoreError::from(why.after("no connection"));
-        if let Some(reason) = connector.on_hold() {
+        if let Some(reason) = self.connector().on_hold() {
             return Err(reason);
         }
-        let part = &parts[part_of_thread.get_or(|| next_part.fetch_add(1, Ordering::Relaxed)) % parts.len()];
-        let permit = self.permit(part).await.map_err(none)?;
-        let session = part.pool().get_owned().await.map_err(|_| none(part.why_none()))?;
-        Ok(Connection::new(session, permit))
+        let permit = self.permit().await?;
+        let connection = match &self.fallback {
+            Some(fallback) => Box::pin(self.own_or_borrowed(fallback)).await?,
+            None => self.part().get().await?,
+        };
+        Ok(connection.holding(permit))
     }
 
-    async fn permit(&self, part: &Part) -> Result<Option<OwnedSemaphorePermit>, ConnectError> {
-        let Some(permits) = self.permits.clone() else { return Ok(None) };
-        let permit = tokio::time::timeout(part.options.connect_limit, permits.acquire_owned()).await;
-        permit.map(Result::ok).map_err(|_| part.last_failure().unwrap_or_else(|| part.all_busy()))
+    async fn own_or_borrowed(&self, fallback: &Pool) -> StoreResult<Connection> {
+        let borrow = async {
+            sleep(FALL_BACK_AFTER).await;
+            let permit = fallback.permit().await?;
+            StoreResult::Ok(fallback.part().get().await?.holding(permit))
+        };
+        tokio::select! {
+            biased;
+            own = self.part().get() => own,
+            Ok(borrowed) = borrow => Ok(borrowed),
+        }
+    }
+
+    fn part(&self) -> &Part {
+        let Shared { parts, part_of_thread, next_part, .. } = &*self.shared;
+        &parts[part_of_thread.get_or(|| next_part.fetch_add(1, Ordering::Relaxed)) % parts.len()]
+    }
+
+    async fn permit(&self) -> StoreResult<Option<FairPermit>> {
+        let Some(Limit { permits, party_of_caller }) = &self.limit else { return Ok(None) };
+        let part = self.part();
+        match permits.acquire(&party_of_caller(), part.options.connect_limit).await {
+            Ok(permit) => Ok(Some(permit)),
+            Err(Refusal::Overloaded) => Err(StoreError::overloaded()),
+            Err(Refusal::Stalled | Refusal::Abandoned) => {
+                Err(no_connection(part.last_failure().unwrap_or_else(|| part.all_busy())))
+            }
+        }
     }
 
     /// Whether PostgreSQL answers `select 1`.

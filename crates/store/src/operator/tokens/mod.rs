@@ -60,13 +60,16 @@ pub async fn find(pool: &Pool, hashes: &[[u8; 32]]) -> StoreResult<HashMap<Vec<u
     rows.into_iter().map(|(hash, text)| Ok((hash, decoded(&text)?))).collect()
 }
 
-/// Notes that a token was used, once a minute at most.
-pub async fn note_use(pool: &Pool, token_hash: &[u8; 32]) -> StoreResult<()> {
+/// Notes that these tokens were used, once a minute at most. It waits for no lock.
+pub async fn note_use(pool: &Pool, hashes: &[Vec<u8>]) -> StoreResult<()> {
     let statement = sql!(
         "update api_tokens set last_used_at = clock_timestamp()
-         where token_hash = {token_hash}
-             and (last_used_at is null or last_used_at < clock_timestamp() - interval '1 minute')",
-        token_hash = &token_hash[..]
+         where token_hash = any(array(
+             select token_hash from api_tokens
+             where token_hash = any({hashes})
+                 and (last_used_at is null or last_used_at < clock_timestamp() - interval '1 minute')
+             for update skip locked))",
+        hashes = column(hashes, |hash| &hash[..])
     );
     statement.execute(&mut pool.get().await?).await?;
     Ok(())

@@ -2,6 +2,8 @@
 
 pub mod judgings;
 
+use std::sync::Arc;
+
 use chrono::{DateTime, Utc};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
@@ -13,7 +15,7 @@ use serde::{Deserialize, Deserializer};
 use uuid::Uuid;
 
 use crate::db::hidden_tenant::{HiddenTenant, owner_unless_run};
-use crate::db::sql::{decoded, json_row, sql, sql_file};
+use crate::db::sql::{Sql, column, decoded, json_row, sql, sql_file};
 use crate::delivery::live_status::CaseProgress;
 use crate::{OrUnknown, Pool, StoreResult};
 
@@ -274,16 +276,47 @@ json_row! {
 
 /// The journey of a tenant's submission; none when that tenant has no such submission.
 pub async fn journey(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Option<Journey>> {
-    let statement = sql_file!(
+    let found = journeys(pool, &[JourneyKey { tenant: tenant.to_owned(), id }]).await?;
+    found.into_iter().flatten().next().map(|journey| journey.decode()).transpose()
+}
+
+/// A submission of a tenant, or one of its shadows.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct JourneyKey {
+    pub tenant: String,
+    pub id: Uuid,
+}
+
+/// A [`Journey`] as PostgreSQL has sent it. Each reader decodes its own, on its own thread.
+#[derive(Clone)]
+pub struct EncodedJourney(Arc<str>);
+
+impl EncodedJourney {
+    pub fn decode(&self) -> StoreResult<Journey> {
+        decoded(&self.0)
+    }
+}
+
+/// The journey of each key in order, in one statement.
+pub async fn journeys(pool: &Pool, keys: &[JourneyKey]) -> StoreResult<Vec<Option<EncodedJourney>>> {
+    let journey = sql_file!(
         "journey.sql",
-        id,
-        tenant,
-        shadows_tenant = HiddenTenant::Shadows.of(tenant),
+        id = Sql::fixed("wanted.submission"),
+        tenant = Sql::fixed("wanted.reader"),
+        shadows_tenant = HiddenTenant::Shadows.of_column("wanted.reader"),
         is_hidden = HiddenTenant::Shadows.matches_column("s.tenant"),
         owner = owner_unless_run("s.tenant")
     );
-    let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
-    rows.into_iter().next().map(|text| decoded(&text)).transpose()
+    let statement = sql!(
+        "select ({journey})
+         from unnest({ids}::uuid[], {tenants}::text[]) with ordinality as wanted (submission, reader, place)
+         order by place",
+        journey,
+        ids = column(keys, |key| key.id),
+        tenants = column(keys, |key| &*key.tenant)
+    );
+    let rows: Vec<Option<String>> = statement.load(&mut pool.get().await?).await?;
+    Ok(rows.into_iter().map(|text| text.map(|text| EncodedJourney(text.into()))).collect())
 }
 
 /// The report of a result, unless retention has removed it.

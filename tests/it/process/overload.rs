@@ -1,0 +1,111 @@
+//! What an overloaded replica answers and reports, on a real process.
+
+use std::cell::Cell;
+use std::time::Instant;
+
+use futures_util::future::join_all;
+use judge_relay_lab::variables::ADMIN_TOKEN;
+use serde_json::Value;
+
+use crate::harness::app::{Processes, TestApp};
+use crate::harness::database::until;
+use crate::harness::process::PRODUCTION_TIMEOUTS;
+use crate::harness::socket::Socket;
+use crate::harness::wait::until_contains;
+
+const SLOW_INSERTS: &str = "
+    create function slow() returns trigger language plpgsql as 'begin perform pg_sleep(0.02); return new; end';
+    create trigger slow before insert on submissions for each row execute function slow();
+    update lanes set paused = true";
+
+async fn until_notice(service: &TestApp<Processes>, code: &str) -> Value {
+    let find = async || {
+        let status = service.get("/v1/status", ADMIN_TOKEN).await.json();
+        let mut notices = status["problems"].as_array().into_iter().flatten();
+        notices.find(|notice| notice["code"] == code).unwrap_or(&Value::Null).to_string()
+    };
+    serde_json::from_str(&until_contains(code, find).await).unwrap()
+}
+
+async fn until_metric(service: &TestApp<Processes>, text: &str) {
+    until_contains(text, async || service.get("/metrics", ADMIN_TOKEN).await.text).await;
+}
+
+fn get(path: &str) -> String {
+    format!("GET {path} HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer {ADMIN_TOKEN}\r\n\r\n")
+}
+
+#[actix::test]
+async fn refused_submissions_are_reported_in_sum() {
+    let variables = [("JUDGE_RELAY_DATABASE_CONNECTIONS", "7"), PRODUCTION_TIMEOUTS];
+    let service = TestApp::builder().variables(&variables).log("warn").serve().await;
+    service.database.execute(SLOW_INSERTS).await;
+    let began = Instant::now();
+    let keys = Cell::new(0);
+    let refused = Cell::new(0);
+    let submit = async |_| {
+        while refused.get() < 300 {
+            let answer = service.post_submission(&keys.replace(keys.get() + 1).to_string(), "").await;
+            if answer.text.contains("This replica is overloaded") {
+                assert_eq!((answer.status, answer.header("retry-after")), (503, Some("2")));
+                refused.set(refused.get() + 1);
+            }
+            assert!(keys.get() < 6_000, "only {} were refused for the overload", refused.get());
+        }
+    };
+    let (_, notice) = tokio::join!(join_all((0..300).map(submit)), until_notice(&service, "overloaded"));
+    assert!(notice["urgent"] == true && notice["text"].as_str().unwrap().starts_with("Submissions are refused"));
+    let counted = format!("http_refused_total{{cause=\"overloaded\",request=\"submission\"}} {}\n", refused.get());
+    until_metric(&service, &counted).await;
+    let log = until_contains("(overloaded: ", async || service.log()).await;
+    // One line in 10 s for each cause: the overload, and statements that time out.
+    let lines_max = 2 * (began.elapsed().as_secs() / 10 + 1);
+    assert!(log.matches("submissions answered with 503").count() as u64 <= lines_max, "{log}");
+}
+
+/// Opens waits of a tenant until this many are open in all.
+async fn open_waits(service: &TestApp<Processes>, tenant: &str, waits: &mut Vec<Socket>, count: usize) {
+    let wait = get(&format!("/v1/events?wait=60&tenant={tenant}"));
+    while waits.len() < count {
+        // Fewer than the new connections that a replica takes at once.
+        for _ in 0..(count - waits.len()).min(50) {
+            waits.push(Socket::open(&service.base, &wait).await);
+        }
+        until_metric(service, &format!("http_waits_open {}\n", waits.len())).await;
+    }
+}
+
+/// Of 1,024 files, clients get 384 connections, and 336 of them may wait. Files are short beyond 512.
+#[actix::test]
+async fn clients_cannot_use_up_the_open_files() {
+    let service = TestApp::builder().open_files(1_024).log("warn").serve().await;
+    assert!(service.log().contains("has room for only 336 of the 10000 waits"), "{}", service.log());
+    let mut idle = Vec::new();
+    loop {
+        let mut socket = Socket::open(&service.base, &get("/v1/submissions/none")).await;
+        if socket.head().await.contains("connection: close") {
+            break;
+        }
+        idle.push(socket);
+        assert!(idle.len() <= 384);
+    }
+    assert!(idle.len() > 370, "{}", idle.len());
+    idle.truncate(300);
+
+    let mut waits = Vec::new();
+    open_waits(&service, "a", &mut waits, 168).await;
+    let beyond = service.get("/v1/events?wait=60&tenant=a", ADMIN_TOKEN).await;
+    assert_eq!(beyond.problem(503)["type"], "urn:judge-relay:too-many-waits");
+    // Each of two tenants stays within its share.
+    for (tenant, count) in [("b", 208), ("c", 248)] {
+        open_waits(&service, tenant, &mut waits, count).await;
+    }
+
+    assert_eq!(service.get("/v1/submissions/none", ADMIN_TOKEN).await.problem(503)["type"], "urn:judge-relay:busy");
+    assert_eq!(service.get("/v1/submissions/none?tenant=d", ADMIN_TOKEN).await.status, 404);
+    assert_eq!(service.get("/readyz", ADMIN_TOKEN).await.status, 200);
+    service.submit("beside-the-readers", "// verdict: ac").await;
+    until(&service.database.client, "select state from submissions", "judged").await;
+    let notice = until_notice(&service, "reads_overloaded").await;
+    assert!(notice["urgent"] == false && notice["detail"].as_str().unwrap().contains("open files"), "{notice}");
+}
