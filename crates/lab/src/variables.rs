@@ -4,7 +4,7 @@ use judge_relay_fake_controller::Config as FakeConfig;
 
 /// The administrator's token.
 pub const ADMIN_TOKEN: &str = "demo-token-for-the-private-service-0001";
-const CALLBACK_KEYS: &str = "demo:0123456789abcdef0123456789abcdef";
+pub(crate) const CALLBACK_KEYS: &str = "demo:0123456789abcdef0123456789abcdef";
 
 /// The variables that tie a service to its stores and its controller.
 pub fn variables_for(database_url: &str, redis_url: &str, controller_url: &str, port: u16) -> Vec<(String, String)> {

@@ -87,6 +87,12 @@ fn a_standby_takes_over() {
 }
 
 #[test]
+fn an_overloaded_service_keeps_serving() {
+    let (_, faults) = clean(&["overload", "--short", "--count", "150", "--duration", "6"]);
+    assert_eq!(faults.len(), 3);
+}
+
+#[test]
 fn the_run_starts_nothing_if_software_is_missing() {
     let empty = tempfile::tempdir().unwrap();
     let output = drill(&["--all"]).env("PATH", empty.path()).output().unwrap();

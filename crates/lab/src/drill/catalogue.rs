@@ -45,6 +45,8 @@ pub(super) enum Kind {
     RealPrograms,
     /// Two judgers, of which the active one fails.
     Standby,
+    /// More requests than PostgreSQL can serve.
+    Overload,
     /// Load, and actors that fail one after the other.
     Restart,
     /// Scripted scenarios of the controller side.
@@ -244,6 +246,7 @@ pub const DRILLS: &[Drill] = &[
     super::cutover::DRILL,
     super::real_programs::DRILL,
     super::standby::DRILL,
+    super::overload::DRILL,
     failover::POSTGRES,
     failover::REDIS,
     drill(

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use futures_util::future::try_join_all;
-use judge_relay_operations::common::api_client::{ApiClient, Outcome, Request, Retry};
+use judge_relay_operations::common::api_client::{Answer, ApiClient, Outcome, Request, Retry};
 use serde_json::{Value, json};
 
 use super::run::DrillParameters;
@@ -19,9 +19,6 @@ const ANSWER_LIMIT: Duration = Duration::from_secs(10);
 const RETRY: Retry = Retry { pause: Duration::from_millis(100), limit: Duration::from_secs(120) };
 /// Requests in progress at once.
 const CONCURRENCY: usize = 64;
-/// Requests in progress at once in a short drill. More can overload its small replicas on a busy machine, so that a
-/// submission gets 503 until the limit of [`RETRY`].
-const SHORT_CONCURRENCY: usize = 8;
 /// Unexpected answers that are kept.
 const ANOMALIES_MAX: usize = 20;
 
@@ -73,7 +70,6 @@ impl Client {
         goes_on: impl Fn() -> bool,
     ) -> anyhow::Result<usize> {
         let count = parameters.size.count;
-        let concurrency = if parameters.is_short { SHORT_CONCURRENCY } else { CONCURRENCY };
         let (began, next) = (Instant::now(), Cell::new(0));
         let gap = Duration::from_secs_f64(parameters.size.seconds / count.max(1) as f64);
         let worker = async || {
@@ -85,7 +81,7 @@ impl Client {
             }
             anyhow::Ok(())
         };
-        try_join_all((0..concurrency).map(|_| worker())).await?;
+        try_join_all((0..CONCURRENCY).map(|_| worker())).await?;
         Ok(next.get())
     }
 
@@ -97,6 +93,22 @@ impl Client {
         let Some(id) = answer["id"].as_str() else { bail!("{} was answered without an id: {answer}", submission.key) };
         self.heard.borrow_mut().answered.insert(id.to_owned(), submission.key.clone());
         Ok(id.to_owned())
+    }
+
+    /// Records the answer to a submission that was sent in another way, and returns its id if it was accepted.
+    pub(super) fn note_submission(&self, key: &str, answer: &Answer) -> Option<String> {
+        let mut heard = self.heard.borrow_mut();
+        match answer.status {
+            202 => {
+                let id = answer.json()["id"].as_str()?.to_owned();
+                heard.answered.insert(id.clone(), key.to_owned());
+                return Some(id);
+            }
+            503 => heard.asked_to_retry += 1,
+            _ => heard.anomalies.push(format!("{key} was answered {answer}")),
+        }
+        heard.anomalies.truncate(ANOMALIES_MAX);
+        None
     }
 
     /// Has a submission rejudged. Repeated after no answer, it may be rejudged twice.

@@ -18,6 +18,7 @@ mod inject;
 pub(crate) mod load_balancer;
 mod meter;
 pub mod oracle;
+mod overload;
 mod own_events;
 mod plans;
 mod real_programs;
@@ -142,6 +143,7 @@ fn run_kind<'a>(kind: Kind, parameters: &'a DrillParameters<'a>) -> LocalBoxFutu
         Kind::Cutover => Box::pin(cutover::run(parameters)),
         Kind::RealPrograms => Box::pin(real_programs::run(parameters)),
         Kind::Standby => Box::pin(standby::run(parameters)),
+        Kind::Overload => Box::pin(overload::run(parameters)),
         Kind::OwnEvents => Box::pin(own_events::run(parameters)),
         Kind::Scenarios(variants) => Box::pin(scenarios::run(variants, parameters)),
         Kind::Failover(store) => Box::pin(failover::run(store, parameters)),
