@@ -46,6 +46,8 @@ pub struct Draft {
     /// The files and rules are those of a stored version, and are taken as they are.
     pub is_download: bool,
     pub omits_online_judge: bool,
+    /// For a download: the names that the author gave to the checker and the interactor.
+    pub jury_files: Vec<String>,
     /// Stored as an option, if the same files could also be read as pairs.
     pub pinned_layout: Option<Layout>,
 }
@@ -140,6 +142,11 @@ impl Limit {
     }
 }
 
+/// Fails as an upload with this time limit would.
+pub fn check_time(stated: &Stated) -> Result<(), Error> {
+    TIME.choose(None, Some(stated), &mut Vec::new()).map(drop)
+}
+
 impl Draft {
     pub fn details(&self, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Details, Error> {
         let options = context.options;
@@ -158,6 +165,7 @@ impl Draft {
             is_time_limit_guessed: options.time_limit_ms.is_none() && self.time.is_none(),
             time_rule: self.time_rule,
             include_in_runs: !self.included.is_empty() && options.include_in_runs.unwrap_or(self.include_in_runs),
+            jury_files: Vec::new(),
             has_samples_first: self.puts_samples_first(context),
             options: Some(UploadOptions { layout: options.layout.or(self.pinned_layout), ..options.clone() }.given()),
         })

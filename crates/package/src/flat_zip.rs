@@ -8,6 +8,7 @@ use judge_relay_protocol::problem::{FileHash, case_files};
 use rawzip::{CompressionMethod, ZipArchiveWriter};
 
 use crate::draft::Case;
+use crate::oddities::{Oddities, Search};
 use crate::spool::Spool;
 use crate::text::{DataConverter, Utf8Check};
 use crate::tree::{Tree, unreadable};
@@ -81,11 +82,19 @@ pub struct Packer<W> {
     keeps_bytes: bool,
     converted: Vec<String>,
     not_utf_8: Vec<String>,
+    oddities: Oddities,
 }
 
 impl<W: Write> Packer<W> {
     pub fn new(out: W, level: Compression, keeps_bytes: bool) -> Packer<W> {
-        Packer { zip: ZipArchiveWriter::new(out), level, keeps_bytes, converted: Vec::new(), not_utf_8: Vec::new() }
+        Packer {
+            zip: ZipArchiveWriter::new(out),
+            level,
+            keeps_bytes,
+            converted: Vec::new(),
+            not_utf_8: Vec::new(),
+            oddities: Oddities::default(),
+        }
     }
 
     pub fn finish(self) -> io::Result<W> {
@@ -108,6 +117,7 @@ impl<W: Write> Packer<W> {
                  confirm them with the option keep_bytes"
             ));
         }
+        warnings.extend(self.oddities.warnings());
         warnings
     }
 
@@ -126,6 +136,7 @@ impl<W: Write> Packer<W> {
         // The compressor's output depends on the sizes of its writes, which must not depend on what was converted.
         let mut pending = Vec::new();
         let mut utf_8 = Utf8Check::default();
+        let mut search = Search::default();
         loop {
             let is_last = chunk.len() < CHUNK_BYTES;
             match &mut converter {
@@ -134,7 +145,9 @@ impl<W: Write> Packer<W> {
             }
             let ready = if is_last { pending.len() } else { pending.len() - pending.len() % CHUNK_BYTES };
             pending[..ready].chunks(CHUNK_BYTES).try_for_each(|part| writer.write_all(part))?;
-            utf_8.feed(&pending[..ready]);
+            if ready > 0 && converter.is_some() {
+                utf_8.feed(&pending[..ready], |text| search.feed(text));
+            }
             pending.drain(..ready);
             if is_last {
                 break;
@@ -143,6 +156,8 @@ impl<W: Write> Packer<W> {
         }
         if !self.keeps_bytes && (converter.is_none() || !utf_8.has_passed()) {
             self.not_utf_8.push(path.to_owned());
+        } else {
+            self.oddities.add(path, search.finish());
         }
         if converter.is_some_and(|converter| converter.has_changed) {
             self.converted.push(path.to_owned());

@@ -9,7 +9,7 @@ use crate::draft::Draft;
 use crate::programs::{self, Source};
 use crate::spool::Spool;
 use crate::tree::Tree;
-use crate::{Context, Error, options, refuse};
+use crate::{Context, Error, line_markers, options, refuse};
 
 /// A number with so many decimals is probably not exact.
 const MANY_DECIMALS: usize = 4;
@@ -19,6 +19,8 @@ pub struct Rules {
     pub judging: Judging,
     pub after_interactor: Option<AfterInteractor>,
     pub signs: Signs,
+    /// As in [`Details::jury_files`](judge_relay_protocol::problem::Details::jury_files).
+    pub file_names: Vec<String>,
 }
 
 impl Rules {
@@ -73,7 +75,7 @@ impl Jury {
         spool: &mut Spool,
         warnings: &mut Vec<String>,
     ) -> Result<JuryProgram, Error> {
-        let (program, has_testlib) = programs::jury_program(tree, &self.source, signs, spool, warnings)?;
+        let (program, has_testlib) = programs::jury_program(tree, &self.source, context, signs, spool, warnings)?;
         let convention = match self.convention {
             Some(convention) => convention,
             None if !has_testlib => Convention::Heng,
@@ -111,6 +113,7 @@ pub fn read(
     let mut signs = Signs::default();
     let way = choose(&draft.way, context.options)?;
     let arguments = arguments(draft, &way, context.options, warnings)?;
+    let file_names = way.programs().iter().map(|jury| line_markers::file_name(&jury.source.path)).collect();
     let judging = match &way {
         Way::HengComparison => Judging::HengComparison,
         Way::CmsComparison => Judging::CmsComparison,
@@ -123,7 +126,9 @@ pub fn read(
             Judging::Interactor(jury.read(tree, arguments, context, &mut signs, spool, warnings)?)
         }
     };
-    let Way::Interactor(_, after) = &way else { return Ok(Rules { judging, after_interactor: None, signs }) };
+    let Way::Interactor(_, after) = &way else {
+        return Ok(Rules { judging, after_interactor: None, signs, file_names });
+    };
     if way.programs().iter().any(|jury| jury.convention == Some(Convention::Cms)) {
         refuse!("the convention cms is not for interactive problems; use testlib, icpc or heng");
     }
@@ -145,7 +150,7 @@ pub fn read(
         }
         (After::Default | After::Nothing, _) => None,
     };
-    Ok(Rules { judging, after_interactor: after, signs })
+    Ok(Rules { judging, after_interactor: after, signs, file_names })
 }
 
 /// A warning if an exact comparison meets answers that look rounded.

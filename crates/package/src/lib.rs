@@ -12,6 +12,8 @@ mod included;
 mod judging;
 mod languages;
 mod layouts;
+pub mod line_markers;
+mod oddities;
 mod options;
 mod programs;
 mod solutions;
@@ -138,11 +140,16 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
     let mut spool = Spool::new()?;
     check_case_count(draft.cases.len())?;
     draft.named_files.validate().map_err(Error::Refused)?;
-    let details = draft.details(context, &mut warnings)?;
+    let mut details = draft.details(context, &mut warnings)?;
     let mut groups = groups::choose(&draft, &details.samples, options)?;
     let (time_ms, time_percent) = draft.time(options, &mut warnings)?;
     let mut limits = draft.limits(time_ms, options, &mut warnings)?;
     let rules = judging::read(tree, &draft, context, &mut spool, &mut warnings)?;
+    details.jury_files = if draft.is_download && !options.states_judging() {
+        draft.jury_files.clone()
+    } else {
+        rules.file_names.clone()
+    };
     let checker_points = checker_points::choose(&draft, &rules, &groups, &details, context, &mut warnings)?;
     // The option asks for points in every group. Without any such points, the mark would only shut out older judgers.
     if options.checker_points.is_some() || checker_points.is_none() {
@@ -151,7 +158,7 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
     let languages = languages::choose(&draft, options)?;
     let (solutions, skipped_solutions) = solutions::read(tree, &draft.solutions, !groups.is_empty(), &mut spool)?;
     let keeps_bytes = options.keep_bytes.unwrap_or(draft.is_download);
-    let included = included::read(tree, &draft, keeps_bytes, &mut spool)?;
+    let included = included::read(tree, &draft, keeps_bytes, &mut spool, &mut warnings)?;
     let data = flat_zip::write(tree, &draft.cases, keeps_bytes, bounds, &mut spool, &mut warnings)?;
     warnings.extend(judging::warning_of_decimals(tree, &draft, &rules.judging));
     limits.output_mib = draft.output_for(limits.output_mib, data.largest_answer, options, &mut warnings);

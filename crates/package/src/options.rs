@@ -11,6 +11,7 @@ use crate::{Error, groups, languages, refuse};
 /// The value of a list that asks for no samples, or for no points.
 pub const NONE: &str = "none";
 pub const NAME_CHARACTERS_MAX: usize = 200;
+pub const TIME_FACTOR: RangeInclusive<f64> = 0.1..=100.0;
 
 const LIST_BYTES_MAX: usize = 4096;
 const FACTORS_MAX: usize = 32;
@@ -85,7 +86,7 @@ pub fn time_percent(list: Option<&str>) -> Result<BTreeMap<String, u32>, Error> 
         let (language, factor) = item.split_once('=').unwrap_or_default();
         let (language, factor) = (canonical_language(language.trim()), factor.trim().parse().unwrap_or(0.0_f64));
         let is_name = (1..=64).contains(&language.len()) && language.bytes().all(|byte| byte.is_ascii_graphic());
-        if !is_name || !(0.1..=100.0).contains(&factor) {
+        if !is_name || !TIME_FACTOR.contains(&factor) {
             refuse!("the option time_factors must look like java=2,python=3.5, with factors from 0.1 to 100");
         }
         if factors.insert(language.clone(), (factor * 100.0).round() as u32).is_some() {

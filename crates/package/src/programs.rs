@@ -6,13 +6,13 @@ use std::io::Read;
 use std::path::Path;
 
 use judge_relay_protocol::languages::{BUILT_IN_LANGUAGES, PackageSupport, language_of_extension, supports};
-use judge_relay_protocol::problem::Program;
+use judge_relay_protocol::problem::{FileHash, Program};
 use serde_json::Value;
 
 use crate::checker_points::Signs;
 use crate::spool::Spool;
 use crate::tree::{Tree, split_extension, split_folder, unreadable};
-use crate::{Error, refuse, text};
+use crate::{Context, Error, line_markers, refuse, text};
 
 pub const HEADERS: [&str; 6] = ["h", "hh", "hpp", "hxx", "h++", "inc"];
 
@@ -93,6 +93,7 @@ pub fn options_for(tree: &Tree, path: &str, language: &str, source: &str) -> Res
 pub fn jury_program(
     tree: &Tree,
     source: &Source,
+    context: Context<'_>,
     signs: &mut Signs,
     spool: &mut Spool,
     warnings: &mut Vec<String>,
@@ -111,7 +112,11 @@ pub fn jury_program(
              with its extension"
         );
     };
-    let source = if matches!(language, "c" | "cpp") { paster.paste(&found)? } else { paster.read(&found)? };
+    let source = if matches!(language, "c" | "cpp") {
+        as_stored(paster.paste(&found)?, context)
+    } else {
+        paster.read(&found)?
+    };
     let mut options = match options_for(tree, &found, language, &source) {
         Ok(options) => options,
         Err(why) => refuse!("the checker or interactor {path} is not supported: {why}"),
@@ -130,6 +135,14 @@ pub fn jury_program(
         warnings.push(format!("{path} includes {missing}, which is not among the files; the compiler must have it"));
     }
     Ok((Program { language: language.to_owned(), options, source: spool.add(&source)? }, has_testlib))
+}
+
+/// Keeps a source without line markers if the current version has it so. The same files then add no version.
+fn as_stored(source: String, context: Context<'_>) -> String {
+    let Some((current, _)) = &context.destination.current else { return source };
+    let plain = line_markers::without(&source);
+    let hash = FileHash::of(plain.as_bytes());
+    if current.jury_programs().any(|(_, jury)| jury.program.source == hash) { plain } else { source }
 }
 
 struct Paster<'a> {
@@ -177,13 +190,21 @@ impl Paster<'_> {
 
     /// The text of the file, in which each local header stands at its first `#include`.
     fn paste(&mut self, path: &str) -> Result<String, Error> {
-        let mut pasted = String::new();
-        for line in self.read(path)?.lines() {
+        let mut pasted = line_markers::marker(path, 1);
+        let mut has_header = false;
+        for (number, line) in (1..).zip(text::with_line_feeds(&self.read(path)?).lines()) {
             let directive = directive(line);
+            // The compiler skips the markers in a branch that it does not take.
+            let ends_branch = directive.starts_with("el") || directive.starts_with("endif");
+            let mut needs_marker = has_header && ends_branch && !line.ends_with('\\');
             match local_header(directive) {
                 Some(name) => match self.find(&format!("{}{name}", split_folder(path).0)) {
                     Some(header) if self.seen.contains(&header) => {}
-                    Some(header) => pasted += &self.paste(&header)?,
+                    Some(header) => {
+                        pasted += &self.paste(&header)?;
+                        has_header = true;
+                        needs_marker = true;
+                    }
                     None => {
                         pasted += &format!("#include \"{name}\"");
                         self.missing.insert(name.to_owned());
@@ -193,6 +214,9 @@ impl Paster<'_> {
                 None => pasted += line,
             }
             pasted.push('\n');
+            if needs_marker {
+                pasted += &line_markers::marker(path, number + 1);
+            }
         }
         Ok(pasted)
     }

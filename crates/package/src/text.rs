@@ -1,6 +1,7 @@
 //! Text as Windows and older editors save it, converted to what programs on Linux expect.
 
 use std::borrow::Cow;
+use std::str::Utf8Error;
 
 use encoding_rs::{Decoder, Encoding};
 
@@ -18,6 +19,11 @@ pub fn decode(bytes: &[u8]) -> String {
         }
     };
     text.replace("\r\n", "\n")
+}
+
+/// Settings or a source with LF in place of each CR, if they have no other line end.
+pub fn with_line_feeds(text: &str) -> String {
+    if text.trim_end().contains('\n') { text.to_owned() } else { text.replace('\r', "\n") }
 }
 
 /// Whether most bytes beyond ASCII stand alone, or as a pair within a word. Chinese has two for each character.
@@ -129,12 +135,16 @@ pub struct Utf8Check {
 }
 
 impl Utf8Check {
-    pub fn feed(&mut self, chunk: &[u8]) {
+    /// Passes the complete characters on to `inspect`.
+    pub fn feed(&mut self, chunk: &[u8], inspect: impl FnOnce(&str)) {
         // An incomplete character has fewer bytes, so with more the file has failed.
         if self.rest.len() < 4 {
             self.rest.extend_from_slice(chunk);
-            let valid = str::from_utf8(&self.rest).map_or_else(|error| error.valid_up_to(), str::len);
-            self.rest.drain(..valid);
+            let before_error = |error: Utf8Error| str::from_utf8(&self.rest[..error.valid_up_to()]);
+            let valid = str::from_utf8(&self.rest).or_else(before_error).unwrap_or_default();
+            inspect(valid);
+            let length = valid.len();
+            self.rest.drain(..length);
         }
     }
 

@@ -112,6 +112,7 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
         is_open: details.is_open,
         is_download: true,
         omits_online_judge: !details.online_judge,
+        jury_files: details.jury_files,
         pinned_layout: None,
     })
 }

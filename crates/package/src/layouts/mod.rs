@@ -1,9 +1,11 @@
 //! Finds the layout of the files and the problem's folder, and calls the reader of that layout.
 
 mod cms;
+mod corrections;
 pub mod download;
 mod hydro;
 mod icpc;
+mod misnamed;
 pub mod pairs;
 mod polygon;
 mod unread;
@@ -13,17 +15,27 @@ use std::collections::BTreeSet;
 use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::{Layout, UploadOptions};
 
+pub use self::corrections::read;
 use crate::draft::Draft;
 use crate::tree::{PACKAGE_FILES, Tree, common_folder, split_folder};
 use crate::{Context, Error, Package, complete, refuse, some_of};
 
-pub fn read(all: &Tree, context: Context<'_>) -> Result<Package, Error> {
+/// Where in the upload a problem was found, and how it was read.
+struct Origin {
+    /// `None` for a downloaded version.
+    layout: Option<Layout>,
+    folder: String,
+}
+
+/// Takes each file for what its name says.
+fn read_as_named(all: &Tree, context: Context<'_>) -> Result<(Package, Origin), Error> {
     let options = context.options;
     if options.layout != Some(Layout::Pairs)
         && let Some(folder) = only(folders_with(all, |name, _| name == download::SETTINGS))?
     {
         let tree = all.within(folder);
-        return complete(&tree, download::read(&tree, options)?, context, Vec::new());
+        let package = complete(&tree, download::read(&tree, options)?, context, Vec::new())?;
+        return Ok((package, Origin { layout: None, folder: folder.to_owned() }));
     }
     let layout = options.layout.unwrap_or_else(|| detect(all));
     if options.layout.is_none() && layout != Layout::Pairs && is_also_pairs(all) {
@@ -33,15 +45,15 @@ pub fn read(all: &Tree, context: Context<'_>) -> Result<Package, Error> {
 }
 
 /// Earlier releases read such a package as pairs if options stated its rules. Uploads that rely on that keep working.
-fn read_package_or_pairs(all: &Tree, layout: Layout, context: Context<'_>) -> Result<Package, Error> {
+fn read_package_or_pairs(all: &Tree, layout: Layout, context: Context<'_>) -> Result<(Package, Origin), Error> {
     let as_pairs = |cause: &str| {
-        let mut package = read_as(all, Layout::Pairs, context)?;
+        let (mut package, origin) = read_as(all, Layout::Pairs, context)?;
         let warning = format!(
             "the files have the layout {layout}, but are read as plain pairs, because the {cause}; choose with the \
              option layout={layout} or layout=pairs"
         );
         package.warnings.insert(0, warning);
-        Ok(package)
+        Ok((package, origin))
     };
     if layout == Layout::Icpc && context.lacks(Feature::Icpc) {
         return as_pairs("judge lacks its rules");
@@ -53,8 +65,8 @@ fn read_package_or_pairs(all: &Tree, layout: Layout, context: Context<'_>) -> Re
         return as_pairs("problem is stored as pairs, and options state the time limit or the judging");
     }
     match read_as(all, layout, context) {
-        Ok(package) if context.destination.features.missing_for(&package.definition).is_some() => {
-            as_pairs("judge lacks its rules").or(Ok(package))
+        Ok((package, origin)) if context.destination.features.missing_for(&package.definition).is_some() => {
+            as_pairs("judge lacks its rules").or(Ok((package, origin)))
         }
         Err(Error::Refused(why)) => as_pairs(&format!("package would be refused ({why})")).or(Err(Error::Refused(why))),
         other => other,
@@ -70,18 +82,19 @@ fn states_rules(options: &UploadOptions) -> bool {
     options.time_limit_ms.is_some() || options.states_judging()
 }
 
-fn read_as(all: &Tree, layout: Layout, context: Context<'_>) -> Result<Package, Error> {
+fn read_as(all: &Tree, layout: Layout, context: Context<'_>) -> Result<(Package, Origin), Error> {
     let options = context.options;
     let Some(folder) = only(folders_of(all, layout))? else {
         refuse!("the files do not have the layout {layout}; add its file of settings, or leave out the option layout")
     };
     let tree = all.within(folder);
+    let origin = Origin { layout: Some(layout), folder: folder.to_owned() };
     let mut warnings = Vec::new();
     let mut draft = match layout {
         Layout::Pairs => {
             let is_meant = options.layout.is_some() || (is_also_pairs(all) && states_rules(options));
             let draft = pairs::read(&tree, is_meant, context, &mut warnings)?;
-            return complete(&tree, draft, context, warnings);
+            return Ok((complete(&tree, draft, context, warnings)?, origin));
         }
         Layout::Icpc => icpc::read(&tree, context, &mut warnings)?,
         Layout::Polygon => polygon::read(&tree, options)?,
@@ -93,7 +106,7 @@ fn read_as(all: &Tree, layout: Layout, context: Context<'_>) -> Result<Package, 
     unread::report(findings, is_meant, &mut warnings)?;
     warnings.extend(unread::cases(all, folder, layout, &draft));
     draft.pinned_layout = is_also_pairs(all).then_some(layout);
-    complete(&tree, draft, context, warnings)
+    Ok((complete(&tree, draft, context, warnings)?, origin))
 }
 
 fn detect(all: &Tree) -> Layout {

@@ -29,9 +29,7 @@ pub fn report(findings: Vec<String>, is_meant: bool, warnings: &mut Vec<String>)
 
 pub fn beside_pairs(tree: &Tree, options: &UploadOptions) -> Vec<String> {
     let advice = if options.layout.is_some() { "" } else { AS_PAIRS };
-    let settings = pairs::paths(tree).filter_map(|path| {
-        Some(format!("{path} has settings of {}, which are not read", settings_format(tree, path)?))
-    });
+    let settings = pairs::paths(tree).filter_map(|path| foreign_settings(tree, path));
     let programs = pairs::paths(tree).filter_map(|path| unused_program(path, options));
     settings.chain(programs).take(FINDINGS_MAX).map(|finding| finding + advice).collect()
 }
@@ -80,7 +78,7 @@ fn is_name_of_checker(stem: &str) -> bool {
     matches!(stem, "check" | "checker" | "chk" | "spj") || stem.starts_with("spj_")
 }
 
-fn is_skipped(path: &str) -> bool {
+pub fn is_skipped(path: &str) -> bool {
     SKIPPED_FOLDERS.split_whitespace().any(|start| path.starts_with(start)) && path.contains('/')
 }
 
@@ -145,6 +143,10 @@ pub fn in_package(
     if layout != Layout::Icpc && tree.below(included::FOLDER).any(included::is_for_built_in_language) {
         warnings.push("include/ is not used, because only pairs and ICPC packages have that folder".to_owned());
     }
+    if layout == Layout::Icpc && !tree.has("problem.yaml") {
+        let on_top = tree.below("").filter(|path| !path.contains('/') && *path != ".timelimit");
+        warnings.extend(on_top.filter_map(|path| foreign_settings(tree, path)));
+    }
     if draft.way.programs().is_empty() {
         let unused = unused_programs(tree, layout, draft, options, warnings).into_iter();
         findings.extend(unused.map(|finding| format!("{finding}; to ignore it, give the option comparison")));
@@ -163,6 +165,10 @@ pub fn in_package(
 pub fn is_in_options(path: &str, options: &UploadOptions) -> bool {
     let name = split_folder(path).1.to_lowercase();
     options.checker.iter().chain(&options.interactor).any(|written| written.to_lowercase().ends_with(&name))
+}
+
+fn foreign_settings(tree: &Tree, path: &str) -> Option<String> {
+    Some(format!("{path} has settings of {}, which are not read", settings_format(tree, path)?))
 }
 
 /// The judge whose settings a file has.

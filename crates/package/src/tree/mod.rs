@@ -5,6 +5,7 @@
 
 mod links;
 mod listing;
+pub mod text_links;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -85,12 +86,32 @@ impl Tree {
     pub fn within(&self, folder: &str) -> Tree {
         let files =
             below(&self.files, folder).map(|(path, content)| (path[folder.len()..].to_owned(), content.clone()));
-        let top = format!("{}{folder}", self.top);
+        Tree { top: format!("{}{folder}", self.top), ..self.with_files(files.collect()) }
+    }
+
+    /// The same files, of which those in `links` are links to these targets, and those in `names` get these paths.
+    pub fn corrected<'a>(
+        &self,
+        links: &BTreeMap<String, String>,
+        names: impl Iterator<Item = (&'a str, &'a str)>,
+    ) -> Result<Tree, Error> {
+        let mut files = self.files.clone();
+        files.retain(|path, _| !links.contains_key(path));
+        let mut files = links::resolve(files, links)?;
+        for (old, new) in names {
+            if let Some(content) = files.remove(old) {
+                files.insert(new.to_owned(), content);
+            }
+        }
+        Ok(self.with_files(files))
+    }
+
+    fn with_files(&self, files: BTreeMap<String, Content>) -> Tree {
         Tree {
             zip: self.zip.clone(),
-            files: files.collect(),
+            files,
             extensions: Rc::clone(&self.extensions),
-            top,
+            top: self.top.clone(),
             is_local: self.is_local,
         }
     }
@@ -270,9 +291,9 @@ fn below<'a, T>(map: &'a BTreeMap<String, T>, folder: &str) -> impl Iterator<Ite
     from.take_while(move |(path, _)| path.starts_with(folder))
 }
 
-/// What file managers and version control leave behind. `.timelimit` is DOMjudge's.
+/// What file managers and version control leave behind. `.timelimit` is DOMjudge's, however it is spelt.
 fn is_hidden(name: &str) -> bool {
-    (name.starts_with('.') && name != ".timelimit")
+    (name.starts_with('.') && !matches!(name.to_lowercase().as_str(), ".timelimit" | ".timelimit.txt"))
         || ["__MACOSX", "Thumbs.db", "desktop.ini", "Icon\r"].contains(&name)
 }
 

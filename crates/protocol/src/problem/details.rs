@@ -27,6 +27,9 @@ pub struct Details {
     /// Whether uploads of pairs put the samples before the other cases. The first version of an id decides that.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_samples_first: bool,
+    /// The author's names for the files of [`Definition::jury_programs`](super::Definition::jury_programs), if known.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub jury_files: Vec<String>,
     /// The [`UploadOptions`](super::UploadOptions) that were given, by name. `None` if they are not known.
     pub options: Option<serde_json::Map<String, serde_json::Value>>,
 }

@@ -169,6 +169,7 @@ impl Facts {
             time_rule,
             include_in_runs,
             has_samples_first: _,
+            jury_files: _,
             samples: _,
             options: _,
         } = side.details;

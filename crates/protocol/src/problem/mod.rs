@@ -25,6 +25,7 @@ pub use self::details::{Details, TimeRule};
 pub use self::file_hash::{FileHash, NotAFileHash};
 pub use self::included::Included;
 pub use self::options::{Layout, UploadOptions};
+use crate::job::result::ProblemProgram;
 use crate::languages::canonical_language;
 use crate::{Verdict, named_enum};
 
@@ -75,6 +76,20 @@ pub struct Definition {
 }
 
 impl Definition {
+    /// The interactor, and then the checker, as far as the problem has them.
+    pub fn jury_programs(&self) -> impl Iterator<Item = (ProblemProgram, &JuryProgram)> {
+        let first = match &self.judging {
+            Judging::Checker(checker) => Some((ProblemProgram::Checker, checker)),
+            Judging::Interactor(interactor) => Some((ProblemProgram::Interactor, interactor)),
+            _ => None,
+        };
+        let second = match &self.after_interactor {
+            Some(AfterInteractor::Checker(checker)) => Some((ProblemProgram::Checker, checker)),
+            _ => None,
+        };
+        first.into_iter().chain(second)
+    }
+
     /// The SQL function `refusing_languages()` decides the same.
     pub fn takes(&self, language: &str) -> bool {
         self.languages.is_empty() || self.languages.contains(&canonical_language(language))

@@ -70,3 +70,15 @@ fn no_input_and_little_time() {
     assert_eq!(package.definition.limits.time_ms, 200);
     assert_warns(&package, "is 0.1 seconds");
 }
+
+#[test]
+fn time_rates_are_time_factors() {
+    let files = |rates: &str| format!("{}@config.yaml\ntime: 1s\ntime_limit_rate: {{{rates}}}\n", cases("1"));
+    let package = read(&files("py.py3: 3, py.pypy3: 2, java: 2, cc.cc11: 1.5, cc.cc17o2: 1, py.py2: 9, hs: 2"));
+    assert_eq!(json!(package.definition.time_percent), json!({"python": 300, "pypy": 200, "java": 200, "cpp": 150}));
+    assert_warns(&package, "several factors for cpp");
+    assert_warns(&package, "time_limit_rate.hs, config.yaml: time_limit_rate.py.py2");
+    assert_refused(&files("java: 101"), json!({}), "time_limit_rate.java must be a number from 0.1 to 100");
+    let replaced = read_with(&files("java: 101"), json!({"time_factors": "go=2"}));
+    assert_eq!(json!(replaced.definition.time_percent), json!({"go": 200}));
+}

@@ -3,6 +3,7 @@
 mod archives;
 mod checker_points;
 mod cms;
+mod domjudge;
 mod download;
 mod exercises;
 mod hydro;
@@ -10,6 +11,8 @@ mod icpc;
 mod icpc_scoring;
 mod included;
 mod layouts;
+mod line_markers;
+mod misread;
 mod pairs;
 mod polygon;
 #[path = "../../../../fuzz/src/package.rs"]
@@ -84,6 +87,11 @@ fn assert_warns(package: &Package, expected: &str) {
     assert!(package.warnings.iter().any(|warning| warning.contains(expected)), "{:?}", package.warnings);
 }
 
+#[track_caller]
+fn assert_no_warning(package: &Package, unexpected: &str) {
+    assert!(package.warnings.iter().all(|warning| !warning.contains(unexpected)), "{:?}", package.warnings);
+}
+
 /// The names and contents in the flat zip.
 fn data(package: &Package) -> Vec<(String, Vec<u8>)> {
     let archive = rawzip::ZipArchive::from_slice(content(package, package.definition.data)).unwrap();
@@ -101,7 +109,12 @@ fn data_text(package: &Package) -> String {
     data(package).into_iter().map(|(name, bytes)| format!("@{name}\n{}", String::from_utf8(bytes).unwrap())).collect()
 }
 
+/// The stored source of the checker or interactor, without its line markers.
 fn jury_source(package: &Package) -> String {
+    marked_jury_source(package).split_inclusive('\n').filter(|line| !line.starts_with("#line ")).collect()
+}
+
+fn marked_jury_source(package: &Package) -> String {
     String::from_utf8(content(package, package.definition.judging.jury_program().unwrap().program.source)).unwrap()
 }
 

@@ -29,7 +29,7 @@ pub fn read(tree: &Tree, options: &UploadOptions, warnings: &mut Vec<String>) ->
         return Err(unsupported(&settings.place(key), "an output-only task"));
     }
     let way = way(tree, options)?;
-    let subtasks = subtasks::read(tree, &mut settings)?;
+    let subtasks = subtasks::read(tree, &mut settings, warnings)?;
     let cases = (0..subtasks.case_count).map(|number| case(tree, number)).collect::<Result<Vec<_>, _>>()?;
     let short_name = either(&mut settings, "name", "nome_breve")?.map(|name| name.text);
     let submission_name = options.submission_name.as_deref().or(short_name.as_deref());

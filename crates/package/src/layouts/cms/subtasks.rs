@@ -9,7 +9,7 @@ use super::SETTINGS;
 use crate::groups::{self, StatedGroup, Worth, parse_points};
 use crate::tree::Tree;
 use crate::yaml::{Settings, Yaml};
-use crate::{Error, check_case_count, refuse, unsupported};
+use crate::{Error, check_case_count, refuse, text, unsupported};
 
 const GEN: &str = "gen/GEN";
 const GEN_BYTES_MAX: usize = 1 << 20;
@@ -36,7 +36,7 @@ pub fn case_name(number: usize) -> String {
     format!("{number:03}")
 }
 
-pub fn read(tree: &Tree, settings: &mut Settings) -> Result<Subtasks, Error> {
+pub fn read(tree: &Tree, settings: &mut Settings, warnings: &mut Vec<String>) -> Result<Subtasks, Error> {
     let Ok(count) = settings.text("n_input")?.map(|text| text.parse::<usize>()).transpose() else {
         refuse!("{} must be a whole number", settings.place("n_input"))
     };
@@ -44,7 +44,7 @@ pub fn read(tree: &Tree, settings: &mut Settings) -> Result<Subtasks, Error> {
     let has_score_type = settings.fields.contains_key("score_type") && settings.fields.contains_key(PARAMETERS);
     let mut subtasks = match count {
         Some(case_count) if has_score_type => by_score_type(settings, case_count)?,
-        _ if tree.has(GEN) => by_generator_list(&tree.text(GEN, GEN_BYTES_MAX)?)?,
+        _ if tree.has(GEN) => by_generator_list(&text::with_line_feeds(&tree.text(GEN, GEN_BYTES_MAX)?), warnings)?,
         Some(case_count) => Subtasks { case_count, groups: Vec::new() },
         None => refuse!(
             "{SETTINGS} has no n_input, and there is no {GEN}, so this is no task that CMS reads; add one of them, or \
@@ -65,8 +65,11 @@ pub fn read(tree: &Tree, settings: &mut Settings) -> Result<Subtasks, Error> {
     Ok(subtasks)
 }
 
-fn by_generator_list(text: &str) -> Result<Subtasks, Error> {
+fn by_generator_list(text: &str, warnings: &mut Vec<String>) -> Result<Subtasks, Error> {
     let mut subtasks = Subtasks::default();
+    if let Some((number, _)) = (1..).zip(text.lines()).find(|(_, line)| is_misspelt_subtask(line)) {
+        warnings.push(format!("{GEN}: line {number} is only a comment; a subtask begins with `# ST: 30`"));
+    }
     for line in text.lines() {
         let (command, comment) = line.split_once('#').unwrap_or((line, ""));
         let is_case = !command.trim().is_empty() || comment.trim_start().starts_with("COPY:");
@@ -83,6 +86,14 @@ fn by_generator_list(text: &str) -> Result<Subtasks, Error> {
         }
     }
     Ok(subtasks)
+}
+
+/// A line such as `# st: 30` or `#ST 30`.
+fn is_misspelt_subtask(line: &str) -> bool {
+    let Some(comment) = line.trim().strip_prefix('#').map(str::trim_start) else { return false };
+    let lower = comment.to_lowercase();
+    let points = lower.strip_prefix("st").map(|rest| rest.trim_start_matches([' ', ':', '=']));
+    !comment.starts_with("ST:") && points.is_some_and(|points| points.parse::<f64>().is_ok())
 }
 
 fn by_score_type(settings: &mut Settings, case_count: usize) -> Result<Subtasks, Error> {

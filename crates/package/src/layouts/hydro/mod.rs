@@ -1,6 +1,7 @@
 //! Problems of Hydro: a `config.yaml` beside the test data. An export keeps both in `testdata/`.
 
 mod subtasks;
+mod time_rates;
 
 use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::included::DEFAULT;
@@ -19,13 +20,12 @@ const SETTINGS: [&str; 2] = ["config.yaml", "config.yml"];
 const MARKER_KEYS: [&str; 8] =
     ["time", "memory", "type", "subtasks", "cases", "checker_type", "filename", "user_extra_files"];
 
-const UNSUPPORTED_KEYS: [(&str, &str); 6] = [
+const UNSUPPORTED_KEYS: [(&str, &str); 5] = [
     ("manager", "graders"),
     ("memory_limit_rate", "memory limits by language"),
     ("multi_pass", "several passes"),
     ("redirect", "the data of another problem"),
     ("template", "code that is added to submissions"),
-    ("time_limit_rate", "factors by Hydro's languages in place of the option time_factors"),
 ];
 const HARMLESS_KEYS: &str = "checker checker_type detail judge_extra_files validator";
 
@@ -50,7 +50,7 @@ const MEMORY_UNITS: &[(&str, f64)] = &[("", 1.0), ("m", 1.0), ("k", 1.0 / 1024.0
 pub fn is_marker(all: &Tree, name: &str, path: &str) -> bool {
     let has_key = |line: &str| line.split_once(':').is_some_and(|(key, _)| MARKER_KEYS.contains(&key.trim_end()));
     export_settings(all, split_folder(path).0).is_some()
-        || (SETTINGS.contains(&name) && all.head(path).lines().any(has_key))
+        || (SETTINGS.contains(&name) && all.head(path).split(['\n', '\r']).any(has_key))
 }
 
 fn export_settings(all: &Tree, folder: &str) -> Option<String> {
@@ -77,11 +77,16 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     let time = one_limit(times, settings.place("time"), ("time_limit_ms", options.time_limit_ms))?;
     let memories = subtasks.limits.iter().map(|limits| quantity(&limits.memory, MEMORY_UNITS));
     let memory = one_limit(memories, settings.place("memory"), ("memory_limit_mib", options.memory_limit_mib))?;
+    let mut unknown = subtasks.unknown_keys;
+    let mut time_factors = None;
     if options.time_factors.is_some() {
         settings.fields.remove("time_limit_rate");
+    } else {
+        time_factors = Some(time_rates::read(settings.inner("time_limit_rate")?, &mut unknown, warnings)?);
     }
     let included = extra_files(tree, &mut settings)?;
-    yaml::warn_of_unknown(&settings.finish(&UNSUPPORTED_KEYS, HARMLESS_KEYS)?, warnings);
+    unknown.extend(settings.finish(&UNSUPPORTED_KEYS, HARMLESS_KEYS)?);
+    yaml::warn_of_unknown(&unknown, warnings);
     let mut groups = groups::flatten(subtasks.groups, &subtasks.cases)?;
     if !subtasks.are_stated && context.lacks(Feature::Scores) {
         warnings.push("the judge or a replica lacks scores, so Hydro's default of 100 points is not used".to_owned());
@@ -90,6 +95,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     Ok(Draft {
         cases: subtasks.cases,
         time: Some(time),
+        time_factors,
         memory: Some(memory),
         way,
         arguments,

@@ -22,6 +22,8 @@ pub struct Subtasks {
     pub limits: Vec<Limits>,
     /// False if the points are only Hydro's default.
     pub are_stated: bool,
+    /// The keys of subtasks and cases that have no effect.
+    pub unknown_keys: Vec<String>,
 }
 
 /// As they are written.
@@ -94,6 +96,7 @@ impl Subtasks {
             for (index, mut listed) in settings.list("subtasks")?.into_iter().enumerate() {
                 let subtask = Subtask::read(&mut listed, index + 1, &limits)?;
                 subtasks.push(all.add_listed(tree, subtask, listed.list("cases")?)?);
+                all.unknown_keys.extend(listed.finish(&[], "")?);
             }
         } else {
             let subtask = Subtask::new("1".to_owned(), GroupRule::Each, limits.clone());
@@ -118,6 +121,7 @@ impl Subtasks {
             let known = self.cases.iter().position(|case| case.input == input && case.answer == answer);
             subtask.cases.push((known.unwrap_or(self.cases.len()), settings.points("score")?.unwrap_or_default()));
             self.limits.push(subtask.limits.overridden(&mut settings)?);
+            self.unknown_keys.extend(settings.finish(&[], "")?);
             if known.is_none() {
                 let path = answer.as_ref().filter(|_| input == EMPTY_FILE).unwrap_or(&input);
                 let name = match split_extension(path.strip_prefix("data/").unwrap_or(path)) {

@@ -57,6 +57,12 @@ pub fn read(tree: &Tree, is_interactive: bool, warnings: &mut Vec<String>) -> Re
     if !lone_answers.is_empty() {
         warnings.push(format!("these answers have no input and are not used: {lone_answers}"));
     }
+    let has_second_extension =
+        |path: &&str| [".in.txt", ".ans.txt", ".in.rtf", ".ans.rtf"].iter().any(|end| path.ends_with(end));
+    let misnamed = some_of(paths().filter(has_second_extension));
+    if !misnamed.is_empty() {
+        warnings.push(format!("these files are no cases, because they do not end with .in or .ans: {misnamed}"));
+    }
     Ok(cases)
 }
 

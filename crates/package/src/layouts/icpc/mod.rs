@@ -1,13 +1,14 @@
 //! ICPC problem packages, in the legacy format and in that of 2025-09. What could change a verdict is either read or refused.
 
 mod cases;
+mod domjudge;
 mod repeats;
 mod scoring;
-
-use std::collections::BTreeMap;
+mod unused_keys;
 
 use judge_relay_protocol::problem::{Convention, Policy, TimeRule};
 
+use self::domjudge::Ini;
 use crate::draft::{Defaults, Draft, Stated};
 use crate::judging::{After, Jury, Way};
 use crate::tree::{Tree, split_extension, split_folder};
@@ -15,8 +16,6 @@ use crate::yaml::{self, Settings, Yaml};
 use crate::{Context, Error, groups, included, languages, programs, refuse, solutions, some_of, unsupported};
 
 const DEFAULTS: Defaults = Defaults { policy: Policy::Fuse, memory_mib: 2048, output_mib: 8 };
-
-const INI: &str = "domjudge-problem.ini";
 
 const UNSUPPORTED_FOLDERS: [(&str, &str); 2] = [("graders/", "graders"), ("static_validator/", "static validation")];
 
@@ -38,12 +37,16 @@ struct Kind {
     is_scored: bool,
     /// The legacy format says so with `validation: custom score`.
     has_validator_scores: bool,
+    /// DOMjudge has exported the validator.
+    is_from_domjudge: bool,
 }
 
 pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Result<Draft, Error> {
     tree.check_links(may_hide_rules)?;
     let mut settings = Settings::read(tree, "problem.yaml")?;
-    let kind = kind(&mut settings)?;
+    let mut kind = kind(&mut settings)?;
+    let mut ini = Ini::read(tree, warnings)?;
+    ini.take_programs(tree, &mut kind, warnings)?;
     let way = way(tree, kind, warnings)?;
     if let Some((folder, feature)) = UNSUPPORTED_FOLDERS.iter().find(|(folder, _)| tree.has_below(folder)) {
         return Err(unsupported(&format!("the folder {folder}"), feature));
@@ -54,26 +57,28 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         let place = format!("problem.yaml: limits.{key}");
         Ok::<_, Error>(limits.text(key)?.map(|text| Stated { place, text }))
     };
-    let time = stated("time_limit")?.or(domjudge_time(tree)?);
+    let time = ini.take_time(tree, stated("time_limit")?, warnings)?;
     let memory = stated("memory")?;
     let output = stated("output")?;
-    let time_rule = Some(time_rule(&mut limits, kind, warnings));
+    let mut unknown: Vec<String> = ini.unknown_keys().collect();
+    let time_rule = Some(time_rule(&mut limits, kind, &mut unknown, warnings));
     let name = name(&mut settings);
     let mut arguments = settings.words("validator_flags")?.unwrap_or_default();
-    let mut unknown = scoring::check_problem_keys(&mut settings)?;
+    unknown.extend(scoring::check_problem_keys(&mut settings)?);
     unknown.extend(settings.finish(&UNSUPPORTED_KEYS, HARMLESS_KEYS)?);
     unknown.extend(limits.finish(&[], HARMLESS_LIMITS)?);
     let mut cases = cases::read(tree, kind.is_interactive, warnings)?;
     arguments.extend(cases::arguments(tree, &cases, kind.is_scored, &mut unknown)?);
-    yaml::warn_of_unknown(&unknown, warnings);
     let mut groups = Vec::new();
     let mut checker_points = None;
     if kind.is_scored && context.options.points.is_none() {
         let scoring = scoring::read(tree, &cases, kind)?;
         checker_points = scoring.checker_points;
+        unknown.extend(unused_keys::find(tree, scoring.is_legacy));
         groups = groups::flatten(scoring.groups, &cases)?;
         cases = repeats::merge(tree, cases, &mut groups, context.bounds)?;
     }
+    yaml::warn_of_unknown(&unknown, warnings);
     let solutions = solutions::in_folders(tree)?;
     let defaults = DEFAULTS;
     Ok(Draft {
@@ -112,7 +117,7 @@ fn name(settings: &mut Settings) -> Option<String> {
 }
 
 /// No verdict depends on these keys yet, so a wrong value only gives a warning.
-fn time_rule(limits: &mut Settings, kind: Kind, warnings: &mut Vec<String>) -> TimeRule {
+fn time_rule(limits: &mut Settings, kind: Kind, unknown: &mut Vec<String>, warnings: &mut Vec<String>) -> TimeRule {
     let mut number = |settings: &mut Settings, key: &str, scale: f64| {
         let text = settings.text(key).ok()??;
         let number = text.parse().ok().filter(|number: &f64| (0.01..=1000.0).contains(number));
@@ -121,7 +126,14 @@ fn time_rule(limits: &mut Settings, kind: Kind, warnings: &mut Vec<String>) -> T
         }
         Some((number? * scale).round() as u32)
     };
-    let current = limits.inner("time_multipliers").ok().and_then(|mut all| number(&mut all, "ac_to_time_limit", 100.0));
+    let mut current = None;
+    match limits.inner("time_multipliers") {
+        Ok(mut multipliers) => {
+            current = number(&mut multipliers, "ac_to_time_limit", 100.0);
+            unknown.extend(multipliers.finish(&[], "time_limit_to_tle").unwrap_or_default());
+        }
+        Err(_) => unknown.push(limits.place("time_multipliers")),
+    }
     let default = if kind.is_legacy { TimeRule::LEGACY.percent } else { 200 };
     TimeRule {
         percent: current.or(number(limits, "time_multiplier", 100.0)).unwrap_or(default),
@@ -171,7 +183,7 @@ fn way(tree: &Tree, kind: Kind, warnings: &mut Vec<String>) -> Result<Way, Error
         }
         return Ok(Way::IcpcComparison);
     }
-    match validator(tree)? {
+    match validator(tree, kind)? {
         Some(path) if is_interactive => Ok(Way::Interactor(Jury::at(path, Convention::Icpc), After::Nothing)),
         Some(path) => Ok(Way::Checker(Jury::at(path, Convention::Icpc))),
         None if is_custom || is_interactive => {
@@ -184,8 +196,11 @@ fn way(tree: &Tree, kind: Kind, warnings: &mut Vec<String>) -> Result<Way, Error
 }
 
 /// The path of the validator's one source.
-fn validator(tree: &Tree) -> Result<Option<String>, Error> {
-    let files: Vec<&str> = tree.below("output_validator/").chain(tree.below("output_validators/")).collect();
+fn validator(tree: &Tree, kind: Kind) -> Result<Option<String>, Error> {
+    let mut files: Vec<&str> = tree.below("output_validator/").chain(tree.below("output_validators/")).collect();
+    if kind.is_from_domjudge {
+        files.retain(|path| !(path.ends_with("/build") && domjudge::only_compiles(&tree.head(path))));
+    }
     if let Some(script) = files.iter().find(|path| matches!(split_folder(path).1, "build" | "run")) {
         return Err(unsupported(script, "a build or run script"));
     }
@@ -205,24 +220,4 @@ fn validator(tree: &Tree) -> Result<Option<String>, Error> {
             refuse!("several validators, or several sources in one, are not supported: {}; keep one", some_of(sources))
         }
     }
-}
-
-/// The time limit in DOMjudge's files, whose other settings are checked too.
-fn domjudge_time(tree: &Tree) -> Result<Option<Stated>, Error> {
-    let text_of = |path: &str| if tree.has(path) { tree.text(path, 64 << 10) } else { Ok(String::new()) };
-    let ini = text_of(INI)?;
-    let values: BTreeMap<&str, &str> = ini
-        .lines()
-        .filter_map(|line| line.split_once('='))
-        .map(|(key, value)| (key.trim(), value.split(';').next().unwrap_or_default().trim().trim_matches(['"', '\''])))
-        .filter(|(_, value)| !value.is_empty())
-        .collect();
-    if let Some(key) = values.keys().find(|key| key.starts_with("special_")) {
-        return Err(unsupported(&format!("{INI}: {key}"), "a program that is installed in DOMjudge"));
-    }
-    let (place, text) = match values.get("timelimit") {
-        Some(text) => (format!("{INI}: timelimit"), (*text).to_owned()),
-        None => (".timelimit".to_owned(), text_of(".timelimit")?.trim().to_owned()),
-    };
-    Ok((!text.is_empty()).then_some(Stated { place, text }))
 }

@@ -30,6 +30,8 @@ pub fn check_problem_keys(problem: &mut Settings) -> Result<Vec<String>, Error> 
 pub struct Scoring {
     pub groups: Vec<StatedGroup>,
     pub checker_points: Option<CheckerPoints>,
+    /// The groups were read by the keys of the legacy format.
+    pub is_legacy: bool,
 }
 
 pub fn read(tree: &Tree, cases: &[Case], kind: Kind) -> Result<Scoring, Error> {
@@ -38,7 +40,8 @@ pub fn read(tree: &Tree, cases: &[Case], kind: Kind) -> Result<Scoring, Error> {
     let has_current_files = tree.below("data/").any(|path| path.ends_with("/test_group.yaml"));
     if !has_current_files && (kind.is_legacy || tree.below("data/").any(has_legacy_keys)) {
         let groups = legacy(tree, by_folder(cases, |_| true)?, kind.has_validator_scores)?;
-        return Ok(Scoring { groups, checker_points: kind.has_validator_scores.then_some(CheckerPoints::IcpcLegacy) });
+        let checker_points = kind.has_validator_scores.then_some(CheckerPoints::IcpcLegacy);
+        return Ok(Scoring { groups, checker_points, is_legacy: true });
     }
     current(tree, by_folder(cases, |folder| tree.has(&current_path(tree, folder)))?)
 }
@@ -262,5 +265,5 @@ fn current(tree: &Tree, mut groups: Vec<StatedGroup>) -> Result<Scoring, Error> 
         group.requires.retain(|name| has_samples || name != "sample");
         crate::groups::check_count(&groups)?;
     }
-    Ok(Scoring { groups, checker_points: (!is_pass_fail).then_some(CheckerPoints::Icpc) })
+    Ok(Scoring { groups, checker_points: (!is_pass_fail).then_some(CheckerPoints::Icpc), is_legacy: false })
 }

@@ -1,0 +1,157 @@
+//! Files as people save them: they are read if their meaning is certain, and are named otherwise.
+
+use serde_json::json;
+
+use super::properties::files_of;
+use super::{
+    assert_no_warning, assert_refused, assert_warns, cases, data_text, jury_source, read, read_both, read_with,
+};
+
+const CASE: &str = "@data/secret/1.in\n@data/secret/1.ans\n";
+const SMALL: &str = "limits: {memory: 32}\n";
+
+#[test]
+fn near_misses_of_names_are_read() {
+    for name in ["problem.yml", "Problem.yaml", "problem.yaml.txt", "PROBLEM.YML", "problem.yaml.yaml", "problem .yaml"]
+    {
+        let package = read(&format!("@top/data/secret/1.in\n@top/data/secret/1.ans\n@top/{name}\n{SMALL}"));
+        assert_eq!(package.definition.limits.memory_mib, 32, "{name}");
+        assert_warns(&package, &format!("top/{name} → top/problem.yaml"));
+    }
+    let hydro = format!("@problem.yaml\n{}@testdata/Config.yaml.txt\ntime: 3s\n", cases("testdata/1"));
+    let cms = "@input/input0.txt\n@output/output0.txt\n@task.yml\nn_input: 1\ntime_limit: 3\n";
+    let ini = format!("{CASE}@domjudge_problem.ini.txt\ntimelimit=3\n");
+    for files in [hydro.as_str(), cms, &ini, &format!("{CASE}@.TimeLimit.txt\n3\n")] {
+        assert_eq!(read(files).definition.limits.time_ms, 3000, "{files}");
+    }
+    let group = read(&format!("{CASE}@data/secret/testdata.yml\noutput_validator_flags: case_sensitive\n"));
+    assert!(json!(group.definition.judging).to_string().contains("case_sensitive"));
+}
+
+#[test]
+fn a_correction_causes_no_refusal() {
+    let package = read(&format!("{CASE}@problem.yml\ntype: submit-answer\n{SMALL}"));
+    assert_eq!(package.definition.limits.memory_mib, 2048);
+    assert_warns(&package, "problem.yml, the upload would be refused (problem.yaml: type asks for an output-only");
+    assert_no_warning(&package, "usual names");
+
+    let pairs = read_with(&format!("{}@problem.yml\n{SMALL}", cases("1")), json!({"layout": "pairs"}));
+    assert_warns(&pairs, "problem.yml has settings, but is not read");
+    assert_no_warning(&pairs, "usual names");
+    assert_refused("@problem.yml\n", json!({}), "problem.yml → problem.yaml");
+}
+
+#[test]
+fn unread_settings_are_named() {
+    let scored = "@problem.yaml\ntype: scoring\n@data/secret/testdata.yaml\n";
+    let current = "@problem.yaml\ntype: scoring\nproblem_format_version: 2025-09\n@data/secret/test_group.yaml\n";
+    for (files, expected) in [
+        (format!("@probelm.yaml\n{SMALL}"), "probelm.yaml has settings, but is not read"),
+        (format!("@problem (1).yaml\n{SMALL}"), "name it problem.yaml"),
+        (format!("@problem.yaml\n@problem.yml\n{SMALL}"), "problem.yml is not read, because problem.yaml is beside"),
+        ("@problem.yaml\n@data/domjudge-problem.ini\n".to_owned(), "in the wrong folder"),
+        ("@testdata.yaml\n".to_owned(), "testdata.yaml is not read, because it is in the wrong folder"),
+        ("@data/secret/1.yml\noutput_validator_args: [a]\n".to_owned(), "data/secret/1.yml has settings"),
+        ("@timelimit.txt\n3\n".to_owned(), "name it .timelimit"),
+        ("@init.yml\n".to_owned(), "settings of DMOJ"),
+        ("@Output_Validator/v.py\n".to_owned(), "these folders are not read: Output_Validator"),
+        ("@data/secret/2.in.txt\n@data/secret/2.ans.txt\n".to_owned(), "no cases, because they do not end with"),
+        ("@problem.yaml\nlimits: {time_multipliers: {ac: 2}}\n".to_owned(), "limits.time_multipliers.ac"),
+        (format!("{scored}max_score: 30\n"), "data/secret/testdata.yaml: max_score"),
+        (format!("{scored}grader_flags: mni\n"), "grader_flags mni"),
+        (format!("{scored}on_reject: contine\n"), "on_reject contine"),
+        (format!("{current}accept_score: 30\n"), "test_group.yaml: accept_score"),
+        (format!("{current}scoring: {{points: 30}}\n"), "scoring.points"),
+    ] {
+        assert_warns(&read(&format!("{CASE}{files}")), expected);
+    }
+    let hydro = "@1.in\n@1.out\n@config.yaml\nsubtasks: [{Time: 3s, cases: [{input: 1.in, outptu: 1.out}]}]\n";
+    assert_warns(&read(hydro), "subtasks[0].cases[0].outptu, config.yaml: subtasks[0].Time");
+    let cms = "@input/input0.txt\n@output/output0.txt\n@task.yaml\nn_input: 1\n";
+    assert_warns(&read(&format!("{cms}@gen/GEN\n# st: 30\n1\n")), "gen/GEN: line 1 is only a comment");
+    assert_warns(&read(&format!("{cms}@gen/GEN.txt\n#ST: 30\r1\r")), "gen/GEN.txt → gen/GEN");
+}
+
+#[test]
+fn backups_and_other_files_get_no_warning() {
+    let others = format!(
+        "@problem.yaml.orig\n{SMALL}@problem.txt\n@problem.xml\n@attachments/problem.yml\n{SMALL}\
+         @data/secret/1.yaml\nhint: a\n@generators/generators.yaml\n{SMALL}"
+    );
+    let package = read(&format!("{CASE}@problem.yaml\nlimits: {{time_limit: 1}}\n{others}"));
+    assert_eq!(package.warnings, [""; 0]);
+}
+
+/// In this notation, `@path => target` is a file that has only the target's path, without a line end.
+fn read_from_windows(notation: &str, fields: serde_json::Value) -> judge_relay_package::Package {
+    let mut files = files_of(notation.as_bytes());
+    for (path, content) in &mut files {
+        if let Some((own, target)) = String::from_utf8(path.clone()).unwrap().split_once(" => ") {
+            *path = own.into();
+            *content = target.into();
+        }
+    }
+    read_both(&files, fields).unwrap()
+}
+
+#[test]
+fn links_from_windows_are_followed() {
+    let files = "@problem.yaml\nvalidation: custom\n@data/sample/1.in\n4\n@data/sample/1.ans\n8\n\
+                 @data/secret/1.in => ../sample/1.in\n@data/secret/1.ans => ../sample/1.ans\n\
+                 @data/secret/2.in => 1.in\n@data/secret/2.ans => 1.ans\n\
+                 @output_validators/v.py => ../lib/v.py\n@lib/v.py\ncheck\n";
+    let package = read_from_windows(files, json!({}));
+    assert_eq!(data_text(&package), "@1.in\n4\n@1.out\n8\n@2.in\n4\n@2.out\n8\n@3.in\n4\n@3.out\n8\n");
+    assert_eq!(jury_source(&package), "check\n");
+    assert_warns(&package, "are read as links: data/secret/1.ans");
+    let kept = read_from_windows(files, json!({"keep_bytes": true}));
+    assert!(data_text(&kept).contains("../sample/1.in"));
+    assert_no_warning(&kept, "links");
+}
+
+#[test]
+fn a_path_may_be_the_task() {
+    for (files, is_named) in [
+        ("@1.in => 2.in\n@1.out\nin\n@2.in\n@2.out\n", true),
+        ("@1.in => ../other/1.in\n@1.out => ../other/1.out\n", true),
+        ("@1.in => 2.in\n@1.out => 2.out\n@2.in => 1.in\n@2.out => 1.out\n", true),
+        ("@data/secret/1.in => 2.x\n@data/secret/1.ans\n@data/secret/g => ../sample\n@data/sample/a.md\n", true),
+        ("@1.in => /a/../b\n@1.out => ../\n", false),
+        ("@1 => 2\n@1.a => 4\n@2 => 1\n@2.a => 2\n", false),
+    ] {
+        let package = read_from_windows(files, json!({}));
+        let first = files.lines().next().unwrap().split_once(" => ").unwrap().1;
+        assert!(data_text(&package).starts_with(&format!("@1.in\n{first}@")), "{files}");
+        assert_eq!(package.warnings.concat().contains("look like symbolic links"), is_named, "{files}");
+    }
+}
+
+#[test]
+fn odd_test_data_is_named_and_kept() {
+    // The packer reads 64 KiB at once.
+    let filler = "7".repeat((64 << 10) - 1);
+    for (answer, expected) in [
+        ("version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 4\n".to_owned(), Some("Git LFS")),
+        ("{\\rtf1\\ansi 3}\n".to_owned(), Some("rich text")),
+        ("3\r-4\n".to_owned(), Some("CR without LF")),
+        (format!("{filler}\r4\n"), Some("CR without LF")),
+        (format!("{filler}\u{2212}4\n"), Some("U+2212")),
+        ("Größe \u{2212}4\n".to_owned(), Some("U+2212")),
+        ("1\u{a0}2\n".to_owned(), Some("U+00A0")),
+        ("\u{2013}4\n".to_owned(), Some("U+2013")),
+        ("“你好” — 世界\n".to_owned(), None),
+        ("3 -4\r".to_owned(), None),
+    ] {
+        let files = format!("@1.in\n@1.out\n{answer}");
+        let package = read_with(&files, json!({"time_limit_ms": 1000}));
+        assert_eq!(data_text(&package), files);
+        let warning = package.warnings.concat();
+        assert!(
+            expected.map_or(warning.is_empty(), |text| warning.contains(text) && warning.contains("1.out")),
+            "{warning}"
+        );
+        assert_eq!(read_with(&files, json!({"time_limit_ms": 1000, "keep_bytes": true})).warnings, [""; 0]);
+    }
+    let included = "@1.in\n@1.out\n@include/default/words.txt\nversion https://git-lfs.github.com/spec/v1\n";
+    assert_warns(&read(included), "without the data: include/default/words.txt");
+}
