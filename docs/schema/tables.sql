@@ -961,6 +961,23 @@ CREATE TABLE user_stats (
     CONSTRAINT user_stats_pkey PRIMARY KEY (tenant, user_id)
 ) WITH (fillfactor=50);
 
+CREATE TABLE verifications (
+    id uuid NOT NULL,
+    version_id uuid NOT NULL,
+    is_checker_only boolean NOT NULL,
+    plan jsonb NOT NULL,
+    revision integer NOT NULL DEFAULT 0,
+    failure text COLLATE "C",
+    started_by text COLLATE "C" NOT NULL,
+    started_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    deadline_at timestamp with time zone NOT NULL,
+    finished_at timestamp with time zone,
+    CONSTRAINT verifications_pkey PRIMARY KEY (id),
+    CONSTRAINT verifications_version_id_fkey FOREIGN KEY (version_id) REFERENCES problem_versions(id) ON DELETE CASCADE
+);
+CREATE INDEX verifications_by_version ON verifications USING btree (version_id, id);
+CREATE INDEX verifications_unfinished ON verifications USING btree (id) WHERE finished_at IS NULL;
+
 CREATE TABLE version_changes (
     at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     version text COLLATE "C" NOT NULL,

@@ -25,6 +25,7 @@ use super::operator::health_reporter::HealthReporter;
 use super::operator::rejudge_runner::RejudgeRunner;
 use super::operator::steward::Steward;
 use super::operator::storage_monitor::StorageMonitor;
+use super::operator::verification_runner::VerificationRunner;
 use super::periodic::{self, Periodic, PeriodicActor};
 use super::recovery::heartbeat::Heartbeat;
 use super::recovery::loss_detector::LossDetector;
@@ -91,6 +92,7 @@ pub(crate) fn all(
     let statistics = starter.periodic(&relay, StatisticsKeeper::new)?;
     let indexer = starter.periodic(&relay, SearchIndexer::new)?;
     starter.periodic(&relay, RejudgeRunner::new)?;
+    starter.periodic(&relay, VerificationRunner::new)?;
     let sweeper = starter.periodic(&relay, RetentionSweeper)?;
     let archive_writer = starter.periodic(&relay, ArchiveWriter)?;
     starter.periodic(&relay, Steward::factory(registry.clone()))?;

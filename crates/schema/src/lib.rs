@@ -598,6 +598,7 @@ pub const TABLES: &[&str] = &[
     "sweeps",
     "uncounted_submissions",
     "user_stats",
+    "verifications",
     "version_changes",
     "watermarks",
     "webhook_deliveries",

@@ -6,3 +6,4 @@ pub mod health_reporter;
 pub mod rejudge_runner;
 pub mod steward;
 pub mod storage_monitor;
+pub mod verification_runner;

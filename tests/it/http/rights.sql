@@ -51,6 +51,18 @@ insert into problem_files (id, tenant, sha256, bytes) values ('$id', 'judge', re
 insert into problem_file_chunks select id, 0, decode('$zip', 'hex') from problem_files where id = '$id';
 insert into problem_version_files
 select v.id, f.id from problem_versions v, problem_files f where v.problem_id = '$id' and f.sha256 = repeat('0', 64);
+insert into verifications (id, version_id, is_checker_only, started_by, deadline_at, finished_at, plan)
+values ('$id', '$id', false, 'private-data', clock_timestamp(), clock_timestamp(), '{
+    "lane": "rejudge", "time_rule": {"percent": 500, "resolution_ms": 1000}, "skipped": [],
+    "warnings": ["tenant-error"],
+    "entries": [{
+        "stage": "measure", "index": 0, "path": "a.py", "label": "accepted", "language": "python", "options": {},
+        "ending": {"has_passed_all_cases": true, "has_checker_failed": false, "trial": {
+            "path": "a.py", "language": "python", "expected": "accepted", "verdict": "accepted", "agrees": true,
+            "time_ms": 500, "time_limit_ms": 1000, "submission_id": "$id"
+        }}
+    }]
+}');
 
 delete from instances;
 insert into instances (instance_id, hostname, version, troubles)

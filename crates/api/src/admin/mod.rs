@@ -23,6 +23,7 @@ pub mod statistics;
 pub mod streams;
 pub mod submission_texts;
 pub mod submissions;
+pub mod verifications;
 pub mod webhooks;
 
 mod preview;

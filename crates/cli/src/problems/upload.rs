@@ -12,6 +12,7 @@ use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::problem::{CheckerPoints, Convention, Layout, Policy, UploadOptions};
 
 use super::report::{describe, describe_changes, offer_comparison};
+use super::verify::compile_checker;
 use crate::operation::{CommandOutput, refused};
 
 #[derive(Args)]
@@ -146,7 +147,18 @@ pub(super) async fn upload(session: Session<'_>, arguments: &Arguments) -> Outco
         let upload = Upload::begin(session, &arguments.id, options)?.dry_run(arguments.dry_run);
         upload.finish(session, Input::Local(arguments.path.clone()), arguments.upload_bytes, ()).await
     };
-    output(session, uploaded.await)
+    let mut uploaded = match uploaded.await {
+        Ok(uploaded) if !uploaded.dry_run && uploaded.current.has_jury_program() => uploaded,
+        other => return output(session, other),
+    };
+    // The version is stored, so nothing here may fail the command.
+    let of_compiler = compile_checker(session, &arguments.id).await.unwrap_or_else(|_| {
+        vec!["the checker or interactor was not compiled; try it with `judge-relay problems verify`".to_owned()]
+    });
+    let mut text = text(session.tenant, &uploaded);
+    text.extend(of_compiler.iter().map(|warning| format!("\nwarning: {}", warning.replace('\n', "\n    "))));
+    uploaded.warnings.extend(of_compiler);
+    Ok(CommandOutput::of(&uploaded, text, true))
 }
 
 /// The output of a command that may add a version.

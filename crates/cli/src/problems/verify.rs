@@ -1,22 +1,28 @@
-//! `problems verify`.
+//! `problems verify`, and the compilation of a checker after its upload.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use clap::Args;
-use judge_relay_operations::problems::verify::{Trial, Verification, Verified, VerifyOptions};
+use judge_relay_operations::problems::report;
+use judge_relay_operations::problems::verify::{self, CompileFailure, StartVerification, Trial, Verification};
 use judge_relay_operations::{Outcome, Session};
+use serde::Serialize;
 
 use crate::operation::CommandOutput;
+
+const POLL: Duration = Duration::from_millis(200);
+/// The longest wait of an upload for the compiler.
+const COMPILE_WAIT: Duration = Duration::from_secs(45);
 
 #[derive(Args)]
 pub(super) struct Arguments {
     /// The problem's id.
     id: String,
     /// The lane in which the solutions wait.
-    #[arg(long, default_value = "rejudge")]
+    #[arg(long, default_value = verify::DEFAULT_LANE)]
     lane: String,
     /// The longest wait for all verdicts.
-    #[arg(long, value_name = "SECONDS", default_value_t = 600)]
+    #[arg(long, value_name = "SECONDS", default_value_t = verify::DEFAULT_TIMEOUT_SECONDS.unsigned_abs().into())]
     timeout: u64,
     /// If the time limit is a guess, store the one that follows from the accepted solutions as a new version.
     #[arg(long)]
@@ -26,34 +32,92 @@ pub(super) struct Arguments {
     pypy: bool,
 }
 
-pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
-    let options = VerifyOptions {
-        lane: &arguments.lane,
-        timeout: Duration::from_secs(arguments.timeout),
-        uses_pypy: arguments.pypy,
-        stores_time_limit: arguments.store_time_limit,
-    };
-    let verification = Verification::begin(session, &arguments.id, options).await?;
-    if verification.count() > 0 {
-        err!(
-            "Solutions to judge: {}. Waiting for the verdicts, at most {} s.",
-            verification.count(),
-            arguments.timeout
-        );
-    }
-    let verified = verification.finish(session).await?;
-    Ok(CommandOutput::of(&verified, text(&verified), verified.passed))
+/// The JSON of the command.
+#[derive(Serialize)]
+struct Verified {
+    #[serde(flatten)]
+    verification: Verification,
+    /// The new version with the derived time limit.
+    stored_version: Option<i32>,
 }
 
-fn text(verified: &Verified) -> String {
-    let Verified { solutions, skipped, slowest_accepted, version, .. } = verified;
+pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
+    let command = StartVerification {
+        checker_only: None,
+        derive_time_limit: Some(arguments.store_time_limit),
+        pypy: Some(arguments.pypy),
+        lane: Some(arguments.lane.clone()),
+        timeout_seconds: Some(i32::try_from(arguments.timeout).unwrap_or(i32::MAX)),
+    };
+    let started = verify::start(session, &arguments.id, command.into()).await?;
+    let count = started.solutions.len() + started.waiting.len();
+    if count > 0 {
+        err!("Solutions to judge: {count}. Waiting for the verdicts, at most {} s.", arguments.timeout);
+    }
+    let mut verification = follow(session, started, Duration::MAX).await?;
+    let current_ms = report::find(session, &arguments.id, Some(verification.version)).await?.definition.limits.time_ms;
+    let mut stored_version = None;
+    match (verification.derived_time_limit_ms, arguments.store_time_limit) {
+        (Some(_), true) => {
+            stored_version = Some(verify::store_time_limit(session, verification.id).await?.current.version);
+        }
+        (Some(_), false) => verification
+            .warnings
+            .push(format!("submissions still get the guess of {current_ms} ms; replace it with --store-time-limit")),
+        (None, true) if verification.derives_time_limit => verification.passed = false,
+        (None, true) => {
+            verification.warnings.push(format!("the time limit of {current_ms} ms is no guess, so it stays"))
+        }
+        (None, false) => {}
+    }
+    let verified = Verified { verification, stored_version };
+    Ok(CommandOutput::of(&verified, text(&verified), verified.verification.passed))
+}
+
+/// Compiles the problem's checker and interactor if a judger runs, and returns the warnings about them.
+pub(super) async fn compile_checker(session: Session<'_>, problem_id: &str) -> Outcome<Vec<String>> {
+    if !verify::can_compile(session).await? {
+        return Ok(Vec::new());
+    }
+    let command = StartVerification { checker_only: Some(true), ..StartVerification::default() };
+    let started = verify::start(session, problem_id, command.into()).await?;
+    let Verification { finished, compile_failures, mut warnings, .. } = follow(session, started, COMPILE_WAIT).await?;
+    for CompileFailure { program, message } in compile_failures {
+        warnings
+            .push(format!("the {program} does not compile, so no submission can be judged:\n{}", message.trim_end()));
+    }
+    if !finished {
+        warnings.push(format!(
+            "the checker or interactor was not compiled within {} s; the problem's page in the dashboard will show \
+             the result",
+            COMPILE_WAIT.as_secs()
+        ));
+    }
+    Ok(warnings)
+}
+
+/// Returns the verification at its end, or after `wait`. The command takes the steps too, so it ends without a replica.
+async fn follow(session: Session<'_>, mut verification: Verification, wait: Duration) -> Outcome<Verification> {
+    let start = Instant::now();
+    while !verification.finished && start.elapsed() < wait {
+        verify::advance(session, verification.id).await?;
+        verification = verify::read(session, verification.id).await?;
+        if !verification.finished {
+            tokio::time::sleep(POLL).await;
+        }
+    }
+    Ok(verification)
+}
+
+fn text(Verified { verification: verified, stored_version }: &Verified) -> String {
+    let Verification { solutions, skipped, slowest_accepted, version, .. } = verified;
     let mut lines: Vec<String> = solutions.iter().map(describe).collect();
     lines.extend(skipped.iter().map(|one| format!("skipped  {}: {}", one.path, one.reason)));
     if let Some(Trial { path, time_ms: Some(time_ms), time_limit_ms, .. }) = slowest_accepted {
         lines.push(format!("Slowest accepted: {time_ms} ms of {time_limit_ms} ms, {path}."));
     }
     lines.extend(verified.derived_time_limit_ms.map(|time| format!("Derived time limit: {time} ms.")));
-    lines.extend(verified.stored_version.map(|number| format!("It is stored as version {number}.")));
+    lines.extend(stored_version.map(|number| format!("It is stored as version {number}.")));
     lines.extend(verified.warnings.iter().map(|warning| format!("warning: {warning}")));
     let agreeing = solutions.iter().filter(|trial| trial.agrees).count();
     lines.push(match solutions.len() {
@@ -71,7 +135,7 @@ fn describe(trial: &Trial) -> String {
     text.extend(trial.failing_case.as_ref().map(|case| format!(" in {case}")));
     text.extend(trial.time_ms.map(|time| format!(", {time} ms")));
     text.extend(trial.score.zip(trial.max_score).map(|(score, most)| format!(", {score} of {most} points")));
-    let message = trial.message.as_deref().filter(|_| !trial.agrees).unwrap_or_default();
-    text.extend(message.lines().map(|line| format!("\n         {line}")));
+    let details = trial.message.iter().chain(&trial.error_output).filter(|_| !trial.agrees);
+    text.extend(details.flat_map(|detail| detail.lines()).map(|line| format!("\n         {line}")));
     text
 }

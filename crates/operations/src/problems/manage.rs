@@ -87,7 +87,7 @@ pub async fn restore(session: Session<'_>, problem_id: &str, number: i32) -> Out
 }
 
 /// Adds a version with the content of `next`, whose files are stored.
-async fn replace(session: Session<'_>, current: &Version, next: &Version) -> Outcome<UploadedProblem> {
+pub(super) async fn replace(session: Session<'_>, current: &Version, next: &Version) -> Outcome<UploadedProblem> {
     let warning = Support::read(session).await?.check(&next.definition)?;
     let changes = difference::between(session, current, next).await?;
     let new = NewVersion {

@@ -8,6 +8,7 @@ pub mod previous_options;
 pub mod public;
 pub mod report;
 pub mod runs;
+pub mod sources;
 pub mod support;
 pub mod upload;
 pub mod verify;

@@ -155,6 +155,11 @@ impl From<&Version> for ProblemVersion {
 }
 
 impl ProblemVersion {
+    /// Whether it has a checker or an interactor.
+    pub fn has_jury_program(&self) -> bool {
+        self.judging != "comparison"
+    }
+
     /// The time factors as an upload takes them: `java=2,python=3.5`.
     pub fn time_factors_text(&self) -> String {
         let factors: Vec<String> =

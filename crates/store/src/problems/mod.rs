@@ -1,16 +1,17 @@
 //! Uploaded problems with their versions and [`files`], and the programs that run without a submission: [`runs`] and
-//! [`trials`].
+//! the [`trials`] of [`verifications`].
 //!
 //! An [`upload`] stores its files first, one chunk per statement, and then adds the version in a short transaction.
 //! Retention deletes replaced versions that no request names, and then the files that no version names.
 //!
-//! Tables: `problem_versions`, `problem_version_files`, `problem_files`, `problem_file_chunks`.
+//! Tables: `problem_versions`, `problem_version_files`, `problem_files`, `problem_file_chunks`, `verifications`.
 //!
 //! Invariants:
 //!
 //! * A change of a problem is a new version, and a version's number is never used again.
 //! * Readers find a file only once a version names it.
 //! * Runs and trials are stored under hidden tenants, so they are in no list, counter or event.
+//! * A trial is submitted or cancelled in the transaction that records this in its verification.
 
 pub mod deletion;
 pub mod downloads;
@@ -20,6 +21,7 @@ pub mod listing;
 pub mod runs;
 pub mod trials;
 pub mod upload;
+pub mod verifications;
 
 use chrono::{DateTime, Utc};
 use diesel::OptionalExtension;
@@ -47,14 +49,17 @@ pub struct Version {
 }
 
 impl Version {
-    /// Whether a version with this content would change nothing. It does not matter which options led to it.
+    /// Whether a version with this content would change nothing. It does not matter which options led to it,
+    /// or how the checker's file was named.
     pub fn has_content(&self, definition: &Definition, details: &Details) -> bool {
         let own = &self.details;
         let is_named = details.options.as_ref().is_some_and(|options| options.contains_key("name"));
         let has_details = match &own.options {
             // The upload of this version knew none of the other details.
             None => own.samples == details.samples && own.is_open == details.is_open && !is_named,
-            Some(_) => *own == Details { options: own.options.clone(), ..details.clone() },
+            Some(_) => {
+                *own == Details { options: own.options.clone(), jury_files: own.jury_files.clone(), ..details.clone() }
+            }
         };
         has_details && self.definition == *definition
     }

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use diesel_async::{AsyncConnection, RunQueryDsl};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::problem::Definition;
 use judge_relay_protocol::problem::stored::StoredRequest;
@@ -14,19 +14,25 @@ use crate::db::hidden_tenant::HiddenTenant;
 use crate::db::sql::sql_file;
 use crate::{Pool, StoreError, StoreResult};
 
-pub async fn submit(pool: &Pool, version: &Version, lane: &str, request: &StoredRequest) -> StoreResult<SubmissionId> {
+pub struct NewTrial {
+    pub id: SubmissionId,
+    pub lane: String,
+    pub request: StoredRequest,
+}
+
+pub(super) async fn submit(connection: &mut AsyncPgConnection, version: &Version, trial: &NewTrial) -> StoreResult<()> {
+    let lane = &trial.lane;
     let statement = sql_file!(
         "submit_trial.sql",
-        shadow_id = Uuid::now_v7(),
+        shadow_id = trial.id.0,
         intent_id = Uuid::now_v7(),
         tenant = HiddenTenant::Shadows.of(&version.tenant),
         problem_id = &version.problem_id,
         lane,
-        request = request.text()
+        request = trial.request.text()
     );
-    let added: Vec<Uuid> = statement.load(&mut pool.get().await?).await?;
-    let missing = || StoreError::Refused(format!("lane {lane} was deleted just now"));
-    added.into_iter().next().map(SubmissionId).ok_or_else(missing)
+    let added: Vec<Uuid> = statement.load(connection).await?;
+    if added.is_empty() { Err(StoreError::Refused(format!("lane {lane} was deleted just now"))) } else { Ok(()) }
 }
 
 /// What the judge has said, for those of the trials in which the checker or interactor has failed.

@@ -17,6 +17,7 @@ mod pairs;
 mod polygon;
 #[path = "../../../../fuzz/src/package.rs"]
 pub mod properties;
+mod verification_routes;
 mod verify;
 
 use std::ffi::OsStr;

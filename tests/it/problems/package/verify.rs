@@ -1,5 +1,6 @@
 //! `problems verify` before a real judger.
 
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
 use super::folder;
@@ -124,6 +125,46 @@ async fn a_failing_checker_is_quoted() {
 
     let warnings = problems(&service, &["verify", "p", "--timeout=0"]).await["warnings"].to_string();
     assert!(warnings.contains("not tried") && !warnings.contains("check the checker"), "{warnings}");
+}
+
+#[actix::test]
+async fn mistakes_in_a_problems_programs_are_shown() {
+    let service = start("cpp,python").await;
+    run_cases(&service, &[&an_upload_compiles_its_checker, &a_crash_shows_its_error_output]).await;
+    let notices = service.read("/v1/status", ADMIN_TOKEN).await["problems"].to_string();
+    assert!(!notices.contains("checker_failing") && !notices.contains("dead_letters"), "{notices}");
+}
+
+async fn an_upload_compiles_its_checker(service: &TestApp<Processes>) {
+    let header = "@output_validator/v.h\nint one();\nint two();\n";
+    let skipped = "#ifdef LOCAL\n#include \"v.h\"\n#endif\n";
+    for (kind, files, expected) in [
+        ("", format!("{header}@output_validator/v.cc\n{skipped}int main() {{ return 42 }}\n"), Some("v.cc:4:")),
+        ("", format!("{header}three\n@output_validator/v.cc\n#include \"v.h\"\nint main() {{}}\n"), Some("v.h:3:")),
+        ("", format!("{header}@output_validator/v.cc\n#include \"v.h\"\nint main() {{ return 42; }}\n"), None),
+        ("interactive", "@output_validator/talk.py\n\nprint(\n".to_owned(), Some("talk.py\", line 2")),
+        ("interactive", "@output_validator/talk.py\nimport sys\nopen(sys.argv[1])\n".to_owned(), None),
+    ] {
+        let files = format!("@problem.yaml\nvalidation: custom {kind}\n@data/secret/1.in\n@data/secret/1.ans\n{files}");
+        let folder = folder(&files_of(files.as_bytes()));
+        let path = folder.path().to_str().unwrap().to_owned();
+        let url = service.database_url().to_owned();
+        let upload = move || run_on(&url, &["problems", "upload", "compiled", &path, "--time-limit-ms=1000"]);
+        let output = tokio::task::spawn_blocking(upload).await.unwrap();
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success(), "{output:?}");
+        assert_eq!(text.contains("does not compile"), expected.is_some(), "{text}");
+        assert!(expected.map_or(!text.contains("warning"), |place| text.contains(place)), "{text}");
+    }
+}
+
+async fn a_crash_shows_its_error_output(service: &TestApp<Processes>) {
+    let files = format!("{CASES}@submissions/accepted/a.py\n@include/python/main.py\nimport solution\nmisspelt_name\n");
+    let folder = folder(&files_of(files.as_bytes()));
+    problems(service, &["upload", "crash", folder.path().to_str().unwrap()]).await;
+    let url = service.database_url().to_owned();
+    let output = tokio::task::spawn_blocking(move || run_on(&url, &["problems", "verify", "crash"])).await.unwrap();
+    assert!(String::from_utf8_lossy(&output.stdout).contains("NameError: name 'misspelt_name'"), "{output:?}");
 }
 
 async fn a_part_of_the_points_gives_a_limit(service: &TestApp<Processes>) {

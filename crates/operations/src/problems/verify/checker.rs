@@ -1,54 +1,143 @@
-//! Tries the checker on the jury's answer of the first case, with a program that prints that answer.
+//! Tries a problem's checker or interactor: it is compiled, or a program prints the jury's answer for it.
+//!
+//! To be compiled, it is judged as if it were a submission. A mistake is then a verdict and no system error, so
+//! nothing is retried, and no notice pages anybody.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use judge_relay_protocol::Verdict;
-use judge_relay_protocol::problem::stored::{LanguageOptions, StoredRequest};
-use judge_relay_protocol::problem::{Definition, Judging, Label, Limits, MEMORY_MIB, NamedFiles, TIME_MS};
+use judge_relay_protocol::job::result::ProblemProgram;
+use judge_relay_protocol::languages::extension_of;
+use judge_relay_protocol::problem::{Definition, Judging, Limits, MEMORY_MIB, NamedFiles, TIME_MS};
+use judge_relay_store::delivery::controller;
+use judge_relay_store::problems::Version;
+use serde::Serialize;
+use utoipa::ToSchema;
 
-use super::trials::{Entry, Trial, Trials};
-use crate::Outcome;
-use crate::problems::cases;
+use super::plan::{Entry, Plan, Stage};
+use super::trials::Ending;
+use crate::problems::support::Support;
+use crate::problems::{cases, sources};
+use crate::{Outcome, Session};
 
 /// With its escapes, such an answer fits into heng's request and into a constant of Java.
 const ANSWER_BYTES_MAX: u64 = 32 << 10;
+/// Enough for an interpreter to find a syntax error. Without its arguments, a checker may never end.
+const START_MS: u32 = 2_000;
+/// These languages have no compiler. The judger checks the syntax of a program that fails.
+const SCRIPT_LANGUAGES: [&str; 3] = ["javascript", "pypy", "python"];
 
-/// Returns a warning, and no failure, because an answer need not be a valid output.
-pub async fn try_on_answer(trials: &Trials<'_>) -> Outcome<Option<String>> {
-    let stored = &trials.version.definition;
-    let Judging::Checker(checker) = &stored.judging else { return Ok(None) };
-    if trials.start.elapsed() >= trials.options.timeout {
-        return Ok(Some("the checker was not tried, because the time was up; raise --timeout".to_owned()));
+/// A checker or interactor that does not compile, or has a syntax error.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct CompileFailure {
+    pub program: ProblemProgram,
+    /// The compiler's message, with the author's file names and lines.
+    pub message: String,
+}
+
+/// Whether a judger runs that could compile a checker now.
+pub async fn can_compile(session: Session<'_>) -> Outcome<bool> {
+    let now = session.store(controller::read(session.pool)).await?.now;
+    let report = session.store(controller::report(session.pool)).await?;
+    let is_running = report.is_some_and(|report| report.is_fresh(now) && report.has_judger());
+    Ok(is_running && Support::read(session).await?.has_jobs())
+}
+
+pub async fn plan_compilation(session: Session<'_>, version: &Version, plan: &mut Plan) -> Outcome<()> {
+    let can_compile = can_compile(session).await?;
+    for (index, (role, jury)) in version.definition.jury_programs().enumerate() {
+        if can_compile {
+            let entry = Entry::new(Stage::Compile, index, role.as_str(), &jury.program.language);
+            plan.entries.push(Entry { options: jury.program.options.clone(), ..entry });
+        } else {
+            plan.warnings.push(format!("the {role} was not compiled: that needs a running `judge-relay judger`"));
+        }
     }
-    let cases::ProblemCase { name, answer, .. } = cases::read(trials.session, trials.version, 1).await?;
-    // The judge needs the checker's language anyway.
-    let language = checker.program.language.clone();
-    let Some(source) = printing(&language, &answer.text).filter(|_| answer.bytes <= ANSWER_BYTES_MAX) else {
-        return Ok(Some(format!(
-            "the checker was not tried, because the answer of {name} is no text of at most {ANSWER_BYTES_MAX} bytes"
-        )));
+    Ok(())
+}
+
+pub fn rules_of_compilation(stored: &Definition) -> Definition {
+    let first_case = rules_of_answer(stored);
+    Definition {
+        limits: Limits { time_ms: START_MS, ..first_case.limits },
+        judging: Judging::HengComparison,
+        after_interactor: None,
+        checker_points: None,
+        defines_eval: false,
+        ..first_case
+    }
+}
+
+/// `index` is the program's place in [`Definition::jury_programs`]. The error is a warning that it was not compiled.
+pub fn compile_failure(version: &Version, index: usize, ending: &Ending) -> Result<Option<CompileFailure>, String> {
+    let Some((program, jury)) = version.definition.jury_programs().nth(index) else { return Ok(None) };
+    let Some(verdict) = ending.trial.verdict else {
+        return Err(format!("the {program} was not compiled: {}", ending.trial.message.as_deref().unwrap_or_default()));
     };
-    let first_case = Definition {
-        cases: vec![name.clone()],
+    let is_script = SCRIPT_LANGUAGES.contains(&jury.program.language.as_str());
+    let has_failed = !verdict.is_eligible() || (is_script && ending.compile_message.is_some());
+    let message = ending.compile_message.as_deref().unwrap_or(verdict.as_str());
+    Ok(has_failed.then(|| CompileFailure { program, message: renamed(version, index, message) }))
+}
+
+/// A message of the version's checker or interactor with the author's name for its file, unless it has both.
+pub fn with_file_name(version: &Version, message: &str) -> String {
+    if version.definition.jury_programs().count() == 1 { renamed(version, 0, message) } else { message.to_owned() }
+}
+
+/// The judger names a source `src`. In C and C++, its line markers bring the author's names.
+fn renamed(version: &Version, index: usize, message: &str) -> String {
+    let language = version.definition.jury_programs().nth(index).map(|(_, jury)| jury.program.language.as_str());
+    match (language, sources::file_name(version, index)) {
+        (Some("c" | "cpp") | None, _) | (_, None) => message.to_owned(),
+        (Some(language), Some(name)) => message.replace(&format!("src.{}", extension_of(language)), name),
+    }
+}
+
+pub async fn plan_answer(session: Session<'_>, version: &Version, plan: &mut Plan) -> Outcome<()> {
+    let Judging::Checker(checker) = &version.definition.judging else { return Ok(()) };
+    let name = version.definition.cases.first().map_or("", String::as_str);
+    // The judge needs the checker's language anyway.
+    let language = &checker.program.language;
+    match printing_answer(session, version, language).await? {
+        Some(_) => plan.entries.push(Entry::new(Stage::Answer, 0, name, language)),
+        None => plan.warnings.push(format!(
+            "the checker was not tried, because the answer of {name} is no text of at most {ANSWER_BYTES_MAX} bytes"
+        )),
+    }
+    Ok(())
+}
+
+/// The source of a program that prints the answer of the first case.
+pub async fn printing_answer(session: Session<'_>, version: &Version, language: &str) -> Outcome<Option<String>> {
+    let answer = cases::read(session, version, 1).await?.answer;
+    Ok(printing(language, &answer.text).filter(|_| answer.bytes <= ANSWER_BYTES_MAX))
+}
+
+pub fn rules_of_answer(stored: &Definition) -> Definition {
+    Definition {
+        cases: stored.cases.iter().take(1).cloned().collect(),
         limits: Limits { time_ms: *TIME_MS.end(), memory_mib: *MEMORY_MIB.end(), ..stored.limits },
+        time_percent: BTreeMap::new(),
         named_files: NamedFiles::default(),
         groups: Vec::new(),
         languages: BTreeSet::new(),
         included: BTreeMap::new(),
         ..stored.clone()
-    };
-    let request = StoredRequest { version: trials.version.id, language, options: LanguageOptions::new(), source };
-    let entry = Entry { path: name, label: Label::Accepted, request };
-    let failed = trials.judge(&first_case, &[entry]).await?.pop().filter(|trial| !trial.agrees);
-    Ok(failed.as_ref().map(warning))
+    }
 }
 
-fn warning(trial: &Trial) -> String {
+/// A rejection is a warning, and no failure, because an answer need not be a valid output.
+pub fn warning_of_answer(ending: &Ending) -> Option<String> {
+    (!ending.trial.agrees).then(|| warning(ending))
+}
+
+fn warning(Ending { trial, has_checker_failed, .. }: &Ending) -> String {
     let case = &trial.path;
     let verdict = trial.verdict.map_or("no verdict", |verdict| verdict.as_str());
     let message = trial.message.as_deref().unwrap_or("it left no message").trim();
     let has_rejected = matches!(trial.verdict, Some(Verdict::WrongAnswer | Verdict::PresentationError));
-    if has_rejected || trial.has_checker_failed {
+    if has_rejected || *has_checker_failed {
         format!(
             "the checker gives {verdict} for the jury's answer of {case}; unless that answer is no valid output, \
              check the checker and its convention: {message}"

@@ -1,0 +1,152 @@
+//! The programs that a verification judges, and what became of each. It is stored as JSON.
+
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::job::SOURCE_BYTES_MAX;
+use judge_relay_protocol::languages::BuiltInLanguage;
+use judge_relay_protocol::problem::request::source_room;
+use judge_relay_protocol::problem::stored::{LanguageOptions, StoredRequest};
+use judge_relay_protocol::problem::{Label, SkippedSolution, TimeRule};
+use judge_relay_store::delivery::controller;
+use judge_relay_store::problems::Version;
+use judge_relay_store::problems::verifications::VerificationRow;
+use serde::{Deserialize, Serialize};
+
+use super::trials::Ending;
+use super::{StartVerification, checker, time_limit};
+use crate::problems::sources;
+use crate::problems::support::Support;
+use crate::{OperationError, Outcome, Session};
+
+#[derive(Default, Serialize, Deserialize)]
+pub struct Plan {
+    pub lane: String,
+    /// By this rule, a time limit is derived.
+    pub time_rule: Option<TimeRule>,
+    /// In the order of their stages.
+    pub entries: Vec<Entry>,
+    pub skipped: Vec<SkippedSolution>,
+    pub warnings: Vec<String>,
+}
+
+/// The programs of a stage are judged together, and by the same rules, once the earlier stages have ended.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Stage {
+    /// The interactor and the checker are compiled.
+    Compile,
+    /// The accepted solutions get the longest time limit, so that one can be derived.
+    Measure,
+    Solutions,
+    /// The checker gets the jury's answer of the first case.
+    Answer,
+}
+
+/// A program to judge.
+#[derive(Serialize, Deserialize)]
+pub struct Entry {
+    pub stage: Stage,
+    /// Its place among the version's solutions, or among its interactor and checker.
+    pub index: usize,
+    pub path: String,
+    pub label: Label,
+    pub language: String,
+    pub options: LanguageOptions,
+    /// `None` until its stage begins.
+    pub submission: Option<SubmissionId>,
+    pub ending: Option<Ending>,
+}
+
+impl Entry {
+    pub fn new(stage: Stage, index: usize, path: &str, language: &str) -> Entry {
+        Entry {
+            stage,
+            index,
+            path: path.to_owned(),
+            label: Label::Accepted,
+            language: language.to_owned(),
+            options: LanguageOptions::new(),
+            submission: None,
+            ending: None,
+        }
+    }
+
+    pub fn request(&self, version: uuid::Uuid, source: String) -> StoredRequest {
+        StoredRequest { version, language: self.language.clone(), options: self.options.clone(), source }
+    }
+}
+
+impl Plan {
+    pub async fn make(
+        session: Session<'_>,
+        version: &Version,
+        lane: &str,
+        command: &StartVerification,
+    ) -> Outcome<Plan> {
+        let mut plan = Plan { lane: lane.to_owned(), ..Plan::default() };
+        if command.checker_only == Some(true) {
+            checker::plan_compilation(session, version, &mut plan).await?;
+            return Ok(plan);
+        }
+        plan.time_rule = time_limit::rule(version, command.derive_time_limit == Some(true));
+        plan.add_solutions(session, version, command).await?;
+        checker::plan_answer(session, version, &mut plan).await?;
+        plan.entries.sort_by_key(|entry| entry.stage);
+        Ok(plan)
+    }
+
+    pub fn of(row: &VerificationRow) -> Outcome<Plan> {
+        Plan::deserialize(&row.plan).map_err(|_| {
+            OperationError::NotNow(
+                "another release of judge-relay has stored this verification; verify again".to_owned(),
+            )
+        })
+    }
+
+    pub fn in_stage(&self, stage: Stage) -> impl Iterator<Item = &Entry> {
+        self.entries.iter().filter(move |entry| entry.stage == stage)
+    }
+
+    async fn add_solutions(
+        &mut self,
+        session: Session<'_>,
+        version: &Version,
+        command: &StartVerification,
+    ) -> Outcome<()> {
+        let has_jobs = Support::read(session).await?.has_jobs();
+        let report = session.store(controller::report(session.pool)).await?;
+        let sandboxes = report.and_then(|report| report.sandboxes).unwrap_or_default();
+        let works =
+            |language: &str| sandboxes.iter().flat_map(|sandbox| &sandbox.languages).any(|name| name == language);
+        let room = if has_jobs { SOURCE_BYTES_MAX } else { source_room(&version.definition) };
+        self.skipped.clone_from(&version.definition.skipped_solutions);
+        for (index, solution) in version.definition.solutions.iter().enumerate() {
+            let program = &solution.program;
+            let source = sources::text(session, program).await?;
+            let names_pypy = source.lines().next().is_some_and(|line| line.starts_with("#!") && line.contains("pypy"));
+            let language = match program.language.as_str() {
+                "python" if command.pypy == Some(true) || (names_pypy && works("pypy")) => "pypy",
+                other => other,
+            };
+            let is_measured = self.time_rule.is_some() && solution.label == Label::Accepted;
+            let stage = if is_measured { Stage::Measure } else { Stage::Solutions };
+            // A judge with typed jobs finds standard and class itself, as for a contestant's source.
+            let options = if has_jobs { LanguageOptions::new() } else { program.options.clone() };
+            let entry = Entry { label: solution.label, options, ..Entry::new(stage, index, &solution.path, language) };
+            let request = entry.request(version.id, source);
+            let bytes = if has_jobs { request.source.len() } else { request.source_bytes() };
+            let path = solution.path.clone();
+            let is_optional = BuiltInLanguage::named(language).is_some_and(|built_in| built_in.is_optional);
+            if !version.definition.takes(language) {
+                self.skipped.push(SkippedSolution { path, reason: format!("the problem does not take {language}") });
+            } else if bytes > room {
+                let reason = format!("a request for this problem has room for only {room} bytes of source");
+                self.skipped.push(SkippedSolution { path, reason });
+            } else if is_optional && !works(language) {
+                self.skipped.push(SkippedSolution { path, reason: format!("no sandbox has the language {language}") });
+            } else {
+                self.entries.push(entry);
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,130 @@
+//! A verification as every front end shows it.
+
+use chrono::{DateTime, Utc};
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::problem::{Label, SkippedSolution};
+use judge_relay_store::problems::Version;
+use judge_relay_store::problems::verifications::VerificationRow;
+use serde::Serialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::checker::{self, CompileFailure};
+use super::plan::{Plan, Stage};
+use super::time_limit;
+use super::trials::Trial;
+
+/// The progress and the result of verifying one version of a problem.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Verification {
+    pub id: Uuid,
+    pub problem_id: String,
+    pub version: i32,
+    pub checker_only: bool,
+    pub started_at: DateTime<Utc>,
+    /// Until then, the other fields can change.
+    pub finished: bool,
+    /// The solutions that have been judged, or will get no verdict.
+    pub solutions: Vec<Trial>,
+    /// The solutions that are still to be judged.
+    pub waiting: Vec<WaitingSolution>,
+    pub skipped: Vec<SkippedSolution>,
+    /// With `checker_only`: the programs that do not compile.
+    pub compile_failures: Vec<CompileFailure>,
+    /// Of the accepted solutions, the one that comes closest to its time limit.
+    pub slowest_accepted: Option<Trial>,
+    /// The limit that follows from the accepted solutions. The others are judged with it.
+    pub derived_time_limit_ms: Option<u32>,
+    pub warnings: Vec<String>,
+    /// It has finished, there are solutions, and all agree. With `checker_only`: all programs have compiled.
+    pub passed: bool,
+    /// Whether it tries to derive a time limit.
+    #[serde(skip)]
+    pub derives_time_limit: bool,
+}
+
+/// A solution that has no result yet.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct WaitingSolution {
+    pub path: String,
+    pub language: String,
+    pub expected: Label,
+}
+
+impl Verification {
+    pub(super) fn of(row: &VerificationRow, plan: &Plan, version: &Version) -> Verification {
+        let mut report = Verification {
+            id: row.id,
+            problem_id: version.problem_id.clone(),
+            version: version.number,
+            checker_only: row.is_checker_only,
+            started_at: row.started_at,
+            finished: row.is_finished,
+            solutions: Vec::new(),
+            waiting: Vec::new(),
+            skipped: plan.skipped.clone(),
+            compile_failures: Vec::new(),
+            slowest_accepted: None,
+            derived_time_limit_ms: None,
+            warnings: Vec::new(),
+            passed: false,
+            derives_time_limit: plan.time_rule.is_some(),
+        };
+        report.add_entries(plan, version);
+        report.add_time_limit(plan, version);
+        report.add_accepted();
+        report.warnings.extend(plan.warnings.iter().cloned());
+        report.warnings.extend(row.failure.iter().map(|why| format!("the verification was given up: {why}")));
+        let is_right = if row.is_checker_only {
+            report.compile_failures.is_empty() && report.warnings.is_empty()
+        } else {
+            !report.solutions.is_empty() && report.solutions.iter().all(|trial| trial.agrees)
+        };
+        report.passed = is_right && row.is_finished && row.failure.is_none();
+        report
+    }
+
+    fn add_entries(&mut self, plan: &Plan, version: &Version) {
+        for entry in &plan.entries {
+            match (entry.stage, &entry.ending) {
+                (Stage::Measure | Stage::Solutions, Some(ending)) => self.solutions.push(ending.trial.clone()),
+                (Stage::Measure | Stage::Solutions, None) => self.waiting.push(WaitingSolution {
+                    path: entry.path.clone(),
+                    language: entry.language.clone(),
+                    expected: entry.label,
+                }),
+                (Stage::Compile, Some(ending)) => match checker::compile_failure(version, entry.index, ending) {
+                    Ok(failure) => self.compile_failures.extend(failure),
+                    Err(warning) => self.warnings.push(warning),
+                },
+                (Stage::Answer, Some(ending)) => self.warnings.extend(checker::warning_of_answer(ending)),
+                (Stage::Compile | Stage::Answer, None) => {}
+            }
+        }
+    }
+
+    fn add_time_limit(&mut self, plan: &Plan, version: &Version) {
+        match time_limit::derived(plan, &version.definition) {
+            Some(Ok(time_ms)) => {
+                self.derived_time_limit_ms = Some(time_ms);
+                let definition = time_limit::applied(&version.definition, time_ms);
+                for trial in &mut self.solutions {
+                    trial.time_limit_ms = definition.time_ms(&trial.language);
+                }
+            }
+            Some(Err(why)) => self.warnings.insert(0, format!("no time limit can be derived: {why}")),
+            None => {}
+        }
+    }
+
+    fn add_accepted(&mut self) {
+        let share = |one: &&Trial| one.time_ms.unwrap_or(0).saturating_mul(1_000_000) / i64::from(one.time_limit_ms);
+        let accepted = self.solutions.iter().filter(|one| one.expected == Label::Accepted && one.agrees);
+        for Trial { path, .. } in accepted.clone().filter(|one| one.verdict != Some(Verdict::Accepted)) {
+            self.warnings.push(format!(
+                "the validator accepts {path} with only a part of the points; check it, unless nobody can earn all"
+            ));
+        }
+        self.slowest_accepted = accepted.max_by_key(share).cloned();
+    }
+}

@@ -1,0 +1,149 @@
+//! One step of a verification: it records the trials that have ended, or begins the next stage.
+
+use judge_relay_protocol::SubmissionId;
+use judge_relay_protocol::problem::{Definition, TIME_MS};
+use judge_relay_protocol::submission::State;
+use judge_relay_store::StoreError;
+use judge_relay_store::db::hidden_tenant::HiddenTenant;
+use judge_relay_store::delivery::submissions;
+use judge_relay_store::problems::trials::{self, NewTrial};
+use judge_relay_store::problems::verifications::{self, Step, VerificationRow};
+use judge_relay_store::problems::{Version, deletion};
+use uuid::Uuid;
+
+use super::plan::{Entry, Plan, Stage};
+use super::trials::Ending;
+use super::{checker, time_limit};
+use crate::problems::sources;
+use crate::{OperationError, Outcome, Session};
+
+/// The most trials whose result one step reads. Each may have ten megabytes.
+const ENDINGS_MAX: usize = 20;
+
+/// Takes the next step of a verification of any tenant, if there is one. Several processes may call it at once.
+pub async fn advance(session: Session<'_>, id: Uuid) -> Outcome<()> {
+    let Some((row, version)) = super::find_in_any_tenant(session, id).await? else { return Ok(()) };
+    if row.is_finished {
+        return Ok(());
+    }
+    let session = Session { tenant: &version.tenant, by: &row.started_by, ..session };
+    let failure = match step(session, &row, &version).await {
+        Err(OperationError::NotNow(why) | OperationError::Store(StoreError::Refused(why))) => why,
+        Err(OperationError::NotFound(what)) => format!("a {what} that it needs was deleted"),
+        other => return other,
+    };
+    session.store(verifications::give_up(session.pool, &row, &failure)).await
+}
+
+async fn step(session: Session<'_>, row: &VerificationRow, version: &Version) -> Outcome<()> {
+    if HiddenTenant::DeletedProblems.matches(&version.tenant) {
+        return Err(OperationError::NotNow(deletion::DELETED.to_owned()));
+    }
+    let mut plan = Plan::of(row)?;
+    let mut submitted = Vec::new();
+    let mut cancelled = Vec::new();
+    if plan.entries.iter().any(|entry| open_trial(entry).is_some()) {
+        let ended = record_endings(session, row, version, &mut plan).await?;
+        if ended.is_empty() {
+            return Ok(());
+        }
+        let unjudged = ended.iter().filter(|ending| ending.trial.verdict.is_none());
+        cancelled.extend(unjudged.map(|ending| ending.trial.submission_id));
+    } else {
+        submitted = begin_stage(session, row, version, &mut plan).await?;
+    }
+    let is_last = plan.entries.iter().all(|entry| entry.ending.is_some());
+    let step = Step { plan: serde_json::json!(plan), is_last, submitted, cancelled };
+    session.store(verifications::save(session.pool, row, version, step)).await
+}
+
+fn open_trial(entry: &Entry) -> Option<Uuid> {
+    entry.submission.filter(|_| entry.ending.is_none()).map(|id| id.0)
+}
+
+/// It does not wait for the retries after a checker has failed.
+async fn record_endings(
+    session: Session<'_>,
+    row: &VerificationRow,
+    version: &Version,
+    plan: &mut Plan,
+) -> Outcome<Vec<Ending>> {
+    let ids: Vec<Uuid> = plan.entries.iter().filter_map(open_trial).collect();
+    let states = session.store(submissions::states(session.pool, &ids)).await?;
+    let mut failures = session.store(trials::checker_failures(session.pool, &ids)).await?;
+    let mut ended = Vec::new();
+    for place in 0..plan.entries.len() {
+        let entry = &plan.entries[place];
+        let Some(id) = open_trial(entry).filter(|_| ended.len() < ENDINGS_MAX) else { continue };
+        let state = states.get(&id).and_then(|(_, state)| state.known());
+        let failure = failures.remove(&id).map(|message| checker::with_file_name(version, &message));
+        if failure.is_some() || row.is_overdue || !matches!(state, Some(State::Pending | State::Judging)) {
+            let definition = rules(version, plan, entry.stage);
+            let ending = Ending::read(session, &definition, entry, SubmissionId(id), failure).await?;
+            ended.push(ending.clone());
+            plan.entries[place].ending = Some(ending);
+        }
+    }
+    Ok(ended)
+}
+
+async fn begin_stage(
+    session: Session<'_>,
+    row: &VerificationRow,
+    version: &Version,
+    plan: &mut Plan,
+) -> Outcome<Vec<NewTrial>> {
+    let Some(stage) = plan.entries.iter().find(|entry| entry.submission.is_none()).map(|entry| entry.stage) else {
+        return Ok(Vec::new());
+    };
+    if stage == Stage::Answer && row.is_overdue {
+        plan.entries.retain(|entry| entry.stage != stage);
+        plan.warnings.push("the checker was not tried, because the time was up; raise the timeout".to_owned());
+        return Ok(Vec::new());
+    }
+    let judged_by = store_rules(session, version, &rules(version, plan, stage), stage).await?;
+    let mut submitted = Vec::new();
+    for entry in plan.entries.iter_mut().filter(|entry| entry.stage == stage) {
+        let request = entry.request(judged_by, source(session, version, entry).await?);
+        let id = SubmissionId(Uuid::now_v7());
+        entry.submission = Some(id);
+        submitted.push(NewTrial { id, lane: plan.lane.clone(), request });
+    }
+    Ok(submitted)
+}
+
+/// The rules by which the programs of a stage are judged.
+fn rules(version: &Version, plan: &Plan, stage: Stage) -> Definition {
+    let stored = &version.definition;
+    match stage {
+        Stage::Compile => checker::rules_of_compilation(stored),
+        Stage::Measure => time_limit::applied(stored, *TIME_MS.end()),
+        Stage::Solutions => match time_limit::derived(plan, stored) {
+            Some(Ok(time_ms)) => time_limit::applied(stored, time_ms),
+            _ => stored.clone(),
+        },
+        Stage::Answer => checker::rules_of_answer(stored),
+    }
+}
+
+/// Returns the id of a version that has these rules.
+async fn store_rules(session: Session<'_>, version: &Version, definition: &Definition, stage: Stage) -> Outcome<Uuid> {
+    if *definition == version.definition {
+        return Ok(version.id);
+    }
+    let mut model = version.clone();
+    // A checker is compiled without that macro.
+    model.details.online_judge &= stage != Stage::Compile;
+    session.store(trials::add_variant(session.pool, &model, definition, session.by)).await
+}
+
+async fn source(session: Session<'_>, version: &Version, entry: &Entry) -> Outcome<String> {
+    let definition = &version.definition;
+    let missing = || OperationError::NotFound("file");
+    let program = match entry.stage {
+        Stage::Compile => definition.jury_programs().nth(entry.index).map(|(_, jury)| &jury.program),
+        Stage::Measure | Stage::Solutions => definition.solutions.get(entry.index).map(|solution| &solution.program),
+        Stage::Answer => return checker::printing_answer(session, version, &entry.language).await?.ok_or_else(missing),
+    };
+    sources::text(session, program.ok_or_else(missing)?).await
+}

@@ -1,0 +1,46 @@
+//! Derives a time limit from the accepted solutions.
+
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::problem::{Definition, Limits, TIME_MS, TimeRule};
+use judge_relay_store::problems::Version;
+
+use super::plan::{Plan, Stage};
+use super::trials::Ending;
+
+/// The rule by which to derive a limit. Pairs have none, and older versions do not tell whether theirs is a guess.
+pub fn rule(version: &Version, is_requested: bool) -> Option<TimeRule> {
+    let details = &version.details;
+    let may_be_guess = details.is_time_limit_guessed || details.options.is_none();
+    details.time_rule.or(is_requested.then_some(TimeRule::LEGACY)).filter(|_| may_be_guess)
+}
+
+pub fn applied(definition: &Definition, time_ms: u32) -> Definition {
+    Definition { limits: Limits { time_ms, ..definition.limits }, ..definition.clone() }
+}
+
+/// The limit, or why there is none. `None` if none is wanted, or while accepted solutions are judged.
+pub fn derived(plan: &Plan, definition: &Definition) -> Option<Result<u32, String>> {
+    let accepted: Vec<&Ending> =
+        plan.in_stage(Stage::Measure).map(|entry| entry.ending.as_ref()).collect::<Option<_>>()?;
+    Some(derive(definition, plan.time_rule?, &accepted))
+}
+
+/// A solution's time counts divided by the factor of its language.
+fn derive(definition: &Definition, rule: TimeRule, accepted: &[&Ending]) -> Result<u32, String> {
+    let mut trials = accepted.iter().map(|ending| &ending.trial);
+    if let Some(open) = trials.find(|trial| matches!(trial.verdict, None | Some(Verdict::TimeLimitExceeded))) {
+        return Err(format!("{} did not finish", open.path));
+    }
+    let base_ms = |Ending { trial, .. }: &Ending| {
+        let percent = definition.time_percent.get(&trial.language).copied().unwrap_or(100).max(1);
+        u32::try_from(trial.time_ms.unwrap_or(0)).unwrap_or(u32::MAX).saturating_mul(100).div_ceil(percent)
+    };
+    let passed = accepted.iter().copied().filter(|ending| ending.has_passed_all_cases);
+    let slowest = passed.map(base_ms).max().ok_or("no accepted solution passed")?;
+    let time_ms = rule.limit_ms(slowest);
+    let longest = time_ms * u64::from(definition.time_percent.values().copied().fold(100, u32::max)) / 100;
+    match u32::try_from(time_ms) {
+        Ok(time_ms) if longest <= u64::from(*TIME_MS.end()) => Ok(time_ms),
+        _ => Err(format!("it would be {longest} ms, and may be {}; state one, or verify with PyPy", TIME_MS.end())),
+    }
+}

@@ -1,0 +1,163 @@
+//! Verifications of a problem's version. Any process may take the next step of one; the first to save it wins.
+
+use chrono::{DateTime, Utc};
+use diesel::OptionalExtension;
+use diesel_async::{AsyncConnection, RunQueryDsl};
+use judge_relay_protocol::SubmissionId;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::Version;
+use super::trials::{self, NewTrial};
+use crate::audit::{self, Action, DONE};
+use crate::db::hidden_tenant::HiddenTenant;
+use crate::db::sql::{row, sql};
+use crate::operator::cancel;
+use crate::{Pool, StoreResult};
+
+/// The most unfinished verifications of one version.
+pub const OPEN_MAX: i64 = 5;
+
+row! {
+    pub struct VerificationRow {
+        pub id: Uuid,
+        pub version_id: Uuid,
+        pub is_checker_only: bool,
+        pub plan: Value,
+        pub revision: i32,
+        pub failure: Option<String>,
+        pub started_by: String,
+        pub started_at: DateTime<Utc>,
+        pub is_overdue: bool,
+        pub is_finished: bool,
+    }
+}
+
+pub struct NewVerification<'a> {
+    pub version: &'a Version,
+    pub is_checker_only: bool,
+    pub plan: Value,
+    pub timeout_seconds: i32,
+    pub by: &'a str,
+}
+
+/// Adds a verification, and deletes those of its version that ended over a day ago. `None`: too many are unfinished.
+pub async fn add(pool: &Pool, new: NewVerification<'_>) -> StoreResult<Option<Uuid>> {
+    let NewVerification { version, is_checker_only, plan, timeout_seconds, by } = new;
+    let statement = sql!(
+        "with expired as (
+             delete from verifications
+             where (version_id, is_checker_only) = ({version_id}, {is_checker_only})
+                 and finished_at < clock_timestamp() - interval '1 day'
+         )
+         insert into verifications (id, version_id, is_checker_only, plan, started_by, deadline_at)
+         select {id}, {version_id}, {is_checker_only}, {plan}, {by},
+             clock_timestamp() + {timeout_seconds} * interval '1 second'
+         where (select count(*) from verifications where version_id = {version_id} and finished_at is null) < {open_max}
+         returning id",
+        id = Uuid::now_v7(),
+        version_id = version.id,
+        is_checker_only,
+        plan,
+        by,
+        timeout_seconds,
+        open_max = OPEN_MAX
+    );
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            let added: Option<Uuid> = statement.get_result(connection).await.optional()?;
+            if added.is_some() {
+                let details = json!({"tenant": version.tenant, "version": version.number});
+                let action = if is_checker_only { "problem.compile" } else { "problem.verify" };
+                let action = Action { actor: by, action, target: &version.problem_id, outcome: DONE, details };
+                audit::record(connection, &action).await?;
+            }
+            Ok(added)
+        })
+        .await
+}
+
+/// The verification with this id, of whichever tenant.
+pub async fn read(pool: &Pool, id: Uuid) -> StoreResult<Option<VerificationRow>> {
+    let statement = sql!(
+        "select id, version_id, is_checker_only, plan, revision, failure, started_by, started_at,
+             deadline_at <= clock_timestamp() as is_overdue, finished_at is not null as is_finished
+         from verifications where id = {id}",
+        id
+    );
+    Ok(statement.get_result(&mut pool.get().await?).await.optional()?)
+}
+
+/// The id of the version's newest verification of this kind.
+pub async fn newest(pool: &Pool, version_id: Uuid, is_checker_only: bool) -> StoreResult<Option<Uuid>> {
+    let statement = sql!(
+        "select id from verifications where (version_id, is_checker_only) = ({version_id}, {is_checker_only})
+         order by id desc limit 1",
+        version_id,
+        is_checker_only
+    );
+    Ok(statement.get_result(&mut pool.get().await?).await.optional()?)
+}
+
+/// Up to `limit` unfinished verifications of all tenants, whose id follows `after`.
+pub async fn unfinished(pool: &Pool, after: Uuid, limit: i64) -> StoreResult<Vec<Uuid>> {
+    let statement = sql!(
+        "select id from verifications where finished_at is null and id > {after} order by id limit {limit}",
+        after,
+        limit
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
+}
+
+/// What one step has decided.
+pub struct Step {
+    pub plan: Value,
+    pub is_last: bool,
+    pub submitted: Vec<NewTrial>,
+    /// Trials that ended without a verdict. They must not be retried, or leave dead letters.
+    pub cancelled: Vec<SubmissionId>,
+}
+
+/// Does nothing if the verification has changed since `read`.
+pub async fn save(pool: &Pool, read: &VerificationRow, version: &Version, step: Step) -> StoreResult<()> {
+    let Step { plan, is_last, submitted, cancelled } = step;
+    let statement = sql!(
+        "update verifications
+         set plan = {plan}, revision = revision + 1, finished_at = case when {is_last} then clock_timestamp() end
+         where (id, revision) = ({id}, {revision})",
+        id = read.id,
+        revision = read.revision,
+        plan,
+        is_last
+    );
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            if statement.execute(connection).await? == 0 {
+                return Ok(());
+            }
+            if !cancelled.is_empty() {
+                let shadows = HiddenTenant::Shadows.of(&version.tenant);
+                cancel::withdraw(connection, &shadows, &cancelled, &read.started_by).await?;
+            }
+            for trial in &submitted {
+                trials::submit(connection, version, trial).await?;
+            }
+            Ok(())
+        })
+        .await
+}
+
+/// Ends a verification whose next step cannot be taken, unless it has changed since `read`.
+pub async fn give_up(pool: &Pool, read: &VerificationRow, failure: &str) -> StoreResult<()> {
+    let statement = sql!(
+        "update verifications set failure = {failure}, revision = revision + 1, finished_at = clock_timestamp()
+         where (id, revision) = ({id}, {revision})",
+        id = read.id,
+        revision = read.revision,
+        failure
+    );
+    statement.execute(&mut pool.get().await?).await?;
+    Ok(())
+}

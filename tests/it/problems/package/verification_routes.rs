@@ -1,0 +1,106 @@
+//! Verifications through the routes, and their steps.
+
+use judge_relay_lab::variables::ADMIN_TOKEN;
+use judge_relay_operations::problems::manage;
+use judge_relay_operations::problems::verify::{self, StartVerification};
+use judge_relay_operations::{OperationError, Session};
+use serde_json::{Value, json};
+
+use crate::harness::app::TestApp;
+use crate::harness::database::TestDatabase;
+use crate::harness::engine::PATIENCE;
+use crate::harness::problems::{upload_zip, zip_of};
+use crate::harness::wait::until_equal;
+
+const START: &str = "/v1/admin/problems/p/verifications";
+
+async fn upload(database: &TestDatabase, answer: &str) {
+    let zip = zip_of(&[
+        ("1.in", "1\n"),
+        ("1.out", answer),
+        ("submissions/accepted/a.py", "print(1)"),
+        ("submissions/wrong_answer/b.py", "print(2)"),
+    ]);
+    upload_zip(&database.pool, "default", "p", &zip, Default::default()).await.unwrap();
+}
+
+fn session(database: &TestDatabase) -> Session<'_> {
+    Session { pool: &database.pool, tenant: "default", by: "the test", store_limit: PATIENCE }
+}
+
+#[actix::test]
+async fn a_site_verifies_and_stores_the_limit() {
+    let app = TestApp::builder().judger("python").replicas(2).serve().await;
+    upload(&app.database, "1\n").await;
+    app.act(ADMIN_TOKEN, "/v1/admin/lanes/rejudge:pause", &Value::Null).await.json_with(200);
+    let started = app.act(ADMIN_TOKEN, START, &json!({"derive_time_limit": true})).await;
+    let address = started.header("location").unwrap().to_owned();
+    let report = started.json_with(202);
+    assert_eq!(json!([report["finished"], report["waiting"][1]["expected"]]), json!([false, "wrong_answer"]));
+    let store = format!("{address}:store-time-limit");
+    app.act(ADMIN_TOKEN, &store, &Value::Null).await.problem(409);
+
+    app.act(ADMIN_TOKEN, "/v1/admin/lanes/rejudge:resume", &Value::Null).await.json_with(200);
+    until_equal("finished", true, async || app.read(&address, ADMIN_TOKEN).await["finished"].clone()).await;
+    let report = app.read(&address, ADMIN_TOKEN).await;
+    assert_eq!(json!([report["passed"], report["waiting"]]), json!([true, []]), "{report:#}");
+    assert_eq!(app.database.row("select count(*) from submissions").await, "2");
+    let stored = app.act(ADMIN_TOKEN, &store, &Value::Null).await.json_with(201);
+    assert_eq!(stored["time_limit_ms"], report["derived_time_limit_ms"]);
+    assert_eq!(stored["time_limit_guessed"], false);
+
+    upload(&app.database, "2\n").await;
+    app.act(ADMIN_TOKEN, &store, &Value::Null).await.problem(409);
+}
+
+#[tokio::test]
+async fn concurrent_steps_submit_once_and_a_timeout_cancels() {
+    let database = TestDatabase::fresh().await;
+    let session = session(&database);
+    upload(&database, "1\n").await;
+    let id = verify::start(session, "p", StartVerification::default().into()).await.unwrap().id;
+    futures_util::future::try_join_all((0..4).map(|_| verify::advance(session, id))).await.unwrap();
+    assert_eq!(database.rows("select state from submissions").await, ["pending", "pending"]);
+
+    database.execute("update verifications set deadline_at = clock_timestamp()").await;
+    verify::advance(session, id).await.unwrap();
+    let report = verify::read(session, id).await.unwrap();
+    assert!(report.finished && !report.passed && report.solutions.len() == 2, "{report:?}");
+    assert_eq!(database.rows("select state from submissions").await, ["cancelled", "cancelled"]);
+}
+
+#[tokio::test]
+async fn verifications_are_bounded_and_end_with_their_problem() {
+    let database = TestDatabase::fresh().await;
+    let session = session(&database);
+    upload(&database, "1\n").await;
+    let start = async || verify::start(session, "p", StartVerification::default().into()).await;
+    let mut ids = Vec::new();
+    for _ in 0..5 {
+        ids.push(start().await.unwrap().id);
+    }
+    assert!(matches!(start().await, Err(OperationError::NotNow(_))));
+
+    manage::delete(session, "p").await.unwrap();
+    for id in ids {
+        verify::advance(session, id).await.unwrap();
+    }
+    assert_eq!(database.row("select count(failure), count(finished_at) from verifications").await, "5 5");
+    assert_eq!(database.row("select count(*) from submissions").await, "0");
+}
+
+#[tokio::test]
+async fn a_step_reads_twenty_results() {
+    let database = TestDatabase::fresh().await;
+    let session = session(&database);
+    let solutions = (0..21).map(|number| format!("submissions/accepted/{number}.py"));
+    let files: Vec<_> = solutions.chain(["1.in", "1.out"].map(str::to_owned)).map(|path| (path, "")).collect();
+    upload_zip(&database.pool, "default", "p", &zip_of(&files), Default::default()).await.unwrap();
+    let command = StartVerification { timeout_seconds: Some(0), ..StartVerification::default() };
+    let id = verify::start(session, "p", command.into()).await.unwrap().id;
+    for expected in [(21, false), (1, false), (0, true)] {
+        verify::advance(session, id).await.unwrap();
+        let report = verify::read(session, id).await.unwrap();
+        assert_eq!((report.waiting.len(), report.finished), expected);
+    }
+}
