@@ -13,7 +13,8 @@ use crate::error::ApiError;
 use crate::openapi_routes::REPORT_REFUSED;
 use crate::query::{QueryString, query};
 
-const PAGE_DEFAULT: u16 = 100;
+pub const PAGE_DEFAULT: u16 = 100;
+const SORTED_PAGES_MAX: usize = 5;
 
 query! {
     /// Which submissions count.
@@ -94,8 +95,26 @@ pub async fn download_results(call: Call<Read>, query: QueryString<(ResultsQuery
     Ok(HttpResponse::Ok().content_type("text/csv; charset=utf-8").insert_header(disposition).body(text))
 }
 
+/// The users after `after`, as many as a reader may sort at once. A table without a scope is costlier, and gets fewer.
+pub async fn for_sorting(
+    api: &Api,
+    caller: &Caller,
+    conditions: ResultsQuery,
+    after: Option<String>,
+) -> Result<ResultTable, ApiError> {
+    let filter = conditions.filter();
+    let has_scope = filter.contest_id.is_some() || filter.course_id.is_some() || filter.problem_id.is_some();
+    let mut table = page_in_turn(api, caller, &filter, after.unwrap_or_default(), PAGE_MAX).await?;
+    let pages_max = if has_scope { SORTED_PAGES_MAX } else { 1 };
+    for _ in 1..pages_max {
+        let Some(after) = table.next.take() else { break };
+        table.append(page_in_turn(api, caller, &filter, after, PAGE_MAX).await?);
+    }
+    Ok(table)
+}
+
 /// The page that a query names.
-pub async fn page(
+async fn page(
     api: &Api,
     caller: &Caller,
     (conditions, paging): (ResultsQuery, UserPaging),

@@ -20,6 +20,7 @@ const SCRIPTS: &str = concat!(
     include_str!("assets/differences.js"),
     include_str!("assets/actions.js"),
     include_str!("assets/runs.js"),
+    include_str!("assets/problems.js"),
     include_str!("assets/chooser.js"),
     include_str!("assets/copy.js"),
     include_str!("assets/tables.js"),
@@ -36,6 +37,7 @@ const STYLES: &str = concat!(
     include_str!("assets/explanations.css"),
     include_str!("assets/rejudges.css"),
     include_str!("assets/results.css"),
+    include_str!("assets/problems.css"),
     include_str!("assets/overview.css"),
     include_str!("assets/charts.css"),
 );

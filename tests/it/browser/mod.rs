@@ -18,6 +18,7 @@ mod proxy;
 mod reader;
 mod results;
 mod safety;
+mod verification;
 mod webhooks;
 mod why_wrong;
 

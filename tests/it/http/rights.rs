@@ -61,7 +61,8 @@ fn routes() -> impl Iterator<Item = Route> {
 /// The page of routes is generated, so it would follow a mistake in the code. These rules do not.
 #[test]
 fn permissions_follow_the_rules() {
-    const PRIVATE_PARTS: [&str; 5] = ["/request", "/source", "/report", "/zip", "/cases/{number}"];
+    const PRIVATE_PARTS: [&str; 6] =
+        ["/request", "/source", "/report", "/zip", "/cases/{number}", "/verifications/{id}"];
     for route in routes().filter(|route| route.path.starts_with("/v1/") && !route.path.ends_with("/live")) {
         let is_read = route.method == "GET";
         let expected = match route.path.split('/').skip(2).collect::<Vec<_>>()[..] {
@@ -301,6 +302,10 @@ impl Route {
             );
             rows(database, &shadow).await;
         }
+        if self.path.ends_with(":store-time-limit") {
+            let current = format!("(select id from problem_versions where problem_id = '{id}' and number = 2)");
+            rows(database, &format!("update verifications set version_id = {current} where id = '{id}'")).await;
+        }
         if self.path.ends_with("items:cancel") {
             let waiting = format!("update rejudge_items set state = 'waiting', message = null where batch_id = '{id}'");
             rows(database, &waiting).await;
@@ -359,6 +364,7 @@ async fn every_read_shows_each_caller_only_what_the_manual_allows() {
         ("our-client", DATA, "/v1/submissions /v1/submissions/{id} /v1/events"),
         ("our-viewer", DATA, "/v1/admin/readers /v1/status /v1/admin/problems /dashboard/problems/{id}"),
         ("our-operator", SOURCE, "/v1/admin/problems/{problem_id}/cases/{number}"),
+        ("our-operator", TENANT_ERROR, "/v1/admin/verifications/{id} /dashboard/problems/{id}"),
         ("our-operator", SOURCE, "/v1/admin/submissions/{id}/request /v1/admin/dead-letters/{id}"),
         ("our-operator", TENANT_ERROR, "/v1/submissions/{id} /v1/admin/dead-letters /v1/admin/quarantine"),
         (

@@ -96,6 +96,7 @@ async function act(form, button) {
   const paragraphs = warnings.map((text) => make("p", {}, apiText(text)));
   // The confirmation of an upload has shown them.
   if (warnings.length && !form.dataset.uploading) await ask(`${title}: ${words.done}`, paragraphs);
+  if (form.dataset.uploading) await compileChecker(form, done);
   if (form.dataset.then) {
     // The tenant follows the id, if another one was named.
     const [place, query] = form.dataset.then.split("?");
@@ -106,8 +107,11 @@ async function act(form, button) {
   await refresh();
 }
 
-/** @param {unknown} error */
-async function showFailure(error) {
+/**
+ * @param {unknown} error
+ * @param {HTMLFormElement} [form]
+ */
+async function showFailure(error, form) {
   if (isSignedOut) return askToSignIn();
   /** @type {ApiObject} */
   const { type, title, detail, problems } = error instanceof ApiError ? error.details : { title: String(error) };
@@ -118,8 +122,11 @@ async function showFailure(error) {
     connect();
     if (document.body.dataset.form !== before) return toast(words.signedIn);
   }
-  const content = [title, detail].filter(Boolean).map((text) => make("p", {}, apiText(text)));
-  for (const { path, rule } of problems ?? []) content.push(make("p", {}, make("code", {}, path), " ", apiText(rule)));
+  const content = [title, detail].filter(Boolean).map((text) => make("p", {}, apiText(text, form)));
+  for (const { path, rule } of problems ?? []) {
+    const place = path === "$" ? [] : [make("code", {}, path), " "];
+    content.push(make("p", {}, ...place, apiText(rule, form)));
+  }
   await ask(words.failed, content);
 }
 
@@ -134,7 +141,7 @@ document.addEventListener("submit", async (event) => {
   button.ariaDisabled = "true";
   try {
     const action = button.dataset.run ? runProgram : act;
-    await action(form, button).catch(showFailure);
+    await action(form, button).catch((error) => showFailure(error, form));
   } finally {
     busyForms.delete(form);
     button.ariaDisabled = null;

@@ -1,11 +1,17 @@
 // Modal dialogs.
 
+/** @type {WeakMap<HTMLElement, HTMLFormElement>} The upload whose fields a text names as options. */
+const uploadsOfTexts = new WeakMap();
+
 /**
  * English text of the API, which `ask` translates.
  * @param {string} text
+ * @param {HTMLFormElement} [form] The form that it is about.
  */
-function apiText(text) {
-  return make("span", { "data-translate": "" }, text);
+function apiText(text, form) {
+  const span = make("span", { "data-translate": "" }, text);
+  if (form?.dataset.uploading) uploadsOfTexts.set(span, form);
+  return span;
 }
 
 /**
@@ -25,7 +31,11 @@ async function translateTexts(parent) {
   // If this fails, the English is better than no dialog.
   const response = fetch(`${root}translate`, { method: "POST", body, signal: AbortSignal.timeout(10_000) });
   const texts = new Map(Object.entries(await response.then((answer) => answer.json()).catch(() => ({}))));
-  for (const span of spans) span.replaceChildren(...withCode(texts.get(span.textContent) ?? span.textContent));
+  for (const span of spans) {
+    const text = texts.get(span.textContent) ?? span.textContent;
+    const upload = uploadsOfTexts.get(span);
+    span.replaceChildren(...withCode(upload ? withFieldLabels(upload, text) : text));
+  }
 }
 
 /**

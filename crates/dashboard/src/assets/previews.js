@@ -131,7 +131,9 @@ function uploadPreviewOf(form, response) {
     if (before || after) line.append(": ", shownValue("", [before, after].filter(Boolean).join(" → ")));
     return line;
   });
-  const warnings = response.warnings.map((/** @type {string} */ text) => make("p", { class: "alarm" }, apiText(text)));
+  const warnings = response.warnings.map((/** @type {string} */ text) =>
+    make("p", { class: "alarm" }, apiText(text, form)),
+  );
   const changes = response.changed ? make("ul", { class: "problem-changes" }, ...lines) : form.dataset.unchanged;
   return [...warnings, make("p", {}, changes ?? "")];
 }

@@ -25,15 +25,15 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
         form.act.stack data-method="PUT" data-url=(context.api("admin/problems/")) data-then=(context.to("problems/"))
             data-confirm=(context.label(L::UploadConfirm)) data-ask=(context.label(L::UploadEffect))
             data-uploading=(context.label(L::UploadRuns)) data-unchanged=(context.label(L::UploadChangedNothing))
-            data-labels=(problem_changes::labels(context)) {
+            data-labels=(problem_changes::labels(context)) data-field=(context.label(L::FieldNamed)) {
             p.quiet { (context.label(L::UploadHelp)) }
             div.grid {
-                @if let Some(id) = problem_id { input type="hidden" name="problem_id" value=(id); } @else {
-                    (chooser::often_new(context, "problem_id", NameKind::Problem))
-                }
                 label {
                     span { (context.label(L::UploadZip)) }
                     input type="file" name="zip" accept=".zip,.kpp" required;
+                }
+                @if let Some(id) = problem_id { input type="hidden" name="problem_id" value=(id); } @else {
+                    (chooser::often_new(context, "problem_id", NameKind::Problem))
                 }
                 (fields.text("name", L::Name, ""))
                 (fields.limits())
@@ -121,7 +121,7 @@ pub(super) fn delete(context: &PageContext, version: &ProblemVersion) -> Markup 
 }
 
 /// The address of a route of the version's problem.
-fn route(context: &PageContext, version: &ProblemVersion, rest: &str) -> String {
+pub(super) fn route(context: &PageContext, version: &ProblemVersion, rest: &str) -> String {
     context.api(&format!("admin/problems/{}{rest}", utf8_percent_encode(&version.problem_id, NON_ALPHANUMERIC)))
 }
 

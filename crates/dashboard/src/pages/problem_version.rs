@@ -13,8 +13,11 @@ use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::submissions::program_form;
-use crate::pages::{problem_activity, problem_case, problem_changes, problem_form, problems, rejudge_form, scores};
-use crate::parts::{at_least, verbatim, with_code};
+use crate::pages::{
+    problem_activity, problem_case, problem_changes, problem_checker, problem_form, problem_verification, problems,
+    rejudge_form, scores,
+};
+use crate::parts::{at_least, verbatim};
 
 /// `id` names a version, or a problem and thus its current version.
 async fn find(session: Session<'_>, id: &str) -> Outcome<ProblemReport> {
@@ -50,10 +53,15 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
                 @else { (problem_form::restore(context, shown)) }
             }
         }
+        (problem_checker::notice(context, &shown.problem_id, &submissions(context, &shown.problem_id, &[])).await?)
         (outdated(context, &shown.problem_id, report.outdated_verdicts))
         section.sheet.stack {
             (facts(context, shown))
-            @if shown.time_limit_guessed { p { (with_code(context.label(L::ProblemGuessHelp))) } }
+            @if shown.time_limit_guessed { p { (context.label(L::ProblemGuessHelp)) } }
+        }
+        @if context.may_operate() {
+            @if shown.has_jury_program() { (problem_checker::section(context, shown, is_current).await?) }
+            (problem_verification::section(context, shown, is_current).await?)
         }
         (problem_activity::section(context, &report).await)
         @if is_current && context.may_operate() { (program_form::for_problem(context, &shown.problem_id).await?) }

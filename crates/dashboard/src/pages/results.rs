@@ -1,10 +1,14 @@
 //! The table of users by problems. A cell links to its submission.
 
+use std::ops::Range;
+
 use chrono::{DateTime, Utc};
 use judge_relay_api::error::ApiError;
-use judge_relay_api::query::FromQuery;
-use judge_relay_api::results::{self, ResultsQuery};
-use judge_relay_operations::reports::results::{ResultCell, ResultFilter, ResultProblem, ResultRow, ResultTable};
+use judge_relay_api::query::{FromQuery, Parameters, Query};
+use judge_relay_api::results::{self, PAGE_DEFAULT, ResultsQuery, UserPaging};
+use judge_relay_operations::reports::results::{
+    ResultCell, ResultFilter, ResultProblem, ResultRow, ResultTable, RowOrder,
+};
 use judge_relay_store::operator::rejudge_batches::undecided::{self, OpenComparison};
 use judge_relay_store::reports::names::NameKind;
 use judge_relay_store::reports::search::choices::{self, Choice, Scopes};
@@ -16,7 +20,7 @@ use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::rejudge_form;
 use crate::pages::scores::rounded;
-use crate::parts::{empty, number, pager_with_labels, tenant_field, time_input, verbatim};
+use crate::parts::{empty, number, tenant_field, time_input, verbatim};
 use crate::{chooser, panels};
 
 /// A whole tenant can have thousands of problems.
@@ -24,9 +28,25 @@ const COLUMNS_MAX: usize = 60;
 /// So many contests, and as many courses, are offered as links. The fields suggest the others.
 const LINKED_MAX: usize = 8;
 const TRUST: &str = "trust_submitted_at";
+/// Only this page has these parameters: the order of the rows, and how many of them precede the first one shown.
+const SORT: &str = "sort";
+const SKIP: &str = "skip";
 
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
-    let results = results::page(&context.api, &context.caller, context.query.read()?).await?;
+    let (conditions, paging): (ResultsQuery, UserPaging) =
+        Query::parse(&context.query_text).without(SORT).without(SKIP).read()?;
+    let mut parameters = Parameters::lenient(&context.query);
+    let order = match parameters.word(SORT, &["solved", "points"]).as_deref() {
+        Some("solved") => RowOrder::Solved,
+        Some(_) => RowOrder::Points,
+        None => RowOrder::Name,
+    };
+    let skip = parameters.number(SKIP, 0, u16::MAX).unwrap_or(0);
+    parameters.check()?;
+    let mut results = results::for_sorting(&context.api, &context.caller, conditions, paging.after).await?;
+    results.sort_rows(order);
+    let start = usize::from(skip).min(results.items.len());
+    let rows = start..results.items.len().min(start + usize::from(paging.limit.unwrap_or(PAGE_DEFAULT)));
     let comparisons = open_comparisons(context, &results).await?;
     let tenant = context.caller.tenant.clone();
     let scopes = panels::load(context, &context.caller.tenant, async move |pool| choices::scopes(pool, &tenant).await);
@@ -45,16 +65,38 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         (filters(context, &scopes))
         (outdated(context, &results, &comparisons))
         section.sheet.bare {
-            @if results.items.is_empty() { (empty(context, L::NoResults)) } @else { (table(context, &results)) }
+            @if results.items.is_empty() { (empty(context, L::NoResults)) }
+            @else { (table(context, &results, rows.clone(), order)) }
             (deadline(context, &results))
             @if results.has_expired_submissions() { p.table-notice { (context.label(L::ResultsHaveExpired)) } }
             @if results.problems.len() > COLUMNS_MAX {
                 p.table-notice { (context.named(L::ResultsAreCut, &COLUMNS_MAX.to_string())) }
             }
-            (pager_with_labels(context, results.next.as_deref(), L::FirstPage, L::NextPage))
+            @if !is_whole(context, &results) {
+                p.table-notice { (context.named(L::ResultsAreInParts, &number(results.items.len()))) }
+            }
+            (pager(context, &results, &rows))
         }
     };
     Ok(Page::still(context.label(L::Results), body))
+}
+
+fn is_whole(context: &PageContext, results: &ResultTable) -> bool {
+    results.next.is_none() && context.given("after").is_empty()
+}
+
+/// Leads through the sorted rows, and then to the users that did not fit into `results`.
+fn pager(context: &PageContext, results: &ResultTable, rows: &Range<usize>) -> Markup {
+    let is_first = rows.start == 0 && context.given("after").is_empty();
+    let next = if rows.end < results.items.len() {
+        Some(context.with(&[(SKIP, &rows.end.to_string())]))
+    } else {
+        results.next.as_ref().map(|after| context.with(&[("after", after), (SKIP, "")]))
+    };
+    html! { @if !is_first || next.is_some() { div.pages {
+        @if !is_first { a href=(context.with(&[("after", ""), (SKIP, "")])) { (context.label(L::FirstPage)) } }
+        @if let Some(next) = next { a rel="next" href=(next) { (context.label(L::NextPage)) } }
+    } } }
 }
 
 async fn open_comparisons(context: &PageContext, results: &ResultTable) -> Result<Vec<OpenComparison>, ApiError> {
@@ -82,8 +124,8 @@ fn scope_links(context: &PageContext, label: L, filter: &str, scopes: &[Choice])
             @let is_current = context.given(filter) == id;
             @let chosen = (filter, if is_current { "" } else { id.as_str() });
             @let name = name.as_ref().filter(|name| !name.trim().is_empty()).unwrap_or(id);
-            a.facet href=(context.with(&[("contest_id", ""), ("course_id", ""), ("after", ""), chosen])) title=(id)
-                aria-current=[is_current.then_some("true")] { span.clip { (verbatim(name)) } }
+            a.facet href=(context.with(&[("contest_id", ""), ("course_id", ""), ("after", ""), (SKIP, ""), chosen]))
+                title=(id) aria-current=[is_current.then_some("true")] { span.clip { (verbatim(name)) } }
         }
     } } }
 }
@@ -106,6 +148,7 @@ fn fields(context: &PageContext, courses: &[Choice]) -> Markup {
                 option value="true" selected[context.given(TRUST) == "true"] { (context.label(L::DeadlineBySite)) }
             }
         }
+        @if !context.given(SORT).is_empty() { input type="hidden" name=(SORT) value=(context.given(SORT)); }
         input type="hidden" name="zone" value=(context.preferences.zone.name());
         (tenant_field(context))
         button { (context.label(L::ShowResults)) }
@@ -138,8 +181,7 @@ fn outdated(context: &PageContext, results: &ResultTable, comparisons: &[OpenCom
 }
 
 fn deadline(context: &PageContext, results: &ResultTable) -> Markup {
-    let is_whole = results.next.is_none() && context.given("after").is_empty();
-    let late_label = if is_whole { L::LeftOutAsLate } else { L::LeftOutOfPageAsLate };
+    let late_label = if is_whole(context, results) { L::LeftOutAsLate } else { L::LeftOutOfPageAsLate };
     html! { @if let Ok(cut) = context.given("to").parse::<DateTime<Utc>>() {
         @let time = context.preferences.local(cut).naive_local();
         @let offset = context.preferences.offset(cut);
@@ -170,19 +212,28 @@ fn heading(context: &PageContext, filter: &str, id: &str, name: Option<&str>) ->
     }
 }
 
-fn table(context: &PageContext, results: &ResultTable) -> Markup {
+fn table(context: &PageContext, results: &ResultTable, rows: Range<usize>, order: RowOrder) -> Markup {
     let problems = &results.problems[..results.problems.len().min(COLUMNS_MAX)];
     let has_scores = results.has_scores();
+    let sorting = |own: RowOrder, value: &str, label: L| {
+        let direction = if own == RowOrder::Name { "ascending" } else { "descending" };
+        html! { th.number[own != RowOrder::Name] aria-sort=[(own == order).then_some(direction)] {
+            a.sort href=(context.with(&[(SORT, value), (SKIP, "")])) { (context.label(label)) }
+        } }
+    };
     html! { div.scroll { table.results {
         thead { tr {
-            th { (context.label(L::User)) }
-            th.number { (context.label(L::ResultSolved)) }
-            @if has_scores { th.number { (context.label(L::ScorePoints)) } }
+            (sorting(RowOrder::Name, "", L::User))
+            (sorting(RowOrder::Solved, "solved", L::ResultSolved))
+            @if has_scores { (sorting(RowOrder::Points, "points", L::ScorePoints)) }
             @for problem in problems {
-                th { (heading(context, "problem_id", &problem.problem_id, problem.problem_name.as_deref())) }
+                th {
+                    (heading(context, "problem_id", &problem.problem_id, problem.problem_name.as_deref()))
+                    small.below.solvers { (context.named(L::SolvedBy, &number(results.solvers(&problem.problem_id)))) }
+                }
             }
         } }
-        tbody { @for row in &results.items { (line(context, row, problems, has_scores)) } }
+        tbody { @for row in &results.items[rows] { (line(context, row, problems, has_scores)) } }
     } } }
 }
 

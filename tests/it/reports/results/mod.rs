@@ -67,3 +67,45 @@ async fn a_late_delivery_counts_only_on_request() {
         }
     }
 }
+
+#[actix::test]
+async fn the_page_sorts_all_users_and_the_route_keeps_its_order() {
+    let scene = scene().await;
+    let solved = [("team10", "a"), ("team10", "b"), ("team2", "a")].map(|(user, problem)| (user, problem, "Accepted"));
+    for (user, problem, kind) in solved.into_iter().chain([("team1", "a", "WrongAnswer")]) {
+        let key = format!("{user}-{problem}");
+        let new = NewSubmission { user_id: user.to_owned(), problem_id: problem.to_owned(), ..new_submission(&key) };
+        scene.database.judged(new, kind).await;
+    }
+    scene.database.execute("update submissions set tenant = 'judge'").await;
+    let session = scene.session(OPERATOR).await;
+    for (query, expected) in [
+        ("", "1 2 10"),
+        ("sort=solved", "10 2 1"),
+        ("sort=solved&limit=2", "10 2"),
+        ("sort=solved&limit=2&skip=2", "1"),
+        ("skip=4", ""),
+    ] {
+        let page = scene.page(&session, &format!("results?{query}")).await.text;
+        let rows = page.split("<tr data-key=\"team").skip(1).map(|rest| rest.split_once('"').unwrap().0);
+        assert_eq!(rows.collect::<Vec<_>>().join(" "), expected, "{query}");
+        assert!(page.contains("solved by 2") && page.contains("solved by 1"), "{query}");
+        assert_eq!(page.contains("skip=2\">"), query.ends_with("limit=2"), "{query}");
+    }
+    assert_eq!(scene.get("/v1/results", CLIENT).await.json()["items"][1]["user_id"], "team10");
+}
+
+#[actix::test]
+async fn a_large_table_is_sorted_in_parts() {
+    let scene = scene().await;
+    let of_user = |number| NewSubmission { user_id: format!("u{number:04}"), ..new_submission(&format!("{number}")) };
+    scene.database.submit_all(&Vec::from_iter((0..=1000).map(of_user))).await;
+    scene.database.execute("update submissions set tenant = 'judge'").await;
+    let session = scene.session(OPERATOR).await;
+    let page = async |query: &str| scene.page(&session, &format!("results?{query}")).await.text;
+    let last_of_part = page("skip=900").await;
+    assert!(last_of_part.contains("too large to sort") && last_of_part.contains("?after=u0999\""));
+    assert!(page("after=u0999").await.contains("u1000"));
+    let in_scope = page("problem_id=problem&skip=1000").await;
+    assert!(in_scope.contains("u1000") && !in_scope.contains("too large to sort"));
+}

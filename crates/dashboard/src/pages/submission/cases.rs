@@ -81,7 +81,7 @@ fn number_and_name(number: usize, case: &ReportedCase) -> Markup {
 }
 
 /// The messages of the built-in comparison only abbreviate the verdict.
-fn message(case: &ReportedCase) -> Option<&str> {
+pub(super) fn message(case: &ReportedCase) -> Option<&str> {
     case.extra_message.as_deref().filter(|text| !matches!(text.trim(), "" | "AC" | "WA" | "PE"))
 }
 

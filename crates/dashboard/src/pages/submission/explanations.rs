@@ -26,6 +26,9 @@ pub(super) fn section(
         pane(context, title, L::OnlyItsBeginning, excerpt, &lines(&excerpt.text, wrong_line))
     };
     let errors = &explanation.error_output;
+    // A comparison gives the difference instead, and other verdicts have the judger's own message.
+    let is_rejected = |case: &&ReportedCase| matches!(case.verdict, "wrong_answer" | "presentation_error");
+    let of_checker = case.filter(is_rejected).and_then(super::cases::message).filter(|_| wrong_line.is_none());
     html! {
         section.sheet.explanation data-key={ "explanation-" (explanation.case) } {
             h2 {
@@ -39,6 +42,12 @@ pub(super) fn section(
                 @if !explanation.public { " " span.badge.warn { (context.label(L::SecretCase)) } }
             }
             @if let Some(difference) = &explanation.difference { (first_difference(context, difference)) }
+            @if let Some(message) = of_checker {
+                div.error-output.checker-message {
+                    h3 { (context.label(L::MessageOfChecker)) }
+                    div.scroll.capped { pre.code translate="no" { (marked(message, " \t\n")) } }
+                }
+            }
             div.excerpts {
                 (data(L::ExcerptOfInput, &explanation.input, None))
                 @if let Some(expected) = &explanation.expected { (data(L::ExcerptOfExpected, expected, None)) }

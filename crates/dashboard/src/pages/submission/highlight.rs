@@ -44,7 +44,7 @@ static CLASSES: LazyLock<Vec<(Scope, &str)>> = LazyLock::new(|| {
 });
 
 /// The highlighted lines at the start of a source.
-pub(super) type Lines = Arc<Vec<Markup>>;
+pub(in crate::pages) type Lines = Arc<Vec<Markup>>;
 type Cache = VecDeque<([u8; 32], Lines)>;
 
 static CACHE: Mutex<Cache> = Mutex::new(VecDeque::new());
@@ -75,7 +75,7 @@ fn cache() -> MutexGuard<'static, Cache> {
 }
 
 /// Highlights a source. The result is empty if that takes longer than `patience`.
-pub(super) async fn lines(source: &str, extension: &'static str, patience: Duration) -> Lines {
+pub(in crate::pages) async fn lines(source: &str, extension: &'static str, patience: Duration) -> Lines {
     if source.len() > BYTES_MAX {
         return Lines::default();
     }
@@ -144,6 +144,6 @@ fn line(set: &SyntaxSet, text: &str, parser: &mut ParseState, scopes: &mut Scope
 }
 
 /// Source text without colours. Control characters become escapes, so that they cannot hide or reorder code.
-pub(super) fn plain(text: &str) -> Markup {
+pub(in crate::pages) fn plain(text: &str) -> Markup {
     html! { (text.split('\t').map(visible::line).collect::<Vec<_>>().join("\t")) }
 }

@@ -2,7 +2,7 @@
 
 mod cases;
 pub(super) mod explanations;
-mod highlight;
+pub(super) mod highlight;
 mod history;
 mod judgings;
 mod records;

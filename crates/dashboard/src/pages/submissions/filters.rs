@@ -43,6 +43,8 @@ pub(super) async fn form(context: &PageContext, lanes: &[String], text: Option<&
         Some(text) => api.store(choices::closest(&api.pool, tenant, text)).await?,
         None => Vec::new(),
     };
+    let folded = ["language", "from", "to", "state", "verdict"];
+    let folded_in_effect = folded.into_iter().filter(|filter| !context.given(filter).is_empty()).count();
     Ok(html! {
         form.sheet.stack method="get" role="search" aria-label=(context.label(L::Submissions)) {
             div.search-fields {
@@ -54,8 +56,12 @@ pub(super) async fn form(context: &PageContext, lanes: &[String], text: Option<&
                 (time_input(context, "from", L::SubmittedFrom))
                 (time_input(context, "to", L::SubmittedBefore))
                 button { (context.label(L::Search)) }
+                // On a phone, the style sheet hides the other filters until this is open.
+                details #unfold-filters { summary {
+                    (context.label(L::ShowFilters)) @if folded_in_effect > 0 { " (" (folded_in_effect) ")" }
+                } }
             }
-            details {
+            details.exact-filters {
                 summary { (context.label(L::ExactFilters)) }
                 div.grid { @for (filter, label, kind) in EXACT {
                     @match (filter, kind) {

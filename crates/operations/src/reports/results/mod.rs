@@ -10,7 +10,7 @@ use judge_relay_store::reports::names::{self, NameKind};
 pub use judge_relay_store::reports::result_table::ResultFilter;
 use judge_relay_store::reports::result_table::{self, CellPage, PageQuery};
 
-pub use self::table::{ResultCell, ResultProblem, ResultRow, ResultTable};
+pub use self::table::{ResultCell, ResultProblem, ResultRow, ResultTable, RowOrder};
 use crate::common::shell;
 use crate::{InvalidField, OperationError, Outcome, Session};
 

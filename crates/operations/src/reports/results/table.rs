@@ -1,5 +1,6 @@
 //! The table of results with its columns and totals, as the API returns it.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use chrono::{DateTime, Utc};
@@ -21,6 +22,14 @@ pub struct ResultTable {
     pub next: Option<String>,
     /// How many submissions the deadline `to` leaves out, also of users without a row. Add up all pages.
     pub late_submissions: i64,
+}
+
+/// By what the rows are sorted. The most solved problems or points come first.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum RowOrder {
+    Name,
+    Solved,
+    Points,
 }
 
 /// A column of the results.
@@ -92,7 +101,7 @@ impl ResultTable {
     }
 
     /// Adds the following page.
-    pub(super) fn append(&mut self, page: ResultTable) {
+    pub fn append(&mut self, page: ResultTable) {
         self.items.extend(page.items);
         self.next = page.next;
         self.late_submissions += page.late_submissions;
@@ -115,6 +124,25 @@ impl ResultTable {
     /// How many users have an outdated cell in this problem.
     pub fn outdated_users(&self, problem_id: &str) -> usize {
         self.items.iter().filter_map(|row| row.cells.get(problem_id)).filter(|cell| cell.outdated).count()
+    }
+
+    /// How many users have solved this problem.
+    pub fn solvers(&self, problem_id: &str) -> usize {
+        self.items.iter().filter_map(|row| row.cells.get(problem_id)).filter(|cell| cell.solved).count()
+    }
+
+    /// Sorts the rows for a reader. Users who tie are in the natural order of their names: `team2` before `team10`.
+    pub fn sort_rows(&mut self, order: RowOrder) {
+        self.items.sort_by_cached_key(|row| {
+            let solved = Reverse(row.solved);
+            let points = Reverse(row.score.unwrap_or_default());
+            let rank = match order {
+                RowOrder::Name => None,
+                RowOrder::Solved => Some((Some(solved), points, solved)),
+                RowOrder::Points => Some((None, points, solved)),
+            };
+            (rank, natural_order(row.user_name.as_ref().unwrap_or(&row.user_id)))
+        });
     }
 
     pub fn has_scores(&self) -> bool {

@@ -1,0 +1,127 @@
+//! A problem's checker and interactor: the notice while one fails, the compiler's errors, and their sources.
+
+use judge_relay_api::error::ApiError;
+use judge_relay_api::listing::patience;
+use judge_relay_operations::common::phrase::{Argument, Phrase};
+use judge_relay_operations::problems::report::{self, ProblemVersion};
+use judge_relay_operations::problems::sources::{self, JurySource};
+use judge_relay_operations::problems::verify::{self, CompileFailure, Verification};
+use judge_relay_operations::reports::status::StatusText;
+use judge_relay_protocol::job::result::ProblemProgram;
+use judge_relay_protocol::languages::extension_of;
+use maud::{Markup, html};
+
+use super::problem_verification::{start_form, warnings};
+use super::submission::highlight;
+use crate::context::PageContext;
+use crate::labels::Label as L;
+use crate::parts::{number, verbatim};
+
+/// The last lines are shown, because pasted headers come first.
+const LINES_MAX: usize = 2_000;
+
+/// The notice of the status about this problem. `submissions` is the link to those of the problem.
+pub(super) async fn notice(context: &PageContext, problem_id: &str, submissions: &str) -> Result<Markup, ApiError> {
+    let age = sources::last_failure(context.api.session(&context.caller), problem_id).await?;
+    Ok(html! { div #checker-notice data-key="notice" data-follows { @if let Some(age) = age {
+        @let values = [Argument::verbatim(problem_id), Argument::span(age)];
+        section.sheet.failing {
+            p { b { a href=(submissions) { (context.phrase(&Phrase::new(StatusText::CheckerFails, values))) } } }
+            p { (context.phrase(&Phrase::new(StatusText::CheckerAdvice, []))) }
+        }
+    } } })
+}
+
+/// For operators only.
+pub(super) async fn section(
+    context: &PageContext,
+    shown: &ProblemVersion,
+    is_current: bool,
+) -> Result<Markup, ApiError> {
+    let session = context.api.session(&context.caller);
+    let compilation = verify::newest(session, shown.id, true).await?;
+    let mut listings = Vec::new();
+    for source in sources::of_jury(session, &report::find_by_id(session, shown.id).await?).await? {
+        listings.push(listing(context, &source).await);
+    }
+    let is_open = compilation.as_ref().is_some_and(|compilation| !compilation.finished);
+    let has_failed = compilation.as_ref().is_some_and(|compilation| !compilation.compile_failures.is_empty());
+    let may_start = is_current && !is_open && compilation.as_ref().is_none_or(|compilation| !compilation.passed);
+    let title = if shown.judging == "interactor" { L::ProblemInteractor } else { L::ProblemChecker };
+    Ok(html! { section.sheet.stack.failing[has_failed] #checker data-key="checker"
+    data-follows data-unfinished[is_open] {
+        div.lead {
+            h2 { (context.label(title)) " " (state(context, compilation.as_ref())) }
+            @if may_start {
+                (start_form(context, shown, [L::CompileButton, L::CompileConfirm, L::CompileEffect], &html! {
+                    input type="hidden" name="checker_only" value="true" data-kind="json" data-default;
+                }))
+            }
+        }
+        @if let Some(compilation) = &compilation {
+            @for CompileFailure { program, message } in &compilation.compile_failures {
+                div.error-output {
+                    p.alarm { (context.named(L::DoesNotCompile, context.label(role_label(*program)))) }
+                    div.scroll.capped { pre.code translate="no" { (message) } }
+                }
+            }
+            (warnings(context, compilation))
+        }
+        @for listing in &listings { (listing) }
+    } })
+}
+
+const fn role_label(role: ProblemProgram) -> L {
+    match role {
+        ProblemProgram::Checker => L::ProblemChecker,
+        ProblemProgram::Interactor => L::ProblemInteractor,
+        ProblemProgram::Driver => L::ProblemDriver,
+    }
+}
+
+fn state(context: &PageContext, compilation: Option<&Verification>) -> Markup {
+    let (colour, label) = match compilation {
+        Some(compilation) if !compilation.finished => ("", L::IsCompiling),
+        Some(compilation) if compilation.passed => ("good", L::HasCompiled),
+        Some(compilation) if !compilation.compile_failures.is_empty() => ("bad", L::CompileError),
+        _ => ("", L::IsNotCompiled),
+    };
+    html! { span.badge.(colour) role="status" { (context.label(label)) } }
+}
+
+/// A line of one of the author's files.
+struct Line<'a> {
+    file: Option<&'a str>,
+    number: usize,
+    text: &'a str,
+}
+
+async fn listing(context: &PageContext, source: &JurySource) -> Markup {
+    let mut lines = Vec::new();
+    for part in sources::parts(&source.text).into_iter().filter(|part| part.file != Some("testlib.h")) {
+        let numbered = (part.first_line..).zip(part.lines);
+        lines.extend(numbered.map(|(number, text)| Line { file: part.file, number, text }));
+    }
+    let is_cut = lines.len() > LINES_MAX;
+    lines.drain(..lines.len().saturating_sub(LINES_MAX));
+    let text: String = lines.iter().flat_map(|line| [line.text, "\n"]).collect();
+    let highlighted = highlight::lines(&text, extension_of(&source.language), patience(&context.api) / 4).await;
+    let has_headers = lines.windows(2).any(|pair| pair[0].file != pair[1].file);
+    html! { details.jury-source data-key=(source.role) {
+        summary {
+            (context.label(L::SourceCode)) ": "
+            @match &source.file_name {
+                Some(name) => (verbatim(name)),
+                None => (context.label(role_label(source.role))),
+            }
+        }
+        @if is_cut { p.quiet { (context.named(L::OnlyLastLines, &number(LINES_MAX))) } }
+        div.scroll.capped { pre.code.listing translate="no" { @for (at, line) in lines.iter().enumerate() {
+            @let begins_file = has_headers && (at == 0 || lines[at - 1].file != line.file);
+            @if let Some(file) = line.file.filter(|_| begins_file) { b { (file) "\n" } }
+            span data-line=(line.number) {
+                (highlighted.get(at).cloned().unwrap_or_else(|| highlight::plain(line.text))) "\n"
+            }
+        } } }
+    } }
+}
