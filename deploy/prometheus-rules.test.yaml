@@ -305,6 +305,36 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayDifferentJudgers"}', value: 1 }
+  - name: JudgeRelayCallbacksBlocked
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="callbacks_blocked"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayCallbacksBlocked"}', value: 1 }
+  - name: JudgeRelayLanguageMissing
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="language_missing"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayLanguageMissing"}', value: 1 }
+  - name: JudgeRelayStandbyUnready
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="standby_unready"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayStandbyUnready"}', value: 1 }
   - name: JudgeRelayStandbyLost
     interval: 1m
     input_series:

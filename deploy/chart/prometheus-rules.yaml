@@ -223,6 +223,30 @@ groups:
           summary: More than one judger gets jobs
           action: Give each judger an address of its own, and all replicas the same HENG_BASE_URL.
 
+      - alert: JudgeRelayCallbacksBlocked
+        expr: max(judge_relay_controller_problem{problem="callbacks_blocked"}) == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: The active judger cannot reach the service
+          action: The status quotes the error. On the judger's host, check the way to BASE_URL.
+
+      - alert: JudgeRelayLanguageMissing
+        expr: max(judge_relay_controller_problem{problem="language_missing"}) == 1
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: Submissions wait for a language that the active judger lacks
+          action: The status names the language. Start a judger that has it.
+
+      - alert: JudgeRelayStandbyUnready
+        expr: max(judge_relay_controller_problem{problem="standby_unready"}) == 1
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: A standby judger could not replace the active one
+          action: The status names the standby and the cause.
+
       - alert: JudgeRelayStandbyLost
         expr: max(judge_relay_controller_problem{problem="standby_lost"}) == 1
         for: 10m

@@ -74,6 +74,7 @@ CREATE TABLE controller_reports (
     report jsonb,
     error text COLLATE "C",
     roster jsonb,
+    evidence jsonb,
     CONSTRAINT controller_reports_pkey PRIMARY KEY (only_row),
     CONSTRAINT controller_reports_only_row_check CHECK (only_row)
 ) WITH (fillfactor=25);
@@ -121,6 +122,7 @@ CREATE TABLE crash_suspects (
     generation integer NOT NULL,
     crashes integer NOT NULL,
     released_at timestamp with time zone,
+    silent_judgers text[] COLLATE "C" NOT NULL DEFAULT '{}'::text[],
     CONSTRAINT crash_suspects_pkey PRIMARY KEY (submission_id, generation)
 );
 

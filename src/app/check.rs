@@ -97,6 +97,7 @@ async fn check_stores(config: &Config, findings: &mut Findings) -> anyhow::Resul
         PoolOptions { application_name: "judge-relay check", size: 1, connect_limit, statement_limit: TABLES_LIMIT };
     let pool = Pool::new(config.database_url.expose(), &options)?;
 
+    streams.look_up_hosts().await;
     let streams = findings.add("redis", redis(&streams).await).then_some(&streams);
     if let Some(streams) = streams {
         findings.warn("redis", store_warnings::of_redis(streams).await.into_iter().map(|(_, text)| text));

@@ -9,7 +9,7 @@ from collections.abc import AsyncIterator, Iterator
 from contextlib import suppress
 from itertools import count
 from typing import Any
-from unittest.mock import AsyncMock, Mock
+from unittest.mock import AsyncMock, Mock, patch
 
 import httpx
 from judge_relay import AsyncRelay, Relay, RelayError
@@ -113,6 +113,14 @@ class Both(unittest.IsolatedAsyncioTestCase):
             with self.assertLogs("judge_relay"):
                 self.assertEqual(await first_result(relay, "submit", key="k", submission=PROGRAM), {"id": "1"})
             self.assertEqual([call.args[0].headers["idempotency-key"] for call in handler.call_args_list], ["k"] * 3)
+
+    async def test_a_slow_lookup_extends_the_next_try(self) -> None:
+        relay = AsyncRelay("http://127.0.0.1", "token")
+        handler = answer_with(relay, [httpx.ConnectTimeout("no connection"), {"items": []}])
+        clock = Mock(monotonic=Mock(side_effect=[100, 105]))
+        with patch("judge_relay._async_relay.time", clock), self.assertLogs("judge_relay"):
+            await relay.languages()
+        self.assertEqual(handler.call_args.args[0].extensions["timeout"]["connect"], 2 + 5)
 
     async def test_other_failures_are_raised(self) -> None:
         for relay in self.relays:

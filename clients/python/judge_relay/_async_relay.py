@@ -3,7 +3,9 @@
 import asyncio
 import inspect
 import math
+import time
 from collections.abc import AsyncGenerator, Callable
+from contextlib import suppress
 from typing import Any, Self, cast
 
 import httpx
@@ -50,6 +52,8 @@ class AsyncRelay:
     ) -> None:
         self.http = httpx.AsyncClient(**client_options(url, token, timeout_seconds, connect_seconds))
         self.retry_seconds = retry_seconds
+        # What the last measured lookup of the host took.
+        self._lookup_seconds = 0.0
 
     async def __aenter__(self) -> Self:
         return self
@@ -167,11 +171,23 @@ class AsyncRelay:
         retries = Retries(request, self.retry_seconds)
         prepared = request.build(self.http)
         while True:
+            if self.http.timeout.connect is not None:
+                prepared.extensions["timeout"]["connect"] = self.http.timeout.connect + self._lookup_seconds
             try:
                 return answer_in(await self._send_cancellably(prepared))
             except (httpx.TransportError, RelayError) as failure:
                 delay = retries.delay_after(failure)
+                if isinstance(failure, httpx.ConnectTimeout):
+                    await self._measure_lookup(prepared.url.host)
             await asyncio.sleep(delay)
+
+    async def _measure_lookup(self, host: str) -> None:
+        """The asynchronous httpx counts the lookup as connecting, so a slow name server would fail every try."""
+        began = time.monotonic()
+        with suppress(OSError):
+            async with asyncio.timeout(self.http.timeout.read):
+                await asyncio.get_running_loop().getaddrinfo(host, None)
+        self._lookup_seconds = time.monotonic() - began
 
     async def _send_cancellably(self, request: httpx.Request) -> httpx.Response:
         """httpx connects through anyio, whose older versions lose a cancellation that arrives with the connection."""

@@ -1,6 +1,7 @@
-//! What every part of a process may use: clock, environment, logs, metrics, fair queues, TLS and text for terminals.
+//! What every part of a process may use: clock, DNS, environment, logs, metrics, fair queues, TLS and terminal text.
 
 pub mod clock;
+pub mod dns;
 pub mod environment;
 pub mod fair_queue;
 pub mod fair_semaphore;

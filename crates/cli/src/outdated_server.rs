@@ -17,6 +17,7 @@ pub(super) async fn consult_redis(connector: &Connector) -> Option<Streams> {
     let (prefix, limit) = (prefix.unwrap_or_else(|| "{judge-relay}".to_owned()), Duration::from_secs(3));
     let streams =
         Streams::new(&url, &StreamOptions { prefix, size: 1, connect_limit: limit, response_limit: limit }).ok()?;
+    streams.look_up_hosts().await;
     known_timeline::require(connector, &streams, |_| true).await;
     Some(streams)
 }

@@ -45,6 +45,7 @@ pub(super) fn streams(arguments: &StreamArguments) -> ExitCode {
             Ok(streams) => streams,
             Err(error) => return Ok(refused(error.to_string())),
         };
+        streams.look_up_hosts().await;
         match stream_reports(&streams, &lanes).await {
             Ok(reports) => {
                 let text = stream_table(&reports);

@@ -2,18 +2,21 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
+use judge_relay_base::dns::{Dns, Listing};
 use judge_relay_config::ControllerConfig;
 use judge_relay_http_client::{NoAddress, addresses_of};
-use judge_relay_protocol::controller::roster::{Heard, Poll};
-use judge_relay_protocol::judger_status::{BESIDE_OTHERS, JudgerStatus, ROUTE};
+use judge_relay_protocol::controller::roster::{Poll, Response};
+use judge_relay_protocol::judger_status::{JudgerStatus, PollQuery};
 use tokio::time::{Instant, timeout, timeout_at};
 use url::Url;
 
+use crate::endpoint::{Endpoint, NoStatus};
 use crate::{Controller, Route, SharedRoute};
 
 /// A status that takes longer is too old to use.
@@ -29,25 +32,17 @@ const UNLISTED_FOR: Duration = Duration::from_secs(60);
 /// One replica's view of the judgers.
 pub struct Judgers {
     controller: Controller,
-    /// The result of the last lookup that had one.
-    listed: Vec<SocketAddr>,
+    dns: Rc<Dns>,
+    listing: Listing,
     lookup: Option<LocalBoxFuture<'static, Vec<SocketAddr>>>,
     looked_up_at: Option<Instant>,
     endpoints: BTreeMap<SocketAddr, Endpoint>,
     /// The start id of the active judger, as last stored.
     active: Option<String>,
-    /// Where it last answered.
+    /// Where it last responded.
     active_at: Vec<SocketAddr>,
-    /// When a poll last heard several judgers.
+    /// When several judgers last responded to a poll.
     several_at: Option<Instant>,
-}
-
-struct Endpoint {
-    client: Controller,
-    /// The start id in the last poll, or why there was none.
-    polled: Result<String, String>,
-    /// When it last answered while it was listed, or while its judger had no listed address.
-    needed_at: Option<Instant>,
 }
 
 impl Judgers {
@@ -55,7 +50,8 @@ impl Judgers {
     pub fn new(controller: Controller) -> Judgers {
         Judgers {
             controller,
-            listed: Vec::new(),
+            dns: Rc::default(),
+            listing: Listing::default(),
             lookup: None,
             looked_up_at: None,
             endpoints: BTreeMap::new(),
@@ -65,82 +61,102 @@ impl Judgers {
         }
     }
 
-    /// Asks at all addresses at once.
+    /// Polls all addresses at once.
     pub async fn poll(&mut self) -> Poll {
         self.look_up().await;
-        let mut answers = self.ask_all().await;
+        let mut results = self.request_all().await;
         let mut poll = Poll::default();
         for (address, endpoint) in &mut self.endpoints {
-            let answer = answers.remove(address).unwrap_or_else(|| Err(format!("no answer within {POLL_LIMIT:?}")));
-            endpoint.polled = answer.as_ref().map(|status| status.start_id.clone()).map_err(String::clone);
-            let Ok(status) = answer else { continue };
-            let is_listed = self.listed.contains(address);
-            match poll.heard.iter_mut().find(|heard| heard.status.start_id == status.start_id) {
+            let timed_out = || Err(NoStatus::NoResponse(format!("no answer within {POLL_LIMIT:?}")));
+            let result = results.remove(address).unwrap_or_else(timed_out);
+            endpoint.record(&result, Instant::now());
+            let Ok(status) = result else { continue };
+            let is_listed = is_listed(&self.listing, *address);
+            let predecessor = endpoint.predecessor.clone();
+            match poll.responses.iter_mut().find(|response| response.start_id() == status.start_id) {
                 Some(same) => same.is_listed |= is_listed,
-                None => poll.heard.push(Heard { status, is_listed }),
+                None => poll.responses.push(Response { status, address: address.to_string(), is_listed, predecessor }),
             }
         }
         self.note_needed(&poll);
-        let answers_at = |address| self.endpoints.get(address).is_some_and(|endpoint| endpoint.polled.is_ok());
-        poll.is_cut_off = self.active_at.iter().any(|address| self.listed.contains(address))
-            && !self.active_at.iter().any(answers_at);
-        if poll.heard.len() > 1 {
+        let responds_at = |address| self.endpoints.get(address).is_some_and(|endpoint| endpoint.polled.is_ok());
+        poll.is_cut_off = self.active_at.iter().any(|address| is_listed(&self.listing, *address))
+            && !self.active_at.iter().any(responds_at);
+        poll.bad_addresses = self.bad_addresses();
+        if poll.responses.len() > 1 {
             self.several_at = Some(Instant::now());
         }
         poll
     }
 
-    /// A judger that answers at a listed address needs no other, such as that of its former proxy.
+    /// A judger that responds at a listed address needs no other, such as that of its former proxy.
     fn note_needed(&mut self, poll: &Poll) {
         for (address, endpoint) in &mut self.endpoints {
-            let heard = endpoint.polled.as_ref().ok().and_then(|start_id| poll.of(start_id));
-            if heard.is_some_and(|heard| !heard.is_listed || self.listed.contains(address)) {
+            let response = endpoint.polled.as_ref().ok().and_then(|start_id| poll.of(start_id));
+            if response.is_some_and(|response| !response.is_listed || is_listed(&self.listing, *address)) {
                 endpoint.needed_at = Some(Instant::now());
             }
         }
     }
 
+    /// A name such as `localhost` has addresses of both families, of which a judger may listen on only one.
+    fn bad_addresses(&self) -> BTreeMap<String, String> {
+        let is_family_used = |address: &SocketAddr| {
+            self.endpoints
+                .iter()
+                .any(|(other, endpoint)| endpoint.polled.is_ok() && other.is_ipv4() == address.is_ipv4())
+        };
+        let listed = self.listing.latest().iter().filter(|address| is_family_used(address));
+        let with_error = |address: &SocketAddr| {
+            let error = self.endpoints.get(address)?.lasting_error(Instant::now())?;
+            Some((address.to_string(), error.to_string()))
+        };
+        listed.filter_map(with_error).collect()
+    }
+
     async fn look_up(&mut self) {
         if self.lookup.is_none() && self.looked_up_at.is_none_or(|at| at.elapsed() >= LOOKUP_INTERVAL) {
             let authorities = authorities(&self.controller.config.controller);
-            self.lookup = Some(async move { addresses_of(&authorities).await }.boxed_local());
+            let dns = Rc::clone(&self.dns);
+            self.lookup = Some(async move { addresses_of(&dns, &authorities).await }.boxed_local());
         }
-        let wait = if self.listed.is_empty() { POLL_LIMIT } else { LOOKUP_SLICE };
+        let wait = if self.listing.latest().is_empty() { POLL_LIMIT } else { LOOKUP_SLICE };
         if let Some(lookup) = &mut self.lookup
             && let Ok(found) = timeout(wait, lookup).await
         {
             self.lookup = None;
             self.looked_up_at = Some(Instant::now());
-            if !found.is_empty() {
-                self.listed = found;
-            }
+            self.listing.record(found, Instant::now());
         }
-        self.endpoints.retain(|address, endpoint| self.listed.contains(address) || is_recent(endpoint.needed_at));
-        for address in &self.listed {
+        self.endpoints.retain(|address, endpoint| is_listed(&self.listing, *address) || is_recent(endpoint.needed_at));
+        for address in self.listing.latest() {
             self.endpoints.entry(*address).or_insert_with(|| {
                 let Controller { config, tls, .. } = self.controller.clone();
-                let client = Controller::new(config, tls).following(SharedRoute::new(Route::Judger(vec![*address])));
-                Endpoint { client, polled: Err(String::new()), needed_at: None }
+                Endpoint::new(Controller::new(config, tls).following(SharedRoute::new(Route::Judger(vec![*address]))))
             });
         }
     }
 
-    /// The answers that arrive in time.
-    async fn ask_all(&self) -> BTreeMap<SocketAddr, Result<JudgerStatus, String>> {
-        let target = if is_recent(self.several_at) { format!("{ROUTE}?{BESIDE_OTHERS}") } else { ROUTE.to_owned() };
-        let mut asking = FuturesUnordered::new();
+    /// The results that arrive in time.
+    async fn request_all(&self) -> BTreeMap<SocketAddr, Result<JudgerStatus, NoStatus>> {
+        let callbacks = &self.controller.config.callbacks;
+        // The proof is no secret, so one question will do for all polls.
+        let challenge = callbacks.keys.challenge(&callbacks.base_url, Default::default());
+        let mut requests = FuturesUnordered::new();
         for (address, endpoint) in &self.endpoints {
-            asking.push(endpoint.client.status_at(&target).map(|answer| (*address, answer)));
+            let challenge = endpoint.takes_challenge.then(|| challenge.clone());
+            let query = PollQuery { is_beside_others: is_recent(self.several_at), challenge };
+            requests.push(async move { (*address, endpoint.client.status_for(&query).await) });
         }
         let mut deadline = Instant::now() + POLL_LIMIT;
-        let mut answers = BTreeMap::new();
-        while let Ok(Some((address, answer))) = timeout_at(deadline, asking.next()).await {
-            if answer.as_ref().is_ok_and(|status| Some(&status.start_id) == self.active.as_ref()) {
+        let mut results = BTreeMap::new();
+        while let Ok(Some((address, result))) = timeout_at(deadline, requests.next()).await {
+            if result.as_ref().is_ok_and(|status| Some(&status.start_id) == self.active.as_ref()) {
                 deadline = deadline.min(Instant::now() + STANDBY_WAIT);
             }
-            answers.insert(address, answer);
+            results.insert(address, result);
         }
-        answers
+        results
     }
 
     /// Routes requests to the judger with this start id, as the last poll found it. Returns whether they now reach
@@ -171,7 +187,7 @@ impl Judgers {
     }
 
     fn endpoints_of(&self, start_id: &str) -> impl Iterator<Item = (&SocketAddr, &Endpoint)> {
-        self.endpoints.iter().filter(move |(_, endpoint)| endpoint.polled.as_deref() == Ok(start_id))
+        self.endpoints.iter().filter(move |(_, endpoint)| endpoint.polled.as_ref().is_ok_and(|id| id == start_id))
     }
 
     /// A client of one judger that answered the last poll.
@@ -184,13 +200,15 @@ impl Judgers {
         self.active_at.first().copied().filter(|_| self.endpoints.len() > self.active_at.len())
     }
 
-    /// Why the last poll has not heard the active judger, for operators.
+    /// Why the last poll had no response of the active judger, for operators.
     pub fn errors(&self) -> String {
         let failed =
             self.endpoints.iter().filter_map(|(address, endpoint)| Some((address, endpoint.polled.as_ref().err()?)));
         let errors: Vec<String> = match self.endpoints.len() {
-            0 => vec![NoAddress::Unresolved.to_string()],
-            1 => failed.map(|(_, why)| why.clone()).collect(),
+            0 => vec![
+                self.dns.faults().pop().map_or_else(|| NoAddress::Unresolved.to_string(), |fault| fault.to_string()),
+            ],
+            1 => failed.map(|(_, why)| why.to_string()).collect(),
             _ => failed.map(|(address, why)| format!("{why} at {address}")).collect(),
         };
         if errors.is_empty() {
@@ -199,6 +217,10 @@ impl Judgers {
             errors.join("; ")
         }
     }
+}
+
+fn is_listed(listing: &Listing, address: SocketAddr) -> bool {
+    listing.may_have(address, Duration::ZERO, Instant::now())
 }
 
 fn is_recent(at: Option<Instant>) -> bool {

@@ -2,6 +2,7 @@
 //!
 //! It never repeats a POST whose outcome is unknown, and it knows no table and no stream.
 
+mod endpoint;
 mod judgers;
 mod route;
 
@@ -21,11 +22,12 @@ use judge_relay_protocol::controller::report::read_judger_status;
 use judge_relay_protocol::heng::request::with_callback_urls;
 use judge_relay_protocol::heng::signing::{Credentials, Unsigned};
 use judge_relay_protocol::job::{self, Callbacks, FEATURES_HEADER, Feature, Features, Job, Origin};
-use judge_relay_protocol::judger_status::{self, ICPC_HEADER, JudgerStatus, START_ID_HEADER};
+use judge_relay_protocol::judger_status::{ICPC_HEADER, JudgerStatus, PollQuery, START_ID_HEADER};
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use tokio::time::Instant;
 use url::form_urlencoded;
 
+use self::endpoint::NoStatus;
 pub use self::judgers::{Judgers, POLL_LIMIT};
 pub use self::route::{Route, SharedRoute};
 
@@ -239,13 +241,17 @@ impl Controller {
 
     /// The status of `judge-relay judger`. The error is a message for operators.
     pub async fn judger_status(&self) -> Result<JudgerStatus, String> {
-        self.status_at(judger_status::ROUTE).await
+        self.status_for(&PollQuery::default()).await.map_err(|error| error.to_string())
     }
 
-    async fn status_at(&self, route: &str) -> Result<JudgerStatus, String> {
-        let answer = self.request(&self.config.controller.credentials, Method::GET, route, "").await;
-        let (response, body) = answer.map_err(|error| error.to_string())?;
-        read_judger_status(&body).ok_or_else(|| format!("{} without a status for GET {route}", response.status))
+    async fn status_for(&self, query: &PollQuery) -> Result<JudgerStatus, NoStatus> {
+        let answer = self.request(&self.config.controller.credentials, Method::GET, &query.target(), "").await;
+        let (response, body) = answer.map_err(|error| NoStatus::NoResponse(error.to_string()))?;
+        read_judger_status(&body).ok_or(match response.status {
+            // As heng-controller does, the judger responds to an unknown access key with 500.
+            status @ (403 | 500) if self.is_judger() => NoStatus::Refused(status),
+            status => NoStatus::NoJudger(status),
+        })
     }
 
     async fn create(&self, target: &str, body: &str) -> Answer {

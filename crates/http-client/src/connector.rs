@@ -1,8 +1,7 @@
 //! Opens a connection: resolves the host, checks its addresses, and connects only to those that passed.
 
-use std::collections::HashMap;
-use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::StreamExt;
@@ -11,12 +10,12 @@ use futures_util::stream::FuturesUnordered;
 use hyper::Uri;
 use hyper_rustls::{HttpsConnector, MaybeHttpsStream};
 use hyper_util::rt::TokioIo;
+use judge_relay_base::dns::{Dns, Resolver};
 use judge_relay_protocol::webhook::address::{AddressPolicy, AddressRefused};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::net::TcpStream;
-use tokio::time::Instant;
 use tower::util::BoxCloneSyncService;
-use tower::{BoxError, ServiceBuilder};
+use tower::{BoxError, ServiceBuilder, ServiceExt};
 use url::Url;
 
 /// How long the addresses of a host are reused.
@@ -26,26 +25,20 @@ const HEAD_START: Duration = Duration::from_millis(250);
 /// A quiet connection with a silence limit is probed this often.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How a client avoids the dead ones of several servers behind one address. By default, it does not.
+/// How a client gets past dead servers. By default, it does not.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Failover {
     /// The addresses are tried again until there have been this many tries.
     pub tries: usize,
     /// A connection fails when the server's kernel has acknowledged nothing for this long.
     pub silence_limit: Option<Duration>,
-}
-
-/// The addresses of a host name; none if the lookup fails. It may block.
-pub type Resolver = fn(&str) -> Vec<IpAddr>;
-
-/// The system's resolver.
-pub fn resolve(host: &str) -> Vec<IpAddr> {
-    (host, 0).to_socket_addrs().into_iter().flatten().map(|address| address.ip()).collect()
+    /// The time limit for connecting begins after the lookup. Otherwise a slow lookup serves only the next request.
+    pub waits_for_dns: bool,
 }
 
 /// The addresses of all these `host:port`, without those whose lookup fails.
-pub async fn addresses_of(authorities: &[String]) -> Vec<SocketAddr> {
-    join_all(authorities.iter().map(tokio::net::lookup_host)).await.into_iter().flatten().flatten().collect()
+pub async fn addresses_of(dns: &Dns, authorities: &[String]) -> Vec<SocketAddr> {
+    join_all(authorities.iter().map(|authority| dns.socket_addresses(authority))).await.concat()
 }
 
 /// The host has no address that may be used.
@@ -59,7 +52,7 @@ pub enum NoAddress {
 
 pub type Connector = BoxCloneSyncService<Uri, MaybeHttpsStream<TokioIo<TcpStream>>, BoxError>;
 
-/// `timeout` covers the lookup, TCP and TLS.
+/// `timeout` covers TCP and TLS, and the lookup unless [`Failover::waits_for_dns`].
 pub(super) fn connector(
     policy: AddressPolicy,
     timeout: Duration,
@@ -67,16 +60,32 @@ pub(super) fn connector(
     resolver: Resolver,
     failover: Failover,
 ) -> Connector {
-    let hosts = Arc::new(Hosts { policy, resolver, failover, resolved: Mutex::default() });
-    let tcp = tower::service_fn(move |origin: Uri| Arc::clone(&hosts).connect(origin));
-    BoxCloneSyncService::new(ServiceBuilder::new().timeout(timeout).service(HttpsConnector::from((tcp, tls))))
+    let hosts = Arc::new(Hosts { policy, failover, dns: Dns::new(resolver, DNS_TTL) });
+    let tcp = tower::service_fn({
+        let hosts = Arc::clone(&hosts);
+        move |origin: Uri| Arc::clone(&hosts).connect(origin)
+    });
+    let limited = ServiceBuilder::new().timeout(timeout).service(HttpsConnector::from((tcp, tls)));
+    BoxCloneSyncService::new(tower::service_fn(move |origin: Uri| {
+        let hosts = Arc::clone(&hosts);
+        let limited = limited.clone();
+        async move {
+            if let Some(host) = origin.host().filter(|_| failover.waits_for_dns) {
+                // The connection reuses the result.
+                hosts.dns.addresses(host).await.map_err(|_| NoAddress::Unresolved)?;
+            }
+            limited.oneshot(origin).await
+        }
+    }))
 }
 
 /// Connects to one of these `host:port`, whatever the URL's host is. TLS still verifies that host.
 pub(super) fn redirected(authorities: Vec<String>, timeout: Duration, tls: Arc<rustls::ClientConfig>) -> Connector {
+    let dns = Arc::new(Dns::default());
     let tcp = tower::service_fn(move |_: Uri| {
         let authorities = authorities.clone();
-        async move { connect_any(addresses_of(&authorities).await).await }
+        let dns = Arc::clone(&dns);
+        async move { connect_any(addresses_of(&dns, &authorities).await).await }
     });
     BoxCloneSyncService::new(ServiceBuilder::new().timeout(timeout).service(HttpsConnector::from((tcp, tls))))
 }
@@ -101,20 +110,20 @@ async fn connect_any(addresses: Vec<SocketAddr>) -> Result<TokioIo<TcpStream>, B
     }
 }
 
-type Resolved = HashMap<String, (Instant, Vec<IpAddr>)>;
-
 struct Hosts {
     policy: AddressPolicy,
-    resolver: Resolver,
     failover: Failover,
-    resolved: Mutex<Resolved>,
+    dns: Dns,
 }
 
 impl Hosts {
     /// hyper's own connector would not show us an IP address in a URL, and tries the addresses of one family only in turn.
     async fn connect(self: Arc<Self>, origin: Uri) -> Result<TokioIo<TcpStream>, BoxError> {
         let url = Url::parse(&origin.to_string())?;
-        let found = self.lookup(&url).await.unwrap_or_default();
+        let found = match url.domain() {
+            Some(host) => self.dns.addresses(host).await.unwrap_or_default(),
+            None => Vec::new(),
+        };
         let allowed = self.policy.check(&url, |_| found).map_err(NoAddress::Refused)?;
         let port = url.port_or_known_default().unwrap_or_default();
         let tries = allowed.len().max(self.failover.tries);
@@ -124,23 +133,6 @@ impl Hosts {
             limit_silence(stream.inner(), limit)?;
         }
         Ok(stream)
-    }
-
-    async fn lookup(&self, url: &Url) -> Option<Vec<IpAddr>> {
-        let host = url.domain()?;
-        if let Some((_, addresses)) = self.fresh().get(host) {
-            return Some(addresses.clone());
-        }
-        let (resolver, name) = (self.resolver, host.to_owned());
-        let addresses = tokio::task::spawn_blocking(move || resolver(&name)).await.ok()?;
-        self.fresh().insert(host.to_owned(), (Instant::now(), addresses.clone()));
-        Some(addresses)
-    }
-
-    fn fresh(&self) -> MutexGuard<'_, Resolved> {
-        let mut resolved = self.resolved.lock().unwrap_or_else(PoisonError::into_inner);
-        resolved.retain(|_, (at, addresses)| at.elapsed() < DNS_TTL && !addresses.is_empty());
-        resolved
     }
 }
 

@@ -10,13 +10,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use connector::Failover;
-pub use connector::{NoAddress, Resolver, addresses_of, resolve};
+pub use connector::{NoAddress, addresses_of};
 pub use exchange::{ExchangeError, read_whole, send};
 use http_body_util::Full;
 use hyper_util::client::legacy;
 pub use hyper_util::client::legacy::Error as RequestError;
 use hyper_util::client::legacy::connect::HttpInfo;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
+pub use judge_relay_base::dns::{Resolver, resolve};
 use judge_relay_protocol::webhook::address::AddressPolicy;
 
 pub const USER_AGENT: &str = concat!("judge-relay/", env!("CARGO_PKG_VERSION"));
@@ -49,18 +50,24 @@ pub fn trusted_client(connect_limit: Duration, tls: Arc<rustls::ClientConfig>) -
     )
 }
 
+/// Like [`trusted_client`], for a command that may send only one request: `connect_limit` begins after the lookup.
+pub fn command_client(connect_limit: Duration, tls: Arc<rustls::ClientConfig>) -> HttpClient {
+    let failover = Failover { waits_for_dns: true, ..Failover::default() };
+    pooled(connector::connector(AddressPolicy::any(), connect_limit, tls, resolve, failover), TRUSTED_KEEP_ALIVE)
+}
+
 /// A client for replicas behind a load balancer, which may still give connections to a dead one.
 ///
 /// While no connection is made, it starts further ones, and takes the first that works. With a `silence_limit`, a
 /// request fails when the replica's host has acknowledged nothing for that long. A slow answer is no silence, but a
-/// server that leaves a large request unread is.
+/// server that leaves a large request unread is. `connect_limit` begins after the lookup.
 pub fn balanced_client(
     policy: AddressPolicy,
     connect_limit: Duration,
     silence_limit: Option<Duration>,
     tls: Arc<rustls::ClientConfig>,
 ) -> HttpClient {
-    let failover = Failover { tries: BALANCED_TRIES, silence_limit };
+    let failover = Failover { tries: BALANCED_TRIES, silence_limit, waits_for_dns: true };
     pooled(connector::connector(policy, connect_limit, tls, resolve, failover), KEEP_ALIVE)
 }
 

@@ -127,6 +127,11 @@ impl PrivateJudger {
         self.process.terminate().await
     }
 
+    /// Sets a variable for its next start.
+    pub fn set_variable(&mut self, name: &str, value: &str) {
+        self.process.set(name, Some(value.to_owned()));
+    }
+
     /// Starts it again at the same address, and does not wait for it.
     pub fn start_again(&mut self) -> anyhow::Result<()> {
         self.process.start_if_dead()

@@ -12,6 +12,7 @@ use super::heng::request::CALLBACK_BASE_BYTES_MAX;
 use super::heng::signing::{HmacSha256, keyed_mac};
 use super::problem::FileHash;
 use super::{CallbackKind, Generation, JudgeId, SubmissionId};
+use crate::judger_status::Challenge;
 
 /// Shorter secrets could be guessed offline from one URL.
 pub const SECRET_BYTES_MIN: usize = 32;
@@ -135,6 +136,13 @@ impl CallbackKeys {
         let mut mac = self.all().find(|key| key.id == key_id)?.mac.clone();
         mac.update(format!("v1|proof|{question}").as_bytes());
         Some(hex::encode(mac.finalize().into_bytes()))
+    }
+
+    /// A challenge that only a replica with the signing key passes at this base URL.
+    pub fn challenge(&self, base: &str, question: Uuid) -> Challenge {
+        let key_id = &self.signing.id;
+        let url = format!("{}/heng/proof/{key_id}/{question}", base.trim_end_matches('/'));
+        Challenge { url, proof: self.proof(key_id, question).unwrap_or_default() }
     }
 
     /// Lets its holder follow one submission's status until `expires`, in Unix seconds.

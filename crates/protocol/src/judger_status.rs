@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use url::form_urlencoded;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -10,8 +11,6 @@ use crate::job::Features;
 
 /// The route below the prefix. It takes a GET signed with `HENG_AK`; heng-controller answers 404.
 pub const ROUTE: &str = "/judger/status";
-/// The query of [`ROUTE`] while the service hears several judgers. A judger then says that it drains before it exits.
-pub const BESIDE_OTHERS: &str = "beside=others";
 /// The value of [`JudgerStatus::kind`].
 pub const KIND: &str = "judge-relay-judger";
 /// The header with the start id, in each answer of the judger.
@@ -22,6 +21,60 @@ pub const ICPC_HEADER: &str = "x-judger-icpc";
 pub const UNKNOWN_LANGUAGE: &str = "is unknown to the judger";
 /// The refusal has these words if the language is [unused](KnownLanguage::is_unused).
 pub const UNUSED_LANGUAGE: &str = "is not installed in any sandbox";
+
+/// The query of [`ROUTE`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PollQuery {
+    /// Several judgers respond to the service. A judger then says that it drains before it exits.
+    pub is_beside_others: bool,
+    /// Only for a judger whose status has [`JudgerStatus::service`]: one of 0.6.0 expects no other parameter.
+    pub challenge: Option<Challenge>,
+}
+
+/// A test of the way to the service: a POST to `url` must return `proof`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Challenge {
+    pub url: String,
+    pub proof: String,
+}
+
+impl PollQuery {
+    /// [`ROUTE`] with this query.
+    pub fn target(&self) -> String {
+        let mut query = form_urlencoded::Serializer::new(String::new());
+        if self.is_beside_others {
+            query.append_pair("beside", "others");
+        }
+        if let Some(Challenge { url, proof }) = &self.challenge {
+            query.append_pair("probe", url).append_pair("proof", proof);
+        }
+        let query = query.finish();
+        if query.is_empty() { ROUTE.to_owned() } else { format!("{ROUTE}?{query}") }
+    }
+
+    /// Ignores unknown parameters.
+    pub fn read(query: &str) -> PollQuery {
+        let mut values: BTreeMap<String, String> = form_urlencoded::parse(query.as_bytes()).into_owned().collect();
+        let challenge = values.remove("probe").zip(values.remove("proof"));
+        PollQuery {
+            is_beside_others: values.contains_key("beside"),
+            challenge: challenge.map(|(url, proof)| Challenge { url, proof }),
+        }
+    }
+}
+
+/// Whether the judger has recently reached the service, with a [`Challenge`] or a callback.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "state", rename_all = "snake_case")]
+pub enum ServiceProbe {
+    Reached,
+    Failed {
+        reason: String,
+    },
+    /// It has not tried recently, or the service was too busy.
+    #[serde(other)]
+    Unknown,
+}
 
 /// One answer of [`ROUTE`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +106,8 @@ pub struct JudgerStatus {
     pub waiting_languages: BTreeMap<String, usize>,
     /// All languages that it knows, whether they work or not.
     pub languages: Vec<KnownLanguage>,
+    /// `None` from a judger of 0.6.0.
+    pub service: Option<ServiceProbe>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -49,6 +49,7 @@ diesel::table! {
         report -> Nullable<Jsonb>,
         error -> Nullable<Text>,
         roster -> Nullable<Jsonb>,
+        evidence -> Nullable<Jsonb>,
     }
 }
 

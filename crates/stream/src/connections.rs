@@ -9,6 +9,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bb8::ManageConnection;
+use futures_util::future::join_all;
+use judge_relay_base::dns::{Dns, DnsFault};
 use judge_relay_base::stale_connections::monotonic_ms;
 use redis::aio::{ConnectionLike, MultiplexedConnection};
 use redis::{Cmd, ConnectionInfo, Pipeline, RedisFuture, RedisResult, Value};
@@ -35,6 +37,7 @@ pub(super) struct Connections(Arc<Shared>);
 
 struct Shared {
     address: Address,
+    dns: Dns,
     sentinels: Sentinels,
     response_limit: Duration,
     known: Mutex<Known>,
@@ -55,6 +58,7 @@ impl Connections {
         let address = Address::parse(url).map_err(|problem| anyhow::anyhow!("REDIS_URL {problem:#}"))?;
         Ok(Connections(Arc::new(Shared {
             address,
+            dns: Dns::default(),
             sentinels: Sentinels::default(),
             response_limit,
             known: Mutex::default(),
@@ -68,7 +72,21 @@ impl Connections {
     /// Why the pool had no connection.
     pub(super) fn failure(&self) -> String {
         let unknown = "no answer in time; if Redis runs, check host, port and TLS (redis:// or rediss://) in REDIS_URL";
-        self.known().failure.clone().unwrap_or_else(|| unknown.to_owned())
+        let failure = self.known().failure.clone();
+        failure.or_else(|| Some(self.dns_faults().pop()?.to_string())).unwrap_or_else(|| unknown.to_owned())
+    }
+
+    pub(super) fn dns_faults(&self) -> Vec<DnsFault> {
+        self.0.dns.faults()
+    }
+
+    /// A failure is reported by the connection that follows.
+    pub(super) async fn look_up(&self) {
+        let servers = match &self.0.address.route {
+            Route::Server(server) => std::slice::from_ref(&**server),
+            Route::Sentinels { sentinels, .. } => &sentinels[..],
+        };
+        join_all(servers.iter().map(|server| transport::look_up(server, &self.0.dns))).await;
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
@@ -81,7 +99,7 @@ impl Connections {
             Route::Server(server) => return Ok((*server.clone(), self.known().generation)),
             Route::Sentinels { sentinels, master, login, has_tls } => (sentinels, master, login, *has_tls),
         };
-        let named = self.0.sentinels.master(sentinels, name, &self.0.address).await;
+        let named = self.0.sentinels.master(sentinels, name, &self.0.address, &self.0.dns).await;
         let mut known = self.known();
         // Without any Sentinel there is no failover either.
         let master = named.or_else(|failure| known.master.clone().ok_or(failure))?;
@@ -107,8 +125,9 @@ impl Connections {
         let made_at = monotonic_ms();
         let (server, generation) = self.server().await?;
         let server = with_password(server, self.0.address.password_file.as_ref())?;
+        let addresses = transport::look_up(&server, &self.0.dns).await?;
         let exchange = async {
-            let (mut connection, driver) = transport::connect(&server, &self.0.address.tls).await?;
+            let (mut connection, driver) = transport::connect(&server, &addresses, &self.0.address.tls).await?;
             connection.set_response_timeout(self.0.response_limit);
             // A restarted server has no scripts. Load them now, so that no batch fails on that.
             scripts::load(&connection).await?;

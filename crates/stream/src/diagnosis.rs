@@ -42,8 +42,6 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
         "it requires a client certificate that it trusts; name one with sslcert and sslkey in REDIS_URL"
     } else if says(&["NOPERM", "NoPerm"]) {
         "its ACL forbids a command that the service needs; docs/operating/stores.md lists them"
-    } else if says(&["lookup address"]) {
-        "the host name is unknown; correct REDIS_URL"
     } else if error.is_connection_refusal() {
         "nothing listens on that port; start Redis or correct REDIS_URL"
     } else if error.code().is_some() {

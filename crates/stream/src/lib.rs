@@ -24,6 +24,7 @@ use std::time::Duration;
 use bytes::Bytes;
 pub use entry::{BufferedFinish, Entry, EventOut, JudgeRequested, SCHEMA_VERSION, Undecodable};
 pub use error::{StreamError, StreamResult};
+use judge_relay_base::dns::DnsFault;
 use judge_relay_base::per_thread::PerThread;
 use judge_relay_protocol::Destination;
 pub use notes::{Position, StoredPosition};
@@ -84,6 +85,16 @@ impl Streams {
     /// What is wrong with a URL, to follow the variable's name.
     pub fn url_problem(url: &str) -> Option<String> {
         address::Address::parse(url).err().map(|problem| format!("{problem:#}"))
+    }
+
+    /// Looks up the hosts, so that a slow name server does not use up the wait for a command's only connection.
+    pub async fn look_up_hosts(&self) {
+        self.connections.look_up().await;
+    }
+
+    /// The hosts whose last lookup has failed or was slow.
+    pub fn dns_faults(&self) -> Vec<DnsFault> {
+        self.connections.dns_faults()
     }
 
     /// The same streams with a response timeout that is long enough for large bodies.

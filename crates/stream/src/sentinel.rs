@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use judge_relay_base::dns::Dns;
 use redis::ConnectionInfo;
 use redis::aio::MultiplexedConnection;
 use tokio::sync::Mutex;
@@ -27,8 +28,14 @@ pub(super) type Master = (String, u16);
 pub(super) struct Sentinels(Mutex<HashMap<usize, (MultiplexedConnection, Driver)>>);
 
 impl Sentinels {
-    pub(super) async fn master(&self, all: &[ConnectionInfo], name: &str, address: &Address) -> Result<Master, String> {
-        let ask = |at: usize| self.ask(at, &all[at], name, address);
+    pub(super) async fn master(
+        &self,
+        all: &[ConnectionInfo],
+        name: &str,
+        address: &Address,
+        dns: &Dns,
+    ) -> Result<Master, String> {
+        let ask = |at: usize| self.ask(at, &all[at], name, address, dns);
         let mut asking: FuturesUnordered<_> = (0..all.len()).map(ask).collect();
         let (mut answers, mut failures) = (Vec::new(), Vec::new());
         loop {
@@ -53,6 +60,7 @@ impl Sentinels {
         sentinel: &ConnectionInfo,
         name: &str,
         address: &Address,
+        dns: &Dns,
     ) -> Result<(u64, Master), String> {
         let explained = |error| explain(sentinel, &error);
         // It is put back only after it has answered.
@@ -61,7 +69,8 @@ impl Sentinels {
             Some(open) => open,
             None => {
                 let sentinel = with_password(sentinel.clone(), address.sentinel_password_file.as_ref())?;
-                transport::connect(&sentinel, &address.tls).await.map_err(explained)?
+                let addresses = transport::look_up(&sentinel, dns).await?;
+                transport::connect(&sentinel, &addresses, &address.tls).await.map_err(explained)?
             }
         };
         // During a failover only the second command names the promoted replica.

@@ -178,6 +178,9 @@ fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
         ("undelivered_pile_up", controller.undelivered_pile_up),
         ("observer_error", controller.observer_error.is_some()),
         ("different_judgers", controller.different_judgers),
+        ("callbacks_blocked", controller.service_error.is_some()),
+        ("language_missing", controller.has_deferred_jobs),
+        ("standby_unready", !controller.unready_standbys.is_empty()),
         ("standby_lost", controller.has_lost_standby),
         ("sandbox_failing", controller.sandboxes.iter().flatten().any(|sandbox| sandbox.fault.is_some())),
     ] {

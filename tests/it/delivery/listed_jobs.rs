@@ -2,10 +2,11 @@
 
 use chrono::TimeDelta;
 use judge_relay_operations::reports::status::Facts;
-use judge_relay_protocol::controller::roster::{Heard, Poll};
+use judge_relay_protocol::controller::roster::{Poll, Response};
 use judge_relay_store::delivery::controller;
 use judge_relay_store::delivery::submissions::NewSubmission;
 use judge_relay_store::operator::dead_letters::TenantScope;
+use judge_relay_store::recovery::crash_suspects;
 use serde_json::{Value, json};
 
 use crate::harness::app::{ByHand, TestApp};
@@ -32,11 +33,11 @@ async fn report_all(relay: &TestApp<ByHand>, statuses: Vec<Value>) {
 }
 
 fn poll_of(statuses: Vec<Value>) -> Poll {
-    let heard = |mut status: Value| {
+    let response = |mut status: Value| {
         status["features"] = json!(["jobs"]);
-        Heard { status: serde_json::from_value(status).unwrap(), is_listed: true }
+        Response { status: serde_json::from_value(status).unwrap(), is_listed: true, ..Response::default() }
     };
-    Poll { heard: statuses.into_iter().map(heard).collect(), is_cut_off: false }
+    Poll { responses: statuses.into_iter().map(response).collect(), ..Poll::default() }
 }
 
 /// Reports all jobs in this state, and returns how many more the dispatcher sends then.
@@ -101,13 +102,18 @@ async fn an_unanswered_post_is_settled() {
     .await;
 }
 
+const JUST_POLLED: &str = "update controller_reports set
+    roster = jsonb_set(roster, '{active, confirmed_at}', to_jsonb(now())),
+    evidence = jsonb_set(evidence, '{judgers, a, polled_at}', to_jsonb(now()))";
+
 #[actix::test]
 async fn an_idle_report_is_rarely_written() {
     with_held_jobs("1", async |relay| {
         let pool = &relay.database.pool;
         let began = controller::read(pool).await.unwrap().now;
-        // A judger without a working sandbox is never confirmed, so the database's clock changes nothing in the roster.
         let is_written = async |milliseconds: i64, slots: usize| {
+            // Only the report's times are tested. Those of the roster follow the database's clock.
+            relay.database.execute(JUST_POLLED).await;
             let poll = poll_of(vec![json!({"start_id": "a", "sandboxes": [{"slots": slots}]})]);
             let at = began + TimeDelta::milliseconds(milliseconds);
             controller::store_judgers(pool, &poll, at).await.unwrap();
@@ -190,6 +196,33 @@ async fn only_repeated_failovers_make_a_suspect() {
             assert_eq!(fail_over(relay, number).await, usize::from(number < 6));
         }
         assert_eq!(relay.database.row("select cause_class from dead_letters").await, "judger_crashed");
+    })
+    .await;
+}
+
+#[actix::test]
+async fn a_judger_that_responds_again_has_not_crashed() {
+    with_held_jobs("8", async |relay| {
+        let id = relay.send("").await;
+        for number in 1..=2 {
+            assert_eq!(fail_over(relay, number).await, 1);
+        }
+        let silent = "select crashes, silent_judgers from crash_suspects";
+        assert_eq!(relay.database.row(silent).await, "0 {1}");
+        // Another suspect has the turn, so only the end of the isolation makes this one due.
+        let other = relay.send("").await;
+        let turn =
+            format!("insert into crash_suspects select id, generation, 2, now() from submissions where id = '{other}'");
+        relay
+            .database
+            .execute(&format!("{turn}; update judge_attempts set progress = 'pending' where submission_id = '{other}'"))
+            .await;
+        assert_eq!(fail_over(relay, 3).await, 1);
+        assert_eq!(relay.standing(id).await, "pending 0 ∅");
+
+        crash_suspects::reinstate(&relay.database.pool, &["1".to_owned(), "2".to_owned()]).await.unwrap();
+        assert_eq!(resend(relay).await, 1);
+        assert_eq!(relay.database.row("select submission_id from crash_suspects").await, other.to_string());
     })
     .await;
 }

@@ -15,7 +15,7 @@ use judge_relay_store::delivery::submissions::NewSubmission;
 use judge_relay_store::operator::dead_letters::TenantScope;
 
 use crate::harness::app::{ByHand, TestApp};
-use crate::harness::engine::{PATIENCE, with_source};
+use crate::harness::engine::with_source;
 use crate::harness::problems::upload_pairs;
 use crate::harness::seed::TENANT;
 use crate::harness::wait::Wait;
@@ -90,30 +90,62 @@ async fn the_jobs_of_an_earlier_start_are_sent_again_and_cost_no_attempt() {
 }
 
 #[actix::test]
-async fn a_failing_sandbox_and_a_second_judger_are_problems() {
-    let ((judger, sandbox), (mut second, _sandbox)) = (without_working_sandbox(), without_working_sandbox());
+async fn a_failing_sandbox_is_a_problem() {
+    let (judger, sandbox) = without_working_sandbox();
     before(judger, async |relay, _| {
         poll(relay).await;
         assert!(has_problem(relay, "sandbox_failing").await && has_problem(relay, "no_judger").await);
         let shown = Clearance::OwnTenant.view(facts(relay).await).controller.sandboxes.unwrap().remove(0);
         assert_eq!(shown.name, sandbox.local_addr().unwrap().to_string());
         assert_eq!(shown.fault.as_deref(), Some("the error text is in the judger's log"));
+    })
+    .await;
+}
 
-        second.until_listening().await.unwrap();
+#[actix::test]
+async fn replicas_with_different_judgers_agree_on_one() {
+    let (mut second, _second_sandbox) = without_working_sandbox();
+    second.until_listening().await.unwrap();
+    let (judger, _sandbox) = without_working_sandbox();
+    before(judger, async |relay, _| {
+        let active = "select roster -> 'active' ->> 'start_id' from controller_reports";
+        let first_choice = relay.database.row(active).await;
         let tls = Arc::new(judge_relay_base::tls::client_config(None).unwrap());
         let controller = Controller::new(Arc::new(relay.config_towards(&second.base_url())), tls);
         let mut other_replica = ControllerMonitor::starting(Arc::clone(relay.engine()), controller);
-        let noticed = async {
-            let wait = Wait::new();
-            while !has_problem(relay, "different_judgers").await {
-                other_replica.pass().await.unwrap();
-                poll(relay).await;
-                wait.pause("the status lacks the notice different_judgers").await;
-            }
-        };
-        tokio::time::timeout(PATIENCE, noticed).await.unwrap();
+        let wait = Wait::new();
+        while relay.database.row("select jsonb_array_length(roster -> 'standbys') from controller_reports").await != "1"
+        {
+            other_replica.pass().await.unwrap();
+            assert_eq!(relay.database.row(active).await, first_choice);
+            poll(relay).await;
+            wait.pause("the second judger does not stand by").await;
+        }
     })
     .await;
+}
+
+#[actix::test]
+#[ignore = "slow"]
+async fn a_standby_with_a_wrong_key_is_reported() {
+    let (mut judger, _sandbox) = without_working_sandbox();
+    let (mut standby, _standby_sandbox) = without_working_sandbox();
+    standby.kill().unwrap();
+    standby.set_variable("HENG_SK", "another secret");
+    standby.start_again().unwrap();
+    judger.until_listening().await.unwrap();
+    let addresses = format!("{},{}", judger.address(), standby.address());
+    let variables = [("HENG_BASE_URL", &*judger.base_url()), ("HENG_ADDRESSES", &addresses)];
+    let relay = &TestApp::builder().variables(&variables).by_hand().await;
+    relay.engine().addresses.post_timed_out.tell(PostTimedOut);
+    let wait = Wait::new();
+    while !has_problem(relay, "standby_unready").await {
+        poll(relay).await;
+        wait.pause("the status lacks the notice standby_unready").await;
+    }
+    let error = |facts: Facts| facts.controller.unready_standbys[0].error.clone();
+    assert!(error(facts(relay).await).starts_with("403"));
+    assert_eq!(error(Clearance::OwnTenant.view(facts(relay).await)), "the error text is in the judger's log");
 }
 
 #[actix::test]

@@ -83,7 +83,7 @@ fn real_programs_get_their_verdicts_once_while_the_judger_a_sandbox_and_a_replic
 #[test]
 fn a_standby_takes_over() {
     let (_, faults) = clean(&["standby", "--short", "--count", "20", "--duration", "10"]);
-    assert_eq!(faults.len(), 4);
+    assert_eq!(faults.len(), 6);
 }
 
 #[test]

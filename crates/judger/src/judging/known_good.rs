@@ -89,12 +89,18 @@ impl Runner {
         if result.is_err() {
             // The language is not to blame if the sandbox is full or runs nothing.
             self.check_room(ROOM_MIN).await?;
-            let [Outcome { end, .. }] = self.run([tool(&["true"], LIMITS)]).await?;
-            if end != End::Exited(0) {
-                return Err(SandboxError::Failed(format!("even the command `true` {end}")));
-            }
+            self.run_true().await?;
         }
         Ok(result)
+    }
+
+    /// The cheapest proof that the sandbox runs programs.
+    pub async fn run_true(&self) -> Result<(), SandboxError> {
+        let [Outcome { end, .. }] = self.run([tool(&["true"], LIMITS)]).await?;
+        if end != End::Exited(0) {
+            return Err(SandboxError::Failed(format!("even the command `true` {end}")));
+        }
+        Ok(())
     }
 
     async fn compile_and_run(&self, language: &Arc<Language>, compiles_anew: bool) -> Tested<()> {

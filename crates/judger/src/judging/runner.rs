@@ -1,6 +1,6 @@
 //! One sandbox, with the test data and the compiled programs that it keeps for later jobs.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -32,6 +32,8 @@ pub struct Runner {
     pub(super) headers: RefCell<Headers>,
     /// The languages whose preferred toolchain has worked here.
     preferring: RefCell<BTreeSet<String>>,
+    /// When a command last ended here.
+    pub ran_at: Cell<Option<Instant>>,
 }
 
 impl Runner {
@@ -44,6 +46,7 @@ impl Runner {
             recent_programs: RefCell::new(RecentPrograms::new(cache_bytes / RECENT_PROGRAMS_DIVISOR)),
             headers: RefCell::default(),
             preferring: RefCell::default(),
+            ran_at: Cell::default(),
         }
     }
 
@@ -97,6 +100,7 @@ impl Runner {
 
     pub(super) async fn run<const N: usize>(&self, commands: [Command<'_>; N]) -> Result<[Outcome; N], SandboxError> {
         let outcomes = self.sandbox.run(&commands).await?;
+        self.ran_at.set(Some(Instant::now()));
         outcomes.try_into().map_err(|_| SandboxError::Failed("the answer lacks the result of a command".to_owned()))
     }
 }

@@ -9,7 +9,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use judge_relay_protocol::job::result::Kind;
 use judge_relay_protocol::job::{Callbacks, Origin};
 
-use crate::actors::sandbox_monitor::look_up;
+use crate::actors::sandbox_monitor::lookup::look_up;
 use crate::job::AdmittedJob;
 use crate::judging::{Judging, Runner, deciding_kind};
 use crate::settings::Settings;
@@ -24,7 +24,7 @@ pub async fn judge_directly(options: &Options, requests: &[String]) -> anyhow::R
     let token = judge_relay_base::environment::from_process("JUDGER_SANDBOX_TOKEN");
     let settings = Arc::new(Settings::new(options, token)?);
     let jobs = requests.iter().map(|request| admitted(request, &settings)).collect::<anyhow::Result<Vec<_>>>()?;
-    let mut sandboxes = look_up(settings.sources.first().context("--sandbox is missing")?).await;
+    let mut sandboxes = look_up(settings.sources.first().context("--sandbox is missing")?, &Default::default()).await;
     let (name, found) = sandboxes.pop_first().context("--sandbox has no address")?;
     let runner = Rc::new(Runner::new(name, found.sandbox, options.sandbox_cache_bytes));
     let data = TestData::new(&settings);

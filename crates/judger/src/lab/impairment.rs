@@ -17,6 +17,8 @@ const SLOWDOWN: u32 = 20;
 pub enum Impairment {
     /// It accepts connections and answers nothing.
     Hung,
+    /// It responds to checks, but no run ends.
+    HungRuns,
     /// It answers `/config` later than the judger waits for a silent server, and all else at once.
     SlowChecks,
     /// It loses every output without an error, and refuses all but small uploads.

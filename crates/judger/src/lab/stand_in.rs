@@ -151,7 +151,7 @@ struct WireFile {
 }
 
 async fn answer(state: web::Data<State>, request: HttpRequest, body: Bytes) -> HttpResponse {
-    while state.condition.is(Impairment::Hung) {
+    while state.condition.is(Impairment::Hung) || state.condition.is(Impairment::HungRuns) && request.path() == "/run" {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     if state.condition.is(Impairment::SlowChecks) && request.path() == "/config" {

@@ -19,7 +19,7 @@ use judge_relay_protocol::heng::request::{Expected, validate};
 use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials};
 use judge_relay_protocol::job::{self, FEATURES_HEADER, Features, JOB_BYTES_MAX, Job, Origin};
 use judge_relay_protocol::judger_status::{
-    BESIDE_OTHERS, HeldJob, ICPC_HEADER, JobState, JudgerStatus, KIND, ROUTE, START_ID_HEADER, SandboxStatus,
+    HeldJob, ICPC_HEADER, JobState, JudgerStatus, KIND, PollQuery, ROUTE, START_ID_HEADER, SandboxStatus,
 };
 use judge_relay_supervision::Registry;
 use serde_json::{Value, json};
@@ -27,7 +27,7 @@ use tokio::time::timeout;
 use uuid::Uuid;
 
 use crate::actors::Actors;
-use crate::actors::callback_sender::ListUndelivered;
+use crate::actors::callback_sender::{ListUndelivered, ProbeService};
 use crate::actors::job_scheduler::{GetStatus, IsDraining, Refusal, Submit, Withdraw};
 use crate::heng_request;
 use crate::job::AdmittedJob;
@@ -191,10 +191,13 @@ async fn delete_job(api: web::Data<Api>, request: HttpRequest, id: web::Path<Uui
 
 async fn status(api: web::Data<Api>, request: HttpRequest) -> Result<HttpResponse, Rejection> {
     api.guard.admit(&request, &[])?;
-    if request.query_string() == BESIDE_OTHERS {
+    let query = PollQuery::read(request.query_string());
+    if query.is_beside_others {
         api.farewell.note_poll();
     }
-    Ok(HttpResponse::Ok().json(api.status().await.ok_or_else(Rejection::not_now)?))
+    let status = api.status().await.ok_or_else(Rejection::not_now)?;
+    let probed = timeout(ANSWER_LIMIT, api.actors.sender.send(ProbeService(query.challenge))).await;
+    Ok(HttpResponse::Ok().json(JudgerStatus { service: probed.ok().and_then(Result::ok), ..status }))
 }
 
 async fn ready(api: web::Data<Api>) -> Result<&'static str, Rejection> {

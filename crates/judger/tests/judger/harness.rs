@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use clap::Parser;
 use judge_relay_judger::stand_in::{self, StandIn, Traits};
 use judge_relay_judger::{Judger, Options};
-use judge_relay_protocol::heng::signing::{Credentials, sign};
+use judge_relay_protocol::heng::signing::{Credentials, Unsigned};
 use judge_relay_protocol::judger_status::JudgerStatus;
 use judge_relay_supervision::Registry;
 use serde_json::{Value, json};
@@ -165,7 +165,12 @@ impl Rig {
 
     pub fn signed(&self, method: &str, path: &str, body: &str) -> Message {
         let (key, nonce) = (Credentials::new("HENG_AK", "HENG_SK"), uuid::Uuid::new_v4().to_string());
-        let headers = sign(&key, method, path, body, &nonce, judge_relay_base::clock::now().timestamp());
+        let (url, query) = path.split_once('?').unwrap_or((path, ""));
+        let decoded: Vec<_> = url::form_urlencoded::parse(query.as_bytes()).collect();
+        let parameters: Vec<(&str, &str)> = decoded.iter().map(|(name, value)| (&**name, &**value)).collect();
+        let timestamp = &judge_relay_base::clock::now().timestamp().to_string();
+        let headers =
+            Unsigned { method, url, parameters: &parameters, body: Some(body), nonce: &nonce, timestamp }.sign(&key);
         web::call(self.address, method, path, &headers.pairs(), body)
     }
 

@@ -5,12 +5,13 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::thread;
 use std::time::Duration;
 
-use judge_relay_judger::stand_in::Traits;
+use judge_relay_judger::stand_in::{Impairment, Traits};
+use judge_relay_protocol::judger_status::{Challenge, PollQuery, ServiceProbe};
 use serde_json::json;
 use socket2::{Domain, SockFilter, SockRef, Socket, Type};
 
-use crate::harness::{GoJudge, JUDGES, Rig, Sandbox, by_url, kinds_of, plain, with};
-use crate::sandboxes::{judger, slow, until_working};
+use crate::harness::{GoJudge, JUDGES, Rig, Sandbox, by_url, kinds_of, plain, until, with};
+use crate::sandboxes::{judger, slow, until_fault, until_working};
 use crate::web::{self, Message, Web, answer};
 
 /// From now on, the packets to this socket vanish, as if its host had lost power.
@@ -117,4 +118,33 @@ fn the_jobs_of_a_dead_sandbox_are_repeated_elsewhere_and_it_is_used_again() {
     let _returned = GoJudge::at(address, Traits::default());
     assert_eq!(kinds_of(&rig.result(waiting)), "Accepted");
     assert!(jobs.iter().all(|job| rig.web.requests(&format!("/job/{job}/finish")).len() == 1));
+}
+
+#[test]
+fn a_poll_probes_the_service() {
+    let rig = Rig::new(Sandbox::Local, "plaintext", &[]);
+    assert_eq!(rig.status().service, Some(ServiceProbe::Unknown));
+    let probe = |status: u16, body: &'static str| {
+        let url = rig.web.on(&format!("/{status}/{body}"), move |_| answer(status, "", body.as_bytes()));
+        let query = PollQuery { is_beside_others: true, challenge: Some(Challenge { url, proof: "proof".to_owned() }) };
+        let target = format!("/c/v1{}", query.target());
+        let rig = &rig;
+        move || serde_json::from_value::<ServiceProbe>(rig.signed("GET", &target, "").json()["service"].take()).unwrap()
+    };
+    until(probe(200, "proof"), |result| *result == ServiceProbe::Reached);
+    until(probe(200, "page"), |result| matches!(result, ServiceProbe::Failed { .. }));
+    until(probe(503, "busy"), |result| *result == ServiceProbe::Unknown);
+}
+
+#[test]
+fn a_sandbox_whose_runs_hang_is_reported_and_keeps_its_job() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "shell", &[]).ready();
+    sandbox.server.impair(Some(Impairment::HungRuns));
+    let job = rig.submit(&slow());
+    until_fault(&rig, "it hangs");
+    assert_eq!(rig.status().running, 1);
+    sandbox.server.impair(None);
+    assert_eq!(kinds_of(&rig.result(job)), "Accepted");
+    until_working(&rig, 1);
 }

@@ -23,8 +23,9 @@ use crate::tcp_proxy::TcpProxy;
 pub(super) const DRILL: Drill = Drill {
     name: "standby",
     boundary: "the change of judgers",
-    what: "Of two judgers, the active one is killed, frozen and thawed, cut off from one replica, and stopped. \
-           Verdicts must pause for under 20 s, or 5 s after the stop, and no submission may lose an attempt.",
+    what: "Of two judgers, the active one is killed, frozen and thawed, cut off from one replica, cut off from \
+           BASE_URL, restarted beside a standby without Python, and stopped. Verdicts must pause for under 20 s \
+           (restart: 30 s, stop: 5 s), and no submission may lose an attempt.",
     size: Size { count: 240, replicas: 2, seconds: 60.0 },
     dies_at_points: false,
     kind: Kind::Standby,
@@ -34,6 +35,8 @@ pub(super) const DRILL: Drill = Drill {
 const CUT_FOR: Duration = Duration::from_secs(10);
 /// Enough cases that a long job never ends by itself.
 const LONG_CASES: usize = 500;
+const LANGUAGES: &str = "JUDGER_ONLY_LANGUAGES";
+const ALL_LANGUAGES: &str = "plaintext,python";
 const HAS_STANDBY: &str = "exists (select from controller_reports, jsonb_array_elements(roster -> 'standbys') standby
                            where (standby ->> 'ready_at')::timestamptz > clock_timestamp() - interval '2 s')";
 
@@ -65,24 +68,34 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
         stages.kill(&mut first).await?;
         stages.freeze(&second).await?;
         stages.cut_off(&to_first).await?;
-        stages.stop(&mut first).await?;
+        stages.block_callbacks(&first).await?;
+        stages.restart_beside_lacking(&mut second, &mut first).await?;
+        stages.stop(&mut second).await?;
         has_ended.set(true);
         anyhow::Ok(())
     };
     let body = json!({ "problem_id": "sum", "user_id": "steady", "request": ONE_LINE.request(1) });
     let templates = [Submission { key: String::new(), body }];
     tokio::try_join!(faults, stages.client.submit_all(&templates, parameters, || !has_ended.get()))?;
-    second.check_running()?;
+    first.check_running()?;
     stages.examine().await
 }
 
 async fn start_judger(name: &str, sandbox: &str, parameters: &DrillParameters<'_>) -> anyhow::Result<PrivateJudger> {
     let logs = parameters.logs.join(name);
     std::fs::create_dir_all(&logs)?;
-    let options = ["--sandbox", sandbox, "--slots", "3", "--parallel-cases", "1", "--only-languages", "python"];
-    let mut judger = PrivateJudger::start(std::env::current_exe()?, &options, Some(&logs))?;
+    let options = ["--sandbox", sandbox, "--slots", "3", "--parallel-cases", "1"];
+    let variables = vec![(LANGUAGES.to_owned(), ALL_LANGUAGES.to_owned())];
+    let mut judger = PrivateJudger::start_with(std::env::current_exe()?, &options, variables, Some(&logs))?;
     judger.until_ready().await?;
     Ok(judger)
+}
+
+async fn restart(judger: &mut PrivateJudger, languages: &str) -> anyhow::Result<()> {
+    judger.terminate().await?;
+    judger.set_variable(LANGUAGES, languages);
+    judger.start_again()?;
+    judger.until_ready().await
 }
 
 struct Stages<'a> {
@@ -142,6 +155,38 @@ impl Stages<'_> {
         self.record.at_most("changes of judgers while one replica was cut off", self.number(&attempts).await?, 0.0);
         to_active.restore();
         self.end(stage, 20.0).await
+    }
+
+    async fn block_callbacks(&self, active: &PrivateJudger) -> anyhow::Result<()> {
+        let stage = self.begin("the active judger cannot reach BASE_URL").await?;
+        let load_balancer = &self.environment.replicas.load_balancer;
+        load_balancer.block(active.process_id());
+        self.until_runs(&stage.long, 2).await?;
+        if !self.parameters.is_short {
+            self.until_standby_is_unready("cannot reach the service").await?;
+        }
+        load_balancer.block(None);
+        self.end(stage, 20.0).await
+    }
+
+    async fn restart_beside_lacking(
+        &self,
+        active: &mut PrivateJudger,
+        standby: &mut PrivateJudger,
+    ) -> anyhow::Result<()> {
+        let stage = self.begin("restart of the active judger beside a standby without Python").await?;
+        restart(standby, "plaintext").await?;
+        self.until("(select evidence::text like '%\"offered\": [\"plaintext\"]%' from controller_reports)").await?;
+        if !self.parameters.is_short {
+            self.until_standby_is_unready("python").await?;
+        }
+        active.terminate().await?;
+        let attempts = format!("select from judge_attempts where submission_id = '{}'", stage.long);
+        self.until(&format!("exists ({attempts} and http_status = 400)")).await?;
+        active.start_again()?;
+        self.until_runs(&stage.long, 2).await?;
+        restart(standby, ALL_LANGUAGES).await?;
+        self.end(stage, 30.0).await
     }
 
     async fn stop(&self, active: &mut PrivateJudger) -> anyhow::Result<()> {
@@ -222,6 +267,18 @@ impl Stages<'_> {
             let is_reported = problems.iter().any(|problem| problem["code"] == "standby_lost");
             let is_right = is_reported == is_lost && status["controller"]["standbys"] == u8::from(!is_lost);
             ensure!(is_right, "the status is wrong about the standby: {status}");
+            Ok(())
+        })
+        .await
+    }
+
+    async fn until_standby_is_unready(&self, cause: &str) -> anyhow::Result<()> {
+        eventually(self.parameters, async || {
+            let status = self.client.get("/v1/status").await?;
+            let problems = status["problems"].as_array().context("the status has no problems")?;
+            let mut notices = problems.iter().filter(|problem| problem["code"] == "standby_unready");
+            let is_reported = notices.any(|notice| notice["text"].as_str().is_some_and(|text| text.contains(cause)));
+            ensure!(is_reported, "the status does not say what the standby lacks: {status}");
             Ok(())
         })
         .await

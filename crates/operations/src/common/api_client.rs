@@ -12,7 +12,7 @@ use bytes::Bytes;
 use hyper::Method;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
 use judge_relay_base::tls;
-use judge_relay_http_client::{ExchangeError, HttpClient, read_whole, send, trusted_client};
+use judge_relay_http_client::{ExchangeError, HttpClient, command_client, read_whole, send, trusted_client};
 use serde_json::Value;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
@@ -158,7 +158,7 @@ impl ApiClient {
     /// A client of a real installation, which may be behind TLS and a proxy. It follows no redirect.
     pub fn remote(url: &str, token: &str, ca_file: Option<&Path>) -> anyhow::Result<ApiClient> {
         Ok(ApiClient {
-            http: trusted_client(REMOTE_CONNECT_LIMIT, Arc::new(tls::client_config(ca_file)?)),
+            http: command_client(REMOTE_CONNECT_LIMIT, Arc::new(tls::client_config(ca_file)?)),
             permits: Arc::new(Semaphore::new(REMOTE_CONNECTIONS_MAX)),
             replicas: vec![url.trim_end_matches('/').to_owned()],
             turn: Cell::new(0),

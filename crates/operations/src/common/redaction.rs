@@ -164,11 +164,12 @@ impl Redact for ControllerStatus {
             None => clearance.service_text(self.cause.as_mut()),
         }
         clearance.service_text(self.observer_error.as_mut());
-        for sandbox in self.sandboxes.iter_mut().flatten() {
-            let reasons = sandbox.failed_languages.iter_mut().map(|failed| &mut failed.reason);
-            for text in reasons.chain(&mut sandbox.fault) {
-                clearance.replace_below(Clearance::Everything, Some(text), "the error text is in the judger's log");
-            }
+        let of_sandboxes = self.sandboxes.iter_mut().flatten().flat_map(|sandbox| {
+            sandbox.failed_languages.iter_mut().map(|failed| &mut failed.reason).chain(&mut sandbox.fault)
+        });
+        let of_standbys = self.unready_standbys.iter_mut().map(|standby| &mut standby.error);
+        for text in of_sandboxes.chain(of_standbys).chain(&mut self.service_error) {
+            clearance.replace_below(Clearance::Everything, Some(text), "the error text is in the judger's log");
         }
     }
 }

@@ -59,6 +59,10 @@ pub struct LanguageNames(Vec<KnownLanguage>);
 
 impl LanguageNames {
     pub async fn read(pool: &Pool) -> StoreResult<LanguageNames> {
+        // The active judger's list is then not all that is offered.
+        if controller::awaits_languages(&mut *pool.get().await?).await? {
+            return Ok(LanguageNames(Vec::new()));
+        }
         let SystemStatus { mut languages, sandboxes, .. } = current_report(pool).await?.unwrap_or_default();
         let sandboxes = sandboxes.unwrap_or_default();
         languages.retain(|language| !is_not_installed(language, &sandboxes));

@@ -97,10 +97,8 @@ impl SelfTest {
     /// Sends the challenge to the callback endpoint at `BASE_URL`. The error says what answered instead, and what to do.
     pub async fn ask(&self) -> Result<(), String> {
         let callbacks = &self.config.callbacks;
-        let question = Uuid::new_v4();
-        let key = callbacks.keys.ids().next().unwrap_or_default();
-        let url = format!("{}/heng/proof/{key}/{question}", callbacks.base_url);
-        let sent = send(&self.client, Request::post(url), "", LIMIT).await;
+        let challenge = callbacks.keys.challenge(&callbacks.base_url, Uuid::new_v4());
+        let sent = send(&self.client, Request::post(challenge.url), "", LIMIT).await;
         let response = sent.map_err(|error| {
             format!(
                 "BASE_URL cannot be called from here ({error}); it must lead to this service's port, for the judge, too"
@@ -108,8 +106,7 @@ impl SelfTest {
         })?;
         let status = response.status();
         let answer = read_whole(response.into_body(), ANSWER_BYTES_MAX, LIMIT).await.unwrap_or_default();
-        let expected = callbacks.keys.proof(key, question);
-        if status == StatusCode::OK && expected.is_some_and(|proof| proof.as_bytes() == &answer[..]) {
+        if status == StatusCode::OK && answer == challenge.proof {
             return Ok(());
         }
         Err(match status.as_u16() {

@@ -13,7 +13,7 @@ use super::starts::{Starts, Succession};
 use super::waiting_jobs::WaitingJobs;
 use super::{Time, elapsed, is_recent};
 use crate::job::Feature;
-use crate::judger_status::{JudgerStatus, KIND, KnownLanguage, SandboxStatus};
+use crate::judger_status::{JudgerStatus, KIND, KnownLanguage, SandboxStatus, ServiceProbe};
 
 /// An older report decides nothing and is not shown.
 const FRESH: Duration = Duration::from_secs(5);
@@ -190,6 +190,9 @@ pub fn read_judger_status(body: &[u8]) -> Option<JudgerStatus> {
     for sandbox in &mut status.sandboxes {
         let reasons = sandbox.failed_languages.iter_mut().map(|failed| &mut failed.reason);
         reasons.chain(&mut sandbox.fault).for_each(|text| text.retain(|character| character != '\0'));
+    }
+    if let Some(ServiceProbe::Failed { reason }) = &mut status.service {
+        reason.retain(|character| character != '\0');
     }
     for version in status.languages.iter_mut().flat_map(|language| &mut language.versions) {
         version.retain(|character| !character.is_control());

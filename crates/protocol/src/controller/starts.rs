@@ -72,6 +72,11 @@ impl Starts {
         self.known.drain(..self.known.len().saturating_sub(KNOWN_MAX));
     }
 
+    /// The start id of the judger that was active before the present one.
+    pub fn former(&self) -> Option<&str> {
+        self.known.iter().rev().nth(1).map(String::as_str)
+    }
+
     /// The same starts, with the time of the last answer of `other`.
     pub(super) fn answered_like(&self, other: &Starts) -> Starts {
         Starts { answered_at: other.answered_at, ..self.clone() }

@@ -323,16 +323,16 @@ fn the_jobs_of_an_earlier_start_of_the_judger_are_lost() {
 
 #[test]
 fn only_the_active_judger_reports() {
-    use super::roster::{Heard, Poll, Roster};
+    use super::roster::{Poll, Response, Roster};
     use super::starts::Succession;
 
     let mut roster = Roster::default();
     let mut poll = |before: &SystemStatus, judgers: &[(&str, usize)], second: f64| {
-        let heard = judgers.iter().map(|(id, running)| {
+        let responses = judgers.iter().map(|(id, running)| {
             let status = json!({ "start_id": id, "running": running, "sandboxes": [{ "languages": ["c"] }] });
-            Heard { status: serde_json::from_value(status).unwrap(), is_listed: true }
+            Response { status: serde_json::from_value(status).unwrap(), is_listed: true, ..Response::default() }
         });
-        let poll = Poll { heard: heard.collect(), is_cut_off: false };
+        let poll = Poll { responses: responses.collect(), ..Poll::default() };
         before.clone().with_poll(&mut roster, &poll, at(second), at(second))
     };
     let mut report = poll(&SystemStatus::default(), &[("a", 1)], 0.0).unwrap();

@@ -2,6 +2,8 @@
 //!
 //! A crash makes suspects of all jobs that may have been running. After their second crash, suspects are judged one at
 //! a time, beside ordinary work. The innocent ones then get their verdicts, and only the cause collects more crashes.
+//!
+//! A failover counts only while the replaced judger stays silent. If it responds again, its process has not ended.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -30,9 +32,18 @@ pub(super) async fn count(
     if restarted.is_empty() && failed_over.is_empty() {
         return Ok(HashMap::new());
     }
-    let count = sql_file!("crash_suspects_count.sql", restarted, failed_over);
+    let report = controller::report_in(connection).await?.unwrap_or_default();
+    let silent_judger = report.starts.former().unwrap_or_default();
+    let count = sql_file!("crash_suspects_count.sql", restarted, failed_over, silent_judger);
     let totals: Vec<(Uuid, i32)> = count.load(connection).await?;
     Ok(totals.into_iter().collect())
+}
+
+/// Takes back the failovers from these judgers, which have just responded.
+pub async fn reinstate(pool: &Pool, start_ids: &[String]) -> StoreResult<()> {
+    let reinstate = sql_file!("crash_suspects_reinstate.sql", start_ids, isolated_from = ISOLATED_FROM);
+    reinstate.execute(&mut pool.get().await?).await?;
+    Ok(())
 }
 
 /// Forgets the suspects that are no longer open, and makes the next one due if none has its turn. Returns 1 if it did.

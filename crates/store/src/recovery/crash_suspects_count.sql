@@ -2,9 +2,14 @@
 --
 -- `restarted`: attempts that were lost in a restart
 -- `failed_over`: attempts that were lost in a failover; they count only after an earlier loss, whose reason is `probe`
+-- `silent_judger`: the start id of the judger that the failover has replaced
 
-insert into crash_suspects (submission_id, generation, crashes)
-select submission_id, generation, 1
+insert into crash_suspects (submission_id, generation, crashes, silent_judgers)
+select
+    submission_id,
+    generation,
+    (judge_id = any({restarted}))::int,
+    case when judge_id = any({restarted}) then array[]::text[] else array[{silent_judger}::text] end
 from judge_attempts a
 -- A job can end the process before its first update has left.
 where judge_id = any({restarted}::uuid[] || {failed_over}::uuid[])
@@ -20,5 +25,9 @@ where judge_id = any({restarted}::uuid[] || {failed_over}::uuid[])
             offset 0
         )
     )
-on conflict (submission_id, generation) do update set crashes = crash_suspects.crashes + 1, released_at = null
-returning submission_id, crashes
+on conflict (submission_id, generation) do update
+set
+    crashes = crash_suspects.crashes + excluded.crashes,
+    silent_judgers = crash_suspects.silent_judgers || excluded.silent_judgers,
+    released_at = null
+returning submission_id, crashes + cardinality(silent_judgers)

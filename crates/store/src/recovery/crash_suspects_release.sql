@@ -7,7 +7,7 @@ with suspect as materialized (
     from crash_suspects c
     cross join lateral (select lane from submissions where id = c.submission_id offset 0) s
     join lanes l on l.name = s.lane
-    where c.crashes >= {isolated_from} and not l.paused
+    where c.crashes + cardinality(c.silent_judgers) >= {isolated_from} and not l.paused
 ),
 
 released as (
@@ -19,7 +19,7 @@ released as (
         where released_at is null
             -- A turn has a limit, because its job may wait for a language.
             and not exists (select from suspect where released_at > clock_timestamp() - interval '10 minutes')
-        order by weight desc, crashes, submission_id
+        order by weight desc, crashes + cardinality(silent_judgers), submission_id
         limit 1
     )
     returning submission_id

@@ -3,10 +3,11 @@
 
 use judge_relay_protocol::JudgeId;
 use judge_relay_protocol::controller::Time;
-use judge_relay_protocol::controller::roster::{Heard, Poll};
+use judge_relay_protocol::controller::roster::{Poll, Response};
 use judge_relay_protocol::judger_status::JobState;
 use judge_relay_store::StoreResult;
 use judge_relay_store::delivery::controller::{self as stored, Choice, listed_jobs};
+use judge_relay_store::recovery::crash_suspects;
 use uuid::Uuid;
 
 use super::{ControllerMonitor, NAME, in_time};
@@ -15,7 +16,7 @@ impl ControllerMonitor {
     /// Every replica polls, because each must find its own way to the active judger.
     pub(super) async fn poll_judgers(&mut self, at: Time) -> StoreResult<()> {
         let poll = self.judgers.poll().await;
-        let Choice { active, is_new } = if poll.heard.is_empty() {
+        let Choice { active, is_new } = if poll.responses.is_empty() {
             Choice::default()
         } else {
             stored::store_judgers(&self.engine.pool, &poll, at).await?
@@ -37,6 +38,11 @@ impl ControllerMonitor {
                 stored::store_poll(&self.engine.pool, &Err(why)).await?;
             }
         }
+        // A judger that a failover has replaced comes back as a standby, or as the next active one.
+        let start_ids: Vec<String> = poll.responses.iter().map(|response| response.start_id().to_owned()).collect();
+        if is_new || start_ids.iter().any(|start_id| Some(start_id) != active.as_ref()) {
+            crash_suspects::reinstate(&self.engine.pool, &start_ids).await?;
+        }
         self.withdraw_useless(&poll, active.as_deref()).await
     }
 
@@ -55,7 +61,7 @@ impl ControllerMonitor {
     /// Ends the jobs whose result can no longer count, and those that were taken from a replaced judger. Those that
     /// remain are in the next status again.
     async fn withdraw_useless(&self, poll: &Poll, active: Option<&str>) -> StoreResult<()> {
-        for Heard { status, .. } in &poll.heard {
+        for Response { status, .. } in &poll.responses {
             let unfinished = status.jobs.iter().filter(|job| job.state != JobState::Undelivered);
             let unfinished: Vec<Uuid> = unfinished.map(|job| job.id).collect();
             if unfinished.is_empty() {

@@ -18,7 +18,7 @@ impl JobScheduler {
         let ids = open.job().log_ids.clone();
         // A request that never arrived has not harmed the sandbox. So many sandboxes may end at once, and cost one try.
         let is_unreachable = matches!(error, SandboxError::Unreachable(_));
-        let may_try_again = is_unreachable || open.judging.may_try_again();
+        let may_try_again = is_unreachable || state.is_unlisted || open.judging.may_try_again();
         let why = if is_unreachable || matches!(error, SandboxError::Failed(_) | SandboxError::NotStarted(_)) {
             state.fail(error.to_string());
             log::info!(

@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use super::sandbox_state::SandboxState;
 use super::{JobScheduler, OpenJob, UNRESOLVED};
-use crate::actors::sandbox_monitor::{FoundSandbox, Sandboxes};
+use crate::actors::sandbox_monitor::lookup::{FoundSandbox, Sandboxes};
 use crate::job::AdmittedJob;
 use crate::judging::{PassedTest, Runner};
 use crate::languages::Language;
@@ -99,12 +99,12 @@ impl Handler<Found> for JobScheduler {
         self.removed.extend(removed.into_iter().map(|name| (name, Instant::now())));
         self.removed.retain(|name, at| at.elapsed() < REMOVAL_LISTED_FOR && !sandboxes.contains_key(name));
         let cache_bytes = self.settings.options.sandbox_cache_bytes;
-        for (name, FoundSandbox { sandbox, slots }) in sandboxes {
+        for (name, FoundSandbox { sandbox, slots, is_unlisted }) in sandboxes {
             // An alert sees no increase in a series that begins at 1.
             Counter::UnconfirmedFailures.add(&name, 0.0);
-            self.sandboxes
-                .entry(name.clone())
-                .or_insert_with(|| SandboxState::new(Runner::new(name, sandbox, cache_bytes), slots));
+            let state = self.sandboxes.entry(name.clone());
+            let state = state.or_insert_with(|| SandboxState::new(Runner::new(name, sandbox, cache_bytes), slots));
+            state.is_unlisted = is_unlisted;
         }
         for host in unresolved.iter().filter(|host| !self.unresolved.contains(host)) {
             log::warn!("sandbox {host}: {UNRESOLVED}");

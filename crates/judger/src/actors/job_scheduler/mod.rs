@@ -11,6 +11,7 @@ mod faults;
 mod lending;
 mod messages;
 mod open_job;
+mod probes;
 mod sandbox_state;
 mod status;
 mod updates;
@@ -106,6 +107,7 @@ impl JobScheduler {
             open.updates.send_if_due(open.judging.cases_done(), &self.sender);
         }
         self.sandboxes.values().for_each(|state| state.runner.forget_expired_programs());
+        self.start_due_probes(ctx);
         self.request_plan(ctx);
     }
 
@@ -192,6 +194,7 @@ impl Actor for JobScheduler {
         // A restart has dropped all futures.
         self.steps.attach(ctx);
         self.jobs.values_mut().for_each(|open| open.running.clear());
+        self.sandboxes.values_mut().for_each(|state| state.probe.is_running = false);
         self.finishing.keys().for_each(|number| self.hand_over(*number, ctx));
         ctx.run_interval(TICK, Self::tick);
         self.dispatch_all();

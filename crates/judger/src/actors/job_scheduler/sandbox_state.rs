@@ -9,6 +9,7 @@ use log::Level;
 use tokio::time::Instant;
 
 use super::lending::Lending;
+use super::probes::Probe;
 use crate::job::AdmittedJob;
 use crate::judging::{PassedTest, Runner};
 use crate::languages::Language;
@@ -26,6 +27,9 @@ pub struct SandboxState {
     pub runner: Rc<Runner>,
     pub lending: Lending,
     pub warnings: Vec<String>,
+    pub probe: Probe,
+    /// It has worked after DNS omitted its address, so its end is no fault.
+    pub is_unlisted: bool,
     /// Ends with the next self-test that runs to its end.
     fault: Option<String>,
     tests: BTreeMap<String, SelfTest>,
@@ -47,6 +51,8 @@ impl SandboxState {
             runner: Rc::new(runner),
             lending: Lending::default(),
             warnings: Vec::new(),
+            probe: Probe::new(),
+            is_unlisted: false,
             fault: Some("it has not been tested yet".to_owned()),
             tests: BTreeMap::new(),
             have_worked: BTreeSet::new(),
@@ -111,6 +117,11 @@ impl SandboxState {
         self.fault.is_some()
     }
 
+    /// Whether it has no fault, and has ended the self-tests of so many languages.
+    pub fn has_tested(&self, language_count: usize) -> bool {
+        !self.has_fault() && self.tests.len() >= language_count
+    }
+
     pub fn has_worked(&self, language: &str) -> bool {
         self.have_worked.contains(language)
     }
@@ -160,7 +171,7 @@ impl SandboxState {
             name: self.name.clone(),
             slots: self.slots,
             load,
-            fault: self.fault.clone(),
+            fault: self.fault.clone().or_else(|| self.probe.fault.clone()),
             protections: self.runner.sandbox.protections(),
             warnings: [self.runner.sandbox.warnings(), self.warnings.clone()].concat(),
             ..SandboxStatus::default()

@@ -12,7 +12,9 @@ use crate::sandbox::LOCAL;
 
 impl JobScheduler {
     pub(super) fn status(&self) -> JudgerStatus {
-        let sandboxes = self.sandboxes.values().map(|state| self.sandbox_status(state));
+        let all = self.sandboxes.values().map(|state| (state.is_unlisted, self.sandbox_status(state)));
+        let (ended, sandboxes): (Vec<_>, Vec<_>) =
+            all.partition(|(is_unlisted, status)| *is_unlisted && status.fault.is_some());
         let unresolved = self.unresolved.iter().map(|host| SandboxStatus {
             name: host.clone(),
             fault: Some(UNRESOLVED.to_owned()),
@@ -23,8 +25,13 @@ impl JobScheduler {
             draining: self.is_draining,
             queued: waiting.len(),
             running: running.len() + self.finishing.len(),
-            sandboxes: sandboxes.chain(unresolved).collect(),
-            removed_sandboxes: self.removed.keys().cloned().collect(),
+            sandboxes: sandboxes.into_iter().map(|(_, status)| status).chain(unresolved).collect(),
+            removed_sandboxes: self
+                .removed
+                .keys()
+                .cloned()
+                .chain(ended.into_iter().map(|(_, status)| status.name))
+                .collect(),
             languages: self.settings.languages.all().iter().map(|language| self.known(language)).collect(),
             ..JudgerStatus::default()
         };

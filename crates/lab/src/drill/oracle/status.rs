@@ -43,11 +43,14 @@ const BLAME: [(Part, &[&str]); 3] = [
             "sandbox_failing",
             "different_judgers",
             "standby_lost",
+            "standby_unready",
+            "language_missing",
         ],
     ),
 ];
 /// These report that something is late or restarts, as it may be in any drill on a busy machine.
-const PASSING: [&str; 12] = [
+const PASSING: [&str; 13] = [
+    "callbacks_blocked",
     "postgres_slow",
     "controller_silent",
     "nothing_starts",

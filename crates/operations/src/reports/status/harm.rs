@@ -33,6 +33,7 @@ impl Harm {
             | T::ControllerIsSilent
             | T::JudgeFails
             | T::JudgerIsFrozen
+            | T::CallbacksAreBlocked
             | T::NoJudger
             | T::NoSandbox
             | T::NothingStarts => Harm::Everyone,

@@ -39,11 +39,14 @@ fn folded_codes(notice: &Notice) -> &'static [&'static str] {
             "nothing_starts",
             "judgers_lost",
             "standby_lost",
+            "standby_unready",
             "judger_broken",
             "system_errors",
             "language_waiting",
             "results_undelivered",
         ],
+        "callbacks_blocked" => &["controller_silent", "nothing_starts", "results_undelivered", "callback_test_failed"],
+        "standby_unready" => &["standby_lost"],
         "judger_frozen" => &["controller_silent", "nothing_starts"],
         "no_judger" => {
             &["controller_silent", "judgers_lost", "language_waiting", "sandbox_failing", "language_failing"]

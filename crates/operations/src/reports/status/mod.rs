@@ -7,6 +7,7 @@ mod backlog;
 mod harm;
 mod incidents;
 mod notice;
+mod roster;
 mod sandboxes;
 mod storage;
 mod stores;
@@ -216,12 +217,7 @@ impl Facts {
             let problem = Notice::note("judgers_lost", text, values, T::LostJudgersAdvice);
             found.push(if lost.are_many() { Notice { harm: Harm::Many, ..problem } } else { problem });
         }
-        if controller.has_lost_standby {
-            found.push(Notice::note("standby_lost", T::StandbyIsLost, [], T::LostStandbyAdvice));
-        }
-        if controller.different_judgers {
-            found.push(Notice::urgent("different_judgers", T::JudgersDiffer, [], T::JudgersDifferAdvice));
-        }
+        found.extend(roster::problems(controller));
         found.extend(sandboxes::problems(controller.sandboxes.as_deref().unwrap_or_default()));
         found.extend(sandboxes::waiting_languages(controller));
         for checker in &controller.failed_checkers {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use judge_relay_base::dns::DnsFault;
 use judge_relay_protocol::consumer_lag::ConsumerLag;
 use judge_relay_protocol::health::{HealthCause, HealthReport, StoreFault};
 use judge_relay_store::db::migrations::waits::{self, MigrationWait};
@@ -42,6 +43,8 @@ pub struct StoreFacts {
     primaries: Vec<String>,
     /// The hosts to which no failover leads.
     barred: Vec<String>,
+    /// Of the reader's own lookups of the stores.
+    dns_faults: Vec<DnsFault>,
     /// The replicas that wait to hear whether the database is a copy.
     undecided: Vec<String>,
     /// Empty for a tenant's token.
@@ -69,6 +72,7 @@ impl StoreFacts {
             losses: data_losses::list(pool, whose, true).await?,
             primaries: pool.connector().rival_primaries(),
             barred: pool.connector().barred_hosts(),
+            dns_faults: pool.connector().dns_faults(),
             undecided: decision::waiting_hosts(pool).await?,
             rights: if whose.include_unowned { wrong_rights(pool).await? } else { Vec::new() },
             storage: if whose.include_unowned { storage::read(pool).await? } else { Storage::default() },
@@ -88,6 +92,7 @@ impl StoreFacts {
             found: Some(if migration_wait.is_some() { HealthCause::Migrating.into() } else { fault }),
             migration_wait,
             barred: pool.connector().barred_hosts(),
+            dns_faults: pool.connector().dns_faults(),
             ..StoreFacts::default()
         }
     }
@@ -105,11 +110,12 @@ impl StoreFacts {
         }
     }
 
-    /// Adds the lag of the consumer groups, if Redis answers.
+    /// Adds the lag of the consumer groups, if Redis answers, and what is wrong with the lookup of Redis.
     pub async fn add_groups(&mut self, streams: &Streams) {
         if let Ok(Ok(lags)) = tokio::time::timeout(REDIS_LIMIT / 2, streams.group_lags()).await {
             self.consumers.extend(lags);
         }
+        self.dns_faults.extend(streams.dns_faults());
     }
 
     /// Adds what the answering process knows.
@@ -147,6 +153,7 @@ impl StoreFacts {
         causes.retain(|cause, _| !(cause.is_start() && self.is_served == Some(true)));
         let mut found: Vec<Notice> = causes.into_values().map(|(fault, hosts)| self.of_fault(fault, hosts)).collect();
         found.extend(self.migration_wait.as_ref().map(|wait| self.of_migration(wait)));
+        found.extend(self.of_dns());
         found.extend(self.copies());
         found.extend(self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(lagging));
         found.extend(self.losses.iter().map(lost));
@@ -171,6 +178,13 @@ impl StoreFacts {
             problem = Notice { harm: problem.harm, ..on_hosts };
         }
         Notice { detail: fault.detail.clone().filter(|_| !self.hides_details), ..problem }
+    }
+
+    fn of_dns(&self) -> Option<Notice> {
+        let faults: BTreeSet<String> = self.dns_faults.iter().map(ToString::to_string).collect();
+        let detail = Vec::from_iter(faults).join("; ");
+        let problem = Notice::note("dns_failing", T::DnsFails, [], T::DnsAdvice);
+        (!detail.is_empty()).then(|| Notice { detail: (!self.hides_details).then_some(detail), ..problem })
     }
 
     fn of_migration(&self, wait: &MigrationWait) -> Notice {

@@ -16,6 +16,7 @@ mod target;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Instant;
 
+use judge_relay_base::dns::{Dns, DnsFault};
 use judge_relay_protocol::position::Timeline;
 use judge_relay_protocol::rivals::Rivals;
 use tokio_postgres::config::{Host, TargetSessionAttrs};
@@ -37,6 +38,7 @@ pub struct Connector(Arc<Shared>);
 
 struct Shared {
     target: Target,
+    dns: Dns,
     known: Mutex<Known>,
     probing: tokio::sync::Mutex<()>,
 }
@@ -62,7 +64,8 @@ struct Known {
 impl Connector {
     /// Connects to nothing yet. The error continues a sentence that begins with the variable's name.
     pub fn new(url: &str) -> Result<Connector, String> {
-        let shared = Shared { target: Target::parse(url)?, known: Mutex::default(), probing: Default::default() };
+        let target = Target::parse(url)?;
+        let shared = Shared { target, dns: Dns::default(), known: Mutex::default(), probing: Default::default() };
         Ok(Connector(Arc::new(shared)))
     }
 
@@ -100,7 +103,7 @@ impl Connector {
                 }
                 failures.push(error.after(&target.endpoints[endpoint]));
             };
-            let mut servers = self.limited(self.resolve(endpoint)).await.map_err(&mut failed).unwrap_or_default();
+            let mut servers = self.resolve(endpoint).await.map_err(&mut failed).unwrap_or_default();
             servers.sort_by_key(|server| *server != preferred);
             let has_choice = target.endpoints.len() > 1 || servers.len() > 1;
             for server in servers {
@@ -150,10 +153,15 @@ impl Connector {
         let (Host::Tcp(name), None) = (&given.host, given.address) else {
             return Ok(vec![Server { endpoint, address: given.address }]);
         };
-        match tokio::net::lookup_host((name.as_str(), given.port)).await {
-            Ok(found) => Ok(found.map(|socket| Server { endpoint, address: Some(socket.ip()) }).collect()),
+        match self.0.dns.addresses(name).await {
+            Ok(found) => Ok(found.into_iter().map(|address| Server { endpoint, address: Some(address) }).collect()),
             Err(error) => Err(ConnectError::new(ConnectCause::Unreachable, error.to_string())),
         }
+    }
+
+    /// The hosts whose last lookup has failed or was slow.
+    pub fn dns_faults(&self) -> Vec<DnsFault> {
+        self.0.dns.faults()
     }
 
     /// Makes this the server in use. Older timelines are refused from now on.

@@ -95,6 +95,8 @@ impl Connector {
 
     /// Asks all hosts, so that a new process skips an old primary even if it has no other record of the failover.
     pub(super) async fn learn_timelines(&self) {
+        // A slow lookup must not use up the survey's time. The survey then has its result.
+        join_all((0..self.target().endpoints.len()).map(|endpoint| self.resolve(endpoint))).await;
         let writable = self.survey(self.target().connect_limit, None, true).await;
         self.note_writable(writable);
     }

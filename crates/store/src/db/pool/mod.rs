@@ -93,7 +93,10 @@ impl Part {
         match self.last_failure() {
             _ if self.pool().state().connections == size => self.all_busy(),
             Some(failure) => failure,
-            None => ConnectError::no_answer(connect_limit),
+            None => match self.manager.connector.dns_faults().pop() {
+                Some(fault) => ConnectError::new(ConnectCause::Unreachable, fault.to_string()),
+                None => ConnectError::no_answer(connect_limit),
+            },
         }
     }
 

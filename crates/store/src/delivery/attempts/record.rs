@@ -14,11 +14,15 @@ use uuid::Uuid;
 
 use super::begin::{AttemptRules, lock_submissions};
 use crate::db::sql::{column, row, sql_file};
+use crate::delivery::controller;
 use crate::delivery::dead_letters::LANGUAGE_NOT_OFFERED;
 use crate::delivery::live_status::CaseProgress;
 use crate::delivery::outbox::milliseconds;
 use crate::delivery::transitions::{self, BudgetChange, Park, Requeue};
 use crate::{Pool, StoreResult};
+
+/// The wait of a refused job while the active judger lacks a language.
+const DEFERRAL: Retry = Retry::after(Duration::from_secs(5));
 
 /// A POST that ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,7 +84,12 @@ async fn record_failed(
 ) -> StoreResult<()> {
     let (ids, judge_ids): (Vec<Uuid>, Vec<Uuid>) = sent.iter().map(|sent| (sent.submission.0, sent.judge_id.0)).unzip();
     lock_submissions(&ids).execute(connection).await?;
-    let reason = |sent: &&Sent| if matches!(sent.outcome, SendOutcome::Unavailable(_)) { "door" } else { "refused" };
+    let is_refused = |sent: &Sent| matches!(sent.outcome, SendOutcome::Refused(_)) && sent.http_status == Some(400);
+    let defers = sent.iter().any(|sent| is_refused(sent)) && controller::awaits_languages(connection).await?;
+    let is_deferred = |sent: &Sent| defers && is_refused(sent);
+    let reason = |sent: &&Sent| {
+        if is_deferred(sent) || matches!(sent.outcome, SendOutcome::Unavailable(_)) { "door" } else { "refused" }
+    };
     let statement = sql_file!(
         "record_failed.sql",
         judge_ids = &judge_ids,
@@ -106,6 +115,12 @@ async fn record_failed(
                 let retry = Retry { place: RetryPlace::Behind, ..rules.retry.counted_retry(used, most, random) };
                 again.push(Requeue { submission, cause: OutboxCause::NotSent, budget: BudgetChange::Keep, retry });
             }
+            _ if is_deferred(sent) => again.push(Requeue {
+                submission,
+                cause: OutboxCause::NotSent,
+                budget: BudgetChange::Refund,
+                retry: DEFERRAL,
+            }),
             _ => parks.push(park(sent)),
         }
     }

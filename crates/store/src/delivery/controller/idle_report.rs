@@ -16,7 +16,7 @@ pub(super) async fn unchanged_choice(
     at: Time,
 ) -> StoreResult<Option<Choice>> {
     let statement = sql!(
-        "select report, roster, clock_timestamp() as now from controller_reports
+        "select report, roster, evidence, clock_timestamp() as now from controller_reports
          where error is null
              and not exists (select from judge_attempts where finished_at is null)
              and not exists (select from withdrawn_jobs)"
@@ -24,7 +24,7 @@ pub(super) async fn unchanged_choice(
     let mut rows: Vec<ReportRow> = statement.load(connection).await?;
     let Some(row) = rows.pop() else { return Ok(None) };
     let report = report_of(row.report).unwrap_or_default();
-    let roster = roster_of(row.roster);
+    let roster = roster_of(row.roster, row.evidence);
     let mut next_roster = roster.clone();
     let next_report = report.clone().with_poll(&mut next_roster, poll, at, row.now);
     let is_same = next_report.is_some_and(|next| report.can_stand_for(&next)) && roster.can_stand_for(&next_roster);

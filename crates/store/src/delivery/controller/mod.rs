@@ -105,7 +105,7 @@ pub async fn change<T: Send>(
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
-            sql!("set local synchronous_commit = off").execute(connection).await?;
+            limit_transaction(connection).await?;
             let CurrentModel { model: before, now } = lock(connection).await?;
             let mut model = before.clone();
             let result = change(&mut model, now);
@@ -123,9 +123,11 @@ fn report_of(stored: Option<Value>) -> Option<SystemStatus> {
 
 /// The controller's last report, however old.
 pub async fn report(pool: &Pool) -> StoreResult<Option<SystemStatus>> {
-    Ok(report_of(
-        controller_reports::table.select(controller_reports::report).get_result(&mut pool.get().await?).await?,
-    ))
+    report_in(&mut *pool.get().await?).await
+}
+
+pub(crate) async fn report_in(connection: &mut AsyncPgConnection) -> StoreResult<Option<SystemStatus>> {
+    Ok(report_of(controller_reports::table.select(controller_reports::report).get_result(connection).await?))
 }
 
 /// Claims the next poll for this replica, unless another poll began within the last second. Returns the last report and
@@ -156,15 +158,36 @@ pub async fn store_poll(pool: &Pool, polled: &Result<SystemStatus, String>) -> S
     Ok(())
 }
 
-/// The judgers that the replicas have heard.
+/// The judgers that have responded to the replicas.
 pub async fn roster(pool: &Pool) -> StoreResult<Roster> {
-    let stored = controller_reports::table.select(controller_reports::roster);
-    Ok(roster_of(stored.get_result(&mut pool.get().await?).await?))
+    let stored = controller_reports::table.select((controller_reports::roster, controller_reports::evidence));
+    let (roster, evidence) = stored.get_result(&mut pool.get().await?).await?;
+    Ok(roster_of(roster, evidence))
 }
 
 /// An unreadable roster is learned again.
-fn roster_of(stored: Option<Value>) -> Roster {
-    stored.and_then(|stored| serde_json::from_value(stored).ok()).unwrap_or_default()
+fn roster_of(roster: Option<Value>, evidence: Option<Value>) -> Roster {
+    let mut roster: Roster = roster.and_then(|stored| serde_json::from_value(stored).ok()).unwrap_or_default();
+    roster.evidence = evidence.and_then(|stored| serde_json::from_value(stored).ok()).unwrap_or_default();
+    roster
+}
+
+/// Whether the active judger lacks a language that worked before it took over, or did so a moment ago.
+pub async fn awaits_languages(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
+    let read = sql!("select evidence, clock_timestamp() from controller_reports");
+    let (evidence, now): (Option<Value>, Time) = read.get_result(connection).await?;
+    Ok(roster_of(None, evidence).evidence.defers_refusals(now))
+}
+
+/// Begins a short transaction of a monitor. If its replica dies, PostgreSQL releases the locks before the other
+/// replicas need them for a failover. The commit does not wait for the disk.
+async fn limit_transaction(connection: &mut AsyncPgConnection) -> StoreResult<()> {
+    let settings = sql!(
+        "select set_config('synchronous_commit', 'off', true),
+             set_config('idle_in_transaction_session_timeout', '3s', true)"
+    );
+    settings.execute(connection).await?;
+    Ok(())
 }
 
 /// What follows from a poll of the judgers.
@@ -180,6 +203,7 @@ row! {
     struct ReportRow {
         report: Option<Value>,
         roster: Option<Value>,
+        evidence: Option<Value>,
         now: Time,
     }
 }
@@ -192,21 +216,26 @@ pub async fn store_judgers(pool: &Pool, poll: &Poll, at: Time) -> StoreResult<Ch
     }
     connection
         .transaction(async |connection| {
+            limit_transaction(connection).await?;
             let lock = sql!(
-                "select report, roster, clock_timestamp() as now
-                 from (select report, roster from controller_reports for update) locked"
+                "select report, roster, evidence, clock_timestamp() as now
+                 from (select report, roster, evidence from controller_reports for update) locked"
             );
-            let ReportRow { report, roster, now } = lock.get_result(connection).await?;
+            let ReportRow { report, roster, evidence, now } = lock.get_result(connection).await?;
             let before = report_of(report).unwrap_or_default();
             let changed_at = before.starts.changed_at;
-            let mut roster = roster_of(roster);
+            let mut roster = roster_of(roster, evidence);
             let report = before.with_poll(&mut roster, poll, at, now);
-            if let Some(heard) = roster.active().and_then(|active| poll.of(active)) {
+            if let Some(response) = roster.active().and_then(|active| poll.of(active)) {
                 // With the report, because that makes the unconfirmed jobs of unanswered POSTs lost.
-                listed_jobs::confirm_waiting(connection, &heard.status.jobs).await?;
+                listed_jobs::confirm_waiting(connection, &response.status.jobs).await?;
             }
-            let write =
-                sql_file!("store_judgers.sql", roster = json!(roster), report = report.as_ref().map(|new| json!(new)));
+            let write = sql_file!(
+                "store_judgers.sql",
+                roster = json!(roster),
+                evidence = json!(roster.evidence),
+                report = report.as_ref().map(|new| json!(new))
+            );
             write.execute(connection).await?;
             let is_new = report.is_some_and(|report| report.starts.changed_at != changed_at);
             Ok(Choice { active: roster.active().map(str::to_owned), is_new })

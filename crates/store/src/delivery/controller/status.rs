@@ -8,6 +8,7 @@ use diesel_async::RunQueryDsl;
 use judge_relay_protocol::controller::failures::FailedChecker;
 use judge_relay_protocol::controller::lost_judgers::LostJudgers;
 use judge_relay_protocol::controller::report::Judger;
+use judge_relay_protocol::controller::roster::UnreadyStandby;
 use judge_relay_protocol::controller::{Availability, elapsed};
 use judge_relay_protocol::judger_status::SandboxStatus;
 use serde::Serialize;
@@ -71,13 +72,25 @@ pub struct ControllerStatus {
     /// The sandboxes of `judge-relay judger`. Null with heng-controller, or without a current status. Only the environment's
     /// administrator sees error texts here.
     pub sandboxes: Option<Vec<SandboxStatus>>,
-    /// Further `judge-relay judger`s that have tested a sandbox and could take over. Null with heng-controller, or
+    /// Further `judge-relay judger`s that could do all that the active one does. Null with heng-controller, or
     /// without a current status.
     pub standbys: Option<usize>,
     /// Callers see it as a problem of the status.
     #[serde(skip)]
     pub has_lost_standby: bool,
-    /// Several `judge-relay judger`s get jobs: they share an address, or the replicas are set to different ones.
+    /// Callers see them as problems of the status, like the next three fields.
+    #[serde(skip)]
+    pub unready_standbys: Vec<UnreadyStandby>,
+    /// Why the active judger does not reach `BASE_URL`.
+    #[serde(skip)]
+    pub service_error: Option<String>,
+    /// The languages that were lost when a standby took over.
+    #[serde(skip)]
+    pub missing_languages: Vec<String>,
+    /// Whether submissions wait for them.
+    #[serde(skip)]
+    pub has_deferred_jobs: bool,
+    /// Several `judge-relay judger`s get jobs, because they share an address.
     pub different_judgers: bool,
     /// The number of jobs that wait for a sandbox with their language, by language.
     pub waiting_languages: BTreeMap<String, usize>,
@@ -95,6 +108,10 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     let starts_in_order = report.as_ref().is_none_or(|report| report.waiting.is_none());
     let jobs = in_flight::count(pool, true, model.started_until.filter(|_| starts_in_order)).await?;
     let (held, observer_error) = sql_file!("status.sql").get_result(&mut pool.get().await?).await?;
+    let missing_languages: Vec<String> =
+        judger_heard_at.iter().flat_map(|at| roster.evidence.missing_languages(*at)).cloned().collect();
+    let has_deferred_jobs =
+        !missing_languages.is_empty() && sql_file!("status_deferred.sql").get_result(&mut pool.get().await?).await?;
     let since = model.outage().and_then(|outage| outage.changed_at);
     let lasted = elapsed(since.unwrap_or(now), now);
     let is_long_ago = |at| elapsed(at, now) >= NO_JUDGER_AFTER;
@@ -126,6 +143,10 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         undelivered_pile_up: report.as_ref().is_some_and(|report| report.has_pile()),
         standbys: judger_heard_at.map(|at| roster.ready_standbys(at)),
         has_lost_standby: judger_heard_at.is_some_and(|at| roster.has_lost_standby(at)),
+        unready_standbys: judger_heard_at.map(|at| roster.unready_standbys(at)).unwrap_or_default(),
+        service_error: judger_heard_at.and(roster.service_error(now)).map(str::to_owned),
+        missing_languages,
+        has_deferred_jobs,
         different_judgers: report.as_ref().is_some_and(|report| report.starts.are_concurrent(now)),
         sandboxes: report.as_ref().and_then(|report| report.sandboxes.clone()),
         waiting_languages: report.as_ref().map(|report| report.waiting_languages.clone()).unwrap_or_default(),

@@ -6,8 +6,9 @@
 //! If it dies here: it checks again, and an unfinished self-test is still due.
 //! Poison: a sandbox that hangs delays no other's checks, and a slow self-test no job in another language.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::net::SocketAddr;
+pub mod lookup;
+
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,13 +17,14 @@ use actix::{Actor, ActorFutureExt, Addr, AsyncContext, Context, MailboxError, Sp
 use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
-use tokio::time::{sleep, timeout};
+use judge_relay_base::dns::Dns;
+use tokio::time::{Instant, sleep, timeout};
 
+use self::lookup::{Discovery, FoundSandbox, Sandboxes, look_up};
 use super::job_scheduler::{Checked, DueTest, Found, JobScheduler, Tested};
 use crate::judging::Runner;
 use crate::languages::Language;
-use crate::sandbox::go_judge::GoJudge;
-use crate::sandbox::{LOCAL, Place, Sandbox, SandboxError, Source};
+use crate::sandbox::{Place, Sandbox, SandboxError};
 use crate::settings::Settings;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -31,76 +33,46 @@ const TESTING_INTERVAL: Duration = Duration::from_millis(200);
 /// Self-tests at once in one sandbox. They take memory and time beside its slots.
 const TESTS_MAX: usize = 3;
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(2);
-const LOOKUP_LIMIT: Duration = Duration::from_secs(5);
-/// The wait for the last check of a sandbox whose address is gone.
-const LAST_CHECK_LIMIT: Duration = Duration::from_secs(5);
-
-/// Sandboxes by name.
-pub type Sandboxes = BTreeMap<String, FoundSandbox>;
-
-#[derive(Clone)]
-pub struct FoundSandbox {
-    pub sandbox: Arc<dyn Sandbox>,
-    pub slots: usize,
-}
 
 pub struct SandboxMonitor {
     settings: Arc<Settings>,
     scheduler: Addr<JobScheduler>,
-    /// The sandboxes of each source at its last successful lookup.
-    found: Vec<Sandboxes>,
+    dns: Arc<Dns>,
+    /// One for each source.
+    found: Vec<Discovery>,
     watched: HashMap<String, (Arc<dyn Sandbox>, Option<SpawnHandle>)>,
-}
-
-/// The result of looking up all sources.
-struct Lookup {
-    /// The sandboxes of each source.
-    found: Vec<Sandboxes>,
-    /// The sandboxes that were removed on purpose.
-    removed: Vec<String>,
-}
-
-impl Lookup {
-    /// A dead server loses its address too. So only a sandbox that still works after that counts as removed on purpose.
-    async fn after(known: Vec<Sandboxes>, mut found: Vec<Sandboxes>) -> Lookup {
-        // A failed lookup must not remove sandboxes that work.
-        for (found, known) in found.iter_mut().zip(&known).filter(|(found, _)| found.is_empty()) {
-            found.clone_from(known);
-        }
-        let gone = known.into_iter().flatten().filter(|(name, _)| !found.iter().any(|all| all.contains_key(name)));
-        let if_working = async |(name, gone): (String, FoundSandbox)| {
-            matches!(timeout(LAST_CHECK_LIMIT, gone.sandbox.check()).await, Ok(Ok(()))).then_some(name)
-        };
-        let removed = join_all(gone.map(if_working)).await.into_iter().flatten().collect();
-        Lookup { found, removed }
-    }
 }
 
 impl SandboxMonitor {
     pub fn new(settings: Arc<Settings>, scheduler: Addr<JobScheduler>) -> SandboxMonitor {
-        let found = vec![Sandboxes::new(); settings.sources.len()];
-        SandboxMonitor { settings, scheduler, found, watched: HashMap::new() }
+        let found = vec![Discovery::default(); settings.sources.len()];
+        SandboxMonitor { settings, scheduler, dns: Arc::default(), found, watched: HashMap::new() }
     }
 
     fn look_up_all(&mut self, ctx: &mut Context<Self>) {
         let settings = Arc::clone(&self.settings);
+        let dns = Arc::clone(&self.dns);
         let known = self.found.clone();
-        let lookups = async move { Lookup::after(known, join_all(settings.sources.iter().map(look_up)).await).await };
-        ctx.spawn(wrap_future::<_, Self>(lookups).map(|Lookup { found, removed }, monitor, ctx| {
+        let lookups = async move {
+            let found = join_all(settings.sources.iter().map(|source| look_up(source, &dns))).await;
+            join_all(known.into_iter().zip(found).map(|(known, found)| known.after(found, Instant::now()))).await
+        };
+        ctx.spawn(wrap_future::<_, Self>(lookups).map(|found, monitor, ctx| {
             monitor.found = found;
-            monitor.watch_all(removed, ctx);
+            monitor.watch_all(ctx);
             ctx.run_later(LOOKUP_INTERVAL, Self::look_up_all);
         }));
     }
 
     /// Tells JobScheduler which sandboxes there are, and watches exactly those.
-    fn watch_all(&mut self, removed: Vec<String>, ctx: &mut Context<Self>) {
-        let mut sandboxes: Sandboxes = self.found.iter().flat_map(Sandboxes::clone).collect();
+    fn watch_all(&mut self, ctx: &mut Context<Self>) {
+        let mut sandboxes: Sandboxes = self.found.iter().flat_map(|found| found.sandboxes.clone()).collect();
+        let removed = self.found.iter().flat_map(|found| found.removed.clone()).collect();
         for (_, (_, watch)) in self.watched.extract_if(|name, _| !sandboxes.contains_key(name)) {
             watch.map(|watch| ctx.cancel_future(watch));
         }
         for (name, FoundSandbox { sandbox, .. }) in &mut sandboxes {
-            // The first client of a server stays, because it knows the files there.
+            // Two sources may have the same server, which must have only one client.
             let (first, watch) = self.watched.entry(name.clone()).or_insert_with(|| (Arc::clone(sandbox), None));
             *sandbox = Arc::clone(first);
             watch.get_or_insert_with(|| {
@@ -110,7 +82,7 @@ impl SandboxMonitor {
         }
         let sources = self.settings.sources.iter().zip(&self.found);
         let unresolved = sources.filter_map(|(source, found)| match &source.place {
-            Place::GoJudge { authority, .. } if found.is_empty() => Some(authority.clone()),
+            Place::GoJudge { authority, .. } if found.sandboxes.is_empty() => Some(authority.clone()),
             _ => None,
         });
         let sending = self.scheduler.send(Found { sandboxes, removed, unresolved: unresolved.collect() });
@@ -129,23 +101,6 @@ impl Actor for SandboxMonitor {
 }
 
 impl Supervised for SandboxMonitor {}
-
-/// The sandboxes that a source stands for now; none if the lookup fails.
-pub async fn look_up(source: &Source) -> Sandboxes {
-    let with_slots = |sandbox: Arc<dyn Sandbox>| FoundSandbox { sandbox, slots: source.slots };
-    let (authority, access) = match &source.place {
-        Place::Local(sandbox) => return Sandboxes::from([(LOCAL.to_owned(), with_slots(Arc::clone(sandbox) as _))]),
-        Place::GoJudge { authority, access } => (authority, access),
-    };
-    let found = timeout(LOOKUP_LIMIT, tokio::net::lookup_host(authority)).await;
-    let addresses: Vec<SocketAddr> = found.into_iter().flatten().flatten().collect();
-    // A server with an address of each family must not count twice.
-    let has_ipv4 = addresses.iter().any(SocketAddr::is_ipv4);
-    let addresses = addresses.into_iter().filter(|address| address.is_ipv4() == has_ipv4);
-    addresses
-        .map(|address| (address.to_string(), with_slots(Arc::new(GoJudge::new(address, access.clone())))))
-        .collect()
-}
 
 /// Ends only with JobScheduler.
 async fn watch_one(runner: Runner, scheduler: Addr<JobScheduler>) -> Result<(), MailboxError> {
@@ -193,48 +148,4 @@ async fn self_test(runner: &Runner, language: Arc<Language>) -> Result<Tested, S
     let result = runner.test(&language).await?;
     let warnings = runner.warnings().await?;
     Ok(Tested { sandbox: runner.name.clone(), language, result, warnings })
-}
-
-#[cfg(test)]
-mod tests {
-    use async_trait::async_trait;
-
-    use super::*;
-    use crate::content::Content;
-    use crate::sandbox::{Beginning, Command, File, Outcome};
-
-    /// It answers only checks, and only unless its name is `dead`.
-    struct Named(&'static str);
-
-    #[async_trait(?Send)]
-    impl Sandbox for Named {
-        async fn check(&self) -> Result<(), SandboxError> {
-            if self.0 == "dead" { Err(SandboxError::Unreachable("refused".to_owned())) } else { Ok(()) }
-        }
-
-        async fn put(&self, _: &Content) -> Result<File, SandboxError> {
-            unreachable!()
-        }
-
-        async fn get(&self, _: &File, _: u64) -> Result<Beginning, SandboxError> {
-            unreachable!()
-        }
-
-        async fn run(&self, _: &[Command<'_>]) -> Result<Vec<Outcome>, SandboxError> {
-            unreachable!()
-        }
-    }
-
-    fn source(names: &[&'static str]) -> Sandboxes {
-        let found = |name| FoundSandbox { sandbox: Arc::new(Named(name)), slots: 1 };
-        names.iter().map(|name| (name.to_string(), found(*name))).collect()
-    }
-
-    #[tokio::test]
-    async fn only_a_working_sandbox_counts_as_removed() {
-        let known = vec![source(&["dead", "kept", "removed"]), source(&["unresolved"])];
-        let lookup = Lookup::after(known, vec![source(&["kept", "new"]), source(&[])]).await;
-        assert_eq!(lookup.removed, ["removed"]);
-        assert_eq!(Vec::from_iter(lookup.found.iter().flat_map(Sandboxes::keys)), ["kept", "new", "unresolved"]);
-    }
 }

@@ -1,27 +1,32 @@
 //! CallbackSender: delivers each job's callbacks in order, and repeats the last one until the service confirms it.
 //!
 //! Boundary: the judger to the service; the request may have arrived.
-//! Takes: `Callback` from JobScheduler.
+//! Takes: `Callback` from JobScheduler, and `ProbeService` from the HTTP server.
 //! Leaves: nothing once the answer is 2xx.
 //! If it dies here: it keeps its callbacks and sends them again; the service ignores duplicates.
 //! Poison: a callback that is never confirmed delays no other job's.
+
+mod service_probe;
 
 use std::collections::{HashMap, VecDeque};
 use std::rc::Rc;
 use std::time::Duration;
 
-use actix::{Actor, Context, Handler, Message, StreamHandler, Supervised};
+use actix::fut::wrap_future;
+use actix::{Actor, ActorFutureExt, AsyncContext, Context, Handler, Message, MessageResult, StreamHandler, Supervised};
 use bytes::Bytes;
 use hyper::Method;
 use hyper::header::CONTENT_TYPE;
 use judge_relay_http_client::HttpClient;
 use judge_relay_protocol::job::result::{Finish, Update};
+use judge_relay_protocol::judger_status::{Challenge, ServiceProbe};
 use serde_json::json;
 use tokio::sync::Semaphore;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use url::Url;
 use uuid::Uuid;
 
+use self::service_probe::ServiceAccess;
 use crate::http_client;
 use crate::job::{AdmittedJob, LogIds};
 use crate::metrics::Counter;
@@ -71,6 +76,11 @@ impl Callback {
 #[rtype("Vec<Uuid>")]
 pub struct ListUndelivered;
 
+/// Asks whether the service was reached recently, and tries the challenge if a probe is due.
+#[derive(Message)]
+#[rtype(ServiceProbe)]
+pub struct ProbeService(pub Option<Challenge>);
+
 /// The end of one try to send a job's first callback.
 struct Tried {
     job: Uuid,
@@ -89,6 +99,7 @@ pub struct CallbackSender {
     pending: HashMap<Uuid, VecDeque<Callback>>,
     /// Only the first failure in a row is logged.
     is_failing: bool,
+    service: ServiceAccess,
 }
 
 impl CallbackSender {
@@ -100,6 +111,7 @@ impl CallbackSender {
             permits: Rc::new(Semaphore::new(CONCURRENCY)),
             pending: HashMap::new(),
             is_failing: false,
+            service: ServiceAccess::default(),
         }
     }
 
@@ -123,6 +135,9 @@ impl CallbackSender {
 
     fn record(&mut self, ids: &LogIds, result: &Result<(), String>) {
         Counter::Callbacks.count(if result.is_ok() { "confirmed" } else { "failed" });
+        if result.is_ok() {
+            self.service.note_confirmed_callback(Instant::now());
+        }
         match (result, std::mem::replace(&mut self.is_failing, result.is_err())) {
             (Err(why), false) => {
                 log::warn!(
@@ -152,6 +167,8 @@ impl Actor for CallbackSender {
 
     fn started(&mut self, ctx: &mut Context<Self>) {
         self.tries.attach(ctx);
+        // A restart has dropped the probe.
+        self.service = ServiceAccess::default();
         for job in self.pending.keys().copied().collect::<Vec<_>>() {
             self.send_first(job, Duration::ZERO);
         }
@@ -197,5 +214,18 @@ impl Handler<ListUndelivered> for CallbackSender {
     fn handle(&mut self, _: ListUndelivered, _: &mut Context<Self>) -> Vec<Uuid> {
         let finishes = self.pending.values().flatten().filter(|callback| callback.is_finish);
         finishes.map(|callback| callback.job).collect()
+    }
+}
+
+impl Handler<ProbeService> for CallbackSender {
+    type Result = MessageResult<ProbeService>;
+
+    fn handle(&mut self, ProbeService(challenge): ProbeService, ctx: &mut Context<Self>) -> Self::Result {
+        if let Some(challenge) = challenge.filter(|_| self.service.begin_probe(Instant::now())) {
+            let client = self.client.clone();
+            let probe = wrap_future::<_, Self>(async move { service_probe::probe(&client, &challenge).await });
+            ctx.spawn(probe.map(|result, sender, _| sender.service.end_probe(result, Instant::now())));
+        }
+        MessageResult(self.service.result(Instant::now()))
     }
 }

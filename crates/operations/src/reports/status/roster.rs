@@ -1,0 +1,45 @@
+//! Problems of the active `judge-relay judger` and its standbys.
+
+use judge_relay_protocol::controller::roster::{Obstacle, UnreadyStandby};
+use judge_relay_store::delivery::controller::status::ControllerStatus;
+
+use super::{Notice, StatusText as T};
+use crate::common::phrase::Argument;
+
+pub(super) fn problems(controller: &ControllerStatus) -> Vec<Notice> {
+    let mut found = Vec::new();
+    if let Some(error) = &controller.service_error {
+        let values = [Argument::message(error)];
+        found.push(Notice::urgent("callbacks_blocked", T::CallbacksAreBlocked, values, T::BlockedCallbacksAdvice));
+    }
+    if !controller.missing_languages.is_empty() {
+        let values = [Argument::Verbatim(controller.missing_languages.join(", "))];
+        let is_urgent = controller.has_deferred_jobs;
+        found.push(Notice::new(
+            is_urgent,
+            "language_missing",
+            T::LanguagesAreMissing,
+            values,
+            T::MissingLanguagesAdvice,
+        ));
+    }
+    found.extend(controller.unready_standbys.iter().map(unready));
+    if controller.has_lost_standby {
+        found.push(Notice::note("standby_lost", T::StandbyIsLost, [], T::LostStandbyAdvice));
+    }
+    if controller.different_judgers {
+        found.push(Notice::urgent("different_judgers", T::JudgersDiffer, [], T::JudgersDifferAdvice));
+    }
+    found
+}
+
+fn unready(standby: &UnreadyStandby) -> Notice {
+    let error = Argument::message(&standby.error);
+    let (text, cause) = match &standby.obstacle {
+        Obstacle::NoSandbox | Obstacle::Starting => (T::StandbyHasNoSandbox, error),
+        Obstacle::NoService => (T::StandbyHasNoService, error),
+        Obstacle::NoStatus | Obstacle::Unlisted => (T::StandbyGivesNoStatus, error),
+        Obstacle::Lacks(languages) => (T::StandbyLacksLanguages, Argument::Verbatim(languages.join(", "))),
+    };
+    Notice::note("standby_unready", text, [Argument::verbatim(&standby.address), cause], T::UnreadyStandbyAdvice)
+}

@@ -1,0 +1,212 @@
+//! What the recent polls have shown of each judger, and for how long.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::rank::{Capability, Rank, rank};
+use super::{KNOWN_MAX, Poll, Response, STANDS_BY};
+use crate::controller::lost_judgers::REMEMBERED;
+use crate::controller::report::IDLE_KEPT;
+use crate::controller::{Time, is_recent};
+use crate::judger_status::{JudgerStatus, ServiceProbe};
+
+/// A standby must be better for this long, without a pause of this length between two polls.
+const BETTER_FOR: Duration = Duration::from_secs(5);
+/// Its capability must be unchanged for this long. After an outage of both, the active judger has that time to recover.
+const STABLE_FOR: Duration = Duration::from_secs(10);
+/// After the missing languages are back, a request that went to the former judger ends within this.
+const REFUSALS_END_WITHIN: Duration = Duration::from_secs(15);
+
+/// It is stored in a column of its own, because a replica of 0.6.0 drops unknown fields of the roster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Evidence {
+    /// By start id.
+    pub(super) judgers: BTreeMap<String, Record>,
+    pub(super) bad_addresses: BTreeMap<String, BadAddress>,
+    missing: Option<MissingLanguages>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Record {
+    pub address: String,
+    pub capability: Capability,
+    /// The error of its sandboxes if none works, or else of its probe of the service.
+    pub error: String,
+    /// The languages that have worked since it started.
+    pub offered: BTreeSet<String>,
+    pub first_polled_at: Time,
+    pub polled_at: Time,
+    /// When its capability last changed.
+    changed_at: Time,
+    /// Since when it has outranked the active judger in every poll.
+    better_since: Option<Time>,
+    /// Since when its probes of the service have failed.
+    pub no_service_since: Option<Time>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct BadAddress {
+    pub error: String,
+    pub polled_at: Time,
+}
+
+/// The languages that were lost when a standby took over.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct MissingLanguages {
+    names: BTreeSet<String>,
+    since: Time,
+    /// When the last of them came back.
+    ended_at: Option<Time>,
+}
+
+impl Record {
+    fn new(response: &Response, now: Time) -> Record {
+        Record {
+            address: response.address.clone(),
+            capability: Capability::of(response),
+            error: String::new(),
+            offered: BTreeSet::new(),
+            first_polled_at: now,
+            polled_at: now,
+            changed_at: now,
+            better_since: None,
+            no_service_since: None,
+        }
+    }
+
+    fn update(&mut self, response: &Response, now: Time) {
+        let capability = Capability::of(response);
+        if capability != self.capability {
+            self.changed_at = now;
+        }
+        if !is_recent(Some(self.polled_at), BETTER_FOR, now) {
+            self.better_since = None;
+        }
+        self.polled_at = now;
+        self.offered.extend(capability.languages.iter().cloned());
+        self.no_service_since =
+            (capability.reaches_service == Some(false)).then(|| self.no_service_since.unwrap_or(now));
+        self.error = error_of(&response.status, &capability).unwrap_or_default();
+        self.capability = capability;
+    }
+}
+
+fn error_of(status: &JudgerStatus, capability: &Capability) -> Option<String> {
+    if capability.languages.is_empty() {
+        let sandbox = status.sandboxes.first()?;
+        return sandbox.fault.clone().or_else(|| Some(sandbox.failed_languages.first()?.reason.clone()));
+    }
+    match &status.service {
+        Some(ServiceProbe::Failed { reason }) => Some(reason.clone()),
+        _ => None,
+    }
+}
+
+impl Evidence {
+    /// Adds a poll, and forgets what no poll has shown recently. The record of the active judger stays.
+    pub(super) fn record(&mut self, poll: &Poll, active: Option<&str>, now: Time) {
+        let is_current = |polled_at: Time| is_recent(Some(polled_at), STANDS_BY, now);
+        self.judgers.retain(|start_id, record| Some(&**start_id) == active || is_current(record.polled_at));
+        for response in &poll.responses {
+            let record = self.judgers.entry(response.start_id().to_owned());
+            record.or_insert_with(|| Record::new(response, now)).update(response, now);
+            self.bad_addresses.remove(&response.address);
+        }
+        self.bad_addresses.retain(|_, bad| is_current(bad.polled_at));
+        for (address, error) in poll.bad_addresses.iter().take(KNOWN_MAX) {
+            self.bad_addresses.insert(address.clone(), BadAddress { error: error.clone(), polled_at: now });
+        }
+        let Some(active) = active else { return };
+        for response in &poll.responses {
+            let is_better =
+                response.start_id() != active && self.rank(response.start_id(), active, now) == Some(Rank::Better);
+            if let Some(record) = self.judgers.get_mut(response.start_id()) {
+                record.better_since = is_better.then(|| record.better_since.unwrap_or(now));
+            }
+        }
+        self.update_missing(active, now);
+    }
+
+    /// The judger's record, unless it is too old to count.
+    pub(super) fn current(&self, start_id: &str, now: Time) -> Option<&Record> {
+        self.judgers.get(start_id).filter(|record| is_recent(Some(record.polled_at), STANDS_BY, now))
+    }
+
+    /// `None` without recent evidence of the standby.
+    pub(super) fn rank(&self, standby: &str, active: &str, now: Time) -> Option<Rank> {
+        let active = self.current(active, now).map(|record| &record.capability);
+        Some(rank(&self.current(standby, now)?.capability, active))
+    }
+
+    /// Has this standby been better than the active judger for long enough to replace it?
+    pub(super) fn has_outranked(&self, standby: &str, now: Time) -> bool {
+        self.current(standby, now).is_some_and(|record| {
+            record.better_since.is_some()
+                && !is_recent(record.better_since, BETTER_FOR, now)
+                && !is_recent(Some(record.changed_at), STABLE_FOR, now)
+        })
+    }
+
+    /// The languages that the active judger offers or should offer.
+    pub(super) fn wanted_languages(&self, active: &str, now: Time) -> BTreeSet<String> {
+        let offered = self.judgers.get(active).into_iter().flat_map(|record| &record.offered);
+        offered.chain(self.missing_languages(now)).cloned().collect()
+    }
+
+    /// Each standby must prove itself anew against the next active judger.
+    pub(super) fn reset_ranks(&mut self) {
+        self.judgers.values_mut().for_each(|record| record.better_since = None);
+    }
+
+    /// Notes the languages that a standby lacks as it takes over.
+    pub(super) fn hand_over(&mut self, former: &str, successor: &Response, now: Time) {
+        let names = &self.wanted_languages(former, now) - &Capability::of(successor).languages;
+        if !names.is_empty() {
+            self.missing = Some(MissingLanguages { names, since: now, ended_at: None });
+        }
+    }
+
+    fn update_missing(&mut self, active: &str, now: Time) {
+        if !self.defers_refusals(now) {
+            self.missing = None;
+        }
+        let (Some(missing), Some(record)) = (&mut self.missing, self.judgers.get(active)) else { return };
+        missing.names.retain(|name| !record.capability.languages.contains(name));
+        if missing.names.is_empty() {
+            missing.ended_at.get_or_insert(now);
+        }
+    }
+
+    /// The languages that were lost within the last hour when a standby took over, and are not back.
+    pub fn missing_languages(&self, now: Time) -> impl Iterator<Item = &String> {
+        let missing = self.missing.iter().filter(move |missing| is_recent(Some(missing.since), REMEMBERED, now));
+        missing.flat_map(|missing| &missing.names)
+    }
+
+    /// Whether a job that the judger refuses must be sent again later, because it may need a missing language.
+    pub fn defers_refusals(&self, now: Time) -> bool {
+        self.missing.as_ref().is_some_and(|missing| match missing.ended_at {
+            Some(ended_at) => is_recent(Some(ended_at), REFUSALS_END_WITHIN, now),
+            None => is_recent(Some(missing.since), REMEMBERED, now),
+        })
+    }
+
+    /// Like [`Roster::can_stand_for`](super::Roster::can_stand_for). Every poll counts while a standby is better.
+    pub(super) fn can_stand_for(&self, next: &Evidence) -> bool {
+        let is_near = |stored: Time, next: Time| is_recent(Some(stored), IDLE_KEPT, next);
+        let is_same_record = |(stored, next): (&Record, &Record)| {
+            next.better_since.is_none()
+                && is_near(stored.polled_at, next.polled_at)
+                && *stored == Record { polled_at: stored.polled_at, ..next.clone() }
+        };
+        let is_same_address = |(stored, next): (&BadAddress, &BadAddress)| is_near(stored.polled_at, next.polled_at);
+        self.missing == next.missing
+            && self.judgers.keys().eq(next.judgers.keys())
+            && self.judgers.values().zip(next.judgers.values()).all(is_same_record)
+            && self.bad_addresses.keys().eq(next.bad_addresses.keys())
+            && self.bad_addresses.values().zip(next.bad_addresses.values()).all(is_same_address)
+    }
+}
