@@ -18,6 +18,11 @@ test("pairs are uploaded and run", async () => {
   assert.equal((await relay.problem("typescript/判")).cases[0].input.text, "14");
 });
 
+test("a program has further files", async () => {
+  const { cases } = await relay.run({ language: "python", source: "import util", files: { "util.py": "print(42)" } });
+  assert.equal(cases[0].output.text, "42\n");
+});
+
 test("a folder is uploaded with its links", async () => {
   const folder = await mkdtemp("generated/problem-");
   await mkdir(`${folder}/sample`);

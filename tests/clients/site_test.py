@@ -20,6 +20,10 @@ class Site(unittest.TestCase):
         cases = RELAY.run(PROGRAM | {"problem_id": "python/判"})["cases"]
         self.assertEqual([(case["verdict"], case["output"]["text"]) for case in cases], [("accepted", "42\n")])
 
+    def test_further_files(self) -> None:
+        run = RELAY.run({"language": "python", "source": "import util", "files": {"util.py": "print(42)"}})
+        self.assertEqual(run["cases"][0]["output"]["text"], "42\n")
+
     def test_folder(self) -> None:
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "sample").mkdir()

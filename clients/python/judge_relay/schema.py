@@ -608,12 +608,14 @@ class Run(TypedDict):
 class RunBody(TypedDict):
     case_numbers: NotRequired[list[CaseNumber] | None]
     cases: NotRequired[list[RunInput] | None]
+    files: NotRequired[dict[str, str]]
     keep_bytes: NotRequired[bool | None]
     language: str
     memory_limit_mib: NotRequired[int | None]
     options: NotRequired[dict[str, Any] | None]
     problem_id: NotRequired[str | None]
     source: str
+    source_path: NotRequired[str | None]
     time_limit_ms: NotRequired[int | None]
     user_id: NotRequired[str | None]
 
@@ -621,6 +623,7 @@ class RunBody(TypedDict):
 class SourceSubmissionBody(TypedDict):
     contest_name: NotRequired[str | None]
     external_id: NotRequired[str | None]
+    files: NotRequired[dict[str, str]]
     lane: NotRequired[str | None]
     language: str
     mode: NotRequired[SubmissionMode | None]
@@ -629,6 +632,7 @@ class SourceSubmissionBody(TypedDict):
     problem_name: NotRequired[str | None]
     scope: NotRequired[Scope | None]
     source: str
+    source_path: NotRequired[str | None]
     submitted_at: NotRequired[str | None]
     user_id: str
     user_name: NotRequired[str | None]

@@ -678,6 +678,9 @@ export interface components {
         RunBody: {
             case_numbers?: number[] | null;
             cases?: components["schemas"]["RunInput"][] | null;
+            files?: {
+                [key: string]: string;
+            } | null;
             keep_bytes?: boolean | null;
             language: string;
             /** Format: int32 */
@@ -687,6 +690,7 @@ export interface components {
             } | null;
             problem_id?: string | null;
             source: string;
+            source_path?: string | null;
             /** Format: int32 */
             time_limit_ms?: number | null;
             user_id?: string | null;
@@ -732,6 +736,9 @@ export interface components {
         SourceSubmissionBody: {
             contest_name?: string | null;
             external_id?: string | null;
+            files?: {
+                [key: string]: string;
+            } | null;
             lane?: string | null;
             language: string;
             mode?: components["schemas"]["SubmissionMode"] | null;
@@ -742,6 +749,7 @@ export interface components {
             problem_name?: string | null;
             scope?: components["schemas"]["Scope"] | null;
             source: string;
+            source_path?: string | null;
             /** Format: date-time */
             submitted_at?: string | null;
             user_id: string;

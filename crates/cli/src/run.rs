@@ -1,17 +1,18 @@
 //! `run`: runs a program through the service, and prints what it did.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use judge_relay_operations::delivery::languages::{Extensions, LanguageNames, decode_source};
+use judge_relay_operations::delivery::languages::{Extensions, LanguageNames};
 use judge_relay_operations::problems::runs::{self, Run, RunInput, StartRun};
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
 use serde_json::Value;
 use uuid::Uuid;
 
 use super::operation::{CommandOutput, Operation, operate_again, refused};
+use super::source_file::read_text;
 use super::{details, source_file};
 
 const POLL: Duration = Duration::from_millis(50);
@@ -24,8 +25,11 @@ const HELP: &str = "Needs a running replica with `judge-relay judger`. A run cou
 #[derive(Args)]
 #[command(after_help = HELP)]
 pub struct Arguments {
-    /// The source of the program; - reads standard input.
+    /// The source of the program, or the file at which it starts; - reads standard input.
     file: PathBuf,
+    /// The program's further files, such as modules, headers and data.
+    #[arg(value_name = "FURTHER_FILE")]
+    further: Vec<PathBuf>,
     /// A file with the input of one case; - reads standard input. May be given up to 10 times.
     #[arg(long, value_name = "FILE")]
     input: Vec<PathBuf>,
@@ -68,12 +72,13 @@ impl Arguments {
             return Err("only one file can be standard input; name the others".to_owned());
         }
         let language = source_file::language(&self.file, self.language.as_deref(), extensions)?;
-        let source = text_of(&self.file)?;
+        let source = read_text(&self.file)?;
         let options = source_file::options(&self.file, &source, language, &self.option);
+        let further_files = source_file::further_files(&self.file, &self.further)?;
         let mut cases = Vec::new();
         for (index, file) in self.input.iter().enumerate() {
-            let expected_output = self.expected.get(index).map(|file| text_of(file)).transpose()?;
-            cases.push(RunInput { input: text_of(file)?, expected_output });
+            let expected_output = self.expected.get(index).map(|file| read_text(file)).transpose()?;
+            cases.push(RunInput { input: read_text(file)?, expected_output });
         }
         Ok(StartRun {
             language: language.to_owned(),
@@ -86,13 +91,10 @@ impl Arguments {
             user_id: None,
             time_limit_ms: self.time_limit_ms,
             memory_limit_mib: self.memory_limit_mib,
+            source_path: further_files.as_ref().and_then(|files| files.source_path.clone()),
+            files: further_files.map(|files| files.texts),
         })
     }
-}
-
-fn text_of(file: &Path) -> Result<String, String> {
-    let bytes = source_file::read(file).map_err(|error| format!("{} cannot be read: {error}", file.display()))?;
-    Ok(String::from_utf8(bytes).unwrap_or_else(|error| decode_source(error.as_bytes())))
 }
 
 pub(super) fn run(arguments: &Arguments) -> ExitCode {
@@ -113,7 +115,8 @@ pub(super) fn run(arguments: &Arguments) -> ExitCode {
 
 fn by_option(problem: InvalidField) -> InvalidField {
     let option = match problem.path.as_str() {
-        "$.source" => "the program",
+        "$.source" | "$.source_path" => "the program",
+        "$.files" => "the further files",
         "$.cases" => "the inputs",
         "$.case_numbers" => "--case",
         "$.options" => "--option",

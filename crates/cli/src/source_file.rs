@@ -1,10 +1,13 @@
-//! The file of a program on the command line: its bytes, its language and the options of that.
+//! The files of a program on the command line: their texts and paths, their language and the options of that.
 
+use std::collections::BTreeMap;
 use std::io::{self, Read};
-use std::path::Path;
+use std::path::{self, Component, Path, PathBuf};
 
-use judge_relay_operations::delivery::languages::Extensions;
+use judge_relay_operations::delivery::languages::{Extensions, decode_source};
+use judge_relay_protocol::problem::FurtherFiles;
 use serde_json::{Map, Value};
+use unicode_normalization::UnicodeNormalization;
 
 /// `-` is standard input.
 pub(super) fn read(file: &Path) -> io::Result<Vec<u8>> {
@@ -14,6 +17,57 @@ pub(super) fn read(file: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     io::stdin().read_to_end(&mut bytes)?;
     Ok(bytes)
+}
+
+/// A file in UTF-8 stays as it is. A source in another encoding is converted, as in an upload.
+pub(super) fn text(bytes: Vec<u8>) -> String {
+    String::from_utf8(bytes).unwrap_or_else(|error| decode_source(error.as_bytes()))
+}
+
+/// The error is a whole message.
+pub(super) fn read_text(file: &Path) -> Result<String, String> {
+    read(file).map(text).map_err(|error| format!("{} cannot be read: {error}", file.display()))
+}
+
+/// Reads the files beside a start. Their paths begin at the deepest folder that has them all. The error is a whole
+/// message.
+pub(super) fn further_files(start: &Path, further: &[PathBuf]) -> Result<Option<FurtherFiles>, String> {
+    if further.is_empty() {
+        return Ok(None);
+    }
+    let files: Vec<&Path> = further.iter().map(PathBuf::as_path).chain([start]).collect();
+    if files.contains(&Path::new("-")) {
+        return Err("a program of several files cannot come from standard input; name each file".to_owned());
+    }
+    let whole_start = absolute(start);
+    let has_all = |folder: &&Path| files.iter().all(|file| absolute(file).starts_with(folder));
+    let mut root = whole_start.ancestors().skip(1).find(has_all).unwrap_or(Path::new("/"));
+    // Python imports a package by the name of its folder.
+    while root.join("__init__.py").is_file()
+        && let Some(parent) = root.parent()
+    {
+        root = parent;
+    }
+    let path_of = |file: &Path| absolute(file).strip_prefix(root).unwrap_or(file).to_string_lossy().nfc().collect();
+    let mut texts = BTreeMap::new();
+    // A pattern of the shell, such as *.c, may name the start again.
+    for file in further.iter().filter(|file| absolute(file) != whole_start) {
+        texts.insert(path_of(file), read_text(file)?);
+    }
+    Ok(FurtherFiles::new(Some(path_of(start)), texts))
+}
+
+/// Without `..`. A link keeps its own name, because the sources know the file by that.
+fn absolute(file: &Path) -> PathBuf {
+    let mut whole = PathBuf::new();
+    for component in path::absolute(file).unwrap_or_default().components() {
+        if component == Component::ParentDir {
+            whole.pop();
+        } else {
+            whole.push(component);
+        }
+    }
+    whole
 }
 
 pub(super) fn is_archive(file: &Path) -> bool {

@@ -1,6 +1,5 @@
-//! `submissions submit`: creates a submission from a source file or a JSON body, and can wait for its verdict.
+//! `submissions submit`: creates a submission from source files or a JSON body, and can wait for its verdict.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -8,11 +7,12 @@ use clap::Args;
 use clap::error::ErrorKind;
 use judge_relay_base::visible;
 use judge_relay_operations::delivery::lanes;
-use judge_relay_operations::delivery::languages::{Extensions, decode_source};
+use judge_relay_operations::delivery::languages::Extensions;
 use judge_relay_operations::delivery::submissions::body::read_submission;
 use judge_relay_operations::delivery::submissions::submit;
 use judge_relay_operations::reports::submissions::current_status::current_status;
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
+use judge_relay_protocol::problem::FurtherFiles;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::delivery::live_status;
 use judge_relay_store::delivery::submissions::{self, Mode};
@@ -34,9 +34,12 @@ pub(super) const EXPLAIN_AFTER: Duration = Duration::from_secs(15);
 pub(super) struct Arguments {
     /// The source of the program, or without --problem the body that the API takes; - reads standard input.
     ///
-    /// With --problem it may be a folder with one file or subfolder for each user, named by the user's id. The command
+    /// With --problem it may be a folder with one file, subfolder or zip for each user, named by the user's id. The command
     /// then submits the programs that are new or changed, waits for their verdicts, and prints the results.
     pub(super) file: PathBuf,
+    /// The further files of a program that starts at FILE, such as modules, headers and data.
+    #[arg(value_name = "FURTHER_FILE", requires = "user")]
+    further: Vec<PathBuf>,
     /// The uploaded problem that the program is for.
     #[arg(long, value_name = "ID")]
     pub(super) problem: Option<String>,
@@ -46,8 +49,8 @@ pub(super) struct Arguments {
     /// For a folder: a regular expression that selects the programs by their whole path, and captures the user.
     ///
     /// An example is `(?<user>[^/]+)/solution\.py`. A group `name` may capture the user's display name. Each matching
-    /// program is a submission. The exit code is 1 if a hand-in gets no grade, or if its files use each other and none
-    /// is accepted. docs/guides/results.md has the patterns for Moodle, Canvas and Blackboard.
+    /// program is a submission, with the files that it uses. The exit code is 1 if a hand-in gets no grade, or may have
+    /// got too low a grade. docs/guides/results.md has the patterns for Moodle, Canvas and Blackboard.
     #[arg(long, value_name = "REGEX", requires = "problem", conflicts_with = "user", value_parser = Pattern::parse)]
     pub(super) pattern: Option<Pattern>,
     /// For a folder: write a text file for each hand-in into this other folder, under the hand-in's own path.
@@ -104,32 +107,45 @@ impl Arguments {
         }
     }
 
-    /// A file in UTF-8 stays as it is. A source in another encoding is converted, as in an upload.
-    fn text(&self, file: &Path) -> io::Result<String> {
-        match String::from_utf8(source_file::read(file)?) {
-            Ok(text) => Ok(text),
-            Err(error) if self.problem.is_some() => Ok(decode_source(error.as_bytes())),
-            Err(_) => Err(io::Error::other("a body must be UTF-8; for a program, pass --problem and --user")),
+    /// The body for the files on the command line. The error is a whole message.
+    fn body_of_files(&self, extensions: &Extensions) -> Result<String, String> {
+        let file = &self.file;
+        if self.problem.is_some() {
+            let further = source_file::further_files(file, &self.further)?;
+            return self.body(file, &source_file::read_text(file)?, further.as_ref(), self.user.as_deref(), extensions);
         }
+        let shown = file.display();
+        let bytes = source_file::read(file).map_err(|error| format!("{shown} cannot be read: {error}"))?;
+        let text = String::from_utf8(bytes).map_err(|_| {
+            format!("{shown} cannot be read: a body must be UTF-8; for a program, pass --problem and --user")
+        })?;
+        let is_source = language_of(file, extensions).is_some()
+            && !text.trim_start_matches('\u{feff}').trim_start().starts_with('{');
+        if is_source { Err(format!("{shown} is a program: pass --problem and --user")) } else { Ok(text) }
     }
 
-    /// The body that the API would get.
-    pub(super) fn body(&self, file: &Path, user: Option<&str>, extensions: &Extensions) -> Result<String, String> {
-        let shown = file.display();
-        let text = self.text(file).map_err(|error| format!("{shown} cannot be read: {error}"))?;
-        if self.problem.is_none() {
-            let is_source = language_of(file, extensions).is_some()
-                && !text.trim_start_matches('\u{feff}').trim_start().starts_with('{');
-            return if is_source { Err(format!("{shown} is a program: pass --problem and --user")) } else { Ok(text) };
-        }
+    /// The body that the API would get for a program. `text` is that of `file`.
+    pub(super) fn body(
+        &self,
+        file: &Path,
+        text: &str,
+        further: Option<&FurtherFiles>,
+        user: Option<&str>,
+        extensions: &Extensions,
+    ) -> Result<String, String> {
         let language = source_file::language(file, self.language.as_deref(), extensions)?;
-        let options = source_file::options(file, &text, language, &self.option);
+        let options = source_file::options(file, text, language, &self.option);
         let has_scope = self.contest.is_some() || self.course.is_some();
         let scope = has_scope.then(|| json!({"contest": self.contest, "course": self.course}));
-        let body = json!({
+        let mut body = json!({
             "problem_id": self.problem, "user_id": user, "language": language, "source": text,
             "options": options, "scope": scope,
         });
+        // The key of a hand-in follows from this text, so a program of one file must not get these fields.
+        if let Some(further) = further {
+            body["source_path"] = json!(further.source_path);
+            body["files"] = json!(further.texts);
+        }
         Ok(body.to_string())
     }
 
@@ -137,7 +153,8 @@ impl Arguments {
     pub(super) fn refusal(&self, problems: &[InvalidField]) -> CommandOutput {
         let line = |InvalidField { path, rule }: &InvalidField| match path.as_str() {
             _ if self.problem.is_none() => format!("{path} {rule}"),
-            "$.source" => format!("{} {rule}", self.file.display()),
+            "$.source" | "$.source_path" => format!("{} {rule}", self.file.display()),
+            "$.files" => format!("the further files {rule}"),
             "$.options" => format!("--option {rule}"),
             _ => describe(&[InvalidField::new(path.replace("_id", "").replace("scope.", ""), rule)]),
         };
@@ -157,7 +174,7 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
         return Ok(refused(arguments.why_no_folder()));
     }
     let extensions = again(async || Extensions::read(session.pool).await).await?;
-    let body = match arguments.body(&arguments.file, arguments.user.as_deref(), &extensions) {
+    let body = match arguments.body_of_files(&extensions) {
         Ok(body) => body,
         Err(why) => return Ok(refused(why)),
     };

@@ -136,6 +136,7 @@ fn program(request: &Value, role: &str) -> Result<Program, String> {
         options: environment["options"].as_object().cloned().into_iter().flatten().collect(),
         defaults: Defaults::Heng,
         source: source.into(),
+        further_files: None,
         included: None,
         defines_eval: false,
         limits: limits.runtime.into(),

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use judge_relay_protocol::JudgeId;
 use judge_relay_protocol::callback_url::{files_beside, submission_in};
-use judge_relay_protocol::job::{Check, Job, JuryProgram, Program};
+use judge_relay_protocol::job::{Check, File, Job, JuryProgram, Program};
 use judge_relay_protocol::problem::icpc::Comparison;
 use judge_relay_protocol::problem::{Convention, scoring};
 use url::Url;
@@ -123,6 +123,14 @@ impl AdmittedProgram {
     fn new(role: Role, spec: &Program, languages: &Languages) -> Result<AdmittedProgram, String> {
         if let Some(included) = &spec.included {
             included.validate().map_err(|error| error.to_string())?;
+        }
+        if let Some(files) = &spec.further_files {
+            let File::Text(source) = &spec.source else {
+                return Err("a source with further files must be text".into());
+            };
+            if let Some(problem) = files.problems(&spec.language, source).first() {
+                return Err(format!("{} {problem}", problem.field()));
+            }
         }
         let recipe = languages.recipe(spec).map_err(|error| format!("judge.{}.environment.{error}", role.field()))?;
         Ok(AdmittedProgram { role, spec: spec.clone(), recipe, convention: Convention::Heng, arguments: Vec::new() })

@@ -3,6 +3,7 @@
 //! The result is a [`Definition`] and the files that it names. It depends only on the content, not on how that was packed.
 //! Everything here blocks. Test data is streamed, so memory is bounded.
 
+mod archive;
 mod checker_points;
 mod destination;
 mod draft;
@@ -31,6 +32,7 @@ use std::path::PathBuf;
 use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::{CASES_MAX, Definition, Details, UploadOptions};
 
+pub use self::archive::Archive;
 pub use self::destination::Destination;
 use self::draft::Draft;
 pub use self::layouts::download::write_zip;

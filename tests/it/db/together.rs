@@ -78,6 +78,7 @@ async fn a_prepared_commit_overtakes_no_statement() {
         language: "python".to_owned(),
         options: Default::default(),
         source: "print(1)".to_owned(),
+        further_files: None,
         limits: Limits { time_ms: 1_000, memory_mib: 64, output_mib: 1 },
         inputs: vec![OwnInput::default(); CASES],
         problem: None,

@@ -15,7 +15,7 @@ use crate::call::{Call, Operate, Reply};
 use crate::error::ApiError;
 
 /// Reads the request of the current generation as it is sent to the judge, without callback addresses. It holds the program.
-/// For an uploaded problem it has only the version's id, the language and the source.
+/// For an uploaded problem it has only the version's id, the language, the source and any further files.
 #[utoipa::path(
     get, path = "/v1/admin/submissions/{id}/request", tag = "operators",
     params(("id" = Uuid, Path, description = "The submission's id")),
@@ -29,7 +29,7 @@ pub async fn request(call: Call<Operate>, id: web::Path<String>) -> Reply {
     Ok(HttpResponse::Ok().insert_header(ContentType::json()).body(request_text(&call.api, &call.caller, &id).await?))
 }
 
-/// Downloads the source code of the submitted program.
+/// Downloads the source code of the submitted program. Its further files are only in the request.
 #[utoipa::path(
     get, path = "/v1/admin/submissions/{id}/source", tag = "operators",
     params(("id" = Uuid, Path, description = "The submission's id")),
@@ -39,7 +39,8 @@ pub async fn request(call: Call<Operate>, id: web::Path<String>) -> Reply {
     ),
 )]
 pub async fn source(call: Call<Operate>, id: web::Path<String>) -> Reply {
-    let Some(Program { source: Source::Text(text), extension }) = program(&call.api, &call.caller, &id).await? else {
+    let Some(Program { source: Source::Text(text), extension, .. }) = program(&call.api, &call.caller, &id).await?
+    else {
         return Err(ApiError::NotFound("source"));
     };
     Ok(HttpResponse::Ok()

@@ -12,9 +12,9 @@ use judge_relay_operations::{Outcome, Session};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::scoring::Points;
 
-use super::Graded;
-use super::dependencies::Dependency;
+use super::doubts::Doubt;
 use super::files::{Program, plain_files};
+use super::{Graded, zips};
 use crate::conditions::named;
 use crate::operation::operate_again;
 use crate::results::feedback::{replace, text_of_points, text_of_submission};
@@ -48,7 +48,7 @@ pub(super) struct Writer<'a> {
     pub folder: &'a Path,
     /// The results of the one problem.
     pub results: &'a ResultTable,
-    pub dependencies: &'a [Dependency],
+    pub doubts: &'a [Doubt],
 }
 
 #[derive(Default)]
@@ -95,7 +95,8 @@ impl Writer<'_> {
         if let Some(own_folder) = &program.own_folder {
             return own_folder.join(FILE_NAME);
         }
-        let mut path = program.file.strip_prefix(self.folder).unwrap_or(&program.file).as_os_str().to_owned();
+        let file = zips::on_disk(&program.file);
+        let mut path = file.strip_prefix(self.folder).unwrap_or(file).as_os_str().to_owned();
         path.push(format!(".{FILE_NAME}"));
         path.into()
     }
@@ -115,20 +116,24 @@ impl Writer<'_> {
             }
             None => lines.push("No submission counts.".to_owned()),
         }
-        let dependencies = self.dependencies.iter().filter(|dependency| dependency.user == user);
-        lines.extend(dependencies.map(|one| visible::line(&one.describe()) + ", but each file is judged alone."));
+        let doubts = self.doubts.iter().filter(|doubt| doubt.user == user);
+        lines.extend(doubts.map(|doubt| visible::line(&doubt.describe()) + "."));
         for one in programs {
-            lines.push(format!("\n== {} ==", visible::line(&self.name_of(&one.program))));
+            lines.push(format!("\n== {} ==", visible::line(&self.name_of(&one.program, &one.program.file))));
+            if !one.used.is_empty() {
+                let names: Vec<String> = one.used.iter().map(|file| self.name_of(&one.program, file)).collect();
+                lines.push(format!("judged with: {}", visible::line(&names.join(", "))));
+            }
             lines.push(self.text_of_file(one).await?);
         }
         Ok(visible::lines(&lines.join("\n")) + "\n")
     }
 
     /// The path within the hand-in. The folders above it are the teacher's.
-    fn name_of(&self, program: &Program) -> String {
+    fn name_of(&self, program: &Program, file: &Path) -> String {
         let own_folder = program.own_folder.as_ref().map(|own_folder| self.folder.join(own_folder));
-        let within = own_folder.and_then(|own_folder| program.file.strip_prefix(own_folder).ok());
-        within.map(Path::as_os_str).or(program.file.file_name()).unwrap_or_default().to_string_lossy().into_owned()
+        let within = own_folder.and_then(|own_folder| file.strip_prefix(own_folder).ok());
+        within.map(Path::as_os_str).or(file.file_name()).unwrap_or_default().to_string_lossy().into_owned()
     }
 
     async fn text_of_file(&self, one: &Graded) -> Outcome<String> {

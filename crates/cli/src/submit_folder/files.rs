@@ -1,4 +1,4 @@
-//! Finds each user's program in a folder: `ann.py`, or the only program below `ann/`.
+//! Finds each user's files in a folder: `ann.py`, or those in `ann/` or `ann.zip`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -7,7 +7,10 @@ use std::{fs, io};
 use judge_relay_operations::delivery::languages::Extensions;
 
 use super::skip::Skip;
+use super::zips;
 
+/// A file that may be the start of a submission.
+#[derive(Clone)]
 pub(super) struct Program {
     pub user: String,
     /// The display name of the user.
@@ -38,30 +41,46 @@ pub(super) fn find(folder: &Path, is_language_given: bool, extensions: &Extensio
             None => found.skipped.push((file, Skip::NameIsNotUnicode)),
         }
     }
-    found.hand_ins.clone_from(&by_user);
-    for (user, files) in by_user {
-        let (programs, others): (Vec<_>, Vec<_>) = files.into_iter().partition(|file| takes_all || is_program(file));
+    for (user, mut files) in by_user {
+        let is_program = |file: &PathBuf| is_program(file) || (takes_all && !zips::is_zip(file) && file.is_file());
+        // A loose file may be the teacher's own.
+        let is_loose = |file: &Path| !is_language_given && zips::on_disk(file).parent() == Some(folder);
+        if !files.iter().any(is_program) {
+            for zip in files.extract_if(.., |file| zips::is_zip(file)).collect::<Vec<_>>() {
+                match members_with_program(&zip, extensions) {
+                    Ok(members) => files.extend(members),
+                    Err(_) if is_loose(&zip) => found.skipped.push((zip, Skip::LooseZip)),
+                    Err(why) => found.skipped.push((zip, why)),
+                }
+            }
+        }
+        found.hand_ins.insert(user.clone(), files.clone());
+        let (programs, others): (Vec<_>, Vec<_>) = files.into_iter().partition(is_program);
         for file in others {
-            // A loose file may be the teacher's own.
-            let is_missed = programs.is_empty() && (is_language_given || file.parent() != Some(folder));
-            let why = if is_missed {
+            let why = if programs.is_empty() && !is_loose(&file) {
                 Skip::NoProgramOfUser
             } else if is_windows_litter(&file) {
                 Skip::Hidden
+            } else if zips::is_zip(&file) || zips::split(&file).is_some() {
+                Skip::BesideProgram
             } else {
                 Skip::NoProgram
             };
             found.skipped.push((file, why));
         }
-        match <[PathBuf; 1]>::try_from(programs) {
-            Ok([file]) => {
-                let own_folder = (file.parent() != Some(folder)).then(|| PathBuf::from(&user));
-                found.programs.push(Program { user, name: None, file, own_folder });
-            }
-            Err(files) => found.skipped.extend(files.into_iter().map(|file| (file, Skip::SeveralPrograms))),
+        for file in programs {
+            let own_folder = (zips::on_disk(&file).parent() != Some(folder)).then(|| PathBuf::from(&user));
+            found.programs.push(Program { user: user.clone(), name: None, file, own_folder });
         }
     }
     found
+}
+
+/// The files of a zip, if one of them is a program.
+pub(super) fn members_with_program(zip: &Path, extensions: &Extensions) -> Result<Vec<PathBuf>, Skip> {
+    let members = zips::members(zip)?;
+    let has_program = members.iter().any(|member| extensions.language_of(member).is_some());
+    if has_program { Ok(members) } else { Err(Skip::ZipWithoutProgram) }
 }
 
 fn user_of(folder: &Path, file: &Path) -> Option<String> {

@@ -9,7 +9,8 @@ use judge_relay_store::reports::result_table::{self, CountedSubmission};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{Graded, is_folder_key};
+use super::Graded;
+use super::submitter::is_folder_key;
 use crate::operation::{again, table, time};
 
 /// The most submissions from elsewhere that the text lists. A site may have thousands.

@@ -1,45 +1,50 @@
 //! `submissions submit FOLDER`: submits each user's program, waits for the verdicts, and prints the results.
 
-mod dependencies;
+mod doubts;
 mod feedback;
 mod files;
+mod hand_in;
 mod mismatches;
+mod names;
 mod pattern;
+mod plan;
 mod platforms;
+mod problem_files;
 mod references;
 mod report;
 mod skip;
+mod starts;
+mod submitter;
+mod uses;
+mod zips;
 
-use std::path::Path;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use judge_relay_base::visible;
-use judge_relay_operations::delivery::lanes;
-use judge_relay_operations::delivery::languages::{Extensions, LanguageNames};
-use judge_relay_operations::delivery::submissions::body::read_submission;
-use judge_relay_operations::delivery::submissions::submit::{self, Receipt};
-use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
+use judge_relay_operations::delivery::languages::Extensions;
+use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::OrUnknown;
 use judge_relay_store::delivery::live_status::{self, LiveStatus};
-use serde_json::Value;
-use uuid::{Uuid, Version};
+use uuid::Uuid;
 
 pub(crate) use self::feedback::are_separate;
 use self::files::{Found, Program};
 pub(crate) use self::pattern::Pattern;
 use self::platforms::Platform;
 use self::report::Report;
-use self::skip::Skip;
-use super::operation::{CommandOutput, again, operate_again, refused};
+use self::submitter::{Submitted, Submitter};
+use super::operation::{CommandOutput, again, refused};
 use super::submit::{Arguments, EXPLAIN_AFTER, POLL};
-
-const KEY_PREFIX: &str = "folder-";
 
 /// A program whose submission is judged, parked or cancelled.
 struct Graded {
     program: Program,
+    /// The other files of the hand-in that the program uses.
+    used: Vec<PathBuf>,
     status: LiveStatus,
     /// Whether an earlier run has made the submission.
     is_unchanged: bool,
@@ -57,35 +62,30 @@ impl Graded {
 
 pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
     let extensions = again(async || Extensions::read(session.pool).await).await?;
-    let Found { programs, mut skipped, hand_ins } = find(arguments, &extensions).map_err(OperationError::NotNow)?;
-    let submitter = Submitter {
-        session,
-        arguments,
-        extensions,
-        lanes: lanes::names(session).await?,
-        languages: LanguageNames::read(session.pool).await?,
-    };
+    let Found { programs, skipped, hand_ins } = find(arguments, &extensions).map_err(OperationError::NotNow)?;
+    let submitter = Submitter::new(session, arguments, extensions).await?;
+    let mut skipped = BTreeMap::from_iter(skipped);
     let mut submitted = Vec::new();
-    for program in programs {
-        match submitter.submit(&program).await {
-            Ok(receipt) => submitted.push((program, receipt)),
-            Err(OperationError::NotNow(why)) => skipped.push((program.file, Skip::Refused(why))),
-            Err(OperationError::Invalid(fields)) => match fault_of_file(&fields) {
-                Some(rule) => skipped.push((program.file, Skip::Refused(rule))),
-                None => return Ok(arguments.refusal(&fields)),
-            },
-            Err(error) => return Err(error),
-        }
+    let mut doubts = Vec::new();
+    for programs in programs.chunk_by(|one, other| one.user == other.user) {
+        let files = hand_ins.get(&programs[0].user).map_or(&[][..], Vec::as_slice);
+        let hand_in = match submitter.submit_hand_in(programs, files).await {
+            Err(OperationError::Invalid(fields)) => return Ok(arguments.refusal(&fields)),
+            other => other?,
+        };
+        skipped.extend(hand_in.skipped);
+        submitted.extend(hand_in.submitted);
+        doubts.push(hand_in.doubts);
     }
-    skipped.sort_by(|one, other| one.0.cmp(&other.0));
+    let used: BTreeSet<&PathBuf> = submitted.iter().flat_map(|one| &one.used).collect();
+    let skipped: Vec<_> = skipped.into_iter().filter(|(file, why)| why.is_failure() || !used.contains(file)).collect();
     for line in skip::lines(&skipped) {
         err!("{}", visible::line(&line));
     }
     let graded = wait_for_all(session, submitted).await?;
-    let dependencies = dependencies::find(&hand_ins, &graded, arguments.language.as_deref(), &submitter.extensions);
-    for dependency in &dependencies {
-        let line = format!("check {}: {}, but each file is judged alone", dependency.user, dependency.describe());
-        err!("{}", visible::line(&line));
+    let doubts: Vec<_> = doubts.into_iter().flat_map(|of_hand_in| doubts::unsettled(of_hand_in, &graded)).collect();
+    for doubt in &doubts {
+        err!("{}", visible::line(&format!("check {}: {}", doubt.user, doubt.describe())));
     }
     if graded.is_empty() {
         let advice = match arguments.pattern {
@@ -94,7 +94,7 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
         };
         return Ok(refused(format!("{} has no program to submit; {advice}", arguments.file.display())));
     }
-    Report { graded, skipped, dependencies }.output(session, arguments).await
+    Report { graded, skipped, doubts }.output(session, arguments).await
 }
 
 /// The error refuses the whole folder.
@@ -126,58 +126,12 @@ fn are_users_anonymous_ids(folder: &Path, Found { hand_ins, .. }: &Found) -> boo
     !hand_ins.is_empty() && hand_ins.iter().all(|(user, files)| files.iter().all(|file| has_id(user, file)))
 }
 
-/// Whether this command has made the key.
-fn is_folder_key(key: &str) -> bool {
-    let hash = key.strip_prefix(KEY_PREFIX).and_then(|hash| Uuid::try_parse(hash).ok());
-    hash.is_some_and(|hash| hash.get_version() == Some(Version::Sha1))
-}
-
-struct Submitter<'a> {
-    session: Session<'a>,
-    arguments: &'a Arguments,
-    extensions: Extensions,
-    lanes: Vec<String>,
-    languages: LanguageNames,
-}
-
-impl Submitter<'_> {
-    /// The key follows from the content, so an unchanged program gets its earlier submission.
-    async fn submit(&self, program: &Program) -> Outcome<Receipt> {
-        let body = self.arguments.body(&program.file, Some(&program.user), &self.extensions);
-        let body = body.map_err(OperationError::NotNow)?;
-        let key = format!("{KEY_PREFIX}{}", Uuid::new_v5(&Uuid::nil(), body.as_bytes()));
-        let new = read_submission(&with_name(body, program.name.as_deref()), &key, &self.lanes)?;
-        if let Some(warning) = self.languages.warning(&new.request) {
-            return Err(vec![InvalidField::new(warning.path, warning.message)].into());
-        }
-        operate_again(async || submit::submit(self.session, &new).await).await
-    }
-}
-
-/// The name is added after the key is made, because a new name makes no new submission.
-fn with_name(body: String, name: Option<&str>) -> String {
-    let (Some(name), Ok(mut fields)) = (name, body.parse::<Value>()) else { return body };
-    fields["user_name"] = name.into();
-    fields.to_string()
-}
-
-/// `None`: an option is at fault, so every other file would be refused too.
-fn fault_of_file(fields: &[InvalidField]) -> Option<String> {
-    let describe = |InvalidField { path, rule }: &InvalidField| match path.as_str() {
-        "$.source" => Some(format!("it {rule}")),
-        "$.user_id" | "$.user_name" => Some(format!("the user's name {rule}")),
-        "$.language" => Some(format!("its language {rule}")),
-        _ => None,
-    };
-    Some(fields.iter().map(describe).collect::<Option<Vec<_>>>()?.join("; "))
-}
-
 /// Prints a line for each submission as it ends.
-async fn wait_for_all(session: Session<'_>, submitted: Vec<(Program, Receipt)>) -> Outcome<Vec<Graded>> {
+async fn wait_for_all(session: Session<'_>, submitted: Vec<Submitted>) -> Outcome<Vec<Graded>> {
     let total = submitted.len();
     let mut graded = Vec::new();
-    for (program, receipt) in submitted {
-        let one = Graded { program, status: wait(session, receipt.id.0).await?, is_unchanged: receipt.replayed };
+    for Submitted { program, used, receipt } in submitted {
+        let one = Graded { program, used, status: wait(session, receipt.id.0).await?, is_unchanged: receipt.replayed };
         let unjudged = || format!("{} as {}", one.status.state, one.status.id);
         let outcome = one.verdict().map_or_else(unjudged, ToString::to_string);
         let note = if one.is_unchanged { " (unchanged)" } else { "" };

@@ -1,15 +1,15 @@
 //! `--pattern`: selects the files of a folder by their paths, and finds the hand-ins that would get no grade.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use judge_relay_operations::delivery::languages::Extensions;
 use regex::Regex;
 use unicode_normalization::UnicodeNormalization;
 
-use super::files::{Found, Program, is_windows_litter, plain_files};
-use super::platforms;
+use super::files::{Found, Program, is_windows_litter, members_with_program, plain_files};
 use super::skip::Skip;
+use super::{names, platforms, zips};
 use crate::source_file::is_archive;
 
 const EXAMPLE: &str = r"'(?<user>[^/]+)/solution\.py'";
@@ -29,28 +29,52 @@ impl Pattern {
         compile(&format!("^(?:{})$", text.nfc())).map(Pattern)
     }
 
-    fn read(&self, folder: &Path, file: &Path) -> Result<Match, Skip> {
+    /// `path` is the text that must match for this file.
+    fn read(&self, folder: &Path, file: &Path, path: &str) -> Result<Match, Skip> {
         if is_windows_litter(file) {
             return Err(Skip::Hidden);
         }
-        let path = relative(folder, file);
-        let groups = self.0.captures(&path).ok_or(Skip::NoMatch)?;
+        let groups = self.0.captures(path).ok_or(Skip::NoMatch)?;
         let user = groups.name("user").ok_or(Skip::NoMatch)?;
         if user.as_str().contains(char::REPLACEMENT_CHARACTER) {
             return Err(Skip::NameIsNotUnicode);
         }
         let name = groups.name("name").map(|name| name.as_str().to_owned()).filter(|name| !name.is_empty());
         // `path` is composed, so the folder's name is taken from `file`.
-        let depth = own_folder(&path, user).map(|own_folder| own_folder.matches('/').count());
-        let own_folder = depth.map(|depth| file.strip_prefix(folder).unwrap_or(file).iter().take(depth).collect());
+        let depth = own_folder(path, user).map(|own_folder| own_folder.matches('/').count());
+        let parts = file.strip_prefix(folder).unwrap_or(file).iter();
+        let own_folder = depth.filter(|depth| *depth < parts.clone().count()).map(|depth| parts.take(depth).collect());
         let program = Program { user: user.as_str().to_owned(), name, file: file.to_owned(), own_folder };
-        Ok(Match { program, hand_in: HandIn::of(&path, user) })
+        Ok(Match { program, hand_in: HandIn::of(path, user), chosen: None })
+    }
+
+    /// Matches the files within a zip: as if the zip were a folder, or as if each had been handed in instead of it.
+    fn read_zip(&self, folder: &Path, zip: &Path) -> Option<Match> {
+        let path = relative(folder, zip);
+        let own_name = platforms::recognise(&path).and_then(|known| known.file_name);
+        let own_name = names::file_name(own_name.unwrap_or(&path));
+        let before_name = &path[..path.len() - own_name.len()];
+        let mut matches = Vec::new();
+        let mut chosen = BTreeSet::new();
+        for member in zips::members(zip).ok()? {
+            let within = relative(zip, &member);
+            let paths = [format!("{}/{within}", names::stem(&path)), [before_name, names::file_name(&within)].concat()];
+            if let Some(one) = paths.iter().find_map(|path| self.read(folder, zip, path).ok()) {
+                matches.push(one);
+                chosen.insert(member);
+            }
+        }
+        let last = matches.pop()?;
+        let has_one_user = matches.iter().all(|one| one.program.user == last.program.user);
+        has_one_user.then_some(Match { chosen: Some(chosen), ..last })
     }
 }
 
 struct Match {
     program: Program,
     hand_in: HandIn,
+    /// For a zip that does not match itself: its files that do.
+    chosen: Option<BTreeSet<PathBuf>>,
 }
 
 /// The files that one student has handed in.
@@ -82,7 +106,7 @@ fn own_folder<'a>(path: &'a str, user: regex::Match<'_>) -> Option<&'a str> {
 
 /// macOS writes `ö` as two characters. Composing them gives a student the same id in every download.
 fn relative(folder: &Path, file: &Path) -> String {
-    file.strip_prefix(folder).unwrap_or(file).to_string_lossy().nfc().collect()
+    names::composed(file.strip_prefix(folder).unwrap_or(file))
 }
 
 /// If the language is given and no match has a known extension, every match but an archive counts as a program.
@@ -91,7 +115,7 @@ pub(super) fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, ex
     let files = plain_files(folder, &mut others);
     let mut by_user: BTreeMap<String, Vec<Match>> = BTreeMap::new();
     for file in &files {
-        match pattern.read(folder, file) {
+        match pattern.read(folder, file, &relative(folder, file)) {
             Ok(one) => by_user.entry(one.program.user.clone()).or_default().push(one),
             Err(why) => others.push((file.clone(), why)),
         }
@@ -99,11 +123,20 @@ pub(super) fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, ex
 
     let has_language = |one: &Match| extensions.language_of(&one.program.file).is_some();
     let takes_all = is_language_given && !by_user.values().flatten().any(has_language);
+    // A zip beside a program that the pattern names is only a copy, or an older version.
+    let with_match: BTreeSet<String> = by_user.keys().cloned().collect();
+    others.retain(|(file, why)| {
+        let is_unmatched_zip = matches!(why, Skip::NoMatch) && zips::is_zip(file);
+        let within = is_unmatched_zip.then(|| pattern.read_zip(folder, file)).flatten();
+        let Some(one) = within.filter(|one| !with_match.contains(&one.program.user)) else { return true };
+        by_user.entry(one.program.user.clone()).or_default().push(one);
+        false
+    });
     let owner = |one: &Match| Some((one.hand_in.prefix.clone()?, one.program.user.clone()));
     let users_by_prefix: BTreeMap<String, String> = by_user.values().flatten().filter_map(owner).collect();
     let mut found = Found::default();
     for matches in by_user.into_values() {
-        add_user(&mut found, matches, |one| takes_all || has_language(one));
+        add_user(&mut found, matches, extensions, |one| takes_all || has_language(one));
     }
 
     for (file, why) in others {
@@ -112,7 +145,7 @@ pub(super) fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, ex
         let is_beside_match = user.is_some();
         let why = match why {
             Skip::NoMatch if is_beside_match => Skip::BesideProgram,
-            Skip::NoMatch if is_archive(&file) => Skip::Archive,
+            Skip::NoMatch if is_archive(&file) && !zips::is_zip(&file) => Skip::Archive,
             Skip::Hidden if !is_hidden_hand_in(&path, &file, &files) => Skip::Hidden,
             why if is_beside_match || why.is_failure() => why,
             why => Skip::WholeHandIn(Box::new(why)),
@@ -125,27 +158,48 @@ pub(super) fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, ex
     found
 }
 
-fn add_user(found: &mut Found, matches: Vec<Match>, is_program: impl Fn(&Match) -> bool) {
-    let has_namesakes = matches.iter().any(|one| one.hand_in.origin != matches[0].hand_in.origin);
-    let has_program = matches.iter().any(&is_program);
-    for one in matches {
-        if !has_namesakes {
-            found.hand_ins.entry(one.program.user.clone()).or_default().push(one.program.file.clone());
-        }
-        let why = if has_namesakes {
-            Skip::Namesakes(one.program.user)
-        } else if is_archive(&one.program.file) {
-            Skip::Archive
-        } else if is_program(&one) {
-            found.programs.push(one.program);
-            continue;
-        } else if has_program {
-            Skip::BesideProgram
-        } else {
-            Skip::NoProgramOfUser
-        };
-        found.skipped.push((one.program.file, why));
+fn add_user(found: &mut Found, matches: Vec<Match>, extensions: &Extensions, is_program: impl Fn(&Match) -> bool) {
+    if matches.iter().any(|one| one.hand_in.origin != matches[0].hand_in.origin) {
+        found.skipped.extend(matches.into_iter().map(|one| (one.program.file, Skip::Namesakes(one.program.user))));
+        return;
     }
+    let programs_before = found.programs.len();
+    // Each with its reason for a hand-in that has no program.
+    let mut others = Vec::new();
+    for one in matches {
+        let files = found.hand_ins.entry(one.program.user.clone()).or_default();
+        let file = one.program.file.clone();
+        if !zips::is_zip(&file) {
+            files.push(file.clone());
+            if is_archive(&file) {
+                found.skipped.push((file, Skip::Archive));
+            } else if is_program(&one) {
+                found.programs.push(one.program);
+            } else {
+                others.push((file, Skip::NoProgramOfUser));
+            }
+            continue;
+        }
+        match members_with_program(&file, extensions) {
+            Err(why @ Skip::ZipWithoutProgram) => others.push((file, why)),
+            Err(why) => found.skipped.push((file, why)),
+            Ok(members) => {
+                files.extend(members.iter().cloned());
+                for file in members {
+                    let is_chosen = one.chosen.as_ref().is_none_or(|chosen| chosen.contains(&file));
+                    if is_chosen && extensions.language_of(&file).is_some() {
+                        found.programs.push(Program { file, ..one.program.clone() });
+                    } else {
+                        others.push((file, Skip::NoMatch));
+                    }
+                }
+            }
+        }
+    }
+    let has_program = found.programs.len() > programs_before;
+    found
+        .skipped
+        .extend(others.into_iter().map(|(file, why)| (file, if has_program { Skip::BesideProgram } else { why })));
 }
 
 /// Whether a subfolder has only hidden files, or a student's name begins with a dot.

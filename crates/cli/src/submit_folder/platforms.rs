@@ -35,7 +35,7 @@ static ANONYMOUS_MOODLE: Platform = Platform {
 
 static BLACKBOARD: Platform = Platform {
     name: "Blackboard",
-    layout: r"^(?<prefix>(?<student>[^/]+?_[^/]+?)_attempt_)\d{4}-([\d-]+_(?<file_name>.+))?",
+    layout: r"^(?<prefix>(?<student>[^/]+?_[^/]+?)_attempt_)((?<attempt>\d{4}-[\d-]+)_(?<file_name>.+)|\d{4}-)",
     pattern: r"[^/]+?_(?<user>[^_/]+)_attempt_\d{4}-.+",
     is_ambiguous: false,
     is_anonymous: false,
@@ -71,6 +71,8 @@ pub(super) struct PlatformPath<'a> {
     pub student: &'a str,
     /// Only for Moodle.
     student_name: Option<&'a str>,
+    /// Only for Blackboard, whose download may have each attempt of a student.
+    pub attempt: Option<&'a str>,
     /// The student's name for the file, if the platform has put its own parts before it.
     pub file_name: Option<&'a str>,
 }
@@ -85,6 +87,7 @@ pub(super) fn recognise(path: &str) -> Option<PlatformPath<'_>> {
             prefix: group("prefix")?,
             student: group("student")?,
             student_name: group("student_name"),
+            attempt: group("attempt"),
             file_name: group("file_name"),
         })
     })

@@ -1,7 +1,7 @@
-//! Tells from the text of a source file whether it uses another file. Regular expressions do this, not compilers: the
-//! answer changes no verdict, and only asks the teacher to look.
+//! Tells from the text of a source file what it takes from other files, and whether it is a program. Regular expressions
+//! do this, not compilers, so every answer is a guess.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
@@ -11,11 +11,23 @@ struct Rules {
     /// Languages whose files can use each other.
     languages: &'static [&'static str],
     comment: &'static str,
-    /// Captures the `path` of a file, or a list of `modules` with commas. It reads the text in lower case.
+    /// Captures the `path` of a file, or a list of `modules` with commas and their `package`. It reads lower case.
     import: Option<&'static str>,
     /// Captures a name that other files can use without an import, or a `local` name that they cannot use.
     declaration: Option<&'static str>,
+    /// Matches a file that does something when it is started.
+    program: Option<&'static str>,
 }
+
+/// In these languages, other files must import a declaration.
+const SCRIPTS: [&str; 2] = ["javascript", "python"];
+const READS_INPUT: &str =
+    r"\b(?:input\s*\(|stdin\b|System\.in\b|scanf\b|getchar\b|cin\b|open\s*\(\s*0|readFileSync\s*\(\s*0)";
+const TEST_FRAMEWORK: &str = r"(?mx) ^\s* (?:import|from) \s+ (?:unittest|pytest)\b | \borg\.junit\b | \bnode:test\b
+    | \b(?:gtest|catch|doctest)\.h | \bcatch2/ | ^describe\(";
+/// With one of these words, Python imports the modules that strings name.
+const DYNAMIC_IMPORTS: [&str; 3] = ["import_module", "__import__", "__all__"];
+const JAVA_STATEMENT: &str = r"\bpackage\s+(?<own>[\w.]+)|\bimport\s+(?<package>[\w.]+)\.(?<class>\w+)\s*;";
 
 // A comment or a string may lack its end. Otherwise the search for that end would repeat at each later beginning.
 const SLASH_COMMENT: &str = r#"(?s)/\*.*?(?:\*/|\z)|//[^\n]*|""".*?(?:"""|\z)"#;
@@ -38,59 +50,82 @@ static RULES: [Rules; 11] = [
         // Without the extension, `<stack>` would name a student's `stack.cpp`.
         import: Some(r#"(?m)^\s*#\s*include\s*[<"](?<path>[^>"\n]+\.\w+)[>"]"#),
         declaration: Some(r"[\w>][\s*&]+(\w+)\s*\([^;{}()]*\)\s*\{"),
+        program: Some(r"\bmain\s*\("),
     },
-    Rules { languages: &["csharp"], comment: SLASH_COMMENT, import: None, declaration: Some(CSHARP_DECLARATION) },
+    Rules {
+        languages: &["csharp"],
+        comment: SLASH_COMMENT,
+        import: None,
+        declaration: Some(CSHARP_DECLARATION),
+        program: None,
+    },
     Rules {
         languages: &["go"],
         comment: SLASH_COMMENT,
         import: None,
         declaration: Some(r"(?m)^(?:func|type|var|const)\s+(\w+)"),
+        program: None,
     },
-    Rules { languages: &["java"], comment: SLASH_COMMENT, import: None, declaration: Some(JAVA_DECLARATION) },
+    Rules {
+        languages: &["java"],
+        comment: SLASH_COMMENT,
+        import: None,
+        declaration: Some(JAVA_DECLARATION),
+        program: Some(r"\bvoid\s+main\s*\("),
+    },
     Rules {
         languages: &["javascript"],
         comment: SLASH_COMMENT,
         import: Some(r#"\b(?:require|import|from)[\s(]*["'`](?<path>\.[^"'`\n]+)"#),
-        declaration: None,
+        declaration: Some(r"(?m)^(?:export\s+)?(?:async\s+)?(?:function|class)\s+(\w+)|\bexports\.(\w+)\s*="),
+        program: Some(
+            r"(?mx) ^(?: (?:if|for|while|try|await|new)\b | [\w.$]*\s*\( | \S.*\b(?:readFileSync|createInterface)\b )",
+        ),
     },
     Rules {
         languages: &["kotlin"],
         comment: SLASH_COMMENT,
         import: None,
         declaration: Some(r"\b(?:class|interface|object|fun)\s+(?:<[\w\s,:]+>\s*)?(?:\w+\.)?(\w+)"),
+        program: None,
     },
     Rules {
         languages: &["pascal"],
         comment: r"(?s)\{.*?(?:\}|\z)|\(\*.*?(?:\*\)|\z)|//[^\n]*",
         import: Some(r"(?:^|;|\binterface|\bimplementation)\s*uses\s+(?<modules>[^;]+)"),
         declaration: None,
+        program: None,
     },
     Rules {
         languages: &["php"],
         comment: r"(?s)/\*.*?(?:\*/|\z)|(?://|#)[^\n]*",
         import: Some(r#"\b(?:require|include)(?:_once)?\b[^;"']*["'](?<path>[^"'\n]+)"#),
         declaration: None,
+        program: None,
     },
     Rules {
         languages: &["python", "pypy"],
         comment: HASH_COMMENT,
         import: Some(
-            r"(?mx) (?:^|[;:]) \s* (?:from\s+\.+\s*import | from | import) [\s(]+
-              (?<modules> (?:[\w.]+ (?:\s+as\s+\w+)? \s*,\s*)* [\w.]+)",
+            r"(?mx) (?:^|[;:]) \s* (?: from\s+(?<package>[\w.]+)\s* )? import\b [\s(\\]*
+              (?<modules> (?:[\w.]+ (?:\s+as\s+\w+)? \s*,[\s\\]*)* [\w.*]+)",
         ),
-        declaration: None,
+        declaration: Some(r"(?m)^(?:def|class)\s+(\w+)"),
+        program: Some(r"(?mx) ^(?: (?:if|for|while|with|try)\b | [\w.]+\s*\( | \w[\w,*.\ ]*=.*\binput\s*\( )"),
     },
     Rules {
         languages: &["ruby"],
         comment: HASH_COMMENT,
         import: Some(r#"\b(?:(?:require_relative|load)[\s(]*["']|require[\s(]*["']\.+/)(?<path>[^"'\n]+)"#),
         declaration: None,
+        program: None,
     },
     Rules {
         languages: &["rust"],
         comment: SLASH_COMMENT,
         import: Some(r#"\bmod\s+(?<modules>\w+)\s*;|(?:\binclude!\s*\(|#\[path\s*=)\s*"(?<path>[^"\n]+)"#),
         declaration: None,
+        program: None,
     },
 ];
 
@@ -100,6 +135,10 @@ struct Syntax {
     comment_or_string: Regex,
     import: Option<Regex>,
     declaration: Option<Regex>,
+    program: Option<Regex>,
+    reads_input: Regex,
+    test_framework: Regex,
+    java_statement: Regex,
 }
 
 static SYNTAXES: LazyLock<Vec<Syntax>> =
@@ -112,6 +151,10 @@ impl Syntax {
             comment_or_string: Regex::new(&format!("(?<comment>{})|{STRING}", rules.comment))?,
             import: rules.import.map(Regex::new).transpose()?,
             declaration: rules.declaration.map(Regex::new).transpose()?,
+            program: rules.program.map(Regex::new).transpose()?,
+            reads_input: Regex::new(READS_INPUT)?,
+            test_framework: Regex::new(TEST_FRAMEWORK)?,
+            java_statement: Regex::new(JAVA_STATEMENT)?,
         })
     }
 
@@ -124,21 +167,65 @@ impl Syntax {
         self.comment_or_string.replace_all(text, replacement).into_owned()
     }
 
-    fn imports(&self, text: &str) -> BTreeSet<String> {
-        let Some(import) = &self.import else { return BTreeSet::new() };
+    /// The text of each string, without its quotes.
+    fn strings<'a>(&self, text: &'a str) -> impl Iterator<Item = &'a str> {
+        let strings = self.comment_or_string.captures_iter(text).filter(|found| found.name("comment").is_none());
+        strings.filter_map(|found| Some(found.get(0)?.as_str().trim_matches(['"', '\''])))
+    }
+
+    fn add_imports(&self, text: &str, references: &mut References) {
+        let Some(import) = &self.import else { return };
         // Only a path is written as a string. Elsewhere a string such as "unit: from celsius" imports nothing.
         let has_paths = import.capture_names().any(|name| name == Some("path"));
         let code = if has_paths { self.code(text, |string| string) } else { self.code(text, |_| " ") };
-        let code = code.to_lowercase();
-        let mut names = BTreeSet::new();
-        for found in import.captures_iter(&code) {
-            let file = found.name("path").and_then(|path| path.as_str().rsplit(['/', '\\']).next());
-            let list = found.name("modules").map_or("", |list| list.as_str());
-            let modules = list.split(',').filter_map(|item| item.split_whitespace().next());
-            names.extend(modules.flat_map(|module| module.split('.')).chain(file).map(str::to_owned));
+        for found in import.captures_iter(&code.to_lowercase()) {
+            let group = |name| found.name(name).map_or("", |group| group.as_str());
+            let package = group("package");
+            let levels = package.len() - package.trim_start_matches('.').len();
+            references.relative_levels = references.relative_levels.max(levels);
+            let modules =
+                group("modules").split(',').filter_map(|item| item.split_whitespace().find(|one| *one != "\\"));
+            let modules = modules.map(|module| format!("{package}.{module}")).chain([package.to_owned()]);
+            references.imports.extend(modules.filter_map(|module| as_path(&module.replace('.', "/"))));
+            references.imports.extend(as_path(group("path")));
         }
-        names
+        if references.imports_modules() && DYNAMIC_IMPORTS.iter().any(|word| code.contains(word)) {
+            references.imports.extend(self.strings(text).filter_map(|module| as_path(&module.replace('.', "/"))));
+        }
     }
+
+    fn add_declarations(&self, code: &str, references: &mut References) {
+        let Some(declaration) = &self.declaration else { return };
+        let names = declaration.captures_iter(code).filter_map(|found| found.get(1).or(found.get(2)));
+        let declared: BTreeSet<&str> =
+            names.map(|name| name.as_str()).filter(|name| !KEYWORDS.contains(name)).collect();
+        let locals = declaration.captures_iter(code).filter_map(|found| found.name("local"));
+        let locals: BTreeSet<&str> = locals.map(|name| name.as_str()).collect();
+        let words = code.split(|character: char| !character.is_alphanumeric() && character != '_');
+        references.undeclared =
+            words.filter(|word| !declared.contains(word) && !locals.contains(word)).map(str::to_owned).collect();
+        references.defines_main = declared.contains("main");
+        references.offered = declared.into_iter().map(str::to_owned).collect();
+    }
+
+    fn java_packages(&self, code: &str) -> JavaPackages {
+        let mut packages = JavaPackages::default();
+        for found in self.java_statement.captures_iter(code) {
+            match found.name("own") {
+                Some(own) => packages.own = own.as_str().to_owned(),
+                None => _ = packages.of_class.insert(found["class"].to_owned(), found["package"].to_owned()),
+            }
+        }
+        let words = code.split(|character: char| !character.is_alphanumeric() && !"_.".contains(character));
+        packages.qualified = words.filter(|word| word.contains('.')).map(str::to_owned).collect();
+        packages
+    }
+}
+
+/// A path in lower case with `/`, and without `.` and `..`. `None` if nothing is left.
+fn as_path(text: &str) -> Option<String> {
+    let parts: Vec<&str> = text.split(['/', '\\']).filter(|part| !matches!(*part, "" | "." | "..")).collect();
+    (!parts.is_empty()).then(|| parts.join("/").to_lowercase())
 }
 
 /// Kotlin and C# have code within the braces of a string.
@@ -152,11 +239,31 @@ fn interpolated(string: &str) -> &str {
 pub(super) struct References {
     /// The languages of the files that it can use by their stem or their declarations.
     languages: &'static [&'static str],
-    /// The names of files, modules and packages, in lower case.
-    imports: BTreeSet<String>,
+    /// The paths of files, modules and packages, in lower case and with `/`.
+    pub imports: BTreeSet<String>,
+    /// Its strings in the same form, because each may name a file.
+    pub strings: BTreeSet<String>,
+    /// The most dots before a relative import of Python.
+    pub relative_levels: usize,
     /// The words of its code that it does not declare itself.
-    undeclared: BTreeSet<String>,
-    offered: BTreeSet<String>,
+    pub undeclared: BTreeSet<String>,
+    pub offered: BTreeSet<String>,
+    java_packages: Option<JavaPackages>,
+    /// Whether `main` is among its declarations. Java and C# declare only types here.
+    pub defines_main: bool,
+    /// Whether it does something when it is started.
+    pub is_program: bool,
+    pub reads_input: bool,
+    pub uses_test_framework: bool,
+}
+
+#[derive(Default)]
+struct JavaPackages {
+    own: String,
+    /// The package of each imported class.
+    of_class: BTreeMap<String, String>,
+    /// The names with dots.
+    qualified: BTreeSet<String>,
 }
 
 impl References {
@@ -165,42 +272,54 @@ impl References {
         let Some(syntax) = SYNTAXES.iter().find(|syntax| syntax.languages.contains(&language)) else {
             return References::default();
         };
-        let text = text.replace('\r', "\n");
-        let imports = syntax.imports(&text);
-        let mut references = References { languages: syntax.languages, imports, ..References::default() };
-        let Some(declaration) = &syntax.declaration else { return references };
-
+        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
         let code = syntax.code(&text, interpolated);
-        let names = declaration.captures_iter(&code).filter_map(|found| found.get(1).or(found.get(2)));
-        let declared: BTreeSet<&str> =
-            names.map(|name| name.as_str()).filter(|name| !KEYWORDS.contains(name)).collect();
-        let locals = declaration.captures_iter(&code).filter_map(|found| found.name("local"));
-        let locals: BTreeSet<&str> = locals.map(|name| name.as_str()).collect();
-        let words = code.split(|character: char| !character.is_alphanumeric() && character != '_');
-        references.undeclared =
-            words.filter(|word| !declared.contains(word) && !locals.contains(word)).map(str::to_owned).collect();
-        // A file with a function `main` is a program of its own. Java and C# declare only types here.
-        if !declared.contains("main") {
-            references.offered = declared.into_iter().map(str::to_owned).collect();
-        }
+        let mut references = References {
+            languages: syntax.languages,
+            strings: syntax.strings(&text).filter(|string| string.contains('.')).filter_map(as_path).collect(),
+            java_packages: (language == "java").then(|| syntax.java_packages(&code)),
+            is_program: syntax.program.as_ref().is_some_and(|program| program.is_match(&code)),
+            reads_input: syntax.reads_input.is_match(&code),
+            uses_test_framework: syntax.test_framework.is_match(&text),
+            ..References::default()
+        };
+        syntax.add_imports(&text, &mut references);
+        syntax.add_declarations(&code, &mut references);
         references
     }
 
-    /// Whether the file can use no other file, such as a file of data.
-    pub fn is_empty(&self) -> bool {
-        self.imports.is_empty() && self.undeclared.is_empty()
+    /// The judger moves a submission into its driver's package, so a driver sees the classes of every package.
+    pub fn of_driver(language: &str, text: &str) -> References {
+        References { java_packages: None, ..References::of(language, text) }
+    }
+
+    pub fn is_source(&self) -> bool {
+        !self.languages.is_empty()
     }
 
     pub fn has_language_of(&self, other: &References) -> bool {
         self.languages == other.languages
     }
 
-    pub fn imports(&self, name: &str) -> bool {
-        self.imports.contains(&name.to_lowercase())
+    /// Whether each part of an import counts. The folders of a path may be missing from a download.
+    pub fn imports_modules(&self) -> bool {
+        self.languages.contains(&"python")
     }
 
-    pub fn uses_declaration_of(&self, other: &References) -> bool {
-        self.has_language_of(other) && !self.undeclared.is_disjoint(&other.offered)
+    /// Whether an import without an extension can mean this file.
+    pub fn may_import(&self, name: &str, other: &References) -> bool {
+        self.has_language_of(other) || (self.languages.contains(&"javascript") && name.ends_with(".json"))
+    }
+
+    /// Whether it can use a name that another file declares, without an import of that file.
+    pub fn can_see(&self, name: &str, other: &References) -> bool {
+        let Some((own, other_packages)) = self.java_packages.as_ref().zip(other.java_packages.as_ref()) else {
+            return self.has_language_of(other) && !SCRIPTS.iter().any(|script| self.languages.contains(script));
+        };
+        let package = &other_packages.own;
+        let prefix = format!("{package}.");
+        let is_named = own.qualified.range(prefix.clone()..).next().is_some_and(|name| name.starts_with(&prefix));
+        own.of_class.get(name).map_or(own.own == *package || (is_named && !package.is_empty()), |from| from == package)
     }
 }
 

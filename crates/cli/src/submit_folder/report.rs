@@ -8,7 +8,7 @@ use judge_relay_operations::{Outcome, Session};
 use serde_json::{Value, json};
 
 use super::Graded;
-use super::dependencies::Dependency;
+use super::doubts::Doubt;
 use super::feedback::Writer;
 use super::mismatches::Mismatches;
 use super::skip::Skip;
@@ -18,7 +18,7 @@ use crate::submit::Arguments;
 pub(super) struct Report {
     pub graded: Vec<Graded>,
     pub skipped: Vec<(PathBuf, Skip)>,
-    pub dependencies: Vec<Dependency>,
+    pub doubts: Vec<Doubt>,
 }
 
 impl Report {
@@ -42,8 +42,7 @@ impl Report {
         json["results"] = json!(results);
 
         if let Some(target) = &arguments.feedback {
-            let writer =
-                Writer { session, folder: &arguments.file, results: &results, dependencies: &self.dependencies };
+            let writer = Writer { session, folder: &arguments.file, results: &results, doubts: &self.doubts };
             let written = writer.write(&self.graded, target).await?;
             is_done &= written.failures == 0;
             paragraphs.push(written.summary(target));
@@ -71,11 +70,11 @@ impl Report {
         if ungraded > 0 {
             lines.push(format!("Files without a grade: {ungraded}. The lines that begin with `skipped` say why."));
         }
-        let users: BTreeSet<&str> = self.dependencies.iter().map(|dependency| dependency.user.as_str()).collect();
+        let users: BTreeSet<&str> = self.doubts.iter().map(|doubt| doubt.user.as_str()).collect();
         if !users.is_empty() {
             lines.push(format!(
                 "Hand-ins whose grade may be too low: {}. The lines that begin with `check` name their files.\n\
-                 Join the files of each into one, or grade it yourself.",
+                 Choose the start of each with --pattern, or grade it yourself.",
                 users.len()
             ));
         }
@@ -83,21 +82,24 @@ impl Report {
     }
 
     fn json(&self) -> Value {
-        let submission = |Graded { program, status, is_unchanged }: &Graded| {
+        let paths = |files: &[PathBuf]| files.iter().map(|file| file.to_string_lossy()).collect::<Value>();
+        let submission = |Graded { program, used, status, is_unchanged }: &Graded| {
             json!({
                 "file": program.file.to_string_lossy(), "user_id": program.user, "id": status.id,
-                "replayed": is_unchanged, "excluded": status.excluded,
+                "replayed": is_unchanged, "excluded": status.excluded, "uses": paths(used),
             })
         };
         let skip = |(file, why): &(PathBuf, Skip)| json!({ "file": file.to_string_lossy(), "reason": why.to_string() });
-        let dependency = |Dependency { user, file, uses }: &Dependency| {
-            let uses: Vec<_> = uses.iter().map(|used| used.to_string_lossy()).collect();
-            json!({ "user_id": user, "file": file.to_string_lossy(), "uses": uses })
+        let dependency = |doubt: &Doubt| {
+            json!({
+                "user_id": doubt.user, "file": doubt.file.to_string_lossy(), "uses": paths(&doubt.others),
+                "reason": doubt.describe(),
+            })
         };
         json!({
             "submissions": self.graded.iter().map(submission).collect::<Value>(),
             "skipped": self.skipped.iter().map(skip).collect::<Value>(),
-            "dependencies": self.dependencies.iter().map(dependency).collect::<Value>(),
+            "dependencies": self.doubts.iter().map(dependency).collect::<Value>(),
         })
     }
 }

@@ -20,6 +20,20 @@ pub(super) enum Skip {
     /// Another file of its hand-in is the program.
     BesideProgram,
     Archive,
+    /// With the reader's message.
+    BadZip(String),
+    ZipWithoutProgram,
+    /// A zip directly in the folder gives no one program, and may be the teacher's own.
+    LooseZip,
+    Test,
+    /// No submission of its hand-in uses this source.
+    Unused,
+    /// It shares files with the start that was chosen.
+    OtherStart,
+    /// With the names of all candidates.
+    UnclearStart(String),
+    /// The program names this file, but a submission cannot have it.
+    UnfitData,
     /// The pattern finds this user in several hand-ins.
     Namesakes(String),
     /// The reason would be harmless, but the hand-in has nothing else.
@@ -33,7 +47,11 @@ pub(super) enum Skip {
 impl Skip {
     /// Whether a user's program may have gone unjudged.
     pub fn is_failure(&self) -> bool {
-        !matches!(self, Skip::Hidden | Skip::NoPlainFile | Skip::NoProgram | Skip::EmptyFolder | Skip::BesideProgram)
+        let is_no_program =
+            matches!(self, Skip::Hidden | Skip::NoPlainFile | Skip::NoProgram | Skip::EmptyFolder | Skip::LooseZip);
+        let is_beside_program =
+            matches!(self, Skip::BesideProgram | Skip::Test | Skip::Unused | Skip::OtherStart | Skip::UnfitData);
+        !is_no_program && !is_beside_program
     }
 }
 
@@ -49,6 +67,16 @@ impl fmt::Display for Skip {
             Skip::NoMatch => f.write_str("--pattern does not match it; rename it, or remove it if it is no hand-in"),
             Skip::BesideProgram => f.write_str("another file of this user is the program"),
             Skip::Archive => f.write_str("it is an archive; replace it by a folder of that name with its files"),
+            Skip::BadZip(why) => write!(f, "the zip cannot be read: {why}"),
+            Skip::ZipWithoutProgram => f.write_str("the zip has no program"),
+            Skip::LooseZip => f.write_str("its zip does not have exactly one program; choose with --pattern"),
+            Skip::Test => f.write_str("it tests other files of this user"),
+            Skip::Unused => f.write_str("the submitted program does not seem to use it"),
+            Skip::OtherStart => f.write_str("another file of this user seems to be the start"),
+            Skip::UnclearStart(names) => {
+                write!(f, "the program may start at any of {names}; remove the others, or choose with --pattern")
+            }
+            Skip::UnfitData => f.write_str("the program names it, but it is not text, too large or badly named"),
             Skip::Namesakes(user) => {
                 write!(f, "{user} has several hand-ins, and may be two students; rename or remove one hand-in")
             }

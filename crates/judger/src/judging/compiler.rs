@@ -7,6 +7,8 @@ use std::time::Instant;
 use judge_relay_protocol::job;
 use judge_relay_protocol::job::result::CompilerResult;
 use judge_relay_protocol::languages::language_of_extension;
+use judge_relay_protocol::problem::NamedFiles;
+use judge_relay_protocol::problem::further_files::is_compiled;
 
 use super::confirmation::{ExtraTime, Symptom};
 use super::headers::Purpose;
@@ -24,6 +26,8 @@ pub struct Sources {
     pub own: Content,
     /// The files that the problem puts beside it, with their paths.
     pub included: Vec<(String, Content)>,
+    /// The files of the cases, whose names no file of the submission may take.
+    pub named_files: NamedFiles,
     /// The tenant whose next jobs may take the compiled program, if any.
     pub tenant: Option<String>,
     /// See [`AdmittedJob::rejudged_at`](crate::job::AdmittedJob::rejudged_at).
@@ -39,7 +43,13 @@ impl Sources {
 
 impl From<String> for Sources {
     fn from(text: String) -> Sources {
-        Sources { own: text.into(), included: Vec::new(), tenant: None, rejudged_at: None }
+        Sources {
+            own: text.into(),
+            included: Vec::new(),
+            named_files: NamedFiles::default(),
+            tenant: None,
+            rejudged_at: None,
+        }
     }
 }
 
@@ -74,18 +84,21 @@ impl Compilation {
     }
 
     /// Makes the message that the submitter sees.
-    fn for_user(mut self, note: &str, program: &AdmittedProgram) -> Compilation {
+    fn for_user(mut self, note: &str, recipe: &Recipe, program: &AdmittedProgram) -> Compilation {
+        if !recipe.note.is_empty() {
+            self.report.get_or_insert(CompilerResult { time: 0, message: String::new() });
+        }
         if let Some(CompilerResult { message, .. }) = &mut self.report {
-            if let Ok(compiled) = &self.result
+            if self.result.is_ok()
                 && let Some(included) = &program.spec.included
                 && (compiler_message::has_warning(message) || included.files.keys().any(|path| message.contains(path)))
             {
-                *message = compiler_message::only_about(&compiled.recipe.source, message);
+                *message = compiler_message::only_about(|path| recipe.is_own(path), message);
             }
             if self.result.is_err() {
                 *message = compiler_message::with_error_in_view(message, &program.spec);
             }
-            *message = compiler_message::with_note(note, message, &program.spec);
+            *message = compiler_message::with_note(&format!("{}{note}", recipe.note), message, &program.spec);
         }
         self
     }
@@ -96,6 +109,8 @@ pub struct Compiled {
     pub(super) file: Rc<File>,
     /// The included files that the program finds when it runs.
     pub(super) beside: Vec<(String, Rc<File>)>,
+    /// The same for the submission's further files.
+    pub(super) further: Vec<(String, Rc<File>)>,
     /// Those of [`Recipe::run_files`].
     run_files: Vec<(String, Rc<File>)>,
     pub(super) recipe: Recipe,
@@ -120,13 +135,15 @@ impl<'p> Executable<'p> {
         let recipe = &self.compiled.recipe;
         let limits = extra_time.widen(self.program.spec.limits.into());
         let limits = Limits { memory: limits.memory + recipe.extra_memory, stack: recipe.stack_bytes, ..limits };
-        let further_files = self.compiled.beside.iter().chain(&self.compiled.run_files);
-        let mut files: Vec<_> = further_files.map(|(path, file)| (path.as_str(), &**file)).collect();
+        let beside = self.compiled.beside.iter().chain(&self.compiled.further);
+        let mut files: Vec<_> = beside.map(|(path, file)| (path.as_str(), &**file)).collect();
+        let may_change_files = !files.is_empty();
+        files.extend(self.compiled.run_files.iter().map(|(path, file)| (path.as_str(), &**file)));
         files.push((&recipe.run_name, &*self.compiled.file));
         Command {
             environment: &recipe.environment,
             files,
-            may_change_files: !self.compiled.beside.is_empty(),
+            may_change_files,
             may_use_signals: recipe.may_use_signals,
             ..Command::new(recipe.run.clone(), descriptors, limits)
         }
@@ -147,12 +164,12 @@ async fn recipe_for(
         }
     }
     let is_known = matches!(program.spec.source, job::File::Text(_)) && included_text.is_empty();
-    if is_known && Arc::ptr_eq(toolchain, &program.recipe.language) {
+    if is_known && program.spec.further_files.is_none() && Arc::ptr_eq(toolchain, &program.recipe.language) {
         return Ok(program.recipe.clone());
     }
     let bytes = if source.size <= READ_SOURCE_BYTES_MAX { source.read().await? } else { Default::default() };
     let text = std::str::from_utf8(&bytes).unwrap_or_default();
-    let recipe = program.recipe.for_source(&program.spec, toolchain, text, &included_text);
+    let recipe = program.recipe.for_source(&program.spec, toolchain, text, &included_text, &sources.named_files);
     Ok(recipe.unwrap_or_else(|_| program.recipe.clone()))
 }
 
@@ -194,7 +211,7 @@ impl Runner {
             recipe.warnings.clear();
         }
         let first = self.try_recipe(program, &recipe, sources, Purpose::FirstTry, extra_time).await?;
-        let first = first.for_user("", program);
+        let first = first.for_user("", &recipe, program);
         if first.is_final() {
             return Ok(first);
         }
@@ -204,12 +221,15 @@ impl Runner {
             let mut recipe = recipe.clone();
             recipe.compile = retry.compile;
             recipe.text = retry.text.or(recipe.text);
+            recipe.further_files.extend(retry.files);
             let next = self.try_recipe(program, &recipe, sources, Purpose::Retry, extra_time).await?;
             match next.result {
-                Ok(_) => return Ok(next.for_user(&retry.note, program)),
+                Ok(_) => return Ok(next.for_user(&retry.note, &recipe, program)),
                 Err(End::CpuLimit) => break,
-                Err(_) if next.is_final() => return Ok(next.for_user("", program)),
-                Err(_) if is_adapted => first_adapted = first_adapted.or(Some(next.for_user(&retry.note, program))),
+                Err(_) if next.is_final() => return Ok(next.for_user("", &recipe, program)),
+                Err(_) if is_adapted => {
+                    first_adapted = first_adapted.or(Some(next.for_user(&retry.note, &recipe, program)))
+                }
                 Err(_) => {}
             }
         }
@@ -277,12 +297,19 @@ impl Runner {
         {
             driver_text += &String::from_utf8_lossy(&content.read().await?);
         }
+        let mut further = Vec::new();
+        for (path, text) in &recipe.further_files {
+            // The cache of uploads is for files that many jobs share.
+            further.push((path.clone(), Rc::new(self.sandbox.put(&text.clone().into()).await?)));
+        }
+        included.extend(further.iter().cloned());
+        further.retain(|(path, _)| !is_compiled(&recipe.language.name, path));
         let mut run_files = Vec::new();
         for (name, content) in recipe.run_files.iter().filter(|(name, _)| beside.iter().all(|(path, _)| path != name)) {
             run_files.push((name.clone(), self.upload(content).await?));
         }
         let compiled = |file, began_at| {
-            Rc::new(Compiled { file, beside, run_files, recipe: recipe.clone(), driver_text, began_at })
+            Rc::new(Compiled { file, beside, further, run_files, recipe: recipe.clone(), driver_text, began_at })
         };
         let began_at = Instant::now();
         let hint = recipe.hint.clone();

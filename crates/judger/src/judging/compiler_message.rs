@@ -32,15 +32,15 @@ pub fn with_error_in_view(message: &str, program: &Program) -> String {
     }
 }
 
-/// Keeps the warnings about one file, because those about a driver quote its lines, which may be secret. A warning
+/// Keeps the warnings about the submitter's files, because those about a driver quote its lines, which may be secret. A warning
 /// begins with the path of its file, and its further lines are indented.
-pub fn only_about(file: &str, message: &str) -> String {
+pub fn only_about(is_own: impl Fn(&str) -> bool, message: &str) -> String {
     let mut kept = String::new();
     let mut is_about_file = false;
     // A long message may lack its middle, and so the beginning of a warning.
     for line in cut(message, LOG_PART_BYTES).split_inclusive('\n') {
         if !line.starts_with(char::is_whitespace) {
-            is_about_file = line.split_once(':').is_some_and(|(path, _)| path.trim_start_matches("./") == file);
+            is_about_file = line.split_once(':').is_some_and(|(path, _)| is_own(path.trim_start_matches("./")));
         }
         if is_about_file {
             kept += line;

@@ -167,6 +167,7 @@ fn known_good(language: &Arc<Language>) -> Result<AdmittedProgram, SandboxError>
         options: Default::default(),
         defaults: Defaults::Heng,
         source: File::Text(language.test.clone()),
+        further_files: None,
         included: None,
         defines_eval: false,
         limits: LIMITS,

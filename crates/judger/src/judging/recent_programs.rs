@@ -47,6 +47,7 @@ impl Key {
         let mut files = vec![(recipe.source.clone(), source.hash.clone())];
         files.extend(recipe.testlib.iter().map(|testlib| (Recipe::TESTLIB.to_owned(), testlib.hash.clone())));
         files.extend(sources.included.iter().map(|(path, content)| (path.clone(), content.hash.clone())));
+        files.extend(recipe.further_files.iter().map(|(path, text)| (path.clone(), Content::from(text.clone()).hash)));
         let arguments = [&recipe.compile[..], &recipe.warnings].concat();
         Ok(Some(Key { files, tenant, arguments, environment: recipe.environment.clone(), limits }))
     }

@@ -150,7 +150,9 @@ impl Task {
         let source = source.with_context(|| format!("judge.{}.source", role.field()))?;
         let may_be_kept = role == Role::User && self.runner.sandbox.protects_files();
         let tenant = may_be_kept.then(|| self.job.spec.origin.tenant.clone());
-        let mut sources = Sources { own: source, included: Vec::new(), tenant, rejudged_at: self.job.rejudged_at };
+        let named_files = self.job.spec.named_files.clone();
+        let mut sources =
+            Sources { own: source, included: Vec::new(), named_files, tenant, rejudged_at: self.job.rejudged_at };
         for (path, file) in program.spec.included.iter().flat_map(|included| &included.files) {
             let content = data.file(file, &self.job.reader).await.with_context(|| format!("included file {path}"))?;
             sources.included.push((path.clone(), content));

@@ -3,6 +3,8 @@
 use std::path::Path;
 
 use judge_relay_protocol::job::result::{CheckerFailure, CompilerResult, ProblemProgram};
+use judge_relay_protocol::problem::further_files::is_source;
+use judge_relay_protocol::problem::included::is_source_name;
 
 use super::compiler::Executable;
 use super::{Runner, StepError, compiler_message};
@@ -31,10 +33,19 @@ fn names_module(text: &str, path: &str) -> bool {
 }
 
 impl Executable<'_> {
-    /// The interpreter's message if the source has a syntax error. The submitter may see it, because the check gets
-    /// no file but the source. A check that fails in itself costs only the message.
+    /// The interpreter's message about the first of the submission's scripts that has a syntax error. The submitter may
+    /// see it, because the check gets no other file. A check that fails in itself costs only the message.
     pub async fn syntax_error(&self, runner: &Runner) -> Option<CompilerResult> {
-        self.check_syntax(runner, &self.compiled.recipe.source, &self.compiled.file).await.ok()?
+        let recipe = &self.compiled.recipe;
+        let further = self.compiled.further.iter().map(|(path, file)| (path, file));
+        let scripts = further.filter(|(path, _)| is_source(&recipe.language.name, path) && is_source_name(path));
+        for (path, file) in [(&recipe.source, &self.compiled.file)].into_iter().chain(scripts) {
+            if let Some(found) = self.check_syntax(runner, path, file).await.ok()? {
+                let message = compiler_message::with_note(&recipe.note, &found.message, &self.program.spec);
+                return Some(CompilerResult { message, ..found });
+            }
+        }
+        None
     }
 
     /// Fails with [`BrokenDriver`] at a syntax error in the driver, or in an included module that both the driver

@@ -1,18 +1,66 @@
 //! Fits a function, as a student has saved it, to the problem's driver. Every line keeps its number.
 
+use std::collections::BTreeMap;
+
 use super::java::Outline;
 use super::tokens::{places, tokens};
 
-/// A changed source, which is tried after the original has failed to compile.
+const MAIN_RENAMED: &str = "Note: the problem has its own main function, so yours was renamed to unused_main.\n";
+const PACKAGE_IGNORED: &str = "Note: the problem does not use your package, so that line was ignored.\n";
+
+/// Changed sources, which are tried after the originals have failed to compile.
 pub struct Adaptation {
     pub text: String,
+    /// The changed ones among the submission's further files.
+    pub files: BTreeMap<String, String>,
     /// Tells the author what was changed.
     pub note: &'static str,
 }
 
+/// The compiled sources of a submission.
+pub struct Sources<'a> {
+    pub start: &'a str,
+    /// The texts of the further ones, by their paths.
+    pub further: BTreeMap<&'a str, &'a str>,
+}
+
+impl Sources<'_> {
+    pub fn without_main(&self) -> Option<Adaptation> {
+        self.adapted(without_main, MAIN_RENAMED)
+    }
+
+    /// Moves the sources that share the start's package, unless the included sources name one of their classes.
+    pub fn in_package_of(&self, driver: &str, included_text: &str) -> Option<Adaptation> {
+        let package = Outline::read(self.start).package;
+        let is_in_package = |source: &&str| Outline::read(source).package == package;
+        let moved = self.further.values().copied().chain([self.start]).filter(is_in_package);
+        let outlines: Vec<Outline<'_>> = moved.map(Outline::read).collect();
+        let own_package = package.as_deref()?;
+        let drivers_package = driver.rsplit_once('.').map(|(package, _)| package);
+        let prefix: Vec<&str> = own_package.split('.').flat_map(|name| [name, "."]).collect();
+        let names_own_class = |window: &[&str]| match window.strip_prefix(prefix.as_slice()) {
+            Some(&[class]) => class == "*" || outlines.iter().any(|outline| outline.declares(class)),
+            _ => false,
+        };
+        if drivers_package == Some(own_package) || tokens(included_text).windows(prefix.len() + 1).any(names_own_class)
+        {
+            return None;
+        }
+        self.adapted(|source| in_package(drivers_package, source).filter(|_| is_in_package(&source)), PACKAGE_IGNORED)
+    }
+
+    /// `None` if `change` changes no source.
+    fn adapted(&self, change: impl Fn(&str) -> Option<String>, note: &'static str) -> Option<Adaptation> {
+        let changed = self.further.iter().filter_map(|(path, text)| Some((path.to_string(), change(text)?)));
+        let files: BTreeMap<String, String> = changed.collect();
+        let text = change(self.start).or_else(|| (!files.is_empty()).then(|| self.start.to_owned()))?;
+        Some(Adaptation { text, files, note })
+    }
+}
+
 /// Renames the function `main` in C or C++. A flag of the linker would allow every duplicate symbol, and would not help
 /// a driver that includes the source.
-pub fn without_main(source: &str) -> Option<Adaptation> {
+fn without_main(source: &str) -> Option<String> {
     let tokens = tokens(source);
     let mut text = String::new();
     let mut copied = 0;
@@ -31,28 +79,15 @@ pub fn without_main(source: &str) -> Option<Adaptation> {
             _ => {}
         }
     }
-    let note = "Note: the problem has its own main function, so yours was renamed to unused_main.\n";
-    (copied > 0).then(|| Adaptation { text: text + &source[copied..], note })
+    (copied > 0).then(|| text + &source[copied..])
 }
 
-/// Moves a Java source from its own package into that of the class `driver`, unless the included sources name it.
-pub fn in_package_of(driver: &str, included_text: &str, source: &str) -> Option<Adaptation> {
-    let outline = Outline::read(source);
-    let own_package = outline.package.as_deref()?;
-    let drivers_package = driver.rsplit_once('.').map(|(package, _)| package);
-    let prefix: Vec<&str> = own_package.split('.').flat_map(|name| [name, "."]).collect();
-    let names_own_class = |window: &[&str]| match window.strip_prefix(prefix.as_slice()) {
-        Some(&[class]) => class == "*" || outline.declares(class),
-        _ => false,
-    };
-    if drivers_package == Some(own_package) || tokens(included_text).windows(prefix.len() + 1).any(names_own_class) {
-        return None;
-    }
+/// Replaces the first statement of a Java source, which names its package.
+fn in_package(package: Option<&str>, source: &str) -> Option<String> {
     let places = places(source);
     let start = places.first()?.start;
     let end = places.into_iter().find(|place| &source[place.clone()] == ";")?.end;
-    let mut statement = drivers_package.map(|package| format!("package {package};")).unwrap_or_default();
+    let mut statement = package.map(|package| format!("package {package};")).unwrap_or_default();
     statement.extend(source[start..end].matches(['\r', '\n']));
-    let text = [&source[..start], &statement, &source[end..]].concat();
-    Some(Adaptation { text, note: "Note: the problem does not use your package, so that line was ignored.\n" })
+    Some([&source[..start], &statement, &source[end..]].concat())
 }

@@ -3,6 +3,7 @@
 mod adaptation;
 pub mod header;
 mod java;
+mod layout;
 mod recipe;
 mod retry;
 mod table;
@@ -166,6 +167,9 @@ impl Language {
             testlib: None,
             included: None,
             included_text: "",
+            named_files: None,
+            further_files: None,
+            layout: None,
             defines_eval: false,
         }
         .recipe()

@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use judge_relay_protocol::job::{Defaults, File, Program};
-use judge_relay_protocol::problem::Included;
+use judge_relay_protocol::problem::further_files::is_source;
 use judge_relay_protocol::problem::stored::LanguageOptions;
+use judge_relay_protocol::problem::{FurtherFiles, Included, NamedFiles};
 use serde_json::Value;
 
 use super::adaptation::{self, Adaptation};
+use super::layout::{Layout, Surroundings};
 use super::retry::{Commands, ONLINE_JUDGE, OWN_HEADERS_LAST, Retry};
 use super::table::Table;
 use super::{Language, header, java};
@@ -42,6 +44,10 @@ pub struct Recipe {
     pub source: String,
     /// Replaces the text of the source.
     pub text: Option<String>,
+    /// The texts of the submission's further files, by their paths.
+    pub further_files: BTreeMap<String, String>,
+    /// Begins the compiler's message, also in a language without a compiler. May be empty.
+    pub note: String,
     /// Empty if the language has no compiler.
     pub compile: Vec<String>,
     /// Further arguments of `compile`, which warn a submitter of likely mistakes.
@@ -84,8 +90,15 @@ impl Recipe {
         toolchain: &Arc<Language>,
         text: &str,
         included_text: &str,
+        named_files: &NamedFiles,
     ) -> Result<Recipe, String> {
-        Request { included_text, ..Request::of(program, toolchain, text, self.testlib.as_ref()) }.recipe()
+        let request = Request::of(program, toolchain, text, self.testlib.as_ref());
+        Request { included_text, named_files: Some(named_files), ..request }.recipe()
+    }
+
+    /// Whether the file is the submitter's.
+    pub fn is_own(&self, path: &str) -> bool {
+        self.source == path || self.further_files.contains_key(path)
     }
 
     /// The command that checks the syntax of a script, if the language has one.
@@ -107,6 +120,11 @@ pub struct Request<'a> {
     pub included: Option<&'a Included<File>>,
     /// The included sources together. Empty if they are not at hand.
     pub included_text: &'a str,
+    /// `None` if they are not at hand.
+    pub named_files: Option<&'a NamedFiles>,
+    /// The submission's files, until they have a [`Request::layout`].
+    pub further_files: Option<&'a FurtherFiles>,
+    pub layout: Option<&'a Layout>,
     pub defines_eval: bool,
 }
 
@@ -121,11 +139,17 @@ impl<'a> Request<'a> {
             testlib,
             included: program.included.as_deref(),
             included_text: "",
+            named_files: None,
+            further_files: program.further_files.as_deref(),
+            layout: None,
             defines_eval: program.defines_eval,
         }
     }
 
     pub fn recipe(&self) -> Result<Recipe, String> {
+        if let Some(files) = self.further_files {
+            return self.recipe_with(files);
+        }
         let table = self.table();
         self.check_commands()?;
         let placeholders = self.placeholders(table)?;
@@ -133,8 +157,9 @@ impl<'a> Request<'a> {
         if self.defaults == (Defaults::Contest { online_judge: true }) {
             environment.push(format!("{ONLINE_JUDGE}=1"));
         }
-        if self.script_driver().is_some_and(|driver| driver.ends_with(".py")) {
-            // A driver in a subfolder must find the submission too.
+        let started = self.script_driver().or(self.layout.map(|layout| &layout.source));
+        if started.is_some_and(|script| script.ends_with(".py")) {
+            // A script in a subfolder must find the modules at the top too.
             environment.insert(0, "PYTHONPATH=.".to_owned());
         }
         let mut run = Vec::new();
@@ -159,13 +184,20 @@ impl<'a> Request<'a> {
         Ok(Recipe {
             language: Arc::clone(self.language),
             source,
-            text: without_mark.map(str::to_owned),
+            // With further files, the start may be another file than the job's source.
+            text: without_mark.or(self.layout.map(|_| self.text)).map(str::to_owned),
+            further_files: self.further_files().map(|(path, text)| (path.to_owned(), text.to_owned())).collect(),
+            note: self.layout.map(|layout| layout.note.clone()).unwrap_or_default(),
             retries: self.retries(&compile)?,
             compile,
             warnings: table.warnings.clone(),
-            // A header is kept for one command, and the names of a problem's sources would be a part of that.
-            can_use_header: self.included.is_none() && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
-            may_use_compile_time: self.text.is_empty() || names_compile_time(self.text),
+            // A header is kept for one command, and the names of other sources would be a part of that.
+            can_use_header: self.included.is_none()
+                && self.layout.is_none()
+                && header::suits(&table.compile, without_mark.unwrap_or(self.text)),
+            may_use_compile_time: self.text.is_empty()
+                || names_compile_time(self.text)
+                || self.further_files().any(|(_, text)| names_compile_time(text)),
             may_use_signals: self.may_use_signals(&run),
             run,
             run_name,
@@ -180,11 +212,38 @@ impl<'a> Request<'a> {
         })
     }
 
+    fn recipe_with(&self, files: &FurtherFiles) -> Result<Recipe, String> {
+        let named = self.named_files.into_iter().flat_map(|named| named.input.iter().chain(&named.output));
+        let run_files = self.table().run_files.keys().map(String::as_str);
+        let surroundings = Surroundings {
+            language: &self.language.name,
+            included: self.included,
+            included_text: self.included_text,
+            other_paths: named
+                .map(String::as_str)
+                .chain(run_files)
+                .chain(self.testlib.map(|_| Recipe::TESTLIB))
+                .collect(),
+        };
+        let submission = surroundings.choose_start(self.text, files);
+        let alone = Request { text: submission.text, further_files: None, ..*self };
+        let layout = surroundings.place(&submission, &alone.source_name(&alone.placeholders(alone.table())?));
+        Request { layout: Some(&layout), ..alone }.recipe()
+    }
+
+    /// The path and the text of each further file. Only a data file keeps its byte order mark.
+    fn further_files(&self) -> impl Iterator<Item = (&'a str, &'a str)> {
+        let language = self.language.name.as_str();
+        self.layout.into_iter().flat_map(|layout| &layout.files).map(move |(path, text)| {
+            (path.as_str(), if is_source(language, path) { text.trim_start_matches('\u{feff}') } else { text.as_str() })
+        })
+    }
+
     /// Only C and C++ are known to send no signal that their source does not name.
     fn may_use_signals(&self, run: &[String]) -> bool {
         let is_plain = matches!(self.language.name.as_str(), "c" | "cpp") && run == [format!("./{PROGRAM}")];
         let has_whole_source = !self.text.is_empty() && self.included.is_none();
-        !is_plain || !has_whole_source || SIGNAL_WORDS.iter().any(|word| self.text.contains(word))
+        !is_plain || !has_whole_source || SIGNAL_WORDS.iter().any(|word| self.mentions(word))
     }
 
     /// The driver, if an interpreter starts it.
@@ -196,6 +255,12 @@ impl<'a> Request<'a> {
     fn check_commands(&self) -> Result<(), String> {
         let Table { compile, run, .. } = self.table();
         let has = |command: &[String], placeholder| command.iter().any(|argument| argument.contains(placeholder));
+        if self.layout.is_some() && !has(if compile.is_empty() { run } else { compile }, SOURCE) {
+            let name = &self.language.name;
+            return Err(format!(
+                "language {name} must use {SOURCE} for a program of several files; change --languages"
+            ));
+        }
         let Some(included) = self.included else { return Ok(()) };
         let starts_class = included.driver.as_ref().is_some_and(|driver| !included.files.contains_key(driver));
         let rule = if self.script_driver().is_some() && !(compile.is_empty() && has(run, SOURCE)) {
@@ -212,6 +277,9 @@ impl<'a> Request<'a> {
 
     /// In Java, a submission must have the name of its public class. If that is taken, the compiler says so.
     fn source_name(&self, placeholders: &Placeholders<'_>) -> String {
+        if let Some(layout) = self.layout {
+            return layout.source.clone();
+        }
         let usual = placeholders.fill(&self.table().source);
         let Some(included) = self.included else { return usual };
         let is_named_by_class = usual.ends_with(".java")
@@ -225,16 +293,31 @@ impl<'a> Request<'a> {
         if let Some(driver) = self.script_driver() {
             return vec![driver.clone()];
         }
+        if let Some(module) = self.started_module() {
+            return vec!["-m".to_owned(), module];
+        }
         let mut arguments = Vec::new();
         if matches!(self.language.name.as_str(), "c" | "cpp") {
             arguments.extend(self.defines_eval.then(|| "-DEVAL".to_owned()));
-            arguments.extend(self.included.map(|_| OWN_HEADERS_LAST.to_owned()));
+            arguments.extend((self.included.is_some() || self.layout.is_some()).then(|| OWN_HEADERS_LAST.to_owned()));
+            // The problem's headers are at the top, so that comes first.
+            arguments.extend(self.layout.map(|_| "-iquote.".to_owned()));
+            for folder in self.layout.iter().flat_map(|layout| &layout.header_folders) {
+                arguments.extend([format!("-iquote{folder}"), format!("-idirafter{folder}")]);
+            }
         }
         arguments.extend(self.included.iter().flat_map(|included| included.compiled.clone()));
         if !self.included.is_some_and(|included| included.includes_submission) {
             arguments.push(submission);
         }
+        arguments.extend(self.layout.iter().flat_map(|layout| layout.compiled.clone()));
         arguments
+    }
+
+    /// Python allows a relative import only in a script that is started as a module of its package.
+    fn started_module(&self) -> Option<String> {
+        let path = self.layout?.source.strip_suffix(".py").filter(|path| path.contains('/'))?;
+        self.text.lines().any(|line| line.starts_with("from .")).then(|| path.replace('/', "."))
     }
 
     fn retries(&self, first: &[String]) -> Result<Vec<Retry>, String> {
@@ -249,7 +332,8 @@ impl<'a> Request<'a> {
             older_without_macro: placeholders.fill_all(template),
             names_own_header: self.names_own_header(),
         };
-        Ok(commands.retries(self.text, self.adaptation().as_ref()))
+        let texts: Vec<&str> = self.further_files().map(|(_, text)| text).chain([self.text]).collect();
+        Ok(commands.retries(&texts.join("\n"), self.adaptation().as_ref()))
     }
 
     fn names_own_header(&self) -> bool {
@@ -259,17 +343,24 @@ impl<'a> Request<'a> {
 
     fn adaptation(&self) -> Option<Adaptation> {
         let driver = self.included?.driver.as_ref()?;
-        let text = self.text.trim_start_matches('\u{feff}');
-        match self.language.name.as_str() {
-            "c" | "cpp" => adaptation::without_main(text),
-            "java" => adaptation::in_package_of(driver, self.included_text, text),
+        let language = self.language.name.as_str();
+        let sources = adaptation::Sources {
+            start: self.text.trim_start_matches('\u{feff}'),
+            further: self.further_files().filter(|(path, _)| is_source(language, path)).collect(),
+        };
+        match language {
+            "c" | "cpp" => sources.without_main(),
+            "java" => sources.in_package_of(driver, self.included_text),
             _ => None,
         }
     }
 
     /// Whether the submission or an included source has this text.
     fn mentions(&self, part: &str) -> bool {
-        self.text.contains(part) || self.included_text.contains(part)
+        self.further_files()
+            .map(|(_, text)| text)
+            .chain([self.text, self.included_text])
+            .any(|text| text.contains(part))
     }
 
     fn table(&self) -> &'a Table {

@@ -1,5 +1,6 @@
 //! Decides which other commands are tried after a compile error.
 
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
@@ -21,13 +22,15 @@ pub struct Retry {
     pub compile: Vec<String>,
     /// Replaces the text of the source.
     pub text: Option<String>,
+    /// Replaces the texts of these further files.
+    pub files: BTreeMap<String, String>,
     /// Begins the compiler's message. May be empty.
     pub note: String,
 }
 
 impl Retry {
     fn new(compile: Vec<String>, note: &str) -> Retry {
-        Retry { compile, text: None, note: note.to_owned() }
+        Retry { compile, text: None, files: BTreeMap::new(), note: note.to_owned() }
     }
 
     fn with_own_headers_first(&self) -> Retry {
@@ -35,8 +38,13 @@ impl Retry {
         Retry::new(compile.collect(), &self.note)
     }
 
-    fn adapted(&self, Adaptation { text, note }: &Adaptation) -> Retry {
-        Retry { compile: self.compile.clone(), text: Some(text.clone()), note: format!("{note}{}", self.note) }
+    fn adapted(&self, Adaptation { text, files, note }: &Adaptation) -> Retry {
+        Retry {
+            compile: self.compile.clone(),
+            text: Some(text.clone()),
+            files: files.clone(),
+            note: format!("{note}{}", self.note),
+        }
     }
 }
 

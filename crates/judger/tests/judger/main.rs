@@ -10,6 +10,7 @@ mod csharp;
 mod dialogues;
 mod downloads;
 mod explanations;
+mod further_files;
 mod harness;
 mod header;
 mod hosts;

@@ -3,6 +3,8 @@
 //! serde's derive would stop at the first problem, and the API lists all of them. The reader checks only the types. The rules for
 //! values are in the operation, so they also hold for a command that the command line has built.
 
+use std::collections::BTreeMap;
+
 use chrono::{DateTime, Utc};
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
@@ -194,6 +196,12 @@ pub fn list_of_commands<C: Command>(fields: &mut Fields<'_>, name: &str, max: us
 impl FieldValue for String {
     fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<String> {
         fields.text(name)
+    }
+}
+
+impl FieldValue for BTreeMap<String, String> {
+    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<Self> {
+        fields.texts(name)
     }
 }
 

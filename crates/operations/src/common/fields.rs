@@ -2,7 +2,7 @@
 //!
 //! The specific documents are in modules such as `submission_body` and `tokens`.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 
 use chrono::{DateTime, Datelike, Utc};
@@ -143,6 +143,30 @@ impl<'a> Fields<'a> {
             _ => self.report(name, "must be a string"),
         }
         None
+    }
+
+    /// An object with any names, whose values are texts.
+    pub fn texts(&mut self, name: &str) -> Option<BTreeMap<String, String>> {
+        let Ok(Written(written)) = serde_json::from_str(self.raw(name)?.get()) else {
+            self.report(name, "must be an object whose values are strings");
+            return None;
+        };
+        let mut texts = BTreeMap::new();
+        for (key, raw) in written {
+            let rule = match serde_json::from_str(raw.get()) {
+                Ok(_) if texts.contains_key(&key) => "must appear only once in its object",
+                Ok(text) => {
+                    texts.insert(key, text);
+                    continue;
+                }
+                Err(_) => "must be a string of valid Unicode",
+            };
+            let mut path = self.path_of(name);
+            push_field(&mut path, &key.chars().take(NAME_CHARACTERS_MAX).collect::<String>());
+            self.problems.push(InvalidField::new(path, rule));
+            return None;
+        }
+        Some(texts)
     }
 
     /// A text that follows the rules of an id.

@@ -68,7 +68,9 @@ impl Support {
             Feature::IncludedFiles => "remove the included files",
             Feature::Languages => "allow any language with the option languages=all",
             Feature::Cms => "take the files as plain pairs with the option layout=pairs",
-            Feature::Jobs | Feature::NamedFiles => "remove the names of files from the settings",
+            Feature::Jobs | Feature::FurtherFiles | Feature::NamedFiles => {
+                "remove the names of files from the settings"
+            }
         };
         Err(invalid(format!(
             "the problem needs {needed}, which heng-controller and an older judger would ignore; use a current \

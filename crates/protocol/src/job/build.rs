@@ -81,6 +81,7 @@ pub fn submitted_program(submission: &StoredRequest, limits: problem::Limits, on
         options: submission.options.clone(),
         defaults: Defaults::Contest { online_judge },
         source: File::Text(submission.source.clone()),
+        further_files: submission.further_files.clone().map(Box::new),
         included: None,
         defines_eval: false,
         limits: Limits {
@@ -99,6 +100,7 @@ fn jury_program(jury: &problem::JuryProgram, source: File, cpu_ms: u32) -> JuryP
         options: jury.program.options.clone(),
         defaults: Defaults::Contest { online_judge: false },
         source,
+        further_files: None,
         included: None,
         defines_eval: false,
         limits: Limits { cpu_ms: cpu_ms.into(), memory_bytes: 2048 * MIB, output_bytes: 64 * MIB },

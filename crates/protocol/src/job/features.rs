@@ -28,6 +28,8 @@ named_enum! {
         Languages = "languages",
         /// The comparison, the checkers and the macro of CMS.
         Cms = "cms",
+        /// A submission has several files.
+        FurtherFiles = "further_files",
     }
 }
 
@@ -44,6 +46,7 @@ impl Feature {
             Feature::IncludedFiles => "files beside the submission",
             Feature::Languages => "a choice of languages",
             Feature::Cms => "the rules of CMS",
+            Feature::FurtherFiles => "programs of several files",
         }
     }
 
@@ -51,7 +54,7 @@ impl Feature {
         let convention = definition.judging.convention();
         match self {
             Feature::Icpc => convention == Convention::Icpc,
-            Feature::Jobs => false,
+            Feature::Jobs | Feature::FurtherFiles => false,
             Feature::Testlib => convention == Convention::Testlib || definition.after_interactor.is_some(),
             Feature::NamedFiles => !definition.named_files.is_empty(),
             Feature::Scores => !definition.groups.is_empty(),

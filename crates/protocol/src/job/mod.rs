@@ -17,14 +17,14 @@ pub use self::build::{Envelope, build, submitted_program};
 pub use self::features::{FEATURES_HEADER, Feature, Features};
 use crate::problem::scoring::Group;
 use crate::problem::stored::LanguageOptions;
-use crate::problem::{CheckerPoints, Convention, Included, NamedFiles, Policy};
+use crate::problem::{CheckerPoints, Convention, FurtherFiles, Included, NamedFiles, Policy};
 
 /// The route below the judger's prefix. `POST` takes a [`Job`], signed over its raw bytes, and answers 201.
 /// `DELETE /jobs/{id}` ends a job without a finish, and answers 204, also for an unknown id.
 pub const ROUTE: &str = "/jobs";
 /// The largest job, as JSON.
 pub const JOB_BYTES_MAX: usize = 8 << 20;
-/// The largest source of a submission, in bytes of UTF-8.
+/// The largest source of a submission with its further files, in bytes of UTF-8.
 pub const SOURCE_BYTES_MAX: usize = 256 << 10;
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -86,7 +86,10 @@ pub struct Program {
     pub options: LanguageOptions,
     pub defaults: Defaults,
     pub source: File,
-    /// The files beside the source.
+    /// The submitter's files beside the source.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub further_files: Option<Box<FurtherFiles>>,
+    /// The problem's files beside the source.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub included: Option<Box<Included<File>>>,
     /// Whether C and C++ get the macro `EVAL`.

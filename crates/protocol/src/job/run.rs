@@ -9,10 +9,10 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::result::EXPLANATIONS_MAX;
-use super::{Case, Check, Envelope, Explain, File, Job, Program, build, submitted_program};
+use super::{Case, Check, Envelope, Explain, Feature, File, Job, Program, build, submitted_program};
 use crate::problem::request::COMPILE_MS;
 use crate::problem::stored::{LanguageOptions, StoredRequest};
-use crate::problem::{Definition, Details, FileHash, Limits, NamedFiles, Policy, case_files};
+use crate::problem::{Definition, Details, FileHash, FurtherFiles, Limits, NamedFiles, Policy, case_files};
 
 /// The most cases of a run. Each gets an explanation.
 pub const CASES_MAX: usize = EXPLANATIONS_MAX;
@@ -23,6 +23,8 @@ pub struct StoredRun {
     pub language: String,
     pub options: LanguageOptions,
     pub source: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub further_files: Option<FurtherFiles>,
     pub limits: Limits,
     /// Empty: the samples of the problem.
     pub inputs: Vec<OwnInput>,
@@ -50,6 +52,11 @@ impl StoredRun {
     /// The compiler's time limit, for the deadline.
     pub const COMPILE_MS: u32 = COMPILE_MS;
 
+    /// What the judge needs for the program itself. A judge that takes several files also takes jobs.
+    pub fn needed_feature(&self) -> Feature {
+        if self.further_files.is_some() { Feature::FurtherFiles } else { Feature::Jobs }
+    }
+
     pub fn case_count(&self) -> usize {
         match &self.problem {
             Some(problem) if self.inputs.is_empty() => problem.details.samples.len().min(CASES_MAX),
@@ -59,8 +66,8 @@ impl StoredRun {
 
     /// `url` gives the address of a file of a problem's version.
     pub fn into_job(self, envelope: Envelope, url: impl Fn(Uuid, FileHash) -> String) -> Job {
-        let StoredRun { language, options, source, limits, inputs, problem } = self;
-        let request = StoredRequest { version: Uuid::nil(), language, options, source };
+        let StoredRun { language, options, source, further_files, limits, inputs, problem } = self;
+        let request = StoredRequest { version: Uuid::nil(), language, options, source, further_files };
         let mut job = match problem {
             Some(RunProblem { version, definition, details }) => {
                 let whole = build(envelope, &definition, &details, &request, |hash| url(version, hash));

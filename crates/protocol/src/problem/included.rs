@@ -11,9 +11,11 @@ pub const FILES_MAX: usize = 100;
 /// The most bytes of the files for one language.
 pub const BYTES_MAX: u64 = 8 << 20;
 
-const PATH_BYTES_MAX: usize = 200;
+pub(super) const PATH_BYTES_MAX: usize = 200;
 /// The judger uses the paths that begin with one of these.
-const RESERVED: [&str; 3] = ["judge-relay-", "src.", "classes/"];
+pub(super) const RESERVED: [&str; 3] = ["judge-relay-", "src.", RESERVED_IN_JAVA];
+/// The compiler of Java writes into this folder.
+pub const RESERVED_IN_JAVA: &str = "classes/";
 
 /// The files for one language. `Content` is a hash in a definition, and an address in a job.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,13 +89,14 @@ impl<Content> Included<Content> {
 }
 
 /// In the zip of a download, a colon would end the name of a drive.
-fn is_relative(path: &str) -> bool {
+pub(super) fn is_relative(path: &str) -> bool {
     path.len() <= PATH_BYTES_MAX
         && !path.contains(|character: char| character.is_control() || matches!(character, '\\' | ':'))
         && path.split('/').all(|part| !part.is_empty() && !part.starts_with('.'))
 }
 
-fn is_source_name(path: &str) -> bool {
+/// Whether the path is safe as an argument, also in a shell command.
+pub fn is_source_name(path: &str) -> bool {
     let is_plain = |character: char| character.is_ascii_alphanumeric() || "._-+/".contains(character);
     is_relative(path) && !path.starts_with('-') && path.chars().all(is_plain)
 }

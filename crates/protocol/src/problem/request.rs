@@ -151,7 +151,13 @@ mod tests {
 
     fn submission(language: &str, options: Value, source: &str) -> StoredRequest {
         let options = serde_json::from_value(options).expect("an object");
-        StoredRequest { version: Uuid::nil(), language: language.to_owned(), options, source: source.to_owned() }
+        StoredRequest {
+            version: Uuid::nil(),
+            language: language.to_owned(),
+            options,
+            source: source.to_owned(),
+            further_files: None,
+        }
     }
 
     fn built(definition: &Definition, submission: &StoredRequest) -> Value {

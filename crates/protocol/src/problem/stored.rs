@@ -2,12 +2,17 @@
 //!
 //! The text keeps heng's paths for source and language, so whatever reads those reads both forms. SQL writes the same text
 //! (`enqueue_source()`), and finds the version at a fixed place in it (`link_problem_version()`).
+//!
+//! With further files, the source has no field `content`. Replicas of 0.6.0 ignore unknown fields but need that one, so
+//! they park the submission instead of judging it without its files.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use uuid::Uuid;
+
+use super::FurtherFiles;
 
 /// The longest name of a language, in characters.
 pub const LANGUAGE_CHARACTERS_MAX: usize = 64;
@@ -30,8 +35,9 @@ pub struct StoredRequest {
     pub language: String,
     /// What the client passed to the language.
     pub options: LanguageOptions,
-    /// The program.
+    /// The program, or its start.
     pub source: String,
+    pub further_files: Option<FurtherFiles>,
 }
 
 impl StoredRequest {
@@ -62,17 +68,31 @@ impl StoredRequest {
         let version = Self::version_of(text)?;
         let User { environment: Environment { language, options }, source } =
             serde_json::from_str::<Text>(text).ok()?.judge.user;
-        Some(StoredRequest { version, language, options, source: source.content })
+        let (source, further_files) = match source {
+            Source { content: Some(source), start: None, path: None, files: None } => (source, None),
+            Source { content: None, start: Some(source), path, files: Some(texts) } => {
+                (source, Some(FurtherFiles { source_path: path, texts }))
+            }
+            _ => return None,
+        };
+        Some(StoredRequest { version, language, options, source, further_files })
     }
 
     /// The text to store. Equal submissions have equal texts.
     pub fn text(&self) -> String {
         let environment = Environment { language: self.language.clone(), options: self.options.clone() };
         let environment = serde_json::to_string(&environment).unwrap_or_default();
-        let (version, content) = (self.version, Value::from(self.source.as_str()));
-        format!(
-            r#"{PREFIX}{version}"}},"judge":{{"user":{{"environment":{environment},"source":{{"type":"direct","content":{content}}}}}}}}}"#
-        )
+        let version = self.version;
+        let content = Value::from(self.source.as_str());
+        let source = match &self.further_files {
+            None => format!(r#"{{"type":"direct","content":{content}}}"#),
+            Some(FurtherFiles { source_path, texts }) => {
+                let path = Value::from(source_path.as_deref());
+                let files = serde_json::to_string(texts).unwrap_or_default();
+                format!(r#"{{"type":"files","path":{path},"start":{content},"files":{files}}}"#)
+            }
+        };
+        format!(r#"{PREFIX}{version}"}},"judge":{{"user":{{"environment":{environment},"source":{source}}}}}}}"#)
     }
 
     /// The room that the source takes in a request: its bytes as a JSON text, without the quotes.
@@ -106,7 +126,10 @@ struct Environment {
 
 #[derive(Deserialize)]
 struct Source {
-    content: String,
+    content: Option<String>,
+    start: Option<String>,
+    path: Option<String>,
+    files: Option<BTreeMap<String, String>>,
 }
 
 #[cfg(test)]
@@ -121,9 +144,21 @@ mod tests {
         let stored = StoredRequest::read(TEXT).expect("the short form");
         assert_eq!((stored.version, &*stored.language, &*stored.source), (Uuid::from_u128(7), "java", "\"é\"\n"));
         assert_eq!((stored.text(), stored.source_bytes()), (TEXT.to_owned(), 8));
-        assert_eq!(Program::of(TEXT), Some(Program { source: Source::Text(stored.source.clone()), extension: "java" }));
+        let source = Source::Text(stored.source.clone());
+        assert_eq!(Program::of(TEXT), Some(Program { source, extension: "java", further_files: None }));
         let moved = StoredRequest { version: Uuid::max(), ..stored };
         assert_eq!(StoredRequest::with_version(TEXT, Uuid::max()), Some(moved.text()));
+    }
+
+    #[test]
+    fn further_files_take_the_place_of_the_content() {
+        let further_files = FurtherFiles::new(Some("A.java".to_owned()), [("b".to_owned(), "\0".to_owned())].into());
+        let stored = StoredRequest { further_files, ..StoredRequest::read(TEXT).expect("the short form") };
+        let text = stored.text();
+        let source = r#","source":{"type":"files","path":"A.java","start":"\"é\"\n","files":{"b":"\u0000"}}}}}"#;
+        assert_eq!(text, StoredRequest::without_source(TEXT).to_owned() + source);
+        assert_eq!(Program::of(&text).map(|program| program.further_files), Some(stored.further_files.clone()));
+        assert_eq!(StoredRequest::read(&text), Some(stored));
     }
 
     #[test]

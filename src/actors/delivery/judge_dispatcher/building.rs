@@ -18,6 +18,8 @@ use super::DispatcherState;
 const URL_MARGIN: Duration = Duration::from_secs(24 * 60 * 60);
 const NEWER_PROBLEM: &str =
     "a newer version of judge-relay uploaded the problem; update all replicas, then redrive the submission";
+const SEVERAL_FILES: &str = "the submission has several files, which this judge does not support; use the current \
+                             judge-relay judger and redrive the submission";
 
 impl DispatcherState {
     /// Builds the attempt's request. `stream` is the key of the lane's stream. The error says why the submission must
@@ -52,6 +54,9 @@ impl DispatcherState {
                 missing.description()
             ));
         }
+        if submission.further_files.is_some() && !features.has(Feature::FurtherFiles) {
+            return Err(SEVERAL_FILES.to_owned());
+        }
         let url = |hash| self.file_url(submission.version, hash);
         if !features.has(Feature::Jobs) {
             return Ok(heng_request(request::build(&definition, &submission, url)?, envelope));
@@ -65,7 +70,7 @@ impl DispatcherState {
         let run: StoredRun =
             serde_json::from_str(stored).map_err(|_| "a newer version of judge-relay began the run")?;
         let of_problem = run.problem.as_ref().and_then(|problem| features.missing_for(&problem.definition));
-        if let Some(missing) = of_problem.or((!features.has(Feature::Jobs)).then_some(Feature::Jobs)) {
+        if let Some(missing) = of_problem.or(Some(run.needed_feature()).filter(|needed| !features.has(*needed))) {
             return Err(format!("the run needs {}, which this judge does not support", missing.description()));
         }
         Ok(Request::Job(Box::new(run.into_job(envelope, |version, hash| self.file_url(version, hash)))))

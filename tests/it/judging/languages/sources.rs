@@ -9,7 +9,7 @@ mod tokens;
 
 use judge_relay_protocol::problem::FileHash;
 
-use self::adaptation::{in_package_of, without_main};
+use self::adaptation::{Adaptation, Sources};
 use self::java::Outline;
 
 /// The class to start, and the name of the file. `MAIN` stands for the method.
@@ -20,6 +20,23 @@ fn names(source: &str) -> [String; 2] {
     assert!(class == "Main" || outline.declares(class));
     let names = outline.names(class);
     [names.main, names.file]
+}
+
+fn without_main(start: &str) -> Option<Adaptation> {
+    Sources { start, further: Default::default() }.without_main()
+}
+
+fn in_package_of(driver: &str, included_text: &str, start: &str) -> Option<Adaptation> {
+    Sources { start, further: Default::default() }.in_package_of(driver, included_text)
+}
+
+#[test]
+fn only_the_starts_package_moves() {
+    let further = [("B.java", "package a; class B {}"), ("C.java", "package c; class C {}")].into();
+    let sources = Sources { start: "package a; class A {}", further };
+    let adapted = sources.in_package_of("Main", "").unwrap();
+    assert_eq!(Vec::from_iter(adapted.files), [("B.java".to_owned(), " class B {}".to_owned())]);
+    assert!(sources.in_package_of("Main", "import a.B;").is_none());
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A folder explains its grades: files that use each other, submissions without a file, and the feedback.
+//! A folder explains its grades: programs of several files, zips, submissions without a file, and the feedback.
 //!
 //! The cases share the service of `downloads_are_graded`.
 
@@ -12,9 +12,12 @@ use uuid::Uuid;
 use super::downloads::pattern_in_manual;
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::course::SECRET;
+use crate::harness::problems::{upload_zip, zip_of};
 
 const RIGHT: &str = "print(*[input()] * 2)";
 const WRONG: &str = "int(input())";
+const MAIN: &str = "import util\r\nutil.echo()";
+const UTIL: &str = "def echo(): print(*[input()] * 2)";
 
 /// A teacher's working folder, with the hand-ins in `download`, and a new course.
 struct Assignment<'a> {
@@ -59,23 +62,112 @@ fn column(list: &Value, field: &str) -> Value {
     list.as_array().unwrap().iter().map(|item| item[field].clone()).collect()
 }
 
-pub(super) async fn files_that_use_each_other_are_named(site: &TestApp<Processes>) {
+/// The user and the number of solved problems of each row.
+fn solved(report: &Value) -> Value {
+    report["results"]["items"].as_array().unwrap().iter().map(|row| json!([row["user_id"], row["solved"]])).collect()
+}
+
+pub(super) async fn files_that_use_each_other_are_one_program(site: &TestApp<Processes>) {
     let assignment = Assignment::new(site);
     assignment.write("ann_1_11_echo.py", RIGHT);
     assignment.write("ann_1_12_test.py", "import echo");
     assignment.write("bob_2_21_echo.py", WRONG);
     assignment.write("bob_2_22_util.py", "pass");
-    let all_files = ["--pattern", pattern_in_manual("Canvas")];
-    assignment.grade_with_exit_code(0, &all_files);
-
-    let utf_16: Vec<u8> = "\u{feff}import util\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let utf_16: Vec<u8> = format!("\u{feff}{MAIN}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     assignment.write("cy_3_31_echo.py", utf_16);
-    assignment.write("cy_3_32_util-1.py", RIGHT.replace("print", "def echo(): print"));
-    for options in [all_files, ["--pattern", r"[a-z]+_(?<user>\d+)_\d+_echo\.py"]] {
-        let text = assignment.grade_with_exit_code(1, &options);
-        assert!(text.contains("check 3: cy_3_31_echo.py uses cy_3_32_util-1.py, but each file is judged"), "{text}");
-        assert_eq!(column(&assignment.report(&options)["dependencies"], "user_id"), json!(["3"]));
+    assignment.write("cy_3_32_util-1.py", UTIL);
+    assignment.write("dee_4_41_hw.zip", zip_of(&[("hw/echo.py", MAIN), ("hw/util.py", UTIL)]));
+    let all_files = ["--pattern", pattern_in_manual("Canvas")];
+    let one_name = ["--pattern", r"[a-z]+_(?<user>\d+)_\d+_echo\.py"];
+    let text = assignment.grade_with_exit_code(0, &all_files);
+    assert!(
+        text.contains("4 submitted") && text.contains("bob_2_22_util.py: the submitted program does not"),
+        "{text}"
+    );
+    assert!(assignment.grade_with_exit_code(0, &one_name).contains("0 submitted, 4 unchanged"));
+    let report = assignment.report(&all_files);
+    assert_eq!(solved(&report), json!([["1", 1], ["2", 0], ["3", 1], ["4", 1]]));
+    assert_eq!(report["submissions"][2]["uses"], json!(["download/cy_3_32_util-1.py"]));
+
+    assignment.write("bob_2_23_demo.py", "import echo\nprint(input())");
+    assignment.write("cy_3_33_other.py", MAIN);
+    let text = assignment.grade_with_exit_code(1, &all_files);
+    assert!(text.contains("check 2: bob_2_21_echo.py was judged, but the program may start at bob_2_23_"), "{text}");
+    assert!(text.contains("may start at any of cy_3_31_echo.py, cy_3_33_other.py"), "{text}");
+    assert_eq!(column(&assignment.report(&all_files)["dependencies"], "user_id"), json!(["2"]));
+    assignment.grade_with_exit_code(0, &one_name);
+}
+
+pub(super) async fn a_zip_is_read_like_a_folder(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    let project = zip_of(&[
+        ("My Work/main.py", MAIN),
+        ("My Work/util.py", UTIL),
+        ("My Work/venv/bin/activate_this.py", RIGHT),
+        ("My Work/.idea/a.py", RIGHT),
+        ("__MACOSX/My Work/._main.py", RIGHT),
+    ]);
+    assignment.write("ann.zip", &project);
+    assignment.write("bob/work.ZIP", &project);
+    assignment.write("cy/echo.py", RIGHT);
+    assignment.write("cy/old.zip", &project);
+    assignment.write("notes.zip", "no zip");
+    assignment.write("all.zip", zip_of(&[("ann.py", RIGHT), ("bob.py", RIGHT)]));
+    assignment.grade_with_exit_code(0, &["--feedback", "feedback"]);
+    assert_eq!(solved(&assignment.report(&[])), json!([["ann", 1], ["bob", 1], ["cy", 1]]));
+    assert!(assignment.read("feedback/ann.zip.feedback.txt").contains("== main.py ==\njudged with: util.py\n"));
+
+    let modules: Vec<(String, &str)> = (0..1_000).map(|number| (format!("m{number}.py"), "")).collect();
+    let imports = |count: usize| String::from_iter((0..count).map(|number| format!("import m{number}\n"))) + RIGHT;
+    let with_modules = |used: usize, count: usize| {
+        let main = imports(used);
+        zip_of(&[&modules[..count], &[("main.py".to_owned(), main.as_str())]].concat())
+    };
+    for (zip, exit_code, message) in [
+        (with_modules(99, 999), 0, "dee: accepted"),
+        (with_modules(100, 100), 1, "at most 100 files"),
+        (with_modules(0, 1_000), 1, "more than 1000 sources"),
+        (zip_of(&[("main.py", RIGHT)])[..40].to_vec(), 1, "cut short"),
+        (zip_of(&[("main.py", MAIN), ("util.py", &"#".repeat(2 << 20))]), 1, "util.py must have at most"),
+    ] {
+        assignment.write("dee/work.zip", zip);
+        let text = assignment.grade_with_exit_code(exit_code, &[]);
+        assert!(text.contains(message), "{text}");
     }
+}
+
+pub(super) async fn an_accepted_file_keeps_its_key(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    let source = format!("try: import debug\nexcept ImportError: pass\n{RIGHT}");
+    assignment.write("ann/echo.py", &source);
+    let id = assignment.report(&[])["submissions"][0]["id"].clone();
+    let body = json!({
+        "problem_id": "echo", "user_id": "ann", "language": "python", "source": source,
+        "options": {}, "scope": {"contest": null, "course": assignment.course},
+    });
+    let key = format!("select idempotency_key from submissions where id = '{}'", id.as_str().unwrap());
+    assert_eq!(
+        site.database.row(&key).await,
+        format!("folder-{}", Uuid::new_v5(&Uuid::nil(), body.to_string().as_bytes()))
+    );
+
+    assignment.write("ann/debug.py", "print('debugging')");
+    assignment.grade_with_exit_code(0, &[]);
+    assert_eq!(column(&assignment.report(&[])["submissions"], "id"), json!([id]));
+}
+
+pub(super) async fn a_driver_gets_the_file_that_it_asks_for(site: &TestApp<Processes>) {
+    let driver = ("include/python/main.py", "from solution import echo\necho()");
+    let problem = zip_of(&[("1.in", "a\n"), ("1.out", "a a\n"), driver]);
+    upload_zip(&site.database.pool, "default", "function", &problem, Default::default()).await.unwrap();
+    let assignment = Assignment::new(site);
+    assignment.write("ann/main.py", "import solution\nprint('mine')");
+    assignment.write("ann/solution.py", "from util import echo");
+    assignment.write("ann/util.py", UTIL);
+    let mut command = site.command(&["submissions", "submit", "download", "--problem", "function", "--json"]);
+    let output = command.current_dir(&assignment.folder).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(solved(&serde_json::from_slice(&output.stdout).unwrap()), json!([["ann", 1]]));
 }
 
 pub(super) async fn submissions_without_a_file_are_named(site: &TestApp<Processes>) {

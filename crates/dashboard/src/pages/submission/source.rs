@@ -1,5 +1,6 @@
 //! The source code of a submission, or its difference to the user's previous submission. For operators only.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use actix_web::web;
@@ -18,27 +19,54 @@ use crate::labels::Label as L;
 use crate::pages::submission_parts::external_link;
 use crate::parts::{badge, empty, number, time};
 
-/// Further lines are only in the download.
+/// For all files together. Further lines are only in the download.
 pub(super) const LINES_MAX: usize = 5_000;
 /// After this time the diff is completed coarsely: correct, but not minimal.
 const DIFF_LIMIT: Duration = Duration::from_millis(200);
 /// Unchanged lines around each change.
 const CONTEXT_LINES: usize = 3;
+/// More files would push each other out of the cache of highlighted sources.
+const HIGHLIGHTED_FILES_MAX: usize = 10;
 
-/// A source that is ready to be shown.
+/// A file that is ready to be shown.
+#[derive(Default)]
 struct Listing {
+    /// Empty for the only file of a program.
+    path: String,
     lines: Vec<String>,
     highlighted: highlight::Lines,
     is_truncated: bool,
+    is_too_large_to_highlight: bool,
 }
 
 impl Listing {
-    async fn of(context: &PageContext, text: &str, extension: &'static str) -> Listing {
-        Listing {
-            lines: text.lines().take(LINES_MAX).map(str::to_owned).collect(),
-            highlighted: highlight::lines(text, extension, patience(&context.api)).await,
-            is_truncated: text.lines().nth(LINES_MAX).is_some(),
+    /// The files of a program, with its source first. `None` if the source is at a URL.
+    async fn all(context: &PageContext, program: Program) -> Option<Vec<Listing>> {
+        let Program { source: Source::Text(source), extension, further_files } = program else { return None };
+        let files = match further_files {
+            None => vec![(String::new(), source)],
+            Some(files) => [(files.source_path.unwrap_or_default(), source)].into_iter().chain(files.texts).collect(),
+        };
+        let patience = patience(&context.api);
+        let started = Instant::now();
+        let mut room = LINES_MAX;
+        let mut listings = Vec::new();
+        for (path, text) in files {
+            let lines: Vec<String> = text.lines().take(room).map(str::to_owned).collect();
+            let is_truncated = text.lines().nth(room).is_some();
+            room -= lines.len();
+            let mut highlighted = highlight::Lines::default();
+            if listings.is_empty() || (listings.len() < HIGHLIGHTED_FILES_MAX && started.elapsed() < patience) {
+                highlighted = highlight::lines(&text, extension, patience).await;
+            }
+            let is_too_large_to_highlight = text.len() > highlight::BYTES_MAX;
+            listings.push(Listing { path, lines, highlighted, is_truncated, is_too_large_to_highlight });
         }
+        Some(listings)
+    }
+
+    fn heading(&self) -> Markup {
+        html! { @if !self.path.is_empty() { p.table-notice { strong { code { (highlight::plain(&self.path)) } } } } }
     }
 
     fn line(&self, at: usize) -> Markup {
@@ -56,13 +84,15 @@ pub(super) async fn section(context: &PageContext, journey: &Journey) -> Result<
     if !context.may_operate() {
         return notice(html! { (context.label(L::SourceIsForOperators)) });
     }
-    let (text, extension) = match program(context, submission).await? {
-        Some(Program { source: Source::Text(text), extension }) => (text, extension),
-        // The URL may hold credentials, so it stays in the request.
-        Some(_) => return notice(html! { (context.label(L::SourceIsAtUrl)) }),
-        None => return notice(html! { (context.label(L::SourceIsNotStored)) }),
+    let Some(program) = program(context, submission).await? else {
+        return notice(html! { (context.label(L::SourceIsNotStored)) });
     };
-    let listing = Listing::of(context, &text, extension).await;
+    // The URL may hold credentials, so it stays in the request.
+    let Some(listings) = Listing::all(context, program).await else {
+        return notice(html! { (context.label(L::SourceIsAtUrl)) });
+    };
+    // Only the request has all files.
+    let download = if listings.len() > 1 { "request" } else { "source" };
     let previous = if journey.is_shadow { None } else { previous(context, submission).await? };
     let compared = previous.as_ref().filter(|_| context.given("view") == "diff");
     let tab = |view, label, is_current: bool| {
@@ -72,16 +102,17 @@ pub(super) async fn section(context: &PageContext, journey: &Journey) -> Result<
         @if previous.is_some() {
             div.tabs { (tab("", L::WholeSource, compared.is_none())) (tab("diff", L::DiffToPrevious, compared.is_some())) }
         } @else if !journey.is_shadow { small { (context.label(L::NoPreviousSubmission)) } }
-        a.button.plain download href=(context.api(&format!("admin/submissions/{}/source", submission.id))) { (context.label(L::DownloadSource)) }
+        a.button.plain download href=(context.api(&format!("admin/submissions/{}/{download}", submission.id))) { (context.label(L::DownloadSource)) }
     };
     let content = match compared {
-        Some(previous) => diff(context, previous, &listing).await?,
-        None => html! {
-            @if text.len() > highlight::BYTES_MAX { p.table-notice { (context.named(L::TooLargeToHighlight, &number(highlight::BYTES_MAX / 1024))) } }
+        Some(previous) => diff(context, previous, &listings).await?,
+        None => html! { @for listing in &listings {
+            (listing.heading())
+            @if listing.is_too_large_to_highlight { p.table-notice { (context.named(L::TooLargeToHighlight, &number(highlight::BYTES_MAX / 1024))) } }
             @if listing.is_truncated { (truncation_notice(context)) }
             // The style sheet shows the line numbers, so they are not copied with the code.
             div.scroll.capped { pre.code.listing { @for at in 0..listing.lines.len() { span data-line=(at + 1) { (listing.line(at)) "\n" } } } }
-        },
+        } },
     };
     Ok(sheet(tools, content))
 }
@@ -102,31 +133,64 @@ fn truncation_notice(context: &PageContext) -> Markup {
     html! { p.table-notice { (context.named(L::OnlyFirstLines, &number(LINES_MAX))) } }
 }
 
-async fn diff(context: &PageContext, previous: &SubmissionRow, new: &Listing) -> Result<Markup, ApiError> {
+async fn diff(context: &PageContext, previous: &SubmissionRow, new: &[Listing]) -> Result<Markup, ApiError> {
     let about = html! {
         span { (context.label(L::PreviousSubmission)) } (external_link(context, previous.id, previous.external_id.as_deref()))
         (badge(context, previous.verdict.as_ref().map_or(previous.state.as_str(), |verdict| verdict.as_str()))) (time(context, previous.created_at))
     };
-    let Some(Program { source: Source::Text(text), extension }) = program(context, previous).await? else {
+    let old = match program(context, previous).await? {
+        Some(program) => Listing::all(context, program).await,
+        None => None,
+    };
+    let Some(old) = old else {
         return Ok(html! { div.table-notice { (about) } (empty(context, L::SourceIsNotStored)) });
     };
-    let old = Listing::of(context, &text, extension).await;
-    let (before, after, deadline) = (old.lines.clone(), new.lines.clone(), Instant::now() + DIFF_LIMIT);
-    let operations =
-        web::block(move || capture_diff_slices_deadline(Algorithm::Myers, &before, &after, Some(deadline)));
-    let hunks = group_diff_ops(operations.await.map_err(|_| ApiError::Internal)?, CONTEXT_LINES);
-    let changed = || hunks.iter().flatten().filter(|operation| operation.tag() != DiffTag::Equal);
+    let absent = Listing::default();
+    let deadline = Instant::now() + DIFF_LIMIT;
+    let mut changes = Vec::new();
+    for [old, new] in pairs(&old, new, &absent) {
+        let before = old.lines.clone();
+        let after = new.lines.clone();
+        let operations =
+            web::block(move || capture_diff_slices_deadline(Algorithm::Myers, &before, &after, Some(deadline)));
+        let hunks = group_diff_ops(operations.await.map_err(|_| ApiError::Internal)?, CONTEXT_LINES);
+        changes.extend((!hunks.is_empty()).then_some(Change { old, new, hunks }));
+    }
+    let operations = || changes.iter().flat_map(|change| change.hunks.iter().flatten());
+    let changed = || operations().filter(|operation| operation.tag() != DiffTag::Equal);
     Ok(html! {
         div.table-notice {
             (about)
             span.badge.good { "+" (changed().map(|operation| operation.new_range().len()).sum::<usize>()) }
             span.badge.bad { "−" (changed().map(|operation| operation.old_range().len()).sum::<usize>()) }
         }
-        @if old.is_truncated || new.is_truncated { (truncation_notice(context)) }
-        @if hunks.is_empty() { (empty(context, L::SourcesAreEqual)) } @else {
-            div.scroll.capped { @for operations in &hunks { pre.code.listing.diff { (hunk(operations, &old, new)) } } }
+        @if old.iter().chain(new).any(|listing| listing.is_truncated) { (truncation_notice(context)) }
+        @if changes.is_empty() { (empty(context, L::SourcesAreEqual)) }
+        @for change in &changes {
+            @if change.new.path.is_empty() { (change.old.heading()) } @else { (change.new.heading()) }
+            div.scroll.capped {
+                @for operations in &change.hunks { pre.code.listing.diff { (hunk(operations, change.old, change.new)) } }
+            }
         }
     })
+}
+
+/// A file that differs between two submissions.
+struct Change<'a> {
+    old: &'a Listing,
+    new: &'a Listing,
+    hunks: Vec<Vec<DiffOp>>,
+}
+
+/// The old and the new form of each file. The sources belong together, whatever their paths.
+fn pairs<'a>(old: &'a [Listing], new: &'a [Listing], absent: &'a Listing) -> Vec<[&'a Listing; 2]> {
+    let mut by_path: BTreeMap<&str, [&Listing; 2]> = BTreeMap::new();
+    for (side, listings) in [old, new].into_iter().enumerate() {
+        for (at, listing) in listings.iter().enumerate() {
+            by_path.entry(if at == 0 { "" } else { &listing.path }).or_insert([absent; 2])[side] = listing;
+        }
+    }
+    by_path.into_values().collect()
 }
 
 fn hunk(operations: &[DiffOp], old: &Listing, new: &Listing) -> Markup {

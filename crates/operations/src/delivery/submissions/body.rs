@@ -37,6 +37,8 @@ const ITEM_FIELDS: &[&str] = &[
     "request",
     "language",
     "source",
+    "source_path",
+    "files",
     "options",
     "submitted_at",
     "mode",

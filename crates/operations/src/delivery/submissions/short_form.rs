@@ -1,9 +1,12 @@
-//! The fields `language`, `source` and `options` of a submission for an uploaded problem.
+//! The fields of a submission for an uploaded problem that describe its program.
 //!
-//! `enqueue_source()` has the same rules in SQL: a change here needs a migration.
+//! `enqueue_source()` has the same rules for one file in SQL: a change here needs a migration.
+
+use std::collections::BTreeMap;
 
 use judge_relay_protocol::heng::json::canonical;
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
+use judge_relay_protocol::problem::FurtherFiles;
 use judge_relay_protocol::problem::stored::{
     LANGUAGE_CHARACTERS_MAX, LanguageOptions, OPTIONS_BYTES_MAX, StoredRequest,
 };
@@ -17,7 +20,7 @@ use crate::InvalidField;
 use crate::common::fields::Fields;
 
 /// The fields that take the place of `request`.
-pub(super) const FIELDS: [&str; 3] = ["language", "source", "options"];
+pub(super) const FIELDS: [&str; 5] = ["language", "source", "options", "source_path", "files"];
 
 /// A new submission for an uploaded problem. It is judged by the problem's current version.
 // Used only for the OpenAPI document, which adds the fields that both forms have.
@@ -26,11 +29,17 @@ pub struct SourceSubmissionBody {
     /// The program's language, by a name that the judger knows.
     #[schema(min_length = 1, max_length = 64, example = "cpp")]
     pub language: String,
-    /// The program. It may have 256 KiB. With heng-controller it shares 99 KiB with the list of cases.
+    /// The program, or the file at which it starts. It may have 256 KiB. With heng-controller it shares 99 KiB with the list of cases.
     pub source: String,
     /// Options of the language, such as Java's `className`: texts, booleans and whole numbers, at most 512 bytes as JSON.
     #[schema(value_type = Option<Object>)]
     pub options: Option<LanguageOptions>,
+    /// The relative path of `source` among `files`. Without `files`, it has no effect.
+    #[schema(example = "main.cpp")]
+    pub source_path: Option<String>,
+    /// The texts of further files, by their relative paths. With `source`, at most 100 files and 256 KiB. Only for C,
+    /// C++, Java, JavaScript and Python.
+    pub files: Option<BTreeMap<String, String>>,
 }
 
 /// One item of a batch, for an uploaded problem.
@@ -54,7 +63,13 @@ pub(super) fn read(fields: &mut Fields<'_>) -> Option<StoredRequest> {
     }
     let options = fields.raw("options").map_or_else(|| Ok(LanguageOptions::new()), options);
     let options = options.map_err(|rule| fields.report("options", rule)).ok();
-    Some(StoredRequest { version: Uuid::nil(), language: language?, options: options?, source: source? })
+    let further_files = FurtherFiles::new(fields.text("source_path"), fields.texts("files").unwrap_or_default());
+    if let Some((files, language)) = further_files.as_ref().zip(language.as_ref()) {
+        for problem in files.problems(language, source.as_deref().unwrap_or_default()) {
+            fields.report(problem.field(), problem.to_string());
+        }
+    }
+    Some(StoredRequest { version: Uuid::nil(), language: language?, options: options?, source: source?, further_files })
 }
 
 pub(crate) fn language(text: &str) -> Result<String, &'static str> {

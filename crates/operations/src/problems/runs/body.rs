@@ -1,7 +1,10 @@
 //! The command that starts a run, and its limits.
 
+use std::collections::BTreeMap;
+
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
 use judge_relay_protocol::job::run::{CASES_MAX, OwnInput};
+use judge_relay_protocol::problem::FurtherFiles;
 use judge_relay_protocol::problem::stored::LanguageOptions;
 use serde_json::value::RawValue;
 
@@ -21,7 +24,7 @@ command! {
         /// The program's language, by a name that the judger knows.
         #[schema(example = "python")]
         pub language: String,
-        /// The program; at most 256 KiB.
+        /// The program, or the file at which it starts; at most 256 KiB.
         pub source: String,
         /// Options of the language, as in a submission.
         #[schema(value_type = Option<Object>)]
@@ -45,6 +48,10 @@ command! {
         /// By default the problem's, or 256.
         #[schema(minimum = 4, maximum = 1_024)]
         pub memory_limit_mib: Option<i32>,
+        /// The relative path of `source` among `files`. Without `files`, it has no effect.
+        pub source_path: Option<String>,
+        /// The texts of further files by their relative paths, as in a submission.
+        pub files: Option<BTreeMap<String, String>>,
     }
 }
 
@@ -72,12 +79,20 @@ impl RunInput {
 }
 
 impl StartRun {
+    pub(super) fn further_files(&self) -> Option<FurtherFiles> {
+        FurtherFiles::new(self.source_path.clone(), self.files.clone()?)
+    }
+
     /// Returns the options of the language.
     pub(super) fn validate(&self, languages: &LanguageNames, validation: &mut Validation) -> LanguageOptions {
         validation.check("$.language", short_form::language(&self.language).err());
         validation.check("$.language", languages.flaw(&self.language).as_deref());
         if self.source.len() > SOURCE_BYTES_MAX {
             validation.report("$.source", "must have at most 262144 bytes (256 KiB)");
+        }
+        let problems = self.further_files().map(|files| files.problems(&self.language, &self.source));
+        for problem in problems.unwrap_or_default() {
+            validation.report(&format!("$.{}", problem.field()), problem.to_string());
         }
         validation.count("$.cases", self.cases.as_deref(), CASES_MAX);
         let texts = self.cases.iter().flatten().flat_map(|case| case.expected_output.iter().chain([&case.input]));

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::job::run::{CASES_MAX, OwnInput, RunProblem, StoredRun};
-use judge_relay_protocol::problem::{Details, Limits};
+use judge_relay_protocol::problem::{Details, FurtherFiles, Limits};
 use judge_relay_store::delivery::controller;
 use judge_relay_store::delivery::submissions::tenant_problem;
 use judge_relay_store::problems::{self, Version, runs};
@@ -32,7 +32,8 @@ pub async fn start(session: Session<'_>, input: Input<StartRun>, languages: &Lan
         let options = command.validate(languages, validation);
         (command, options)
     })?;
-    require_support(session).await?;
+    let further_files = command.further_files();
+    require_support(session, further_files.as_ref()).await?;
     let problem = problem_of(session, &command).await?;
     let limits = limits_of(&command, problem.as_ref());
     let keeps_bytes = command.keep_bytes.unwrap_or_else(|| problem.as_ref().is_some_and(has_kept_bytes));
@@ -41,7 +42,15 @@ pub async fn start(session: Session<'_>, input: Input<StartRun>, languages: &Lan
         None if problem.is_some() => Vec::new(),
         None => vec![OwnInput::default()],
     };
-    let run = StoredRun { language: command.language, options, source: command.source, limits, inputs, problem };
+    let run = StoredRun {
+        language: command.language,
+        options,
+        source: command.source,
+        further_files,
+        limits,
+        inputs,
+        problem,
+    };
     let id = session.store(runs::add(session.pool, session.tenant, command.user_id.as_deref(), &run)).await?;
     Ok(id.ok_or(OperationError::TooManyRuns)?.0)
 }
@@ -57,9 +66,12 @@ pub async fn cancel(session: Session<'_>, id: Uuid) -> Outcome<Run> {
     read(session, id).await
 }
 
-async fn require_support(session: Session<'_>) -> Outcome<()> {
+async fn require_support(session: Session<'_>, further_files: Option<&FurtherFiles>) -> Outcome<()> {
     let reason = match session.store(controller::features(session.pool)).await? {
         None => "no replica has reached the judge yet; see `judge-relay status`",
+        Some(features) if further_files.is_some() && !features.has(Feature::FurtherFiles) => {
+            "heng-controller and an older judger take only one file; several need a current `judge-relay judger`"
+        }
         Some(features) if features.has(Feature::Jobs) => return Ok(()),
         Some(_) => "heng-controller and an older judger return no output; runs need a current `judge-relay judger`",
     };

@@ -71,7 +71,13 @@ impl Entry {
     }
 
     pub fn request(&self, version: uuid::Uuid, source: String) -> StoredRequest {
-        StoredRequest { version, language: self.language.clone(), options: self.options.clone(), source }
+        StoredRequest {
+            version,
+            language: self.language.clone(),
+            options: self.options.clone(),
+            source,
+            further_files: None,
+        }
     }
 }
 

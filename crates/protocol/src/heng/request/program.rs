@@ -2,6 +2,8 @@
 
 use super::super::json::{Value, parse};
 use crate::languages::BUILT_IN_LANGUAGES;
+use crate::problem::FurtherFiles;
+use crate::problem::stored::StoredRequest;
 
 /// Names that only other judges have for a language, with its file extension.
 const OTHER_NAMES: &[(&[&str], &str)] = &[
@@ -35,11 +37,16 @@ pub struct Program {
     pub source: Source,
     /// The usual file extension of its language, or `txt`.
     pub extension: &'static str,
+    pub further_files: Option<FurtherFiles>,
 }
 
 impl Program {
     /// `None` if the request is damaged.
     pub fn of(request: &str) -> Option<Program> {
+        if let Some(StoredRequest { language, source, further_files, .. }) = StoredRequest::read(request) {
+            let extension = guess_extension(&language.to_lowercase());
+            return Some(Program { source: Source::Text(source), extension, further_files });
+        }
         let request = parse(request.as_bytes()).ok()?;
         let user = request.get("judge")?.get("user")?;
         let text = |object, field| {
@@ -50,7 +57,7 @@ impl Program {
             _ => Source::Text(text("source", "content")?),
         };
         let language = text("environment", "language").unwrap_or_default().to_lowercase();
-        Some(Program { source, extension: guess_extension(&language) })
+        Some(Program { source, extension: guess_extension(&language), further_files: None })
     }
 }
 

@@ -1,0 +1,100 @@
+//! Reads the files of one hand-in, as far as the search for its programs needs them.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use judge_relay_operations::delivery::languages::Extensions;
+use judge_relay_protocol::languages::canonical_language;
+
+use super::files::Program;
+use super::names::{self, file_name, stem};
+use super::references::References;
+use super::zips::{self, Reader};
+use crate::source_file;
+
+/// A hand-in may contain whole libraries, whose search would hold up the others.
+const SOURCES_MAX: usize = 1_000;
+const SOURCE_BYTES_MAX: usize = 16 << 20;
+
+pub(super) struct File {
+    pub path: PathBuf,
+    /// Its path within the hand-in, as it was on the student's computer.
+    pub name: String,
+    /// The language in which it would be submitted, if it may be a start.
+    pub start_language: Option<String>,
+    /// Empty for a file that is no source.
+    pub references: References,
+}
+
+pub(super) struct Search<'a> {
+    /// The folder of all hand-ins.
+    pub folder: &'a Path,
+    pub extensions: &'a Extensions,
+    /// The value of `--language`.
+    pub language: Option<&'a str>,
+}
+
+impl Search<'_> {
+    /// The files without those of tools. `programs` are the files that may be a start; there is at least one. The error
+    /// says why the hand-in is refused.
+    pub fn read(&self, programs: &[Program], paths: &[PathBuf], reader: &mut Reader) -> Result<Vec<File>, String> {
+        let starts: BTreeSet<&PathBuf> = programs.iter().map(|program| &program.file).collect();
+        let mut files = Vec::new();
+        let mut sources = 0;
+        let mut bytes = 0;
+        for path in paths {
+            let name = names::within_hand_in(self.folder, &programs[0], path);
+            let is_start = starts.contains(path);
+            if names::is_of_tool(&name) && !(is_start && programs.len() == 1) {
+                continue;
+            }
+            let of_extension = self.extensions.language_of(path);
+            let start_language = self.language.or(of_extension).filter(|_| is_start).map(canonical_language);
+            let mut references = References::default();
+            if let Some(language) = of_extension.or(language_of_part(&name)).or(start_language.as_deref()) {
+                // An unreadable file can still be imported by its name.
+                let text = source_file::text(reader.read(path).unwrap_or_default());
+                sources += 1;
+                bytes += text.len();
+                if sources > SOURCES_MAX || bytes > SOURCE_BYTES_MAX {
+                    return Err(format!(
+                        "its hand-in has more than {SOURCES_MAX} sources, or {} MiB of them; remove the libraries",
+                        SOURCE_BYTES_MAX >> 20
+                    ));
+                }
+                references = References::of(&canonical_language(language), &text);
+            }
+            files.push(File { path: path.clone(), name, start_language, references });
+        }
+        if programs[0].own_folder.is_none() {
+            remove_upload_numbers(&mut files);
+        }
+        Ok(files)
+    }
+}
+
+/// The language of a file that is a part of a program, but has no extension of a program.
+pub(super) fn language_of_part(name: &str) -> Option<&'static str> {
+    match name.rsplit_once('.')?.1 {
+        "h" | "hh" | "hpp" | "hxx" | "h++" | "inc" | "inl" | "ipp" | "tpp" => Some("cpp"),
+        "cjs" | "mjs" => Some("javascript"),
+        _ => None,
+    }
+}
+
+/// A number stays if it is the student's own: the sources name the file with it, or the name without it is taken.
+fn remove_upload_numbers(files: &mut [File]) {
+    let paths = files.iter().flat_map(|file| file.references.imports.iter().chain(&file.references.strings));
+    let named: BTreeSet<String> = paths.map(|path| file_name(path).to_owned()).collect();
+    let mut taken: BTreeSet<String> = files.iter().map(|file| file.name.clone()).collect();
+    for file in files.iter_mut().filter(|file| zips::split(&file.path).is_none()) {
+        let own = file_name(&file.name).to_lowercase();
+        if let Some(original) = names::without_upload_number(&file.name)
+            && !named.contains(&own)
+            && !named.contains(stem(&own))
+            && taken.insert(original.clone())
+        {
+            file.name = original;
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! Submissions of several files.
+
+use judge_relay_protocol::problem::further_files::FOLDERS_MAX;
+use judge_relay_protocol::problem::included::FILES_MAX;
+use serde_json::{Value, json};
+
+use crate::cases::run_cases;
+use crate::harness::{Rig, Sandbox, languages_file, with};
+use crate::typed::job;
+
+type Files<'a> = &'a [(&'a str, &'a str)];
+
+const UTIL_PY: (&str, &str) = ("util.py", "def triple(n):\n    return 3 * n");
+const MAIN_C: &str = "#include <stdio.h>\nint triple(int);\nint main(void) { printf(\"%d\", triple(2)); }";
+const TRIPLE_C: &str = "int triple(int n) { return 3 * n; }";
+
+#[test]
+fn local() {
+    check(Sandbox::Local);
+}
+
+#[test]
+fn go_judge() {
+    check(Sandbox::GoJudge);
+}
+
+fn check(sandbox: Sandbox) {
+    run_cases(
+        &Rig::new(sandbox, "c,cpp,javascript,python", &[]),
+        &[&scripts, &compiled, &the_problems_file_counts, &a_mistake_is_the_submitters, &the_most_files],
+    );
+}
+
+/// A job that must triple 2. The first file is the source.
+fn program(language: &str, files: Files<'_>) -> Value {
+    let further = json!({"source_path": files[0].0, "texts": Value::from_iter(files[1..].iter().copied())});
+    with(job(language, files[0].1, &[("2", "6")]), "/program/further_files", further)
+}
+
+/// The first file is the driver.
+fn beside(job: Value, submission: &str, files: Files<'_>) -> Value {
+    let driver = files[0].0;
+    let included = json!({
+        "files": Value::from_iter(files.iter().map(|(path, text)| (*path, json!({"text": text})))),
+        "compiled": Vec::from_iter((driver.ends_with(".c") || driver.ends_with(".java")).then_some(driver)),
+        "submission": submission,
+        "includes_submission": false,
+        "driver": driver.trim_end_matches(".java"),
+    });
+    with(job, "/program/included", included)
+}
+
+#[track_caller]
+fn expect_compiler(rig: &Rig, job: &Value, kind: &str, part: &str) {
+    let result = rig.expect(job, kind);
+    assert!(result["extra"]["user"]["compileMessage"].as_str().unwrap_or_default().contains(part), "{result}");
+}
+
+fn scripts(rig: &Rig) {
+    let package = [
+        (
+            "app/main.py",
+            "from .util import triple\nfrom app import ONE\nprint(triple(int(open('two.txt').read())) * ONE)",
+        ),
+        ("app/__init__.py", "ONE = 1"),
+        ("app/util.py", UTIL_PY.1),
+        ("two.txt", "2"),
+    ];
+    rig.expect(&program("python", &package), "Accepted");
+    let moved = program("python", &[("src/mine.py", "from util import triple"), ("src/util.py", UTIL_PY.1)]);
+    rig.expect(&beside(moved, "solution.py", &[("main.py", "import solution\nprint(solution.triple(2))")]), "Accepted");
+
+    let library = ("lib/index.js", "exports.triple = (n) => 3 * n");
+    rig.expect(&program("javascript", &[("a.js", "console.log(require('./lib').triple(2))"), library]), "Accepted");
+    let function = program("javascript", &[("a.js", "module.exports = require('./lib')"), library]);
+    rig.expect(
+        &beside(function, "solution.js", &[("main.js", "console.log(require('./solution').triple(2))")]),
+        "Accepted",
+    );
+}
+
+fn compiled(rig: &Rig) {
+    let main = "#include <cstdio>\n#include \"box.h\"\nint main() { std::printf(\"%d\", same(Box().six())); }";
+    let project = [
+        ("src/main.cpp", main),
+        ("include/box.h", "\u{feff}struct Box { int six(); };\n#include \"same.cpp\""),
+        ("include/same.cpp", "#if __INCLUDE_LEVEL__ == 0\n#error\n#endif\ninline int same(int n) { return n; }"),
+        ("src/box.cpp", "#include \"box.h\"\nint Box::six() { return 6; }"),
+    ];
+    rig.expect(&program("cpp", &project), "Accepted");
+
+    // Only the further file differs, so a kept program would be accepted again.
+    rig.expect(&program("c", &[("main.c", MAIN_C), ("util.c", TRIPLE_C)]), "Accepted");
+    rig.expect(&program("c", &[("main.c", MAIN_C), ("util.c", &TRIPLE_C.replace('3', "4"))]), "WrongAnswer");
+
+    let with_main = program("c", &[("mine.c", TRIPLE_C), ("try.c", "int main(void) { return 1; }")]);
+    expect_compiler(rig, &beside(with_main, "solution.c", &[("main.c", MAIN_C)]), "Accepted", "renamed to unused_main");
+}
+
+fn the_problems_file_counts(rig: &Rig) {
+    let problem =
+        [("main.py", "import json, grader, solution\nprint(json.dumps(grader.TWO))"), ("grader.py", "TWO = 2")];
+    for path in ["main.py", "grader.py", "grader/__init__.py", "json.py"] {
+        let job = program("python", &[("solution.py", ""), (path, "print(6)\nraise SystemExit")]);
+        expect_compiler(
+            rig,
+            &beside(job, "solution.py", &problem),
+            "WrongAnswer",
+            &format!("your {path} was left out"),
+        );
+    }
+    let problem = [("main.js", "console.log(require('./grader'))"), ("grader.js", "module.exports = 2")];
+    let job = program("javascript", &[("solution.js", ""), ("grader", "module.exports = 6")]);
+    expect_compiler(rig, &beside(job, "solution.js", &problem), "WrongAnswer", "your grader was left out");
+
+    let job = program("c", &[("solution.c", TRIPLE_C), ("main.c", "#error")]);
+    expect_compiler(rig, &beside(job, "solution.c", &[("main.c", MAIN_C)]), "Accepted", "your main.c was left out");
+
+    let job = program("python", &[("a.py", "print(3 * int(open('in.txt').read()))"), ("in.txt", "5")]);
+    expect_compiler(rig, &with(job, "/named_files/input", "in.txt"), "Accepted", "your in.txt was left out");
+
+    rig.expect_refusal(&program("python", &[("a.py", ""), ("sitecustomize.py", "")]), "tools load unasked");
+    rig.expect_refusal(&program("c", &[("a.c", ""), ("../b.c", "")]), "relative path");
+}
+
+fn a_mistake_is_the_submitters(rig: &Rig) {
+    expect_compiler(
+        rig,
+        &program("c", &[("main.c", MAIN_C), ("lib/util.c", "\nmistake")]),
+        "CompileError",
+        "lib/util.c:2:",
+    );
+    let warned = program("c", &[("solution.c", TRIPLE_C), ("util.c", "#warning nougat")]);
+    expect_compiler(rig, &beside(warned, "solution.c", &[("main.c", MAIN_C)]), "Accepted", "util.c:1:");
+
+    // The driver names the broken module, as it would name one of the problem's.
+    let broken = program("python", &[("solution.py", ""), ("util.py", "def triple(")]);
+    let broken = beside(broken, "solution.py", &[("main.py", "import solution, util")]);
+    expect_compiler(rig, &broken, "RuntimeError", "File \"util.py\", line 1");
+    assert_eq!(rig.finish(rig.last_job())["checker_failure"], Value::Null);
+    let broken = program("javascript", &[("a.js", "require('./util')"), ("util.js", "if (")]);
+    expect_compiler(rig, &broken, "RuntimeError", "util.js:1");
+
+    let crashing = program("python", &[("a.py", "import util"), ("util.py", "\n1 / 0")]);
+    let finish = rig.finish(rig.submit(&crashing));
+    assert!(
+        finish["explanations"][0]["error_output"]["text"].as_str().unwrap().contains("util.py\", line 2"),
+        "{finish}"
+    );
+}
+
+fn the_most_files(rig: &Rig) {
+    let paths: Vec<String> = (0..FOLDERS_MAX).map(|number| format!("{number}/a.txt")).collect();
+    let mut files = vec![("start/a.py", "import glob\nprint(len(glob.glob('*/a.*')) - 94)")];
+    files.extend(paths.iter().map(|path| (path.as_str(), "")));
+    rig.expect(&program("python", &files[..FILES_MAX]), "Accepted");
+    rig.expect_refusal(&program("python", &files), "at most 100 files");
+}
+
+#[test]
+#[ignore = "slow"]
+fn java_with_packages() {
+    let main = "package app; public class Start { public static void main(String[] a) { System.out.println(lib.Util.six()); } }";
+    let util = "\u{feff}package lib; public class Util { public static int six() { return 6; } }";
+    let driver = "public class Main { public static void main(String[] a) { System.out.println(Solution.six()); } }";
+    for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
+        let rig = Rig::new(sandbox, "java", &[]);
+        rig.expect(&program("java", &[("src/app/Start.java", main), ("src/lib/Util.java", util)]), "Accepted");
+        let broken = program("java", &[("app/Start.java", main), ("lib/Util.java", "\nmistake")]);
+        expect_compiler(&rig, &broken, "CompileError", "lib/Util.java:2:");
+        let function = [
+            ("hw/Solution.java", "package hw; public class Solution { static int six() { return Helper.SIX; } }"),
+            ("hw/Helper.java", "package hw; class Helper { static int SIX = lib.Util.six(); }"),
+            ("lib/Util.java", util),
+            ("Main.java", "mistake"),
+        ];
+        let job = beside(program("java", &function), "Solution.java", &[("Main.java", driver)]);
+        expect_compiler(&rig, &job, "Accepted", "your Main.java was left out");
+    }
+}
+
+#[test]
+fn a_command_must_take_the_files() {
+    let languages = languages_file("c.compile = ['gcc', '-o', '{program}', 'src.c']");
+    let rig = Rig::new(Sandbox::Local, "c", &["--languages", languages.to_str().unwrap()]);
+    rig.expect_refusal(&program("c", &[("main.c", MAIN_C), ("util.c", TRIPLE_C)]), "must use {source}");
+}
