@@ -7,9 +7,11 @@ use anyhow::{Context, ensure};
 use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
-use x509_cert::der::Decode;
+use x509_cert::der::asn1::AnyRef;
+use x509_cert::der::oid::AssociatedOid;
+use x509_cert::der::{self, Decode, Tagged};
+use x509_cert::ext::Extensions;
 use x509_cert::ext::pkix::{BasicConstraints, KeyUsage};
-use x509_cert::{Certificate, Version};
 
 /// The certificates of a PEM file: at least one, and all usable.
 pub fn certificates(path: &Path) -> anyhow::Result<Vec<CertificateDer<'static>>> {
@@ -32,14 +34,26 @@ fn parse(path: &Path, pem: &[u8]) -> anyhow::Result<Vec<CertificateDer<'static>>
 }
 
 /// Whether a certificate may sign others. webpki does not ask that of the certificates that it is told to trust.
-fn is_authority(certificate: &CertificateDer<'_>) -> bool {
-    let Ok(Certificate { tbs_certificate: fields, .. }) = Certificate::from_der(certificate) else { return false };
-    match fields.get::<BasicConstraints>() {
-        Ok(Some((_, constraints))) => constraints.ca,
-        // Old authorities lack that extension. OpenSSL accepts the same ones.
-        Ok(None) if fields.version == Version::V1 => fields.issuer == fields.subject,
-        Ok(None) => matches!(fields.get::<KeyUsage>(), Ok(Some((_, usage))) if usage.key_cert_sign()),
-        Err(_) => false,
+///
+/// Only the deciding fields are decoded. `x509_cert::Certificate` and `BasicConstraints` refuse some authorities that
+/// OpenSSL accepts: those with a long serial number, a date before 1970, or a path length above 255.
+fn is_authority(certificate: &[u8]) -> der::Result<bool> {
+    let [signed, _algorithm, _signature] = <[AnyRef<'_>; 3]>::from_der(certificate)?;
+    let fields: Vec<AnyRef<'_>> = signed.decode_as()?;
+    let extensions = match &fields[..] {
+        // Version 1 has no extensions. As in OpenSSL, it is an authority if it has signed itself.
+        [_serial, _algorithm, issuer, _validity, subject, _key] => return Ok(issuer == subject),
+        [.., last] if last.tag().is_context_specific() => Extensions::from_der(last.value())?,
+        _ => return Ok(false),
+    };
+    let value_of = |id| extensions.iter().find(|one| one.extn_id == id).map(|one| one.extn_value.as_bytes());
+    match (value_of(BasicConstraints::OID), value_of(KeyUsage::OID)) {
+        // Their first field is `CA`, which may be left out if it is false.
+        (Some(constraints), _) => {
+            Vec::<AnyRef<'_>>::from_der(constraints)?.first().map_or(Ok(false), |ca| ca.decode_as())
+        }
+        (None, Some(usage)) => Ok(KeyUsage::from_der(usage)?.key_cert_sign()),
+        (None, None) => Ok(false),
     }
 }
 
@@ -55,7 +69,8 @@ impl Contents {
     fn new(path: &Path, pem: Vec<u8>) -> anyhow::Result<Contents> {
         let certificates = parse(path, &pem)?;
         let mut authorities = RootCertStore::empty();
-        authorities.add_parsable_certificates(certificates.iter().filter(|listed| is_authority(listed)).cloned());
+        let signers = certificates.iter().filter(|listed| is_authority(listed).unwrap_or(false));
+        authorities.add_parsable_certificates(signers.cloned());
         Ok(Contents { pem, certificates, authorities })
     }
 }

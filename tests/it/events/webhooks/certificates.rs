@@ -19,7 +19,8 @@ use super::client::request_to;
 use crate::harness::engine::PATIENCE;
 
 /// Each `by-NAME` is a server's certificate for ::1 that `NAME` has signed. `own` and `leaf` are self-signed for ::1,
-/// and only `own` is an authority. `unmarked` and `signer` have no basic constraints.
+/// and only `own` is an authority. `unmarked` and `signer` have no basic constraints, `old` has X.509 version 1, and
+/// `unusual` has numbers that a strict parser refuses.
 const MAKE_CERTIFICATES: &str = r#"
     printf '[req]\ndistinguished_name = name\n[name]\n' >empty.cnf
     make() {
@@ -35,7 +36,13 @@ const MAKE_CERTIFICATES: &str = r#"
     make leaf -addext basicConstraints=CA:FALSE $address
     make unmarked $address
     make signer -addext keyUsage=keyCertSign
-    for issuer in ca middle leaf unmarked signer by-ca; do
+    make unusual -addext basicConstraints=CA:TRUE,pathlen:10000 -set_serial 0x$(printf '7%047d' 0)
+    cp ca.key old.key
+    openssl req -new -config empty.cnf -key old.key -subj /CN=old -out old.csr
+    # Since OpenSSL 3.2, only `req` can make version 1.
+    openssl req -x509v1 -config empty.cnf -key old.key -subj /CN=old -out old.crt ||
+        openssl x509 -req -in old.csr -key old.key -out old.crt
+    for issuer in ca middle leaf unmarked signer unusual old by-ca; do
         make by-$issuer -addext basicConstraints=CA:FALSE $address -CA $issuer.crt -CAkey $issuer.key
     done
     cat by-middle.crt middle.crt >whole-chain.crt
@@ -99,6 +106,8 @@ async fn only_an_authority_vouches_for_others() {
     for (shown, listed, is_trusted) in [
         ("by-ca", "ca", true),
         ("by-signer", "signer", true),
+        ("by-unusual", "unusual", true),
+        ("by-old", "old", true),
         ("whole-chain", "ca", true),
         ("by-middle", "middle", true),
         ("own", "own", true),
