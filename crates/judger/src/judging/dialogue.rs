@@ -64,6 +64,7 @@ impl CaseRun<'_> {
         let jury_symptom = rulings::symptom_of_jury(interactor.program, &jury);
 
         if let Some(failure) = rulings::of_user(self.user.program, &run) {
+            let cpu_limit = (run.end == End::CpuLimit).then_some(Symptom::DialogueCpuLimit);
             let is_icpc = interactor.program.convention == Convention::Icpc;
             let has_jury_failed_first = if is_icpc {
                 icpc::has_ended_first(&jury)
@@ -78,7 +79,8 @@ impl CaseRun<'_> {
                     (End::OutputLimit, End::WallLimit) => {
                         Some(Symptom::WallLimit { interactor_time: 3 * run.limits.cpu })
                     }
-                    _ => waited_for_jury(&run, &jury).filter(|_| has_lost_peer).or(jury_symptom),
+                    _ if has_lost_peer => waited_for_jury(&run, &jury).or(Symptom::stronger(jury_symptom, cpu_limit)),
+                    _ => jury_symptom,
                 };
                 return Ok(CaseOutcome { run, output: None, ruling, symptom });
             }
@@ -88,8 +90,8 @@ impl CaseRun<'_> {
                 run = waited;
             } else {
                 let own_symptom = waited_for_jury(&run, &jury).or(Symptom::of_end(&run));
-                let cpu_limit = (run.end == End::CpuLimit).then_some(Symptom::DialogueCpuLimit);
-                let symptom = Symptom::stronger(Symptom::stronger(own_symptom, jury_symptom), cpu_limit);
+                // How the interactor ended after losing its peer must not hide the time-out.
+                let symptom = cpu_limit.or(Symptom::stronger(own_symptom, jury_symptom));
                 return Ok(CaseOutcome { run, output: None, ruling: failure, symptom });
             }
         }

@@ -65,3 +65,17 @@ fn a_time_out_is_repeated_on_all_cores() {
         judge(&[SPINS, needs_one_core], "TimeLimitExceeded Accepted");
     }
 }
+
+/// Each interactor loses its peer in the first run, and then ends in a way that could be a fault of its own.
+#[test]
+fn an_interactors_end_hides_no_time_out() {
+    if !has_two_cores() {
+        return;
+    }
+    let rig = Rig::new(Sandbox::Local, "shell", &["--slots", "1"]);
+    for (convention, ending) in [("heng", "read reply || exit 0; echo ok >&2"), ("icpc", "read reply && exit 42")] {
+        let interactor = jury(convention, "shell", &format!("cat $1; echo; {ending}"));
+        let job = with(dialogue(&[NEEDS_CORES], WANTS_THREE), "/interactor", interactor);
+        rig.expect(&with(job, CPU, 200), "Accepted");
+    }
+}
