@@ -70,6 +70,8 @@ const CALLS: &[Call] = &[
     call(libc::SYS_openat, "0, b'/proc/%d/oom_score_adj' % target, os.O_WRONLY", Guard::Refused),
     call(libc::SYS_process_madvise, "pidfd, vector, 1, 20, 0", Guard::Refused),
     call(libc::SYS_perf_event_open, "bytes(128), target, -1, -1, 0", Guard::Hidden),
+    // It would only look up the caller's own keyring.
+    call(libc::SYS_keyctl, "0, -1, 0", Guard::Hidden),
     call(libc::SYS_ptrace, "0x4206, target, 0, 0", Guard::Trace),
     call(libc::SYS_process_vm_writev, "target, vector, 1, struct.pack('2Q', 0, 1), 1, 0", Guard::Trace),
     call(libc::SYS_pidfd_getfd, "pidfd, 0, 0", Guard::Trace),
