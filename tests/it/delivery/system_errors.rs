@@ -3,6 +3,8 @@
 use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay_base::telemetry::Metrics;
 use judge_relay_fake_controller::{OddBody, When};
+use judge_relay_operations::Session;
+use judge_relay_operations::problems::verify::{self, StartVerification};
 use judge_relay_operations::reports::status::{Facts, Notice, incidents};
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::submission::Applied;
@@ -16,8 +18,8 @@ use judge_relay_stream::BufferedFinish;
 
 use crate::harness::app::{Builder, ByHand, TestApp};
 use crate::harness::database::TestDatabase;
-use crate::harness::engine::with_source;
-use crate::harness::problems::upload_pairs;
+use crate::harness::engine::{PATIENCE, with_source};
+use crate::harness::problems::{upload_pairs, upload_zip, zip_of};
 use crate::harness::seed::{CASES, TENANT, finish, finish_body, result_rules, unknown_attempt};
 use crate::harness::settled::violations;
 use crate::harness::sweep::{cut_points, polled};
@@ -192,6 +194,27 @@ async fn a_broken_checker_is_one_incident_until_it_is_mended() {
     upload_pairs(pool, TENANT, "p", &[("1", "2")]).await;
     judge("wa").await;
     assert_eq!(codes(problems().await), ["dead_letters"]);
+}
+
+#[actix::test]
+async fn a_trial_of_a_variant_is_no_repair() {
+    let relay = &TestApp::builder().variable("JUDGE_RELAY_ATTEMPTS_MAX", "1").by_hand().await;
+    let pool = &relay.database.pool;
+    let zip = zip_of(&[("1.in", "1"), ("1.out", "1"), ("submissions/accepted/a.c", "// verdict: ce")]);
+    upload_zip(pool, TENANT, "p", &zip, Default::default()).await.unwrap();
+    let failing = format!("select enqueue_source('p', 'u', 'c', '// verdict: system_compile_error', 'k', '{TENANT}')");
+    relay.database.execute(&failing).await;
+    round_trip(relay).await;
+
+    let session = Session { pool, tenant: TENANT, by: "the test", store_limit: PATIENCE };
+    let command = StartVerification { derive_time_limit: Some(true), ..StartVerification::default() };
+    let id = verify::start(session, "p", command.into()).await.unwrap().id;
+    verify::advance(session, id).await.unwrap();
+    round_trip(relay).await;
+    assert_eq!(relay.database.rows("select verdict from submissions where state = 'judged'").await, ["compile_error"]);
+    let whose = TenantScope { tenant: TENANT, include_unowned: false };
+    let problems = Facts::read(pool, whose, Some(0.0)).await.unwrap().problems();
+    assert!(problems.iter().any(|problem| problem.code == "checker_failing"));
 }
 
 #[actix::test]

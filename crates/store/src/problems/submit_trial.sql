@@ -9,7 +9,7 @@ select add_submissions(
     keys => array['verify:' || {shadow_id}::text],
     body_hashes => array[sha256(convert_to({request}, 'UTF8'))],
     content_hashes => null, external_ids => null,
-    user_ids => array['problems verify'],
+    user_ids => array[{user_id}],
     problem_ids => array[{problem_id}],
     contest_ids => null, course_ids => null, lanes => array[{lane}], requests => array[{request}],
     case_counts => null, cpu_times_ms => null, compile_times_ms => null

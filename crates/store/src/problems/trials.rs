@@ -14,6 +14,9 @@ use crate::db::hidden_tenant::HiddenTenant;
 use crate::db::sql::sql_file;
 use crate::{Pool, StoreError, StoreResult};
 
+/// The user of all trials.
+pub(crate) const USER: &str = "problems verify";
+
 pub struct NewTrial {
     pub id: SubmissionId,
     pub lane: String,
@@ -27,6 +30,7 @@ pub(super) async fn submit(connection: &mut AsyncPgConnection, version: &Version
         shadow_id = trial.id.0,
         intent_id = Uuid::now_v7(),
         tenant = HiddenTenant::Shadows.of(&version.tenant),
+        user_id = USER,
         problem_id = &version.problem_id,
         lane,
         request = trial.request.text()

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use judge_relay_protocol::Verdict;
 use judge_relay_protocol::controller::failures::{CheckedSubmission, FailedChecker, JudgeFailure};
 use judge_relay_protocol::controller::{ControllerModel, Time};
 use judge_relay_protocol::retry::Retry;
@@ -58,7 +59,10 @@ impl Blame {
             // An applied shadow was judged long ago.
             Applied::Verdict(verdict) if incoming.via != Via::Shadow => {
                 self.model.verdict(self.now);
-                self.model.failures.problem_judged(tenant, &row.problem_id, checked, verdict);
+                // A trial may be judged by a variant of the failing version, which only looks like a later one.
+                if verdict == Verdict::Accepted || !row.is_trial() {
+                    self.model.failures.problem_judged(tenant, &row.problem_id, checked, verdict);
+                }
             }
             Applied::Retry(_) | Applied::Park(_) => {
                 let Earlier { since_verdict, refundable, .. } =

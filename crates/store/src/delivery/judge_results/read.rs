@@ -13,11 +13,12 @@ use judge_relay_protocol::submission::{AttemptState, Lifecycle};
 use uuid::Uuid;
 
 use super::Incoming;
-use crate::db::hidden_tenant::{owner_of_submission, owner_unless_run};
+use crate::db::hidden_tenant::{HiddenTenant, owner_of_submission, owner_unless_run};
 use crate::db::sql::{row, sql, sql_file};
 use crate::delivery::controller::{self, CurrentModel};
 use crate::delivery::lifecycle::LifecycleRow;
 use crate::delivery::verdict_order;
+use crate::problems::trials;
 use crate::{OrUnknown, StoreResult};
 
 /// The fields of a locked submission that its verdict needs.
@@ -47,6 +48,11 @@ impl SubmissionForVerdict {
     /// Its tenant, or the one whose shadow it is.
     pub(super) fn real_tenant(&self) -> &str {
         owner_of_submission(&self.tenant)
+    }
+
+    /// Whether a verification has submitted it.
+    pub(super) fn is_trial(&self) -> bool {
+        HiddenTenant::Shadows.matches(&self.tenant) && self.user_id == trials::USER
     }
 }
 
