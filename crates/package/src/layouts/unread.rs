@@ -183,7 +183,8 @@ fn settings_format(tree: &Tree, path: &str) -> Option<&'static str> {
         "problem.conf" => Some("UOJ"),
         "init.yml" | "init.yaml" => Some("DMOJ"),
         "data.yml" | "data.yaml" => Some("SYZOJ"),
-        ".timelimit" => Some("DOMjudge"),
+        // Another spelling is a near miss, which must not cause a refusal.
+        ".timelimit" if path.ends_with(".timelimit") => Some("DOMjudge"),
         "testdata.yaml" | "test_group.yaml" | "problem.yaml" => Some("a package"),
         "config.yml" | "config.yaml" if has_any(&["timeLimit", "memoryLimit", "subtaskId"]) => Some("Luogu"),
         "config.yml" | "config.yaml" if has_any(&["time:", "memory:", "score:", "type:", "cases:", "filename:"]) => {

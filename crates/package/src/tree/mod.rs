@@ -316,6 +316,8 @@ fn clean(name: &str) -> Result<Option<String>, Error> {
 fn with_plain_extension(path: &str) -> String {
     match split_extension(path) {
         (_, "" | "C") => path.to_owned(),
+        // `.TimeLimit` is a name without an extension.
+        (stem, _) if split_folder(stem).1.is_empty() => path.to_owned(),
         (stem, extension) => format!("{stem}.{}", extension.to_ascii_lowercase()),
     }
 }

@@ -39,6 +39,10 @@ fn a_correction_causes_no_refusal() {
     assert_warns(&pairs, "problem.yml has settings, but is not read");
     assert_no_warning(&pairs, "usual names");
     assert_refused("@problem.yml\n", json!({}), "problem.yml → problem.yaml");
+
+    for files in [cases("1"), CASE.to_owned()] {
+        assert_warns(&read(&format!("{files}@.TimeLimit\n61\n")), ".TimeLimit");
+    }
 }
 
 #[test]
