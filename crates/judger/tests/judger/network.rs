@@ -146,5 +146,9 @@ fn a_sandbox_whose_runs_hang_is_reported_and_keeps_its_job() {
     assert_eq!(rig.status().running, 1);
     sandbox.server.impair(None);
     assert_eq!(kinds_of(&rig.result(job)), "Accepted");
-    until_working(&rig, 1);
+    let fault_under_load = || {
+        assert_eq!(kinds_of(&rig.result(rig.submit(&slow()))), "Accepted");
+        rig.status().sandboxes.remove(0).fault
+    };
+    until(fault_under_load, Option::is_none);
 }

@@ -42,7 +42,9 @@ impl JobScheduler {
                 continue;
             }
             let is_busy = !self.jobs.is_empty() || state.probe.fault.is_some();
-            let last_sign = state.probe.ended_at.max(state.runner.ran_at.get().unwrap_or(state.probe.ended_at));
+            // Only a probe ends a fault, so the commands of jobs must not postpone that one.
+            let ran_at = state.runner.ran_at.get().filter(|_| state.probe.fault.is_none());
+            let last_sign = state.probe.ended_at.max(ran_at.unwrap_or(state.probe.ended_at));
             if state.probe.is_running || last_sign.elapsed() < if is_busy { BUSY_INTERVAL } else { IDLE_INTERVAL } {
                 continue;
             }
