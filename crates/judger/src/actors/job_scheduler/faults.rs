@@ -18,8 +18,10 @@ impl JobScheduler {
         let ids = open.job().log_ids.clone();
         // A request that never arrived has not harmed the sandbox. So many sandboxes may end at once, and cost one try.
         let is_unreachable = matches!(error, SandboxError::Unreachable(_));
-        let may_try_again = is_unreachable || state.is_unlisted || open.judging.may_try_again();
-        let why = if is_unreachable || matches!(error, SandboxError::Failed(_) | SandboxError::NotStarted(_)) {
+        let has_failed = is_unreachable || matches!(error, SandboxError::Failed(_) | SandboxError::NotStarted(_));
+        let is_scaled_down = has_failed && state.is_unlisted;
+        let may_try_again = is_unreachable || is_scaled_down || open.judging.may_try_again();
+        let why = if has_failed {
             state.fail(error.to_string());
             log::info!(
                 submission_id = ids.submission, attempt_id:% = ids.attempt;
