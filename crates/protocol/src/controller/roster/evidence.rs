@@ -85,6 +85,10 @@ impl Record {
         if !is_recent(Some(self.polled_at), BETTER_FOR, now) {
             self.better_since = None;
         }
+        // The service itself may have been down during a pause of the polls.
+        if !is_recent(Some(self.polled_at), STABLE_FOR, now) {
+            self.no_service_since = None;
+        }
         self.polled_at = now;
         self.offered.extend(capability.languages.iter().cloned());
         self.no_service_since =

@@ -176,6 +176,8 @@ fn a_lasting_service_error_is_reported() {
         ("0-11 a:no-service", None),
         ("0-12 a:no-service", Some("refused")),
         ("0-12 a:no-service, 13 a", None),
+        ("0-3 a:no-service, 12 a:no-service", Some("refused")),
+        ("0-3 a:no-service, 13 a:no-service", None),
         ("0 a b, 1-60 a:no-service b", None),
     ] {
         let (roster, now) = after(polls);
