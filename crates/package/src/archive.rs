@@ -1,25 +1,56 @@
-//! Any zip, such as a student's, within the limits of an upload.
+//! Any zip, such as a student's, with an upload's limits on its entries. Only the files that are read are unpacked.
 
 use std::path::Path;
 
 use crate::tree::Tree;
 use crate::{Error, Input};
 
+/// The most bytes that are unpacked in all. A small zip can hold thousands of large files.
+const UNPACKED_BYTES_MAX: u64 = 256 << 20;
+
 /// Hidden files are left out, and links lead only to the zip's own files.
-pub struct Archive(Tree);
+pub struct Archive {
+    tree: Tree,
+    unpacked_bytes: u64,
+}
 
 impl Archive {
     pub fn open(zip: &Path) -> Result<Archive, Error> {
-        Tree::open(Input::Local(zip.to_owned())).map(Archive)
+        Ok(Archive { tree: Tree::open(Input::Local(zip.to_owned()))?, unpacked_bytes: 0 })
     }
 
     /// The relative path of each file, with `/` between its folders.
     pub fn paths(&self) -> impl Iterator<Item = String> {
-        self.0.below("").map(|path| self.0.spelling(path))
+        self.tree.below("").map(|path| self.tree.spelling(path))
     }
 
     /// `path` is one of [`Archive::paths`].
-    pub fn read(&self, path: &str, bytes_max: usize) -> Result<Vec<u8>, Error> {
-        self.0.exact_bytes(self.0.find(path).as_deref().unwrap_or(path), bytes_max)
+    pub fn read(&mut self, path: &str, bytes_max: usize) -> Result<Vec<u8>, Error> {
+        let path = self.tree.find(path).unwrap_or_else(|| path.to_owned());
+        let size = self.tree.size(&path);
+        if size <= bytes_max as u64 {
+            self.unpacked_bytes += size;
+        }
+        if self.unpacked_bytes > UNPACKED_BYTES_MAX {
+            let limit = UNPACKED_BYTES_MAX >> 20;
+            return Err(Error::TooLarge(format!(
+                "more than {limit} MiB of its zip are needed; remove the large files"
+            )));
+        }
+        self.tree.exact_bytes(&path, bytes_max)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reading_ends_at_the_limit() {
+        let mut archive = Archive::open(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")).unwrap();
+        archive.unpacked_bytes = UNPACKED_BYTES_MAX - archive.tree.size("lib.rs");
+        assert!(archive.read("lib.rs", 1).is_err());
+        assert!(archive.read("lib.rs", usize::MAX).is_ok());
+        assert!(matches!(archive.read("lib.rs", usize::MAX), Err(Error::TooLarge(_))));
     }
 }

@@ -28,7 +28,7 @@ pub(super) struct Found {
     pub hand_ins: BTreeMap<String, Vec<PathBuf>>,
 }
 
-/// If the language is given and no file has a known extension, every file counts as a program.
+/// If the language is given and no file has a known extension, every file of a user without a zip is a program.
 pub(super) fn find(folder: &Path, is_language_given: bool, extensions: &Extensions) -> Found {
     let is_program = |file: &PathBuf| extensions.language_of(file).is_some();
     let mut found = Found::default();
@@ -42,14 +42,15 @@ pub(super) fn find(folder: &Path, is_language_given: bool, extensions: &Extensio
         }
     }
     for (user, mut files) in by_user {
-        let is_program = |file: &PathBuf| is_program(file) || (takes_all && !zips::is_zip(file) && file.is_file());
+        let takes_all = takes_all && !files.iter().any(|file| zips::is_zip(file));
+        let is_program = |file: &PathBuf| takes_all || is_program(file);
         // A loose file may be the teacher's own.
         let is_loose = |file: &Path| !is_language_given && zips::on_disk(file).parent() == Some(folder);
         if !files.iter().any(is_program) {
             for zip in files.extract_if(.., |file| zips::is_zip(file)).collect::<Vec<_>>() {
                 match members_with_program(&zip, extensions) {
                     Ok(members) => files.extend(members),
-                    Err(_) if is_loose(&zip) => found.skipped.push((zip, Skip::LooseZip)),
+                    Err(why) if is_loose(&zip) => found.skipped.push((zip, Skip::LooseZip(Box::new(why)))),
                     Err(why) => found.skipped.push((zip, why)),
                 }
             }

@@ -45,11 +45,13 @@ impl Search<'_> {
         for path in paths {
             let name = names::within_hand_in(self.folder, &programs[0], path);
             let is_start = starts.contains(path);
-            if names::is_of_tool(&name) && !(is_start && programs.len() == 1) {
+            let is_only_start = is_start && programs.len() == 1;
+            if names::is_of_tool(&name) && !is_only_start {
                 continue;
             }
+            let may_start = is_only_start || (is_start && !names::may_be_of_tool(&name));
             let of_extension = self.extensions.language_of(path);
-            let start_language = self.language.or(of_extension).filter(|_| is_start).map(canonical_language);
+            let start_language = self.language.or(of_extension).filter(|_| may_start).map(canonical_language);
             let mut references = References::default();
             if let Some(language) = of_extension.or(language_of_part(&name)).or(start_language.as_deref()) {
                 // An unreadable file can still be imported by its name.

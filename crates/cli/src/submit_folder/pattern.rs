@@ -109,7 +109,8 @@ fn relative(folder: &Path, file: &Path) -> String {
     names::composed(file.strip_prefix(folder).unwrap_or(file))
 }
 
-/// If the language is given and no match has a known extension, every match but an archive counts as a program.
+/// If the language is given and no match has a known extension, every match but an archive counts as a program,
+/// except beside a zip that has one.
 pub(super) fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, extensions: &Extensions) -> Found {
     let mut others = Vec::new();
     let files = plain_files(folder, &mut others);
@@ -136,7 +137,7 @@ pub(super) fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, ex
     let users_by_prefix: BTreeMap<String, String> = by_user.values().flatten().filter_map(owner).collect();
     let mut found = Found::default();
     for matches in by_user.into_values() {
-        add_user(&mut found, matches, extensions, |one| takes_all || has_language(one));
+        add_user(&mut found, matches, extensions, takes_all);
     }
 
     for (file, why) in others {
@@ -158,11 +159,13 @@ pub(super) fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, ex
     found
 }
 
-fn add_user(found: &mut Found, matches: Vec<Match>, extensions: &Extensions, is_program: impl Fn(&Match) -> bool) {
+fn add_user(found: &mut Found, matches: Vec<Match>, extensions: &Extensions, takes_all: bool) {
     if matches.iter().any(|one| one.hand_in.origin != matches[0].hand_in.origin) {
         found.skipped.extend(matches.into_iter().map(|one| (one.program.file, Skip::Namesakes(one.program.user))));
         return;
     }
+    let is_zip_with_program = |file: &Path| zips::is_zip(file) && members_with_program(file, extensions).is_ok();
+    let takes_all = takes_all && !matches.iter().any(|one| is_zip_with_program(&one.program.file));
     let programs_before = found.programs.len();
     // Each with its reason for a hand-in that has no program.
     let mut others = Vec::new();
@@ -173,7 +176,7 @@ fn add_user(found: &mut Found, matches: Vec<Match>, extensions: &Extensions, is_
             files.push(file.clone());
             if is_archive(&file) {
                 found.skipped.push((file, Skip::Archive));
-            } else if is_program(&one) {
+            } else if takes_all || extensions.language_of(&file).is_some() {
                 found.programs.push(one.program);
             } else {
                 others.push((file, Skip::NoProgramOfUser));
@@ -181,7 +184,8 @@ fn add_user(found: &mut Found, matches: Vec<Match>, extensions: &Extensions, is_
             continue;
         }
         match members_with_program(&file, extensions) {
-            Err(why @ Skip::ZipWithoutProgram) => others.push((file, why)),
+            // If extensions tell nothing, the zip may have the real program.
+            Err(why @ Skip::ZipWithoutProgram) if !takes_all => others.push((file, why)),
             Err(why) => found.skipped.push((file, why)),
             Ok(members) => {
                 files.extend(members.iter().cloned());

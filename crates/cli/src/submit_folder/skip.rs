@@ -23,8 +23,10 @@ pub(super) enum Skip {
     /// With the reader's message.
     BadZip(String),
     ZipWithoutProgram,
-    /// A zip directly in the folder gives no one program, and may be the teacher's own.
-    LooseZip,
+    /// The reason would be a failure, but the zip is directly in the folder, and may be the teacher's own.
+    LooseZip(Box<Skip>),
+    /// With the limit of the search that its hand-in exceeds.
+    NotSearched(String),
     Test,
     /// No submission of its hand-in uses this source.
     Unused,
@@ -48,7 +50,7 @@ impl Skip {
     /// Whether a user's program may have gone unjudged.
     pub fn is_failure(&self) -> bool {
         let is_no_program =
-            matches!(self, Skip::Hidden | Skip::NoPlainFile | Skip::NoProgram | Skip::EmptyFolder | Skip::LooseZip);
+            matches!(self, Skip::Hidden | Skip::NoPlainFile | Skip::NoProgram | Skip::EmptyFolder | Skip::LooseZip(_));
         let is_beside_program =
             matches!(self, Skip::BesideProgram | Skip::Test | Skip::Unused | Skip::OtherStart | Skip::UnfitData);
         !is_no_program && !is_beside_program
@@ -69,7 +71,7 @@ impl fmt::Display for Skip {
             Skip::Archive => f.write_str("it is an archive; replace it by a folder of that name with its files"),
             Skip::BadZip(why) => write!(f, "the zip cannot be read: {why}"),
             Skip::ZipWithoutProgram => f.write_str("the zip has no program"),
-            Skip::LooseZip => f.write_str("its zip does not have exactly one program; choose with --pattern"),
+            Skip::LooseZip(why) => write!(f, "{why} (ignore this if the zip is your own)"),
             Skip::Test => f.write_str("it tests other files of this user"),
             Skip::Unused => f.write_str("the submitted program does not seem to use it"),
             Skip::OtherStart => f.write_str("another file of this user seems to be the start"),
@@ -83,7 +85,7 @@ impl fmt::Display for Skip {
             Skip::WholeHandIn(why) => write!(f, "{why}, so this hand-in gets no grade"),
             Skip::NameIsNotUnicode => f.write_str("the user's name is not UTF-8; rename it"),
             Skip::Unreadable(error) => write!(f, "it cannot be read: {error}"),
-            Skip::Refused(rule) => f.write_str(rule),
+            Skip::NotSearched(rule) | Skip::Refused(rule) => f.write_str(rule),
         }
     }
 }

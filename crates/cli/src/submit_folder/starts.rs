@@ -47,7 +47,9 @@ pub(super) struct Starts<'a> {
 
 impl<'a> Starts<'a> {
     pub fn choose(&self) -> Vec<Choice<'a>> {
-        let users = (0..self.files.len()).filter(|file| !self.is_test(*file) && !self.has_problems_name(*file));
+        let users = (0..self.files.len()).filter(|file| {
+            !self.is_test(*file) && !self.has_problems_name(*file) && !names::may_be_of_tool(&self.files[*file].name)
+        });
         let used: BTreeSet<usize> = users.flat_map(|file| self.uses.direct[file].sources.iter().copied()).collect();
         let possible = (0..self.files.len()).filter(|file| self.files[*file].start_language.is_some());
         let reasons: Vec<(Reason, usize)> = possible.map(|file| (self.reason(file, &used), file)).collect();
@@ -77,7 +79,7 @@ impl<'a> Starts<'a> {
     /// A file that only looks like a test, and uses no other, may be the program.
     pub fn is_test(&self, file: usize) -> bool {
         let File { name, references, .. } = &self.files[file];
-        let looks_like_test = names::is_test(name) || references.uses_test_framework;
+        let looks_like_test = names::is_test(name, self.uses.top) || references.uses_test_framework;
         looks_like_test && !is_named_main(name) && !self.uses.direct[file].sources.is_empty()
     }
 

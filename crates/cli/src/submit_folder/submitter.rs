@@ -1,7 +1,7 @@
 //! Submits the programs of one hand-in, under keys that follow from their content.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use judge_relay_operations::delivery::lanes;
 use judge_relay_operations::delivery::languages::{Extensions, LanguageNames};
@@ -107,7 +107,7 @@ impl<'a> Submitter<'a> {
                 }
             }
             Err(why) => {
-                plan.skipped.insert(first.file.clone(), Skip::Refused(why));
+                plan.skipped.insert(first.file.clone(), Skip::NotSearched(why));
                 for program in programs {
                     plan.skipped.entry(program.file.clone()).or_insert(Skip::BesideProgram);
                 }
@@ -115,9 +115,11 @@ impl<'a> Submitter<'a> {
         }
         // Only a pattern says that each program of a user is meant for this problem.
         if self.arguments.pattern.is_none() && plan.submissions.len() > 1 {
-            let zip = zips::split(&first.file).map(|(zip, _)| zip);
-            let is_loose_zip = self.arguments.language.is_none() && zip.and_then(Path::parent) == Some(folder);
-            plan.refuse(|| if is_loose_zip { Skip::LooseZip } else { Skip::SeveralPrograms });
+            plan.refuse(|| Skip::SeveralPrograms);
+        }
+        let is_loose_zip = zips::split(&first.file).is_some_and(|(zip, _)| zip.parent() == Some(folder.as_path()));
+        if is_loose_zip && self.arguments.pattern.is_none() && self.arguments.language.is_none() {
+            plan.excuse();
         }
         plan.skip_the_rest(programs.iter().map(|program| &program.file));
         plan

@@ -36,6 +36,8 @@ pub(super) struct Uses<'a> {
     spellings: BTreeMap<String, Vec<Spelling>>,
     /// The files that declare each name.
     declarations: BTreeMap<&'a str, Vec<usize>>,
+    /// The deepest folder that has all sources.
+    pub top: &'a str,
     /// For each file.
     pub direct: Vec<Used<'a>>,
 }
@@ -57,7 +59,9 @@ impl<'a> Uses<'a> {
             }
         }
         let by_name = files.iter().enumerate().map(|(index, file)| (file.name.as_str(), index)).collect();
-        let mut uses = Uses { files, by_name, spellings, declarations, direct: Vec::new() };
+        let sources = files.iter().filter(|file| file.references.is_source());
+        let top = sources.map(|file| folder(&file.name)).reduce(common_folder).unwrap_or_default();
+        let mut uses = Uses { files, by_name, spellings, declarations, top, direct: Vec::new() };
         uses.direct = files.iter().map(|file| uses.used_by(&file.name, &file.references, &BTreeSet::new())).collect();
         uses
     }
@@ -192,7 +196,7 @@ impl<'a> Uses<'a> {
             let is_new =
                 has_headers_name || !file.references.offered.iter().any(|name| offered.contains(name.as_str()));
             let is_library =
-                is_compiled("cpp", &file.name) && !file.references.is_program && !names::is_test(&file.name);
+                is_compiled("cpp", &file.name) && !file.references.is_program && !names::is_test(&file.name, start);
             let fits = is_new && is_library && !implemented.contains(&own_stem);
             fits.then(|| (has_headers_name, nearness(start, &file.name), index))
         };

@@ -10,6 +10,9 @@ use super::compiler::Executable;
 use super::{Runner, StepError, compiler_message};
 use crate::sandbox::{Command, Descriptor, End, File, SandboxError};
 
+/// The most further files of a submission that are checked. Each check starts an interpreter.
+const FURTHER_CHECKS_MAX: usize = 10;
+
 /// The message does not quote the file, which may be secret.
 #[derive(Debug, thiserror::Error)]
 #[error("the problem's file {path} has a syntax error in {language}; correct it, and upload the problem again")]
@@ -32,13 +35,20 @@ fn names_module(text: &str, path: &str) -> bool {
     text.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter)).any(|word| Some(word) == name)
 }
 
+/// The further scripts that are worth a check. One that the error output does not name may never have been loaded.
+fn suspects<'a, T>(language: &str, further: &'a [(String, T)], error_output: &str) -> Vec<&'a (String, T)> {
+    let is_suspect =
+        |path: &str| is_source(language, path) && is_source_name(path) && error_output.contains(&format!("/{path}"));
+    further.iter().filter(|(path, _)| is_suspect(path)).take(FURTHER_CHECKS_MAX).collect()
+}
+
 impl Executable<'_> {
     /// The interpreter's message about the first of the submission's scripts that has a syntax error. The submitter may
     /// see it, because the check gets no other file. A check that fails in itself costs only the message.
-    pub async fn syntax_error(&self, runner: &Runner) -> Option<CompilerResult> {
+    pub async fn syntax_error(&self, runner: &Runner, error_output: &str) -> Option<CompilerResult> {
         let recipe = &self.compiled.recipe;
-        let further = self.compiled.further.iter().map(|(path, file)| (path, file));
-        let scripts = further.filter(|(path, _)| is_source(&recipe.language.name, path) && is_source_name(path));
+        let further = suspects(&recipe.language.name, &self.compiled.further, error_output);
+        let scripts = further.into_iter().map(|(path, file)| (path, file));
         for (path, file) in [(&recipe.source, &self.compiled.file)].into_iter().chain(scripts) {
             if let Some(found) = self.check_syntax(runner, path, file).await.ok()? {
                 let message = compiler_message::with_note(&recipe.note, &found.message, &self.program.spec);
@@ -84,5 +94,18 @@ impl Executable<'_> {
         let [outcome] = runner.run([command]).await?;
         let message = compiler_message::with_note("", &outcome.messages.concat(), spec);
         Ok(matches!(outcome.end, End::Exited(1..)).then(|| CompilerResult { time: outcome.milliseconds(), message }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_few_named_scripts_are_checked() {
+        let further: Vec<_> = (0..=FURTHER_CHECKS_MAX).map(|number| (format!("m{number}.py"), number)).collect();
+        assert_eq!(suspects("python", &further, "File \"/w/m1.py\", line 1"), [&further[1]]);
+        let all: String = further.iter().flat_map(|(path, _)| ["/", path.as_str()]).collect();
+        assert_eq!(suspects("python", &further, &all).len(), FURTHER_CHECKS_MAX);
     }
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use judge_relay_protocol::job::File;
+use judge_relay_protocol::languages::extension_of;
 use judge_relay_protocol::problem::further_files::{folders_of, is_compiled, is_source};
 use judge_relay_protocol::problem::included::is_source_name;
 use judge_relay_protocol::problem::{FurtherFiles, Included};
@@ -13,6 +14,14 @@ use super::tokens::is_in_word;
 
 /// The modules that come with Python, and the packages that drivers commonly use.
 const PYTHON_LIBRARY: &str = include_str!("python_library.txt");
+/// The modules of the library that load no others than these. Any other may load any module: `unittest` loads `token`.
+const PYTHON_BASICS: &str = "abc bisect codecs collections contextlib copy copyreg enum functools genericpath heapq io \
+    itertools json keyword locale math operator os posix posixpath re reprlib sre_compile sre_constants sre_parse stat \
+    sys time types typing warnings weakref";
+/// The headers of C, and the most common ones of POSIX, without `.h`.
+const STANDARD_HEADERS: &str = "assert complex ctype errno fcntl features fenv float inttypes iso646 limits locale \
+    malloc math memory pthread setjmp signal stdalign stdarg stdatomic stdbool stddef stdint stdio stdlib stdnoreturn \
+    string strings tgmath threads time uchar unistd wchar wctype";
 /// So many paths fit into a note, and leave room for the compiler's own message.
 const NOTED_MAX: usize = 3;
 
@@ -37,6 +46,8 @@ pub struct Submission<'a> {
 pub struct Layout {
     /// The path of the start.
     pub source: String,
+    /// Replaces the start's text. The start itself is then among the other files.
+    pub forwarder: Option<String>,
     /// The texts of the other files, by their paths.
     pub files: BTreeMap<String, String>,
     /// Those of them that the compiler gets as arguments.
@@ -48,15 +59,25 @@ pub struct Layout {
 }
 
 impl Surroundings<'_> {
+    /// The name for a source that has no path and is not the start.
+    pub fn spare_name(&self, source: &str) -> String {
+        let class = (self.language == "java").then(|| Outline::read(source).public_class()).flatten();
+        class.map_or_else(|| format!("src.{}", extension_of(self.language)), |class| format!("{class}.java"))
+    }
+
     /// The source is the start, unless a further file has the name that the driver asks for.
-    pub fn choose_start<'a>(&self, source: &'a str, files: &'a FurtherFiles) -> Submission<'a> {
+    pub fn choose_start<'a>(&self, source: &'a str, spare_name: &'a str, files: &'a FurtherFiles) -> Submission<'a> {
         let further = files.texts.iter().map(|(path, text)| (path.as_str(), text.as_str())).collect();
         let mut submission = Submission { path: files.source_path.as_deref(), text: source, further };
         let asked = self.included.filter(|included| included.driver.is_some()).and_then(|one| one.submission.as_ref());
-        if let Some((path, asked)) = submission.path.zip(asked)
+        let path = submission.path.unwrap_or(spare_name);
+        if let Some(asked) = asked
             && let Some((asked, text)) = submission.further.remove_entry(format!("{}{asked}", folder(path)).as_str())
         {
-            submission.further.insert(path, source);
+            // Nothing can import a script that has no name.
+            if submission.path.is_some() || is_compiled(self.language, path) {
+                submission.further.entry(path).or_insert(source);
+            }
             submission.path = Some(asked);
             submission.text = text;
         }
@@ -68,7 +89,10 @@ impl Surroundings<'_> {
         let own_path = submission.path.filter(|path| self.may_keep(path, submission.text));
         let source = own_path.unwrap_or(usual).to_owned();
         let mut files = submission.further.clone();
-        if !is_compiled(self.language, &source) && own_path.is_none() {
+        let forwarder = self.forwarder(submission, &source);
+        if forwarder.is_some() {
+            files.extend(submission.path.map(|path| (path, submission.text)));
+        } else if !is_compiled(self.language, &source) && own_path.is_none() {
             // A script that has moved must still find its neighbours, and they may import it by its own name.
             let old_folder = folder(submission.path.unwrap_or_default());
             let start = submission.path.filter(|path| !self.has(name(path))).map(|path| (path, submission.text));
@@ -85,7 +109,8 @@ impl Surroundings<'_> {
         files.retain(|path, text| {
             let is_taken = collide(path, &source)
                 || self.names_in_search(path, &source).any(|name| self.has(name) || replaced(name))
-                || self.has_class(path, text);
+                || self.has_class(path, text)
+                || self.hides_standard_header(path);
             left_out.extend(is_taken.then_some(*path));
             !is_taken
         });
@@ -99,6 +124,33 @@ impl Surroundings<'_> {
             note: note(&left_out),
             files: files.iter().map(|(path, text)| (path.to_string(), text.to_string())).collect(),
             source,
+            forwarder,
+        }
+    }
+
+    /// A script for the driver to load as `source`, if the start's relative imports need it to stay in its folder. Any
+    /// other start moves, because a driver may read its text.
+    fn forwarder(&self, submission: &Submission<'_>, source: &str) -> Option<String> {
+        let has_driver = self.included.is_some_and(|included| included.driver.is_some());
+        let path = submission.path.filter(|path| has_driver && path.contains('/'))?;
+        if collide(path, source) || self.names_in_search(path, source).any(|name| self.has(name)) {
+            return None;
+        }
+        let has_line = |beginning: &str| {
+            submission.text.trim_start_matches('\u{feff}').lines().any(|line| line.trim_start().starts_with(beginning))
+        };
+        let mut texts = submission.further.values().chain([&submission.text]);
+        if self.is_python() && has_line("from .") {
+            let module = self.module(path)?.replace('/', ".");
+            Some(format!("import sys\n__import__('{module}')\nsys.modules[__name__] = sys.modules['{module}']\n"))
+        } else if self.language != "javascript" || !texts.any(|text| text.contains("../")) {
+            None
+        } else if has_line("export default") {
+            Some(format!("export * from './{path}'\nexport {{ default }} from './{path}'\n"))
+        } else if has_line("export ") {
+            Some(format!("export * from './{path}'\n"))
+        } else {
+            Some(format!("module.exports = require('./{path}')\n"))
         }
     }
 
@@ -117,12 +169,16 @@ impl Surroundings<'_> {
         self.included.into_iter().flat_map(|included| included.files.keys().map(String::as_str))
     }
 
-    /// The names under which a search finds a file. Python and C look beside the start and the driver first.
+    /// The names under which a search finds a file. Python and C look beside the start and the driver first, and C
+    /// beside every other file that includes a header.
     fn names_in_search<'p>(&self, path: &'p str, source: &str) -> impl Iterator<Item = &'p str> {
         let mut folders = vec![""];
         if !matches!(self.language, "java" | "javascript") {
             folders.push(folder(source));
             folders.extend(self.included.and_then(|included| included.driver.as_deref()).map(folder));
+        }
+        if self.is_c() {
+            folders.extend(self.included_paths().map(folder));
         }
         folders.into_iter().filter_map(|folder| path.strip_prefix(folder)).collect::<Vec<_>>().into_iter()
     }
@@ -153,6 +209,17 @@ impl Surroundings<'_> {
         matches!(self.language, "python" | "pypy")
     }
 
+    fn is_c(&self) -> bool {
+        matches!(self.language, "c" | "cpp")
+    }
+
+    /// With `#include "assert.h"`, an included source would find the submission's header in any folder first.
+    fn hides_standard_header(&self, path: &str) -> bool {
+        let name = name(path);
+        let is_standard = name.strip_suffix(".h").is_some_and(|stem| lists(STANDARD_HEADERS, stem));
+        self.is_c() && is_standard && self.included_text.contains(&format!("\"{name}\""))
+    }
+
     /// Whether a source in Java is a copy of a problem's class in another folder.
     fn has_class(&self, path: &str, text: &str) -> bool {
         if self.language != "java" || !is_source(self.language, path) {
@@ -162,22 +229,31 @@ impl Surroundings<'_> {
         self.included_paths().any(|included| included.strip_prefix(&package) == Some(name(path)))
     }
 
-    /// Tells whether the library's module counts instead of a file. A student's own `queue.py` stays if only the
-    /// submission imports it.
+    /// Tells whether the library's module counts instead of a file. A student's own `queue.py` stays if the
+    /// submission imports it, and the problem's sources cannot load it, not even through another module.
     fn replaced_by_library<'s>(&'s self, imported: &'s BTreeSet<&str>) -> impl Fn(&str) -> bool + 's {
         let of_problem = self.python_imports([self.included_text].into_iter());
         move |path| {
-            let is_needed = |module: &str| of_problem.contains(module) || !imported.contains(module);
-            let is_in_library = |module: &str| PYTHON_LIBRARY.split_whitespace().any(|name| name == module);
-            !of_problem.is_empty() && self.module(path).is_some_and(|module| is_needed(module) && is_in_library(module))
+            let is_in_library = |module: &str| lists(PYTHON_LIBRARY, module);
+            let is_basic = |module: &str| module.starts_with('_') || lists(PYTHON_BASICS, module);
+            let is_needed = |module: &str| {
+                let mut loaded = of_problem.iter().copied().filter(|word| is_in_library(word));
+                !imported.contains(module) || loaded.any(|loaded| is_basic(module) || !is_basic(loaded))
+            };
+            !of_problem.is_empty() && self.module(path).is_some_and(|module| is_in_library(module) && is_needed(module))
         }
     }
 
     /// The words that may be the names of imported modules.
     fn python_imports<'t>(&self, texts: impl Iterator<Item = &'t str>) -> BTreeSet<&'t str> {
-        let lines = texts.flat_map(str::lines).filter(|line| self.is_python() && line.contains("import"));
+        let without_comments = texts.flat_map(str::lines).filter_map(|line| line.split('#').next());
+        let lines = without_comments.filter(|line| self.is_python() && line.contains("import"));
         lines.flat_map(|line| line.split(|character| !is_in_word(character))).collect()
     }
+}
+
+fn lists(words: &str, word: &str) -> bool {
+    words.split_whitespace().any(|listed| listed == word)
 }
 
 /// Whether both cannot be files in one working folder.
@@ -215,12 +291,14 @@ fn note(left_out: &[&str]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use judge_relay_protocol::languages::extension_of;
-
     use super::*;
 
-    /// The first path of the problem is its driver, and the first of the submission its source.
     fn layout(language: &str, of_problem: &[&str], own: &[&str]) -> Layout {
+        layout_with(language, "import json, solution, stack", of_problem, own)
+    }
+
+    /// The first path of the problem is its driver. The first of the submission is its source's, and may be empty.
+    fn layout_with(language: &str, included_text: &str, of_problem: &[&str], own: &[&str]) -> Layout {
         let asked = format!("solution.{}", extension_of(language));
         let included = Included {
             files: of_problem.iter().map(|path| (path.to_string(), File::Text(String::new()))).collect(),
@@ -229,11 +307,11 @@ mod tests {
             includes_submission: false,
             driver: of_problem.first().map(ToString::to_string),
         };
-        let included_text = "import json, solution, stack";
         let around = Surroundings { language, included: Some(&included), included_text, other_paths: vec!["in.txt"] };
         let texts = own[1..].iter().map(|path| (path.to_string(), String::new())).collect();
-        let files = FurtherFiles { source_path: Some(own[0].to_owned()), texts };
-        around.place(&around.choose_start("import json, queue", &files), &asked)
+        let files = FurtherFiles { source_path: (!own[0].is_empty()).then(|| own[0].to_owned()), texts };
+        let source = "import json, queue, token, keyword, _json";
+        around.place(&around.choose_start(source, &around.spare_name(source), &files), &asked)
     }
 
     fn paths(layout: &Layout) -> Vec<&str> {
@@ -244,13 +322,15 @@ mod tests {
     fn no_file_hides_one_of_the_problem() {
         let python = ["start/main.py", "grader.py", "lib/tools.py", "data/words.txt"];
         let javascript = ["main.js", "grader.js", "lib/index.js", "words.json"];
-        let cases: [(&str, &[&str], &[&str]); 7] = [
+        let cases: [(&str, &[&str], &[&str]); 9] = [
             ("python", &python, &["grader.py", "grader/__init__.py", "grader.py/a", "start/grader.py"]),
             ("python", &python, &["lib.py", "lib/__init__.py", "lib/tools/__init__.py", "data"]),
             ("python", &python, &["json.py", "json/__init__.py", "start/json.py", "re.py"]),
             ("python", &python, &["in.txt", "in.txt/a", "solution.py/a"]),
             ("javascript", &javascript, &["grader", "grader/index.js", "lib.js", "lib.json", "words.js"]),
             ("c", &["start/main.c", "grader.h"], &["grader.h", "start/grader.h", "start/main.c"]),
+            ("c", &["main.c", "grader.h", "lib/check.c"], &["lib/grader.h"]),
+            ("python", &python, &["keyword.py", "_json.py"]),
             ("java", &["Main.java"], &["Main.java", "src/Main.java"]),
         ];
         for (language, of_problem, hiding) in cases {
@@ -270,6 +350,29 @@ mod tests {
             let layout = layout("python", &problem, &["solution.py", path]);
             assert_eq!((paths(&layout), layout.note.as_str()), (vec!["solution.py", path], ""));
         }
+    }
+
+    #[test]
+    fn no_file_hides_a_library_from_the_problem() {
+        for (language, included_text, path, stays) in [
+            ("python", "import unittest, solution", "token.py", false),
+            ("python", "import json, solution", "token.py", true),
+            ("python", "import solution # their code", "keyword.py", true),
+            ("c", "#include \"assert.h\"", "lib/assert.h", false),
+            ("c", "#include <assert.h>", "assert.h", true),
+            ("c", "#include \"stack.h\"", "stack.h", true),
+        ] {
+            let driver = format!("main.{}", extension_of(language));
+            let layout = layout_with(language, included_text, &[&driver], &["", path]);
+            assert_eq!((layout.files.contains_key(path), layout.note.is_empty()), (stays, stays), "{included_text}");
+        }
+    }
+
+    #[test]
+    fn a_source_without_a_path_gives_way() {
+        let script = layout("python", &["main.py"], &["", "solution.py"]);
+        assert_eq!((paths(&script), script.note.as_str()), (vec!["solution.py"], ""));
+        assert_eq!(layout("c", &["main.c"], &["", "solution.c"]).compiled, ["src.c"]);
     }
 
     #[test]

@@ -225,10 +225,12 @@ impl<'a> Request<'a> {
                 .chain(self.testlib.map(|_| Recipe::TESTLIB))
                 .collect(),
         };
-        let submission = surroundings.choose_start(self.text, files);
+        let spare_name = surroundings.spare_name(self.text);
+        let submission = surroundings.choose_start(self.text, &spare_name, files);
         let alone = Request { text: submission.text, further_files: None, ..*self };
         let layout = surroundings.place(&submission, &alone.source_name(&alone.placeholders(alone.table())?));
-        Request { layout: Some(&layout), ..alone }.recipe()
+        let text = layout.forwarder.as_deref().unwrap_or(submission.text);
+        Request { text, layout: Some(&layout), ..alone }.recipe()
     }
 
     /// The path and the text of each further file. Only a data file keeps its byte order mark.
@@ -325,12 +327,14 @@ impl<'a> Request<'a> {
         let mut placeholders = self.placeholders(&self.language.tables.long_form)?;
         let older = placeholders.fill_all(template);
         placeholders.values.remove("online_judge");
+        // With the working folder first, an included source would get the submission's header for the system's.
+        let hides_header = self.further_files().any(|(path, _)| self.included_text.contains(&format!("<{path}>")));
         let commands = Commands {
             first: first.to_vec(),
             usual: self.placeholders(self.table())?.fill_all(template),
             older,
             older_without_macro: placeholders.fill_all(template),
-            names_own_header: self.names_own_header(),
+            names_own_header: self.names_own_header() && !hides_header,
         };
         let texts: Vec<&str> = self.further_files().map(|(_, text)| text).chain([self.text]).collect();
         Ok(commands.retries(&texts.join("\n"), self.adaptation().as_ref()))

@@ -27,7 +27,14 @@ fn go_judge() {
 fn check(sandbox: Sandbox) {
     run_cases(
         &Rig::new(sandbox, "c,cpp,javascript,python", &[]),
-        &[&scripts, &compiled, &the_problems_file_counts, &a_mistake_is_the_submitters, &the_most_files],
+        &[
+            &scripts,
+            &relative_imports,
+            &compiled,
+            &the_problems_file_counts,
+            &a_mistake_is_the_submitters,
+            &the_most_files,
+        ],
     );
 }
 
@@ -79,6 +86,17 @@ fn scripts(rig: &Rig) {
     );
 }
 
+fn relative_imports(rig: &Rig) {
+    let package = program("python", &[("pkg/mine.py", "from .util import triple"), ("pkg/util.py", UTIL_PY.1)]);
+    let driver = ("main.py", "from solution import triple\nprint(triple(2))");
+    rig.expect(&beside(package, "solution.py", &[driver]), "Accepted");
+
+    let start = ("src/solution.js", "module.exports = require('../util')");
+    let project = program("javascript", &[start, ("util.js", "exports.triple = (n) => 3 * n"), ("src/util.js", "")]);
+    let driver = ("main.js", "console.log(require('./solution').triple(2))");
+    rig.expect(&beside(project, "solution.js", &[driver]), "Accepted");
+}
+
 fn compiled(rig: &Rig) {
     let main = "#include <cstdio>\n#include \"box.h\"\nint main() { std::printf(\"%d\", same(Box().six())); }";
     let project = [
@@ -116,6 +134,14 @@ fn the_problems_file_counts(rig: &Rig) {
     let job = program("c", &[("solution.c", TRIPLE_C), ("main.c", "#error")]);
     expect_compiler(rig, &beside(job, "solution.c", &[("main.c", MAIN_C)]), "Accepted", "your main.c was left out");
 
+    // The driver compiles only with the working folder first, where the submission has a header of the system's name.
+    let driver =
+        "#include <stdio.h>\n#include <assert.h>\n#include <memory.h>\nint main(void) { printf(\"%d\", SIX); }";
+    let problem = [("main.c", driver), ("memory.h", "#define SIX 6")];
+    for (header, kind) in [("own.h", "Accepted"), ("assert.h", "CompileError")] {
+        rig.expect(&beside(program("c", &[("solution.c", TRIPLE_C), (header, "")]), "solution.c", &problem), kind);
+    }
+
     let job = program("python", &[("a.py", "print(3 * int(open('in.txt').read()))"), ("in.txt", "5")]);
     expect_compiler(rig, &with(job, "/named_files/input", "in.txt"), "Accepted", "your in.txt was left out");
 
@@ -141,7 +167,8 @@ fn a_mistake_is_the_submitters(rig: &Rig) {
     let broken = program("javascript", &[("a.js", "require('./util')"), ("util.js", "if (")]);
     expect_compiler(rig, &broken, "RuntimeError", "util.js:1");
 
-    let crashing = program("python", &[("a.py", "import util"), ("util.py", "\n1 / 0")]);
+    let crashing = program("python", &[("a.py", "import util"), ("util.py", "\n1 / 0"), ("unused.py", "def (")]);
+    assert!(!rig.expect(&crashing, "RuntimeError").to_string().contains("unused.py"));
     let finish = rig.finish(rig.submit(&crashing));
     assert!(
         finish["explanations"][0]["error_output"]["text"].as_str().unwrap().contains("util.py\", line 2"),

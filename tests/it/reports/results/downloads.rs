@@ -59,6 +59,7 @@ async fn downloads_are_graded() {
             &anonymous_students_get_their_pattern,
             &hand_ins::files_that_use_each_other_are_one_program,
             &hand_ins::a_zip_is_read_like_a_folder,
+            &hand_ins::a_report_beside_a_zip_is_no_program,
             &hand_ins::an_accepted_file_keeps_its_key,
             &hand_ins::a_driver_gets_the_file_that_it_asks_for,
             &hand_ins::submissions_without_a_file_are_named,

@@ -113,7 +113,9 @@ pub(super) async fn a_zip_is_read_like_a_folder(site: &TestApp<Processes>) {
     assignment.write("cy/old.zip", &project);
     assignment.write("notes.zip", "no zip");
     assignment.write("all.zip", zip_of(&[("ann.py", RIGHT), ("bob.py", RIGHT)]));
-    assignment.grade_with_exit_code(0, &["--feedback", "feedback"]);
+    assignment.write("starter.zip", zip_of(&[("a.py", MAIN), ("b.py", MAIN), ("util.py", UTIL)]));
+    let text = assignment.grade_with_exit_code(0, &["--feedback", "feedback"]);
+    assert!(text.contains("notes.zip: the zip cannot be read") && text.contains("any of a.py, b.py"), "{text}");
     assert_eq!(solved(&assignment.report(&[])), json!([["ann", 1], ["bob", 1], ["cy", 1]]));
     assert!(assignment.read("feedback/ann.zip.feedback.txt").contains("== main.py ==\njudged with: util.py\n"));
 
@@ -133,6 +135,18 @@ pub(super) async fn a_zip_is_read_like_a_folder(site: &TestApp<Processes>) {
         assignment.write("dee/work.zip", zip);
         let text = assignment.grade_with_exit_code(exit_code, &[]);
         assert!(text.contains(message), "{text}");
+    }
+}
+
+pub(super) async fn a_report_beside_a_zip_is_no_program(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    assignment.write("ann/hw.zip", zip_of(&[("echo.py", "import setup\nsetup.echo()"), ("setup.py", UTIL)]));
+    assignment.write("ann/report.pdf", "%PDF");
+    assignment.write("bob/echo.txt", RIGHT);
+    for options in [&["--language", "python"][..], &["--language", "python", "--pattern", "(?<user>[^/]+)/.+"]] {
+        let report = assignment.report(options);
+        assert_eq!(solved(&report), json!([["ann", 1], ["bob", 1]]));
+        assert_eq!(report["submissions"].as_array().unwrap().len(), 2, "{report}");
     }
 }
 

@@ -10,7 +10,7 @@ use judge_relay_protocol::problem::included::RESERVED_IN_JAVA;
 
 use super::doubts::{Doubt, Kind};
 use super::hand_in::File;
-use super::names::{common_folder, folder};
+use super::names::{common_folder, folder, may_be_of_tool};
 use super::problem_files::ProblemFiles;
 use super::skip::Skip;
 use super::starts::{Candidate, Choice, Starts};
@@ -74,6 +74,15 @@ impl Plan {
             self.skipped.extend(used.into_iter().map(|file| (file, Skip::BesideProgram)));
             self.skipped.insert(start, why());
         }
+    }
+
+    /// For a zip that may be the teacher's own: it is no failure that no one program is found in it.
+    pub fn excuse(&mut self) {
+        let excused = |why: Skip| match why {
+            why if why.is_failure() && !matches!(why, Skip::Refused(_)) => Skip::LooseZip(Box::new(why)),
+            why => why,
+        };
+        self.skipped = std::mem::take(&mut self.skipped).into_iter().map(|(file, why)| (file, excused(why))).collect();
     }
 
     /// Submits these files alone, as an earlier run did that has accepted the hand-in.
@@ -159,11 +168,14 @@ impl Planner<'_, '_> {
         let files = self.starts.files;
         let mut unused = Vec::new();
         for (index, file) in files.iter().enumerate() {
+            let is_source = file.start_language.is_some() || file.references.is_source();
             if self.placed.contains(&index) {
                 self.plan.skipped.remove(&file.path);
-            } else if file.start_language.is_some() && self.starts.is_test(index) {
+            } else if may_be_of_tool(&file.name) {
+                self.skip(index, Skip::Hidden);
+            } else if is_source && self.starts.is_test(index) {
                 self.skip(index, Skip::Test);
-            } else if file.start_language.is_some() && !self.plan.skipped.contains_key(&file.path) {
+            } else if is_source && !self.plan.skipped.contains_key(&file.path) {
                 self.skip(index, Skip::Unused);
                 unused.extend((!file.references.is_program).then_some(index));
             }

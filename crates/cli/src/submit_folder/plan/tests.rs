@@ -13,10 +13,15 @@ type Files<'a> = &'a [(&'a str, &'a str)];
 const JAVA_MAIN: &str = "public static void main(String[] arguments) {}";
 
 fn plan_beside(problem: &ProblemFiles, texts: Files<'_>) -> Plan {
+    plan_with_starts(problem, texts, |name| !may_be_of_tool(name))
+}
+
+fn plan_with_starts(problem: &ProblemFiles, texts: Files<'_>, may_start: fn(&str) -> bool) -> Plan {
     let file = |(name, text): &(&str, &str)| {
         let language = language_of_extension(name.rsplit_once('.').unwrap().1);
         let references = References::of(language.or(language_of_part(name)).unwrap_or_default(), text);
-        File { path: name.into(), name: name.to_string(), start_language: language.map(str::to_owned), references }
+        let start_language = language.filter(|_| may_start(name)).map(str::to_owned);
+        File { path: name.into(), name: name.to_string(), start_language, references }
     };
     let files: Vec<File> = texts.iter().map(file).collect();
     let mut read = |path: &Path| Ok(texts.iter().find(|(name, _)| path == Path::new(name)).unwrap().1.into());
@@ -160,6 +165,11 @@ fn an_unclear_start_is_named() {
     let why = &shared.skipped[Path::new("a.py")];
     assert!(why.is_failure() && why.to_string().contains("a.py, b.py"), "{why}");
 
+    let mut loose = shared;
+    loose.excuse();
+    let why = &loose.skipped[Path::new("a.py")];
+    assert!(!why.is_failure() && why.to_string().contains("a.py, b.py"), "{why}");
+
     let tried = plan(&[("a.py", "print(input())"), ("demo.py", "import a\nf()")]);
     assert_eq!(submitted(&tried), "a.py");
     assert_eq!(tried.doubts[0].describe(), "a.py was judged, but the program may start at demo.py");
@@ -167,9 +177,33 @@ fn an_unclear_start_is_named() {
 
 #[test]
 fn no_file_is_dropped_in_silence() {
-    let plan = plan(&[("a.c", "int main() { F(1); }"), ("b.c", "DEFINE(F)")]);
-    assert!(matches!(plan.skipped[Path::new("b.c")], Skip::Unused));
-    assert_eq!(plan.doubts[0].describe(), "a.c does not compile, and was judged without b.c");
+    let texts = [("a.c", "int main() { F(1); }"), ("b.c", "DEFINE(F)")];
+    let with_pattern = plan_with_starts(&ProblemFiles::default(), &texts, |name| name == "a.c");
+    for plan in [plan(&texts), with_pattern] {
+        assert!(matches!(plan.skipped[Path::new("b.c")], Skip::Unused));
+        assert_eq!(plan.doubts[0].describe(), "a.c does not compile, and was judged without b.c");
+    }
+}
+
+#[test]
+fn a_tools_name_counts_only_if_unused() {
+    check(&[
+        (&[("a.py", "from setup import board\nf()"), ("setup.py", "")], "a.py setup.py"),
+        (&[("a.js", "require('./game.config')"), ("game.config.js", "")], "a.js game.config.js"),
+    ]);
+    let plan = plan(&[("a.py", "f()"), ("setup.py", "import a\nsetup()")]);
+    assert!(matches!(plan.skipped[Path::new("setup.py")], Skip::Hidden) && plan.doubts.is_empty());
+}
+
+#[test]
+fn a_projects_name_makes_no_test() {
+    let main = ("Test1/a.cpp", "#include \"Box.h\"\nint main() {}");
+    let methods = "#include \"Box.h\"\nint Box::size() const {}";
+    check(&[
+        (&[main, ("Test1/Box.h", ""), ("Test1/Box.cpp", methods)], "a.cpp Box.cpp Box.h"),
+        (&[main, ("Test1/Box.h", ""), ("Test1/tests/Box.cpp", methods)], "a.cpp Box.h"),
+        (&[("Test1/a.py", "import b\nprint(input())"), ("Test1/b.py", "f()")], "a.py b.py"),
+    ]);
 }
 
 #[test]
