@@ -40,17 +40,3 @@ impl Archive {
         self.tree.exact_bytes(&path, bytes_max)
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn reading_ends_at_the_limit() {
-        let mut archive = Archive::open(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")).unwrap();
-        archive.unpacked_bytes = UNPACKED_BYTES_MAX - archive.tree.size("lib.rs");
-        assert!(archive.read("lib.rs", 1).is_err());
-        assert!(archive.read("lib.rs", usize::MAX).is_ok());
-        assert!(matches!(archive.read("lib.rs", usize::MAX), Err(Error::TooLarge(_))));
-    }
-}

@@ -21,6 +21,9 @@ use crate::delivery::transitions::{self, Accepted};
 use crate::schema::submissions;
 use crate::{OrUnknown, Pool, StoreResult};
 
+/// The user of the trials, which a verification submits.
+pub(crate) const TRIAL_USER: &str = "problems verify";
+
 /// A validated submission, ready to be stored.
 #[derive(Clone, Debug)]
 pub struct NewSubmission {

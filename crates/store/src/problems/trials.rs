@@ -12,10 +12,8 @@ use super::Version;
 use super::upload::{self, NewVersion};
 use crate::db::hidden_tenant::HiddenTenant;
 use crate::db::sql::sql_file;
+use crate::delivery::submissions::TRIAL_USER;
 use crate::{Pool, StoreError, StoreResult};
-
-/// The user of all trials.
-pub(crate) const USER: &str = "problems verify";
 
 pub struct NewTrial {
     pub id: SubmissionId,
@@ -30,7 +28,7 @@ pub(super) async fn submit(connection: &mut AsyncPgConnection, version: &Version
         shadow_id = trial.id.0,
         intent_id = Uuid::now_v7(),
         tenant = HiddenTenant::Shadows.of(&version.tenant),
-        user_id = USER,
+        user_id = TRIAL_USER,
         problem_id = &version.problem_id,
         lane,
         request = trial.request.text()

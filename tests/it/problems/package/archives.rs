@@ -177,3 +177,16 @@ fn other_encodings_are_converted_or_named() {
         assert_eq!(data(&package)[1].1, bytes);
     }
 }
+
+#[test]
+fn a_students_archive_is_read_up_to_its_limit() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::File::create(folder.path().join("large")).unwrap().set_len(32 << 20).unwrap();
+    std::fs::write(folder.path().join("small"), "1").unwrap();
+    let mut archive = judge_relay_package::Archive::open(folder.path()).unwrap();
+    assert!(archive.read("large", 1).is_err(), "a file that is refused counts for nothing");
+    for _ in 0..8 {
+        assert!(archive.read("large", usize::MAX).is_ok());
+    }
+    assert!(matches!(archive.read("small", usize::MAX), Err(judge_relay_package::Error::TooLarge(_))));
+}

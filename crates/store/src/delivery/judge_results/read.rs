@@ -17,8 +17,8 @@ use crate::db::hidden_tenant::{HiddenTenant, owner_of_submission, owner_unless_r
 use crate::db::sql::{row, sql, sql_file};
 use crate::delivery::controller::{self, CurrentModel};
 use crate::delivery::lifecycle::LifecycleRow;
+use crate::delivery::submissions::TRIAL_USER;
 use crate::delivery::verdict_order;
-use crate::problems::trials;
 use crate::{OrUnknown, StoreResult};
 
 /// The fields of a locked submission that its verdict needs.
@@ -52,7 +52,7 @@ impl SubmissionForVerdict {
 
     /// Whether a verification has submitted it.
     pub(super) fn is_trial(&self) -> bool {
-        HiddenTenant::Shadows.matches(&self.tenant) && self.user_id == trials::USER
+        HiddenTenant::Shadows.matches(&self.tenant) && self.user_id == TRIAL_USER
     }
 }
 
