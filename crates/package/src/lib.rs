@@ -17,6 +17,7 @@ pub mod line_markers;
 mod oddities;
 mod options;
 mod programs;
+mod solution_folder;
 mod solutions;
 mod spool;
 pub mod stored_zip;
@@ -158,7 +159,8 @@ fn complete(tree: &Tree, draft: Draft, context: Context<'_>, mut warnings: Vec<S
         groups.iter_mut().for_each(|group| group.is_pass_fail = false);
     }
     let languages = languages::choose(&draft, options)?;
-    let (solutions, skipped_solutions) = solutions::read(tree, &draft.solutions, !groups.is_empty(), &mut spool)?;
+    let (solutions, skipped_solutions) =
+        solutions::read(tree, &draft.solutions, !groups.is_empty(), context, &mut spool)?;
     let keeps_bytes = options.keep_bytes.unwrap_or(draft.is_download);
     let included = included::read(tree, &draft, keeps_bytes, &mut spool, &mut warnings)?;
     let data = flat_zip::write(tree, &draft.cases, keeps_bytes, bounds, &mut spool, &mut warnings)?;

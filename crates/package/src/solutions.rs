@@ -2,19 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use judge_relay_protocol::job::SOURCE_BYTES_MAX;
+use judge_relay_protocol::job::{Feature, SOURCE_BYTES_MAX};
 use judge_relay_protocol::languages::language_of_extension;
-use judge_relay_protocol::problem::{Label, Program, SkippedSolution, Solution};
+use judge_relay_protocol::problem::{Label, Program, SkippedSolution, Solution, SolutionFiles};
 
 use crate::programs::Source;
+use crate::solution_folder::{self, Folder};
 use crate::spool::Spool;
 use crate::tree::{Tree, split_extension};
-use crate::{Error, programs, refuse};
+use crate::{Context, Error, programs, refuse};
 
 pub const FOLDER: &str = "submissions/";
 
 const SOLUTIONS_MAX: usize = 500;
 const NO_VERDICT: &str = "its folder names no verdict";
+const NEEDS_JUDGER: &str = "it has several files; upload again once the judger and all replicas are current";
 
 /// The keys of `submissions.yaml` that change what is expected of a solution, or how it is run.
 const EXPECTATIONS: [&str; 6] = ["permitted", "required", "score", "message", "language", "entrypoint"];
@@ -27,6 +29,14 @@ pub enum Candidate {
         source: Source,
         /// It replaces the language of the file's extension.
         language: Option<&'static str>,
+    },
+    Folder {
+        name: String,
+        label: Label,
+        /// With `/` at its end.
+        folder: String,
+        /// For a downloaded version: the start, which is beside the folder, and the other files.
+        stored: Option<(Source, SolutionFiles)>,
     },
     Skipped(SkippedSolution),
 }
@@ -52,7 +62,7 @@ pub fn in_folders(tree: &Tree) -> Result<Vec<Candidate>, Error> {
         candidates.push(match (label.parse::<Label>(), &files[..]) {
             (Err(_), _) => Candidate::skipped(name, NO_VERDICT),
             (Ok(label), [file]) => Candidate::Labelled { name, label, source: Source::at(*file), language: None },
-            (Ok(_), _) => Candidate::skipped(name, "it has several files"),
+            (Ok(label), _) => Candidate::Folder { folder: format!("{FOLDER}{name}/"), name, label, stored: None },
         });
     }
     let settings = format!("{FOLDER}submissions.yaml");
@@ -70,6 +80,7 @@ pub fn read(
     tree: &Tree,
     candidates: &[Candidate],
     is_scored: bool,
+    context: Context<'_>,
     spool: &mut Spool,
 ) -> Result<(Vec<Solution>, Vec<SkippedSolution>), Error> {
     if candidates.len() > SOLUTIONS_MAX {
@@ -80,13 +91,37 @@ pub fn read(
     for candidate in candidates {
         match candidate {
             Candidate::Skipped(solution) => skipped.push(solution.clone()),
-            Candidate::Labelled { name, label: Label::PartiallyAccepted, .. } if !is_scored => {
+            Candidate::Labelled { name, label: Label::PartiallyAccepted, .. }
+            | Candidate::Folder { name, label: Label::PartiallyAccepted, .. }
+                if !is_scored =>
+            {
                 skipped.push(SkippedSolution { path: name.clone(), reason: NO_VERDICT.to_owned() });
             }
             Candidate::Labelled { name, label, source, language } => match program(tree, source, *language, spool)? {
-                Ok(program) => solutions.push(Solution { path: name.clone(), label: *label, program }),
+                Ok(program) => solutions.push(Solution { path: name.clone(), label: *label, program, files: None }),
                 Err(reason) => skipped.push(SkippedSolution { path: name.clone(), reason: reason.to_owned() }),
             },
+            // An older replica could not read the version, and would park every submission to it.
+            Candidate::Folder { name, .. } if context.lacks(Feature::FurtherFiles) => {
+                skipped.push(SkippedSolution { path: name.clone(), reason: NEEDS_JUDGER.to_owned() });
+            }
+            Candidate::Folder { name, label, folder, stored } => {
+                let read = match stored {
+                    Some((source, files)) => {
+                        let files = Some(solution_folder::restore(tree, folder, files, spool)?);
+                        program(tree, source, None, spool)?
+                            .map(|program| Folder { program, files })
+                            .map_err(str::to_owned)
+                    }
+                    None => solution_folder::read(tree, folder, spool)?,
+                };
+                match read {
+                    Ok(Folder { program, files }) => {
+                        solutions.push(Solution { path: name.clone(), label: *label, program, files });
+                    }
+                    Err(reason) => skipped.push(SkippedSolution { path: name.clone(), reason }),
+                }
+            }
         }
     }
     Ok((solutions, skipped))

@@ -3,7 +3,7 @@
 use chrono::TimeDelta;
 pub use judge_relay_package::line_markers::parts;
 use judge_relay_protocol::job::result::ProblemProgram;
-use judge_relay_protocol::problem::Program;
+use judge_relay_protocol::problem::{FileHash, FurtherFiles, Program, SolutionFiles};
 use judge_relay_store::delivery::controller::{self, CurrentModel};
 use judge_relay_store::problems::{Version, files};
 
@@ -20,7 +20,19 @@ pub struct JurySource {
 }
 
 pub(super) async fn text(session: Session<'_>, program: &Program) -> Outcome<String> {
-    let source = session.store(files::read(session.pool, session.tenant, &program.source.to_string())).await?;
+    file_text(session, program.source).await
+}
+
+pub(super) async fn further_files(session: Session<'_>, stored: &SolutionFiles) -> Outcome<FurtherFiles> {
+    let mut files = FurtherFiles { source_path: Some(stored.source_path.clone()), ..FurtherFiles::default() };
+    for (path, hash) in &stored.hashes {
+        files.texts.insert(path.clone(), file_text(session, *hash).await?);
+    }
+    Ok(files)
+}
+
+async fn file_text(session: Session<'_>, hash: FileHash) -> Outcome<String> {
+    let source = session.store(files::read(session.pool, session.tenant, &hash.to_string())).await?;
     Ok(String::from_utf8_lossy(&source.ok_or(OperationError::NotFound("file"))?).into_owned())
 }
 

@@ -138,7 +138,7 @@ fn is_named_driver(path: &str) -> bool {
     matches!(stem_of(path).to_lowercase().as_str(), "driver" | "grader")
 }
 
-fn defines_main(text: &str) -> bool {
+pub fn defines_main(text: &str) -> bool {
     programs::code_lines(text).any(|line| {
         line.match_indices("main").any(|(at, word)| {
             let result_type = line[..at].split_whitespace().next_back();

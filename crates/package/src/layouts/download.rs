@@ -19,7 +19,7 @@ use crate::draft::{Case, DEFAULT_TIME_MS, Defaults, Draft, Stated};
 use crate::flat_zip::Packer;
 use crate::judging::{After, Jury, Way};
 use crate::programs::Source;
-use crate::solutions::Candidate;
+use crate::solutions::{self, Candidate};
 use crate::tree::{Tree, split_extension, unreadable};
 use crate::{Error, Input, check_case_count, included, languages, refuse, some_of};
 
@@ -51,7 +51,11 @@ pub fn write_zip(
     }
     let programs = programs(definition).into_iter().map(|(path, program)| (path, program.source));
     let included = definition.included_files().map(|(path, hash)| (format!("{}{path}", included::FOLDER), hash));
-    for (path, hash) in programs.chain(included) {
+    let further = definition.solutions.iter().enumerate().flat_map(|(index, solution)| {
+        let hashes = solution.files.iter().flat_map(|files| &files.hashes);
+        hashes.map(move |(path, hash)| (format!("{}/{path}", solution_stem(index, solution)), *hash))
+    });
+    for (path, hash) in programs.chain(further).chain(included) {
         let source = sources.get(&hash).ok_or_else(|| unreadable(&path, "it is not stored"))?;
         packer.add(&path, source.as_slice(), &path)?;
     }
@@ -71,17 +75,13 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
     };
     let cases: Vec<Case> = definition.cases.iter().enumerate().map(case).collect();
     let listed: BTreeSet<&str> = cases.iter().map(|case| &*case.input).collect();
-    let inputs = tree.below("").filter(|path| path.ends_with(".in") && !path.starts_with(included::FOLDER));
+    let is_of_program = |path: &str| path.starts_with(included::FOLDER) || path.starts_with(solutions::FOLDER);
+    let inputs = tree.below("").filter(|path| path.ends_with(".in") && !is_of_program(path));
     let unlisted = some_of(inputs.filter(|path| !listed.contains(path)));
     if !unlisted.is_empty() {
         refuse!("{SETTINGS} lacks {unlisted}; number new files on in cases/, and add names to definition.cases");
     }
-    let labelled = definition.solutions.iter().enumerate().map(|(index, solution)| Candidate::Labelled {
-        name: solution.path.clone(),
-        label: solution.label,
-        source: solution_source(index, solution),
-        language: None,
-    });
+    let labelled = definition.solutions.iter().enumerate().map(|(index, solution)| candidate(index, solution));
     let limits = definition.limits;
     let limit = |key: &str, number: f64| Some(Stated::number(format!("{SETTINGS}: {key}"), Some(number)));
     let is_guess = details.is_time_limit_guessed && limits.time_ms == DEFAULT_TIME_MS;
@@ -189,7 +189,27 @@ fn programs(definition: &Definition) -> Vec<(String, Program)> {
 }
 
 fn solution_source(index: usize, solution: &Solution) -> Source {
-    source(&format!("submissions/{}/{}", solution.label, index + 1), &solution.program)
+    source(&solution_stem(index, solution), &solution.program)
+}
+
+/// The path of a solution's source without its extension, and of the folder with its further files.
+fn solution_stem(index: usize, solution: &Solution) -> String {
+    format!("{}{}/{}", solutions::FOLDER, solution.label, index + 1)
+}
+
+fn candidate(index: usize, solution: &Solution) -> Candidate {
+    let name = solution.path.clone();
+    let label = solution.label;
+    let source = solution_source(index, solution);
+    match solution.files.clone() {
+        None => Candidate::Labelled { name, label, source, language: None },
+        Some(files) => Candidate::Folder {
+            name,
+            label,
+            folder: solution_stem(index, solution) + "/",
+            stored: Some((source, files)),
+        },
+    }
 }
 
 fn source(stem: &str, program: &Program) -> Source {

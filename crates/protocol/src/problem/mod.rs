@@ -133,7 +133,9 @@ impl Definition {
         let jury = self.judging.jury_program().into_iter().chain(checker).map(|jury| jury.program.source);
         let solutions = self.solutions.iter().map(|solution| solution.program.source);
         let included = self.included_files().map(|(_, hash)| hash);
-        solutions.chain(jury).chain(included).collect()
+        let further =
+            self.solutions.iter().flat_map(|solution| &solution.files).flat_map(|files| files.hashes.values());
+        solutions.chain(further.copied()).chain(jury).chain(included).collect()
     }
 }
 
@@ -269,6 +271,17 @@ pub struct Solution {
     pub path: String,
     pub label: Label,
     pub program: Program,
+    /// Only for a folder, whose start is `program`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub files: Option<SolutionFiles>,
+}
+
+/// The [`FurtherFiles`] of a solution, as they are stored.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SolutionFiles {
+    pub source_path: String,
+    pub hashes: BTreeMap<String, FileHash>,
 }
 
 /// A solution that cannot be verified.

@@ -141,6 +141,40 @@ fn solutions_that_cannot_be_judged_are_listed_with_the_reason() {
 }
 
 #[test]
+fn a_solution_may_be_a_folder() {
+    let folder = |files: &[&str]| {
+        package(&String::from_iter(files.iter().map(|one| format!("@submissions/accepted/f/{one}\n"))))
+    };
+    let cases: [(&[&str], &str, &[&str]); 4] = [
+        (&["a.c\nint main() {}", "b.cpp", "b.h", "1.in"], "cpp a.c", &["1.in", "b.cpp", "b.h"]),
+        (&["a.py", "main.py", "__pycache__/a.pyc", "Words.TXT"], "python main.py", &["Words.TXT", "a.py"]),
+        (&["p/__init__.py", "p/b.py", "z.py\nimport p.b"], "python z.py", &["p/__init__.py", "p/b.py"]),
+        (&["Helper.java", "Solution.java"], "java Solution.java", &["Helper.java"]),
+    ];
+    for (files, start, further) in cases {
+        let solution = read(&folder(files)).definition.solutions.remove(0);
+        let stored = solution.files.unwrap();
+        assert_eq!(format!("{} {}", solution.program.language, stored.source_path), start);
+        assert_eq!(Vec::from_iter(stored.hashes.keys()), further);
+    }
+    let many: Vec<String> = (0..100).map(|number| format!("{number}.txt")).collect();
+    let many: Vec<&str> = ["main.py"].into_iter().chain(many.iter().map(String::as_str)).collect();
+    assert_eq!(read(&folder(&many[..100])).definition.solutions.len(), 1);
+    let skipped: [(&[&str], &str); 5] = [
+        (&many, "more than 100 files"),
+        (&["a.py", "b.py"], "name that file main"),
+        (&["main.go", "b.go"], "its language"),
+        (&["main.c", "build"], "script"),
+        (&["Main.java", "A B.java"], "A B.java"),
+    ];
+    for (files, reason) in skipped {
+        assert!(read(&folder(files)).definition.skipped_solutions[0].reason.contains(reason), "{reason}");
+    }
+    let older = super::read_for("icpc,jobs", &folder(&["main.py", "a.py"]), json!({})).definition;
+    assert!(older.solutions.is_empty() && older.skipped_solutions[0].reason.contains("upload again"));
+}
+
+#[test]
 fn stray_files_and_links_that_no_verdict_needs() {
     let files = package(
         "validation: custom\n@output_validators/v/v.cc\n#include \"v.h\"\n@output_validators/v.ctd.template\n\

@@ -44,6 +44,11 @@ async fn verify_compares_verdicts_with_folders_and_counts_nothing() {
     let slowest = &report["slowest_accepted"];
     assert_eq!(json!([slowest["path"], slowest["time_limit_ms"]]), json!(["accepted/echo.py", 2000]));
 
+    let of_two_files =
+        "@submissions/accepted/two/main.py\nimport echo\n@submissions/accepted/two/echo.py\nprint(input())\n";
+    let (report, code) = verify(of_two_files).await;
+    assert_eq!((outcomes(&report), code), (json!([["accepted", null, true]]), 0));
+
     let (report, code) = verify(DIFFERING).await;
     assert_eq!((outcomes(&report), code), (json!([["wrong_answer", "2", false], [null, null, false]]), 1));
     assert!(report["solutions"][1]["message"].as_str().unwrap().contains("rust"), "{report:#}");

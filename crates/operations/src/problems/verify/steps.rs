@@ -104,7 +104,12 @@ async fn begin_stage(
     let judged_by = store_rules(session, version, &rules(version, plan, stage), stage).await?;
     let mut submitted = Vec::new();
     for entry in plan.entries.iter_mut().filter(|entry| entry.stage == stage) {
-        let request = entry.request(judged_by, source(session, version, entry).await?);
+        let mut request = entry.request(judged_by, source(session, version, entry).await?);
+        if matches!(stage, Stage::Measure | Stage::Solutions)
+            && let Some(files) = version.definition.solutions.get(entry.index).and_then(|one| one.files.as_ref())
+        {
+            request.further_files = Some(sources::further_files(session, files).await?);
+        }
         let id = SubmissionId(Uuid::now_v7());
         entry.submission = Some(id);
         submitted.push(NewTrial { id, lane: plan.lane.clone(), request });
