@@ -119,9 +119,10 @@ impl Writer<'_> {
         let doubts = self.doubts.iter().filter(|doubt| doubt.user == user);
         lines.extend(doubts.map(|doubt| visible::line(&doubt.describe()) + "."));
         for one in programs {
-            lines.push(format!("\n== {} ==", visible::line(&self.name_of(&one.program, &one.program.file))));
+            lines.push(format!("\n== {} ==", visible::line(&self.name_of(&one.program))));
             if !one.used.is_empty() {
-                let names: Vec<String> = one.used.iter().map(|file| self.name_of(&one.program, file)).collect();
+                let name = |file: &PathBuf| file.file_name().unwrap_or_default().to_string_lossy().into_owned();
+                let names: Vec<String> = one.used.iter().map(name).collect();
                 lines.push(format!("judged with: {}", visible::line(&names.join(", "))));
             }
             lines.push(self.text_of_file(one).await?);
@@ -130,10 +131,10 @@ impl Writer<'_> {
     }
 
     /// The path within the hand-in. The folders above it are the teacher's.
-    fn name_of(&self, program: &Program, file: &Path) -> String {
+    fn name_of(&self, program: &Program) -> String {
         let own_folder = program.own_folder.as_ref().map(|own_folder| self.folder.join(own_folder));
-        let within = own_folder.and_then(|own_folder| file.strip_prefix(own_folder).ok());
-        within.map(Path::as_os_str).or(file.file_name()).unwrap_or_default().to_string_lossy().into_owned()
+        let within = own_folder.and_then(|own_folder| program.file.strip_prefix(own_folder).ok());
+        within.map(Path::as_os_str).or(program.file.file_name()).unwrap_or_default().to_string_lossy().into_owned()
     }
 
     async fn text_of_file(&self, one: &Graded) -> Outcome<String> {
