@@ -125,11 +125,12 @@ impl Pace {
         self.window = self.window_after(statement.rows_in_flight, took).clamp(WINDOW_MIN, WINDOW_MAX);
     }
 
-    /// Aims at two thirds of the time limit. Time grows at most in proportion to the rows, so the estimate is safe.
+    /// Aims at half of the time limit, because other replicas can slow PostgreSQL as much again. Time grows at most in
+    /// proportion to the rows, so the estimate is safe. The window shrinks only beyond two thirds of the limit: fewer rows
+    /// do not help against slow round trips.
     fn window_after(&self, rows_in_flight: usize, took: Duration) -> usize {
-        let aim = self.limit * 2 / 3;
-        let fits_aim = (rows_in_flight as f64 * aim.div_duration_f64(took)) as usize;
-        if took <= aim {
+        let fits_aim = (rows_in_flight as f64 * (self.limit / 2).div_duration_f64(took)) as usize;
+        if took <= self.limit * 2 / 3 {
             fits_aim.clamp(self.window, 2 * self.window)
         } else if took < self.limit {
             fits_aim.min(self.window)
@@ -207,9 +208,10 @@ mod tests {
     #[test]
     fn the_window_follows_the_speed() {
         let mut pace = Pace::new(1, LIMIT);
-        assert_eq!(settle(&mut pace, 0, 20), (60, 1));
+        assert_eq!(settle(&mut pace, 0, 25), (36, 1));
         assert_eq!(settle(&mut pace, 5_000, 0), (WINDOW_MIN, 20));
-        assert_eq!(settle(&mut pace, 800, 0), (ROWS_MAX, 0), "slow round trips are no reason for small statements");
+        assert_eq!(settle(&mut pace, 400, 0), (ROWS_MAX, 0));
+        assert_eq!(settle(&mut pace, 1_200, 0), (ROWS_MAX, 0), "slow round trips are no reason for small statements");
         settle(&mut pace, 1, 0);
         assert_eq!(pace.window, WINDOW_MAX);
     }
