@@ -55,6 +55,26 @@ test("only authentic and recent webhooks pass", () => {
   assert.throws(() => verifyWebhook(secret, text, {}), WebhookVerificationError);
 });
 
+test("the README's handler refuses a bad webhook with 400", async () => {
+  const readme = readFileSync("../../clients/typescript/README.md", "utf8");
+  const code = readme.match(/## Webhooks and types.*?```ts\n(.*?)```/s)?.[1];
+  const [secret, text] = [`whsec_${"A".repeat(32)}`, '{"id": "1", "type": "OfTheSite"}'];
+  const names = { secret, isEvent, verifyWebhook, WebhookVerificationError };
+  const handler = new Function(...Object.keys(names), `return async (request) => {${code}}`)(...Object.values(names));
+  const status = async (headers: Record<string, string>) =>
+    (await handler(new Request("http://127.0.0.1/webhook", { method: "POST", body: text, headers }))).status;
+  const signed = signWebhook(secret, text);
+  assert.equal(await status(signed), 204);
+  assert.equal(await status({}), 400);
+  assert.equal(await status(signWebhook(secret, `${text} `)), 400);
+  assert.equal(await status(signWebhook(secret, text, { at: new Date(1e12) })), 400);
+  for (const name of ["webhook-signature", "webhook-timestamp"]) {
+    for (const value of ["", "v1", "v1,", "v1,é", "9".repeat(30)]) {
+      assert.equal(await status({ ...signed, [name]: value }), 400, `${name}: ${value}`);
+    }
+  }
+});
+
 test("a signature is that of the manual", () => {
   const manual = readFileSync("../../docs/guides/webhooks.md", "utf8");
   const secret = manual.match(/`(whsec_\w+=*)`/)?.[1] ?? "";
