@@ -12,7 +12,13 @@ from psycopg.types.json import Json, Jsonb
 
 from generated.relay import AuthenticatedClient, models
 from generated.relay.api.events import create_event
-from generated.relay.api.submissions import batch_submissions, create_submission, get_submission, list_submissions
+from generated.relay.api.submissions import (
+    batch_submissions,
+    create_submission,
+    get_results_csv,
+    get_submission,
+    list_submissions,
+)
 
 CLIENT = AuthenticatedClient(os.environ["RELAY"], os.environ["TOKEN"], raise_on_unexpected_status=True)
 
@@ -42,6 +48,10 @@ class GeneratedClient(unittest.TestCase):
         self.assertEqual(create_submission.sync(client=CLIENT, body=body, idempotency_key="python").status, 409)
         for external_id in ("none", ["none", "neither"]):
             self.assertEqual(list_submissions.sync(client=CLIENT, external_id=external_id).items, [])
+
+    def test_csv_is_text(self) -> None:
+        # With `format: binary`, this client would fail, and so would the generated clients for Spring.
+        self.assertIn('"user_id","user_name",', get_results_csv.sync(client=CLIENT))
 
 
 class Psycopg(unittest.TestCase):
