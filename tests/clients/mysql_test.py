@@ -1,64 +1,28 @@
 """The example site of docs/guides/mysql.md, on a MariaDB and a `judge-relay up` of its own."""
 
-import contextlib
 import getpass
-import os
 import shutil
 import signal
-import socket
 import subprocess
 import sys
-import tempfile
-import time
-import unittest
-from collections.abc import Callable
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
 import pymysql
-from judge_relay import Relay
+
+from installation import LIMIT_SECONDS, Installation, stop
 
 EXAMPLES = Path("../../docs/examples").resolve()
 BACKEND = EXAMPLES / "mysql/backend.py"
 SOLUTION = EXAMPLES / "sum/submissions/accepted/sum.py"
-LIMIT_SECONDS = 300
-# The kernel gives out ports from 32768, and `judge-relay up` gives its stores ports from 20000.
-PORTS = range(12_000, 20_000)
 
 
-def free_port() -> int:
-    for step in range(len(PORTS)):
-        port = PORTS[(os.getpid() + step) % len(PORTS)]
-        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
-            return port
-    message = f"no port in {PORTS} is free"
-    raise OSError(message)
-
-
-def stop(process: subprocess.Popen[bytes]) -> None:
-    process.terminate()
-    process.wait(LIMIT_SECONDS)
-
-
-class Site(unittest.TestCase):
+class Site(Installation):
     def setUp(self) -> None:
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        # Root's PostgreSQL runs as another user.
-        self.folder.chmod(0o711)
-        address = f"127.0.0.1:{free_port()}"
-        inherited = ["PATH", "PYTHONPATH", "TMPDIR", "JUDGER_ISOLATION", "JUDGER_ONLY_LANGUAGES"]
-        self.variables = {name: os.environ[name] for name in inherited if name in os.environ} | {
-            "JUDGE_RELAY_DATA": f"{self.folder}/relay",
-            "JUDGE_RELAY_LISTEN": address,
-            "JUDGE_RELAY_STORE_TIMEOUT_FACTOR": "10",
-            "MYSQL_OPTIONS": f"{self.folder}/my.cnf",
-            "RELAY": f"http://{address}",
-        }
+        super().setUp()
+        self.variables["MYSQL_OPTIONS"] = f"{self.folder}/my.cnf"
         self.start_mariadb()
-        self.start_service()
-        self.variables["TOKEN"] = self.command("bash", "-c", 'source "$JUDGE_RELAY_DATA/env.sh" && echo "$TOKEN"')
-        self.relay = self.enterContext(Relay(self.variables["RELAY"], self.variables["TOKEN"]))
         self.relay.upload_problem("sum", [("1 2", "3")])
 
     def start_mariadb(self) -> None:
@@ -76,21 +40,6 @@ class Site(unittest.TestCase):
             self.column(statement)
         Path(self.variables["MYSQL_OPTIONS"]).write_text(f"[client]\nsocket = {data}/socket\ndatabase = site\n")
 
-    def start_service(self) -> None:
-        self.service = self.start("until Ctrl-C", "judge-relay", "up")
-
-    def start(self, awaited_log: str, *command: str | Path) -> subprocess.Popen[bytes]:
-        with tempfile.NamedTemporaryFile(dir=self.folder, delete=False) as output:
-            process = subprocess.Popen(command, env=self.variables, stderr=output)
-        self.addCleanup(stop, process)
-        log = Path(output.name)
-        self.until(lambda: awaited_log in log.read_text() or process.poll() is not None, True)
-        self.assertIsNone(process.poll(), log.read_text())
-        return process
-
-    def command(self, *command: str | Path) -> str:
-        return subprocess.check_output(command, env=self.variables, text=True, timeout=LIMIT_SECONDS).strip()
-
     def kill_before(self, statement: str, *arguments: str | Path) -> None:
         with self.assertRaises(subprocess.CalledProcessError) as raised:
             self.command(sys.executable, "kill_before.py", statement, BACKEND, *arguments)
@@ -106,12 +55,6 @@ class Site(unittest.TestCase):
 
     def notified(self) -> list[str]:
         return self.column("select user_id from notifications join submissions s on s.id = submission_id order by 1")
-
-    def until(self, read: Callable[[], object], expected: object) -> None:
-        deadline = time.monotonic() + LIMIT_SECONDS
-        while (found := read()) != expected and time.monotonic() < deadline:
-            time.sleep(0.1)
-        self.assertEqual(found, expected)
 
     def test_each_verdict_is_applied_once(self) -> None:
         for statement in ["insert into outbox", "commit"]:
