@@ -200,6 +200,46 @@ async fn only_repeated_failovers_make_a_suspect() {
     .await;
 }
 
+/// The sandbox of the active judger hangs, and that of the other works again. Returns how many jobs the other gets.
+async fn hang_sandbox(relay: &TestApp<ByHand>, active: &str, standby: &str) -> usize {
+    let judger = |start_id: &str, fault: Option<&str>| {
+        let sandboxes = json!([{"slots": 1, "languages": ["c"], "fault": fault}]);
+        json!({"start_id": start_id, "uptime_ms": 3_600_000, "running": 1, "sandboxes": sandboxes})
+    };
+    let statuses = || vec![judger(active, Some("it hangs")), judger(standby, None)];
+    report_all(relay, statuses()).await;
+    let better = format!(
+        "update controller_reports set evidence = jsonb_set(evidence, '{{judgers,{standby}}}',
+             evidence #> '{{judgers,{standby}}}' || jsonb_build_object('better_since', past, 'changed_at', past))
+         from (select now() - interval '15 s' as past) earlier"
+    );
+    relay.database.execute(&better).await;
+    report_all(relay, statuses()).await;
+    crash_suspects::reinstate(&relay.database.pool, &[active.to_owned(), standby.to_owned()]).await.unwrap();
+    resend(relay).await
+}
+
+#[actix::test]
+async fn a_job_that_hangs_each_sandbox_is_parked() {
+    with_held_jobs("8", async |relay| {
+        let sandboxes = json!([{"slots": 1, "languages": ["c"]}]);
+        report(relay, json!({"start_id": "a", "uptime_ms": 3_600_000, "running": 1, "sandboxes": sandboxes})).await;
+        let cause = relay.send("").await;
+        let waiting = relay.send("").await;
+        let run_cause = format!("update judge_attempts set progress = 'judging' where submission_id = '{cause}'");
+        for (change, [active, standby]) in (1..=6).zip([["a", "b"], ["b", "a"]].into_iter().cycle()) {
+            relay.database.execute(&run_cause).await;
+            assert_eq!(hang_sandbox(relay, active, standby).await, if change < 6 { 2 } else { 1 }, "change {change}");
+        }
+        let parked = relay.database.row("select submission_id, cause_class from dead_letters").await;
+        assert_eq!(parked, format!("{cause} judger_crashed"));
+        assert_eq!(relay.standing(waiting).await, "judging 1 ∅");
+        let stored = relay.database.row("select report #>> '{starts,succession}' from controller_reports").await;
+        assert_eq!(stored, "handover", "0.6.0 must know the name");
+    })
+    .await;
+}
+
 #[actix::test]
 async fn a_judger_that_responds_again_has_not_crashed() {
     with_held_jobs("8", async |relay| {

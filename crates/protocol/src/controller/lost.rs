@@ -77,7 +77,7 @@ impl ControllerModel {
             deadline_before: self.started_until.min(long_ago),
             accepted_before: proof(watch.report.and_then(|report| report.empty_at)),
             sent_before: proof(watch.report.and_then(|report| report.starts.changed_at)),
-            succession: watch.report.map(|report| report.starts.succession).unwrap_or_default(),
+            succession: watch.report.map(|report| report.starts.succession()).unwrap_or_default(),
             unanswered_before: proof(listing.map(|report| report.at - LISTED_WITHIN)),
         }
     }

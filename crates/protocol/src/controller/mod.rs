@@ -10,8 +10,6 @@ pub mod lost_judgers;
 pub mod places;
 pub mod report;
 pub mod roster;
-#[cfg(test)]
-mod simulation;
 pub mod starts;
 #[cfg(test)]
 mod tests;

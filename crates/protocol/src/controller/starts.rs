@@ -23,6 +23,8 @@ pub enum Succession {
     Handover,
     /// It stood by, and the other has stopped answering.
     Failover,
+    /// It stood by, and the other responds, but its sandboxes have died or hang.
+    SandboxFailure,
 }
 
 /// What the start ids in the judger's answers have shown.
@@ -35,8 +37,9 @@ pub struct Starts {
     alternated_at: Option<Time>,
     /// A job that was sent before this may have gone to an earlier start.
     pub changed_at: Option<Time>,
-    /// What happened at that time.
-    pub succession: Succession,
+    /// What happened at that time. Never `SandboxFailure`, which a replica of 0.6.0 could not read.
+    succession: Succession,
+    has_sandbox_failed: bool,
 }
 
 impl Starts {
@@ -52,7 +55,7 @@ impl Starts {
                 let began_at = now - uptime.min(super::elapsed(Time::UNIX_EPOCH, now));
                 // A predecessor that answered after that may have taken jobs until now.
                 self.changed_at = Some(if self.answered_at > Some(began_at) { now } else { began_at });
-                self.succession = Succession::Restart;
+                self.set_succession(Succession::Restart);
                 self.remember(id);
             }
         }
@@ -62,8 +65,18 @@ impl Starts {
     /// Records that a standby has taken over. It may have been active before.
     pub(super) fn take_over(&mut self, id: &str, succession: Succession, now: Time) {
         self.changed_at = Some(now);
-        self.succession = succession;
+        self.set_succession(succession);
         self.remember(id);
+    }
+
+    fn set_succession(&mut self, succession: Succession) {
+        self.has_sandbox_failed = succession == Succession::SandboxFailure;
+        self.succession = if self.has_sandbox_failed { Succession::Handover } else { succession };
+    }
+
+    /// How the present judger has followed the one before it.
+    pub fn succession(&self) -> Succession {
+        if self.has_sandbox_failed { Succession::SandboxFailure } else { self.succession }
     }
 
     fn remember(&mut self, id: &str) {

@@ -1,4 +1,4 @@
-//! Finds the job that ends the judger's process.
+//! Finds the job that ends the judger's process, or that ends or hangs the sandbox of each judger in turn.
 //!
 //! A crash makes suspects of all jobs that may have been running. After their second crash, suspects are judged one at
 //! a time, beside ordinary work. The innocent ones then get their verdicts, and only the cause collects more crashes.
@@ -22,19 +22,23 @@ pub(super) const PARKED_FROM: i32 = 5;
 /// A suspect becomes due after this even without its turn.
 pub(super) const HOLD: Duration = Duration::from_secs(3600);
 
+/// Attempts, by the kind of change in which they were lost.
+pub(super) struct LostAttempts {
+    pub restart: Vec<Uuid>,
+    pub failover: Vec<Uuid>,
+    pub sandbox_failure: Vec<Uuid>,
+}
+
 /// Counts a crash against the submissions of these attempts, and returns their totals. Jobs that were known to wait
-/// for a slot are left out, and so are those of `failed_over` that are lost for the first time.
-pub(super) async fn count(
-    connection: &mut AsyncPgConnection,
-    restarted: &[Uuid],
-    failed_over: &[Uuid],
-) -> StoreResult<HashMap<Uuid, i32>> {
-    if restarted.is_empty() && failed_over.is_empty() {
+/// for a slot are left out. So are those that are lost for the first time, except in a restart.
+pub(super) async fn count(connection: &mut AsyncPgConnection, lost: &LostAttempts) -> StoreResult<HashMap<Uuid, i32>> {
+    let LostAttempts { restart, failover, sandbox_failure } = lost;
+    if restart.is_empty() && failover.is_empty() && sandbox_failure.is_empty() {
         return Ok(HashMap::new());
     }
     let report = controller::report_in(connection).await?.unwrap_or_default();
     let silent_judger = report.starts.former().unwrap_or_default();
-    let count = sql_file!("crash_suspects_count.sql", restarted, failed_over, silent_judger);
+    let count = sql_file!("crash_suspects_count.sql", restart, failover, sandbox_failure, silent_judger);
     let totals: Vec<(Uuid, i32)> = count.load(connection).await?;
     Ok(totals.into_iter().collect())
 }

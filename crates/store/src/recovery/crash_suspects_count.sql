@@ -1,21 +1,22 @@
 -- Counts a crash of the judger against the submissions of these attempts, and returns the total of each.
 --
--- `restarted`: attempts that were lost in a restart
--- `failed_over`: attempts that were lost in a failover; they count only after an earlier loss, whose reason is `probe`
+-- `restart`: attempts that were lost in a restart
+-- `failover`, `sandbox_failure`: attempts that count only after an earlier loss, whose reason is `probe`
 -- `silent_judger`: the start id of the judger that the failover has replaced
 
 insert into crash_suspects (submission_id, generation, crashes, silent_judgers)
 select
     submission_id,
     generation,
-    (judge_id = any({restarted}))::int,
-    case when judge_id = any({restarted}) then array[]::text[] else array[{silent_judger}::text] end
+    (judge_id <> all({failover}))::int,
+    case when judge_id = any({failover}) then array[{silent_judger}::text] else array[]::text[] end
 from judge_attempts a
--- A job can end the process before its first update has left.
-where judge_id = any({restarted}::uuid[] || {failed_over}::uuid[])
+where judge_id = any({restart}::uuid[] || {failover}::uuid[] || {sandbox_failure}::uuid[])
     and progress is distinct from 'pending'
+    -- A job can end the judger's process before its first update has left. A judger that lives has sent it.
+    and (progress is not null or judge_id <> all({sandbox_failure}))
     and (
-        judge_id = any({restarted})
+        judge_id = any({restart})
         or exists (
             select
             from judge_attempts earlier

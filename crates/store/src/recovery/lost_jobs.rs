@@ -40,6 +40,8 @@ pub enum Loss {
     Restart,
     /// Nothing the first time. A job that is lost again may be ending each judger that takes over.
     Failover,
+    /// The same, but the job may be ending or hanging the sandbox of each judger.
+    SandboxFailure,
 }
 
 impl LostJob {
@@ -91,6 +93,7 @@ pub async fn find(
             match lost.succession {
                 Succession::Restart => Loss::Restart,
                 Succession::Failover => Loss::Failover,
+                Succession::SandboxFailure => Loss::SandboxFailure,
                 Succession::Handover => Loss::Uncounted,
             }
         } else if is_proven || lost.may_have_gone_astray(sent_at) || !model.is_available_since(sent_at) {
@@ -147,7 +150,12 @@ pub async fn give_up(
                 let is_so = |id: &Uuid| jobs.iter().any(|job| job.judge_id.0 == *id && job.loss == loss);
                 locked.iter().map(|(judge_id, _)| *judge_id).filter(is_so).collect::<Vec<Uuid>>()
             };
-            let crashes = crash_suspects::count(connection, &lost_by(Loss::Restart), &lost_by(Loss::Failover)).await?;
+            let attempts = crash_suspects::LostAttempts {
+                restart: lost_by(Loss::Restart),
+                failover: lost_by(Loss::Failover),
+                sandbox_failure: lost_by(Loss::SandboxFailure),
+            };
+            let crashes = crash_suspects::count(connection, &attempts).await?;
             let mut plan = Plan::default();
             for (judge_id, used) in &locked {
                 let Some(job) = jobs.iter().find(|job| job.judge_id.0 == *judge_id) else { continue };
@@ -155,7 +163,10 @@ pub async fn give_up(
                 match job.loss {
                     Loss::Counted if used >= budget.attempts_max => plan.parks.push(park(job)),
                     Loss::Counted => plan.retry(job, backoff.counted_retry(used, budget.attempts_max, random)),
-                    Loss::Uncounted | Loss::Restart | Loss::Failover => match crashes.get(&job.submission.0).copied() {
+                    Loss::Uncounted | Loss::Restart | Loss::Failover | Loss::SandboxFailure => match crashes
+                        .get(&job.submission.0)
+                        .copied()
+                    {
                         Some(crash_suspects::PARKED_FROM..) => plan.parks.push(park_for_crashes(job)),
                         Some(crash_suspects::ISOLATED_FROM..) => plan.retry(job, Retry::after(crash_suspects::HOLD)),
                         _ => plan.retry(job, Retry::after(Duration::ZERO)),
@@ -185,7 +196,9 @@ impl Plan {
     fn retry(&mut self, job: &LostJob, retry: Retry) {
         let (closed, budget) = match job.loss {
             Loss::Counted => (&mut self.counted, BudgetChange::Keep),
-            Loss::Uncounted | Loss::Restart | Loss::Failover => (&mut self.uncounted, BudgetChange::Refund),
+            Loss::Uncounted | Loss::Restart | Loss::Failover | Loss::SandboxFailure => {
+                (&mut self.uncounted, BudgetChange::Refund)
+            }
         };
         closed.push(job.judge_id.0);
         self.again.push(Requeue { submission: job.submission.0, cause: OutboxCause::Deadline, budget, retry });
@@ -193,7 +206,7 @@ impl Plan {
 }
 
 fn park_for_crashes(job: &LostJob) -> Park {
-    let summary = "the judger's process ended each time that it had this job; check the judger's log and memory limit";
+    let summary = "the judger or its sandbox failed each time that it had this job; check their logs and memory limits";
     Park { cause_class: "judger_crashed".to_owned(), summary, message: summary.to_owned(), ..park(job) }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::rank::{Capability, Rank, rank};
+use super::rank::{Capability, Rank, SandboxHealth, rank};
 use super::{KNOWN_MAX, Poll, Response, STANDS_BY};
 use crate::controller::lost_judgers::REMEMBERED;
 use crate::controller::report::IDLE_KEPT;
@@ -152,6 +152,11 @@ impl Evidence {
                 && !is_recent(record.better_since, BETTER_FOR, now)
                 && !is_recent(Some(record.changed_at), STABLE_FOR, now)
         })
+    }
+
+    /// Did no sandbox of this judger work when it last responded?
+    pub(super) fn has_sandbox_failed(&self, start_id: &str) -> bool {
+        self.judgers.get(start_id).is_some_and(|record| record.capability.sandbox == SandboxHealth::Failing)
     }
 
     /// The languages that the active judger offers or should offer.

@@ -20,6 +20,7 @@
 //! | change | the active judger | its successor |
 //! |---|---|---|
 //! | handover | responds | has ranked better in every poll for some seconds |
+//! | sandbox failure | responds, but no sandbox works | is the same. A job that was running may be the cause. |
 //! | handover | has drained | is the best one with a tested sandbox |
 //! | failover | has failed | is the same; after a longer wait, any judger will do |
 //! | restart | does not respond | has taken its address or started after its last response, and no standby responds |
@@ -37,8 +38,6 @@
 mod evidence;
 mod findings;
 mod poll;
-#[cfg(test)]
-mod properties;
 mod rank;
 #[cfg(test)]
 mod tests;
@@ -252,11 +251,16 @@ impl Roster {
         let Some(former) = former.filter(|_| was_standby) else { return Succession::Restart };
         self.evidence.hand_over(&former.start_id, successor, now);
         let state = self.state_of(&former, now);
+        let has_sandbox_failed = self.evidence.has_sandbox_failed(&former.start_id);
         if state != ActiveState::Drained {
             let Active { start_id, responded_at, .. } = former;
             self.standbys.push(Standby { start_id, responded_at, ready_at: Some(responded_at) });
         }
-        if state == ActiveState::Failed { Succession::Failover } else { Succession::Handover }
+        match state {
+            ActiveState::Failed => Succession::Failover,
+            ActiveState::Responding | ActiveState::Suspected if has_sandbox_failed => Succession::SandboxFailure,
+            ActiveState::Responding | ActiveState::Suspected | ActiveState::Drained => Succession::Handover,
+        }
     }
 }
 

@@ -5,8 +5,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;
 
-use super::tests::{at, response};
-use super::{Poll, Roster};
+use super::{Poll, Roster, at, response};
 
 const JUDGERS: [&str; 3] = ["a", "b", "c"];
 const FAULTS: &[&str] = &["", "", "no-c", "no-python", "no-sandbox", "no-service", "0.6.0", "no-c:0.6.0"];

@@ -1,14 +1,16 @@
 //! Tables of polls, and the changes and findings that they lead to.
 
+mod properties;
+
 use chrono::TimeDelta;
 
-use super::Succession::{Failover, Handover, Restart};
+use super::Succession::{Failover, Handover, Restart, SandboxFailure};
 use super::*;
 use crate::judger_status::{FailedLanguage, JudgerStatus, KnownLanguage, SandboxStatus, ServiceProbe};
 
 /// A judger is a letter, later ones for newer judgers, and after colons what is special about it. By default it has
 /// C and Python, reaches the service, and has just started.
-pub(super) fn response(word: &str) -> Response {
+fn response(word: &str) -> Response {
     let mut parts = word.split(':');
     let start_id = parts.next().unwrap();
     let conditions: Vec<&str> = parts.collect();
@@ -42,7 +44,7 @@ fn poll(words: &str) -> Poll {
     Poll { responses: judgers.map(response).collect(), is_cut_off: words.contains("cut"), ..Poll::default() }
 }
 
-pub(super) fn at(second: i64) -> Time {
+fn at(second: i64) -> Time {
     Time::UNIX_EPOCH + TimeDelta::seconds(second)
 }
 
@@ -75,7 +77,7 @@ fn the_first_choice() {
 
 #[test]
 fn changes() {
-    let cases: [(&str, &str, &[_]); 16] = [
+    let cases: [(&str, &str, &[_]); 17] = [
         ("death", "0 a b, 1 cut b, 4 cut b, 5 cut b", &[(5, 'b', Failover)]),
         ("thaw", "0 a b, 1 b, 5 b, 6 a b, 60 a b, 61 a, 65 a", &[(5, 'b', Failover), (65, 'a', Failover)]),
         ("one replica is cut off", "0 a b, 3 cut b, 4 a b, 7 cut b, 8 a b, 11 b, 12 a b", &[]),
@@ -86,7 +88,8 @@ fn changes() {
         ("both drain", "0 a b, 1 a:draining b:draining, 60 b", &[]),
         ("out of DNS", "0 a b, 10-40 a:unlisted b", &[(15, 'b', Handover)]),
         ("out of DNS and alone", "0 a, 1 a:unlisted, 60 a:unlisted b:unlisted", &[]),
-        ("no sandbox", "0 a b, 10-40 a:no-sandbox b", &[(15, 'b', Handover)]),
+        ("no sandbox", "0 a b, 10-40 a:no-sandbox b", &[(15, 'b', SandboxFailure)]),
+        ("drain beside its sandbox", "0 a b, 1 a:draining:no-sandbox b", &[(1, 'b', Handover)]),
         ("no sandbox for both", "0 a b, 1 a:no-sandbox b:no-sandbox, 60 a:no-sandbox b:no-sandbox", &[]),
         ("untested", "0 a b:testing, 1 b:testing, 29 b:testing, 30 b:testing", &[(30, 'b', Failover)]),
         ("restart", "0 a, 1 b:no-sandbox", &[(1, 'b', Restart)]),
