@@ -4,13 +4,16 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
 use std::{fs, io};
 
-/// What the binary is made from. A hash instead of a commit, because the image is built without Git.
+/// What the binary is made from, apart from `tests` and `tests.rs`. A hash instead of a commit, because the
+/// image is built without Git.
 const SOURCES: [&str; 3] = ["crates", "migrations", "src"];
 
 fn main() -> io::Result<()> {
     let mut hasher = DefaultHasher::new();
+    // Cargo watches a folder with all that is in it, tests too. A new source file needs no watch, as an old one must
+    // name it. Nothing names a new migration.
+    println!("cargo:rerun-if-changed=migrations");
     for source in SOURCES {
-        println!("cargo:rerun-if-changed={source}");
         add(Path::new(source), &mut hasher)?;
     }
     println!("cargo:rustc-env=SOURCE_ID={:08x}", hasher.finish() >> 32);
@@ -18,7 +21,11 @@ fn main() -> io::Result<()> {
 }
 
 fn add(path: &Path, hasher: &mut DefaultHasher) -> io::Result<()> {
+    if path.file_stem().is_some_and(|stem| stem == "tests") {
+        return Ok(());
+    }
     if !path.is_dir() {
+        println!("cargo:rerun-if-changed={}", path.display());
         fs::read(path)?.hash(hasher);
         return Ok(());
     }
