@@ -43,6 +43,7 @@ pub(super) struct Capacity {
     pub(super) lanes: Vec<Lane>,
     /// The limit on unstarted jobs, as last read.
     pub(super) limit: usize,
+    pub(super) database_clock: Option<DatabaseClock>,
     replicas: usize,
     refresh_at: Option<Instant>,
     count_at: Option<Instant>,
@@ -177,7 +178,7 @@ impl DispatcherState {
         let (CurrentModel { model, now }, lanes, alive, clock) =
             tokio::try_join!(self.sync_model(), lanes::list(pool), instances::alive(pool), DatabaseClock::read(pool))?;
         let limit = model.limit(self.engine.config.pace.in_flight, now);
-        self.database_clock.set(Some(clock));
+        self.capacity.borrow_mut().database_clock = Some(clock);
         let had_jobs = self.capacity.borrow().has_jobs();
         self.count(&model, limit, alive.len(), now).await?;
         self.faults.borrow_mut().follow(&model);

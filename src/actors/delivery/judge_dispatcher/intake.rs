@@ -50,7 +50,7 @@ impl DispatcherState {
         let Ok(mut permits) = Arc::clone(&self.permits).try_acquire_many_owned(u32::try_from(requested)?) else {
             return Ok(None);
         };
-        let own = if self.must_reread.get() { self.read_own(&lanes, requested).await? } else { Vec::new() };
+        let own = self.reread(&lanes, requested).await?;
         let entries =
             self.mark_in_flight(if own.is_empty() { self.read_by_weight(&lanes, places).await? } else { own });
         if entries.is_empty() {
@@ -115,9 +115,21 @@ impl DispatcherState {
         let read = self.engine.streams.read_new(&self.engine.consumer(), &counts).await;
         if read.is_err() {
             // Entries whose reply was lost are now in the pending list.
-            self.must_reread.set(true);
+            self.pending.borrow_mut().request_reread();
         }
         Ok(read?)
+    }
+
+    /// Reads entries that were left in the pending list, if there may be any.
+    async fn reread(&self, lanes: &[Lane], requested: usize) -> anyhow::Result<Vec<Entry>> {
+        if !self.pending.borrow_mut().begin_reread() {
+            return Ok(Vec::new());
+        }
+        let found = self.read_own(lanes, requested).await;
+        if !found.as_ref().is_ok_and(Vec::is_empty) {
+            self.pending.borrow_mut().request_reread();
+        }
+        found
     }
 
     /// Reads entries that Redis delivered to this replica earlier, and that are neither acknowledged nor in flight.
@@ -129,15 +141,13 @@ impl DispatcherState {
                 let page = self.engine.streams.read_own(&self.engine.consumer(), &destination, &after, 200).await?;
                 let Some(last) = page.last() else { break };
                 after.clone_from(&last.id);
-                let in_flight =
-                    |entry: &Entry| self.in_flight.borrow().contains(&(entry.key.clone(), entry.id.clone()));
-                let found: Vec<Entry> = page.into_iter().filter(|entry| !in_flight(entry)).take(requested).collect();
+                let is_left = |entry: &Entry| !self.pending.borrow().is_held(entry);
+                let found: Vec<Entry> = page.into_iter().filter(is_left).take(requested).collect();
                 if !found.is_empty() {
                     return Ok(found);
                 }
             }
         }
-        self.must_reread.set(false);
         Ok(Vec::new())
     }
 }

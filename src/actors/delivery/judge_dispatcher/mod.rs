@@ -10,16 +10,44 @@
 //!
 //! `intake` reads entries, as many as `capacity` and `free_places` allow. `sending` takes each batch through its steps,
 //! with the requests of `building`. `notices` handles the messages of other actors.
+//!
+//! An entry has these states, which `pending_list` keeps:
+//!
+//! ```text
+//!  in the stream ── read, or taken over ──► in flight ── outcome recorded, no attempt needed, ──► acked
+//!                                            ▲     │     or dead letter written
+//!                                     reread │     │ a store fails, or the dispatcher crashes
+//!                                            │     ▼
+//!                                             left
+//! ```
+//!
+//! The dispatcher as a whole is a circuit breaker, whose state `notices` keeps:
+//!
+//! ```text
+//!  sending ── a request of any replica meets a fault of the judge ──► blocked ── a trial is due ──► one job is sent
+//!     ▲                                                                │   ▲                           │    │
+//!     ├─────────────────── a check request passes ─────────────────────┘   └──────── it fails ─────────┘    │
+//!     └─────────────────────────────────────────── the judge accepts it ────────────────────────────────────┘
+//! ```
+//!
+//! Invariants:
+//!
+//! * At most one batch holds an entry, and it has a permit for it.
+//! * An attempt is committed before its POST, and the outcome of the POST before the entry is acked.
+//! * An entry that its batch has not acked is read again. One that needs a newer version stays in flight instead, until
+//!   the PelReaper of such a replica takes it.
+//! * An entry takes a place in `capacity` from when it is read, and frees it if it gets no attempt.
+//! * No cell is borrowed across an await. What a cell held before an await may be outdated after it.
 
 mod building;
 mod capacity;
 mod free_places;
 mod intake;
 mod notices;
+mod pending_list;
 mod sending;
 
-use std::cell::{Cell, RefCell};
-use std::collections::HashSet;
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,7 +58,6 @@ use futures_util::{FutureExt, StreamExt};
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_controller::Controller;
 use judge_relay_protocol::shares::Turns;
-use judge_relay_store::db::clock::DatabaseClock;
 use judge_relay_store::delivery::attempts::AttemptRules;
 use judge_relay_stream::Entry;
 use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError};
@@ -38,6 +65,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use self::capacity::Capacity;
 use self::notices::Faults;
+use self::pending_list::PendingList;
 use crate::actors::{Dispatch, Engine, Wake, policy};
 
 /// The actor's name.
@@ -75,13 +103,7 @@ pub struct DispatcherState {
     rules: AttemptRules,
     /// One permit for each POST that may be in progress.
     permits: Arc<Semaphore>,
-    database_clock: Cell<Option<DatabaseClock>>,
-    /// The stream key and id of each entry in flight. Rereading the pending list must not handle them a second time.
-    in_flight: RefCell<HashSet<(String, String)>>,
-    /// Whether this consumer's pending list must be reread: at start, and whenever entries were left in it.
-    must_reread: Cell<bool>,
-    /// How often entries were left in the pending list.
-    times_left_pending: Cell<u64>,
+    pending: RefCell<PendingList>,
     capacity: RefCell<Capacity>,
     faults: RefCell<Faults>,
     /// Which lane gets the next slot.
@@ -102,10 +124,7 @@ impl DispatcherState {
             permits: Arc::new(Semaphore::new(engine.config.controller.concurrency)),
             controller,
             rules,
-            database_clock: Cell::new(None),
-            in_flight: RefCell::new(HashSet::new()),
-            must_reread: Cell::new(true),
-            times_left_pending: Cell::new(0),
+            pending: RefCell::new(PendingList::at_start()),
             capacity: RefCell::default(),
             faults: RefCell::default(),
             turns: RefCell::default(),
@@ -123,18 +142,13 @@ impl DispatcherState {
 
     /// Marks entries as in flight, and drops those that already are.
     fn mark_in_flight(&self, entries: Vec<Entry>) -> Vec<Entry> {
-        let mut in_flight = self.in_flight.borrow_mut();
+        let mut pending = self.pending.borrow_mut();
         let mut capacity = self.capacity.borrow_mut();
-        let fresh: Vec<Entry> =
-            entries.into_iter().filter(|entry| in_flight.insert((entry.key.clone(), entry.id.clone()))).collect();
+        let fresh: Vec<Entry> = entries.into_iter().filter(|entry| pending.hold(entry)).collect();
         for entry in &fresh {
             capacity.take(&entry.key);
         }
         fresh
-    }
-
-    fn clear_in_flight(&self, entry: &Entry) {
-        self.in_flight.borrow_mut().remove(&(entry.key.clone(), entry.id.clone()));
     }
 }
 

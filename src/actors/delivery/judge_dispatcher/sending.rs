@@ -55,12 +55,12 @@ impl DispatcherState {
     pub(super) async fn handle_batch(&self, Batch { entries, permits }: Batch) {
         let read_at = Instant::now();
         let _in_flight = BatchInFlight::begin(&self.engine);
-        let left_before = self.times_left_pending.get();
-        let has_left_entries = || self.times_left_pending.get() != left_before;
 
         let decoded = self.decode(&entries).await;
         let begun = self.begin(&decoded.requests).await;
-        let is_to_be_retried = begun.iter().any(Option::is_none) && has_left_entries();
+        let mut requests = decoded.requests.iter().zip(&begun);
+        let is_to_be_retried =
+            requests.any(|((entry, _), begun)| begun.is_none() && self.pending.borrow().is_in_flight(entry));
         self.count_begun(&entries, &decoded.requests, &begun);
         self.send_all(&decoded.requests, begun, read_at).await;
 
@@ -69,11 +69,7 @@ impl DispatcherState {
         }
         // Entries for a newer version stay marked as in flight. Otherwise rereading them would starve all other work.
         for entry in entries.iter().filter(|entry| !decoded.too_new.contains(entry)) {
-            self.clear_in_flight(entry);
-        }
-        if has_left_entries() {
-            // A concurrent reread skipped these entries because they were in flight, so another one is needed.
-            self.must_reread.set(true);
+            self.pending.borrow_mut().release(entry);
         }
         drop(permits);
     }
@@ -84,7 +80,7 @@ impl DispatcherState {
         for entry in entries {
             match JudgeRequested::read(entry) {
                 Ok(requested) => {
-                    if let Some(clock) = self.database_clock.get() {
+                    if let Some(clock) = self.capacity.borrow().database_clock {
                         METRICS.stream_delay_seconds.observe(clock.since(requested.occurred_ms).as_secs_f64());
                     }
                     requests.push((entry, request(entry, &requested)));
@@ -169,12 +165,6 @@ impl DispatcherState {
         self.ack(&settled).await;
     }
 
-    /// Notes that entries stay pending and must be reread.
-    fn note_left_pending(&self) {
-        self.times_left_pending.set(self.times_left_pending.get().wrapping_add(1));
-        self.must_reread.set(true);
-    }
-
     /// Starts the attempts of a batch. If the batch is refused, it retries one by one to isolate the bad entry. The
     /// result has `None` for an entry that stays pending or became a dead letter.
     async fn begin(&self, requests: &[(&Entry, JudgingRequest)]) -> Vec<Option<Begun>> {
@@ -186,7 +176,6 @@ impl DispatcherState {
             Ok(begun) => return begun.into_iter().map(Some).collect(),
             Err(error) if error.is_outage() => {
                 log::warn!("{NAME}: {} entries stay pending: {error}", batch.len());
-                self.note_left_pending();
                 return vec![None; batch.len()];
             }
             Err(error) => log::warn!("{NAME}: {} attempts are started one by one: {error}", batch.len()),
@@ -205,7 +194,6 @@ impl DispatcherState {
                         "{NAME}: entry {} stays pending: {error}",
                         entry.id
                     );
-                    self.note_left_pending();
                     // Attempts that are committed must be sent before more time goes into waiting for locks.
                     if error.is_outage() || all.iter().any(Option::is_some) {
                         break;
@@ -331,7 +319,6 @@ impl DispatcherState {
                     "{NAME}: the outcome of attempt {} cannot be recorded: {why}",
                     one.judge_id
                 );
-                self.note_left_pending();
             }
             written.is_ok()
         };
@@ -368,10 +355,10 @@ impl DispatcherState {
         }
         if let Err(error) = self.engine.streams.ack_entries(entries.iter().copied()).await {
             log::warn!("{NAME}: {} settled entries stay pending: {error}", entries.len());
-            self.note_left_pending();
-        } else {
-            self.engine.addresses.poller.wake();
+            return;
         }
+        entries.iter().for_each(|entry| self.pending.borrow_mut().note_acked(entry));
+        self.engine.addresses.poller.wake();
     }
 
     /// Dead-letters an entry, parks its submission if that is known, and acks the entry. No attempt starts.
@@ -398,9 +385,8 @@ impl DispatcherState {
             payload: request.is_none().then(|| entry.to_json()),
             submission: request.map(|request| (request.submission, request.generation)),
         };
-        match dead_letters::keep(&self.engine.pool, &dead_letter).await {
-            Ok(()) => self.ack(&[entry]).await,
-            Err(_) => self.note_left_pending(),
+        if dead_letters::keep(&self.engine.pool, &dead_letter).await.is_ok() {
+            self.ack(&[entry]).await;
         }
     }
 }
