@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import httpx
 import psycopg
@@ -38,7 +39,7 @@ class Site(Installation):
         super().setUp()
         self.command("bash", "-c", 'source "$JUDGE_RELAY_DATA/env.sh" && psql "$DATABASE_URL" -c "$0"', ROLE)
         self.follow_guide()
-        self.database_url = self.variables["JDBC_URL"].removeprefix("jdbc:")
+        self.database_url = self.variables["JDBC_URL"].removeprefix("jdbc:") + "&password=change-me"
         self.database = self.enterContext(psycopg.connect(self.database_url, autocommit=True))
 
     def follow_guide(self) -> None:
@@ -95,6 +96,7 @@ class Site(Installation):
     def test_the_site_keeps_its_promises(self) -> None:
         self.until(lambda: self.outcome(1), "judged accepted 1")
         self.check_transactions()
+        self.check_secrets()
         self.check_signatures()
         self.check_repeats()
         self.check_concurrent_events()
@@ -114,6 +116,12 @@ class Site(Installation):
         submissions = self.relay.http.get("/v1/submissions").json()["items"]
         submitted = [(item["external_id"], item["user_id"]) for item in submissions]
         self.assertEqual(submitted, [(str(solution), str(2**40)), ("1", "42")])
+
+    def check_secrets(self) -> None:
+        with mock.patch.dict(self.variables, CLASSPATH="classes"):
+            error = self.submit(7, "sum").stderr
+        self.assertIn("No suitable driver", error)
+        self.assertNotIn("change-me", error)
 
     def check_signatures(self) -> None:
         solution = self.unsubmitted_solution()

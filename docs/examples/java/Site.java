@@ -71,7 +71,9 @@ final class Site {
 
   /** PostgreSQL rolls the transaction back if the connection is closed without a commit. */
   private static Connection begin() throws SQLException {
-    var database = DriverManager.getConnection(variable("JDBC_URL"));
+    // The URL names the user. It must not have the password, because JDBC's errors quote it.
+    var database =
+        DriverManager.getConnection(variable("JDBC_URL"), null, variable("JDBC_PASSWORD"));
     database.setAutoCommit(false);
     return database;
   }
