@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use judge_relay_config::known_variables;
+use judge_relay_operations::reports::status::NoticeCode;
 
 use super::pages::{pages, prose, quoted};
 use super::{PRODUCT, assert_none, files, sources, text_of};
@@ -43,16 +44,13 @@ fn every_metric_is_listed_with_its_labels() {
 #[test]
 fn every_code_of_the_status_is_listed() {
     let page = text_of("docs/reference/notices.md");
-    let mut codes = Vec::new();
-    for (_, text) in sources("crates/operations/src/reports/status") {
-        let text: String = text.split_whitespace().collect();
-        for start in ["Notice::note(\"", "Notice::urgent(\"", "(urgent,\"", "report(false,\""] {
-            codes.extend(text.split(start).skip(1).filter_map(|rest| Some(rest.split_once('"')?.0.to_owned())));
-        }
-    }
-    assert!(codes.len() > 30, "only {codes:?} were found");
-    codes.retain(|code| !quoted(&page).any(|known| known == code));
-    assert_none(&codes);
+    // The table of incidents only gives examples.
+    let tables = page.split("\n\n").filter(|block| block.starts_with('|') && !block.starts_with("| shown |"));
+    let listed: Vec<&str> = tables.flat_map(quoted).collect();
+    let missing = NoticeCode::ALL.into_iter().filter(|code| !listed.contains(&code.as_str()));
+    let problems: Vec<String> =
+        missing.map(|code| format!("docs/reference/notices.md has no row for `{code}`")).collect();
+    assert_none(&problems);
 }
 
 /// The anchors that GitHub gives to a page's headings.

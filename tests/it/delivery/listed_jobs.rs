@@ -1,7 +1,7 @@
 //! What the service makes of a judger's status. The tests store the status, and the fake controller holds the jobs.
 
 use chrono::TimeDelta;
-use judge_relay_operations::reports::status::Facts;
+use judge_relay_operations::reports::status::{Facts, NoticeCode};
 use judge_relay_protocol::controller::roster::{Poll, Response};
 use judge_relay_store::delivery::controller;
 use judge_relay_store::delivery::submissions::NewSubmission;
@@ -83,7 +83,7 @@ async fn blocked_jobs_leave_room_for_others() {
         report(relay, json!({"waiting_languages": {"java": 3}})).await;
         let whose = TenantScope { tenant: TENANT, include_unowned: false };
         let problems = Facts::read(&relay.database.pool, whose, Some(0.0)).await.unwrap().problems();
-        let notice = problems.iter().find(|problem| problem.code == "language_waiting").unwrap();
+        let notice = problems.iter().find(|problem| problem.code == NoticeCode::LanguageWaiting).unwrap();
         assert_eq!(notice.text, "No working sandbox has the language java; jobs waiting: 3");
     })
     .await;
@@ -190,7 +190,7 @@ async fn only_repeated_failovers_make_a_suspect() {
         assert_eq!(relay.database.row("select count(*) from crash_suspects").await, "0");
         let whose = TenantScope { tenant: TENANT, include_unowned: false };
         let problems = Facts::read(&relay.database.pool, whose, Some(0.0)).await.unwrap().problems();
-        assert!(problems.iter().any(|problem| problem.code == "standby_lost"));
+        assert!(problems.iter().any(|problem| problem.code == NoticeCode::StandbyLost));
 
         for number in 2..=6 {
             assert_eq!(fail_over(relay, number).await, usize::from(number < 6));

@@ -5,7 +5,7 @@ use judge_relay_base::telemetry::Metrics;
 use judge_relay_fake_controller::{OddBody, When};
 use judge_relay_operations::Session;
 use judge_relay_operations::problems::verify::{self, StartVerification};
-use judge_relay_operations::reports::status::{Facts, Notice, incidents};
+use judge_relay_operations::reports::status::{Facts, Notice, NoticeCode, incidents};
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::submission::Applied;
 use judge_relay_protocol::{Destination, Generation, JudgeId, SubmissionId};
@@ -152,7 +152,7 @@ async fn a_failed_checker_is_named_to_its_tenant_at_once_and_until_it_accepts_so
     let named = async |tenant: &str| {
         let whose = TenantScope { tenant, include_unowned: true };
         let problems = Facts::read(&relay.database.pool, whose, Some(0.0)).await.unwrap().problems();
-        let failing = problems.iter().filter(|problem| problem.code == "checker_failing");
+        let failing = problems.iter().filter(|problem| problem.code == NoticeCode::CheckerFailing);
         failing.filter(|problem| problem.text.contains("problem sum-of-two")).count()
     };
     for (verdict, expected) in [("system_compile_error", 1), ("ce", 1), ("ac", 0)] {
@@ -177,10 +177,10 @@ async fn a_broken_checker_is_one_incident_until_it_is_mended() {
     let problems = async || {
         let whose = TenantScope { tenant: TENANT, include_unowned: false };
         let mut problems = Facts::read(pool, whose, Some(0.0)).await.unwrap().problems();
-        problems.retain(|problem| !matches!(&*problem.code, "no_replica" | "updates_missing"));
+        problems.retain(|problem| !matches!(problem.code, NoticeCode::NoReplica | NoticeCode::UpdatesMissing));
         problems
     };
-    let codes = |notices: Vec<Notice>| notices.into_iter().map(|notice| notice.code).collect::<Vec<_>>();
+    let codes = |notices: Vec<Notice>| notices.into_iter().map(|notice| notice.code.as_str()).collect::<Vec<_>>();
     upload_pairs(pool, TENANT, "p", &[("1", "1")]).await;
     judge("system_compile_error").await;
     judge("system_compile_error").await;
@@ -214,7 +214,7 @@ async fn a_trial_of_a_variant_is_no_repair() {
     assert_eq!(relay.database.rows("select verdict from submissions where state = 'judged'").await, ["compile_error"]);
     let whose = TenantScope { tenant: TENANT, include_unowned: false };
     let problems = Facts::read(pool, whose, Some(0.0)).await.unwrap().problems();
-    assert!(problems.iter().any(|problem| problem.code == "checker_failing"));
+    assert!(problems.iter().any(|problem| problem.code == NoticeCode::CheckerFailing));
 }
 
 #[actix::test]

@@ -10,7 +10,7 @@ use judge_relay_controller::Controller;
 use judge_relay_fake_controller::{Config as FakeConfig, FakeController};
 use judge_relay_lab::judger::PrivateJudger;
 use judge_relay_operations::common::redaction::Clearance;
-use judge_relay_operations::reports::status::Facts;
+use judge_relay_operations::reports::status::{Facts, NoticeCode};
 use judge_relay_store::delivery::submissions::NewSubmission;
 use judge_relay_store::operator::dead_letters::TenantScope;
 
@@ -50,7 +50,7 @@ async fn facts(relay: &TestApp<ByHand>) -> Facts {
     Facts::read(&relay.database.pool, TenantScope { tenant: TENANT, include_unowned: true }, Some(0.0)).await.unwrap()
 }
 
-async fn has_problem(relay: &TestApp<ByHand>, code: &str) -> bool {
+async fn has_problem(relay: &TestApp<ByHand>, code: NoticeCode) -> bool {
     facts(relay).await.problems().iter().any(|problem| problem.code == code)
 }
 
@@ -84,7 +84,7 @@ async fn the_jobs_of_an_earlier_start_are_sent_again_and_cost_no_attempt() {
         relay.reconcile().await;
         assert_eq!(relay.database.row(closed).await, "2", "the new jobs are not lost");
         assert_eq!([relay.standing(accepted).await, relay.standing(unanswered).await], ["judging 1 ∅"; 2]);
-        assert!(!has_problem(relay, "different_judgers").await);
+        assert!(!has_problem(relay, NoticeCode::DifferentJudgers).await);
     })
     .await;
 }
@@ -94,7 +94,7 @@ async fn a_failing_sandbox_is_a_problem() {
     let (judger, sandbox) = without_working_sandbox();
     before(judger, async |relay, _| {
         poll(relay).await;
-        assert!(has_problem(relay, "sandbox_failing").await && has_problem(relay, "no_judger").await);
+        assert!(has_problem(relay, NoticeCode::SandboxFailing).await && has_problem(relay, NoticeCode::NoJudger).await);
         let shown = Clearance::OwnTenant.view(facts(relay).await).controller.sandboxes.unwrap().remove(0);
         assert_eq!(shown.name, sandbox.local_addr().unwrap().to_string());
         assert_eq!(shown.fault.as_deref(), Some("the error text is in the judger's log"));
@@ -139,7 +139,7 @@ async fn a_standby_with_a_wrong_key_is_reported() {
     let relay = &TestApp::builder().variables(&variables).by_hand().await;
     relay.engine().addresses.post_timed_out.tell(PostTimedOut);
     let wait = Wait::new();
-    while !has_problem(relay, "standby_unready").await {
+    while !has_problem(relay, NoticeCode::StandbyUnready).await {
         poll(relay).await;
         wait.pause("the status lacks the notice standby_unready").await;
     }
@@ -193,7 +193,10 @@ async fn a_frozen_judger_is_reported() {
         let stale = "update controller_reports set report = report || '{\"at\": \"2020-01-01T00:00:00Z\"}'";
         relay.database.execute(stale).await;
         poll(relay).await;
-        assert!(has_problem(relay, "judger_frozen").await && !has_problem(relay, "observer_failing").await);
+        assert!(
+            has_problem(relay, NoticeCode::JudgerFrozen).await
+                && !has_problem(relay, NoticeCode::ObserverFailing).await
+        );
         judger.kill().unwrap();
     })
     .await;

@@ -1,7 +1,7 @@
 //! The status lists problems first, with or without a running service.
 
 use judge_relay_fake_controller::{StatusAnswer, When};
-use judge_relay_operations::reports::status::{Facts, Notice};
+use judge_relay_operations::reports::status::{Facts, Notice, NoticeCode};
 use judge_relay_store::delivery::instances::heartbeat;
 use judge_relay_store::delivery::submissions::NewSubmission;
 use judge_relay_store::operator::dead_letters::TenantScope;
@@ -129,7 +129,7 @@ async fn each_lane_has_its_own_backlog() {
     ] {
         database.execute(&format!("{usual}; {change}")).await;
         let mut found = problems(&database).await;
-        found.retain(|problem| problem.code == "backlog_old");
+        found.retain(|problem| problem.code == NoticeCode::BacklogOld);
         assert_eq!(found.len(), expected.len(), "{change}: {found:?}");
         for (problem, words) in found.iter().zip(expected) {
             assert!(problem.text.contains(words), "{change}: {problem:?}");

@@ -1,6 +1,6 @@
 //! The migrations that drop what only releases before 0.5.0 used.
 
-use judge_relay_operations::reports::status::Facts;
+use judge_relay_operations::reports::status::{Facts, NoticeCode};
 use judge_relay_store::db::migrations;
 use judge_relay_store::operator::dead_letters::TenantScope;
 
@@ -22,7 +22,7 @@ async fn migrated_until(version: &str) -> TestDatabase {
 async fn notice(database: &TestDatabase) -> Option<String> {
     let whose = TenantScope { tenant: TENANT, include_unowned: true };
     let problems = Facts::read(&database.pool, whose, Some(0.0)).await.unwrap().problems();
-    problems.into_iter().find(|problem| problem.code == "older_replica").map(|problem| problem.text)
+    problems.into_iter().find(|problem| problem.code == NoticeCode::OlderReplica).map(|problem| problem.text)
 }
 
 #[tokio::test]

@@ -109,3 +109,18 @@ pub fn notices(status: &Value) -> Option<Vec<Notice>> {
     let problems = status["problems"].as_array().filter(|_| status["draining"] != true)?;
     Some(problems.iter().map(notice).collect())
 }
+
+#[cfg(test)]
+mod tests {
+    use judge_relay_operations::reports::status::NoticeCode;
+
+    use super::*;
+
+    #[test]
+    fn every_code_exists() {
+        let blaming = BLAME.iter().flat_map(|(_, codes)| *codes);
+        for code in blaming.chain(&PASSING).chain(&TIMEOUT_CODES).chain(&LASTING) {
+            assert!(code.parse::<NoticeCode>().is_ok(), "the status has no code {code}");
+        }
+    }
+}

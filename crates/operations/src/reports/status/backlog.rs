@@ -4,7 +4,7 @@ use chrono::TimeDelta;
 use judge_relay_protocol::controller::Availability;
 use judge_relay_store::delivery::lanes::LaneReport;
 
-use super::{Facts, Harm, Notice, StatusText as T, is_unhealthy};
+use super::{Facts, Harm, Notice, NoticeCode as C, StatusText as T, is_unhealthy};
 use crate::common::phrase::Argument;
 
 /// A backlog is reported when its oldest submission has waited this long.
@@ -25,10 +25,9 @@ pub(super) fn problems(facts: &Facts) -> Vec<Notice> {
     facts.lanes.iter().filter_map(of_lane).collect()
 }
 
-/// An operator has chosen the pause, so it is not urgent and does not change the exit code of `status`.
 fn paused(lane: &LaneReport) -> Notice {
     let values = [Argument::verbatim(&lane.name), Argument::count(lane.waiting)];
-    Notice::note("lane_paused", T::LaneIsPaused, values, T::LaneIsPausedAdvice)
+    Notice::new(C::LanePaused, T::LaneIsPaused, values, T::LaneIsPausedAdvice)
 }
 
 fn old(facts: &Facts, lane: &LaneReport) -> Option<Notice> {
@@ -38,13 +37,13 @@ fn old(facts: &Facts, lane: &LaneReport) -> Option<Notice> {
     let advice = if lane.in_flight_cap.is_some_and(|cap| lane.in_flight >= cap.into()) {
         T::CapAdvice
     } else if is_judge_idle(facts) && unchanged_for > IDLE_AFTER {
-        return Some(Notice::urgent("backlog_old", T::BacklogIsStuck, values, T::StuckBacklogAdvice));
+        return Some(Notice::new(C::BacklogOld, T::BacklogIsStuck, values, T::StuckBacklogAdvice).severe_if(true));
     } else if unchanged_for < OLD_AFTER {
         T::CatchUpAdvice
     } else {
         T::BacklogAdvice
     };
-    Some(Notice::note("backlog_old", T::BacklogIsOld, values, advice))
+    Some(Notice::new(C::BacklogOld, T::BacklogIsOld, values, advice))
 }
 
 fn is_judge_idle(facts: &Facts) -> bool {

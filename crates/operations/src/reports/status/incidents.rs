@@ -18,56 +18,9 @@ pub(super) enum Subject {
     Slot(String),
 }
 
-/// Notices that say why the one that stands for them arose. That one quotes their text.
-const REASONS: [&str; 3] = ["sandbox_failing", "language_failing", "callback_test_failed"];
-
-/// The codes of the notices that this one stands for. They form no cycle, which would hide a whole incident.
-fn folded_codes(notice: &Notice) -> &'static [&'static str] {
-    match &*notice.code {
-        "outdated_server" => &["postgres_unreachable", "postgres_slow", "actor_failing", "gauges_missing"],
-        "postgres_disk_full" => &["disk_filling", "disk_nearly_full", "postgres_slow", "actor_failing"],
-        "postgres_unreachable" | "postgres_read_only" | "postgres_no_standby" | "postgres_connections" => {
-            &["postgres_slow", "actor_failing", "gauges_missing", "consumer_lag", "results_undelivered"]
-        }
-        "postgres_slow" | "postgres_denied" => &["actor_failing", "gauges_missing"],
-        "redis_unreachable" | "redis_full" | "redis_read_only" => &["actor_failing", "gauges_missing", "consumer_lag"],
-        "several_primaries" => &["server_barred"],
-        "migration_waiting" => &["migrating", "no_replica"],
-        "no_replica" | "starting" | "migrating" | "original_or_copy" => &["consumer_lag"],
-        "controller_unreachable" | "controller_rejecting" => &[
-            "no_judger",
-            "nothing_starts",
-            "judgers_lost",
-            "standby_lost",
-            "standby_unready",
-            "judger_broken",
-            "system_errors",
-            "language_waiting",
-            "results_undelivered",
-        ],
-        "callbacks_blocked" => &["controller_silent", "nothing_starts", "results_undelivered", "callback_test_failed"],
-        "standby_unready" => &["standby_lost"],
-        "judger_frozen" => &["controller_silent", "nothing_starts"],
-        "no_judger" => {
-            &["controller_silent", "judgers_lost", "language_waiting", "sandbox_failing", "language_failing"]
-        }
-        "controller_silent" => &["nothing_starts", "results_undelivered", "callback_test_failed"],
-        "nothing_starts" => &["results_undelivered", "callback_test_failed"],
-        "results_undelivered" => &["callback_test_failed"],
-        "language_waiting" if notice.urgent => &["sandbox_failing"],
-        "sandbox_failing" => &["judgers_lost"],
-        "checker_failing" => &["system_errors", "dead_letters"],
-        "webhook_failing" | "webhook_disabled" => &["webhook_paused", "webhook_parked", "consumer_lag"],
-        "webhook_paused" => &["consumer_lag"],
-        "slot_losing_wal" => &["slot_inactive"],
-        "slot_inactive" => &["slot_behind"],
-        _ => &[],
-    }
-}
-
 fn stands_for(notice: &Notice, other: &Notice) -> bool {
     let covers_subject = notice.subject == Subject::Service || notice.subject == other.subject;
-    covers_subject && folded_codes(notice).contains(&&*other.code)
+    covers_subject && notice.stands_for.contains(&other.code)
 }
 
 /// One notice for each incident: the urgent ones first, and then by their harm.
@@ -84,7 +37,7 @@ fn with_folded(notice: &Notice, notices: &[Notice]) -> Notice {
     for folded in notices.iter().filter(|other| stands_for(notice, other)) {
         incident.urgent |= folded.urgent;
         incident.harm = incident.harm.min(folded.harm);
-        if incident.cause.is_none() && REASONS.contains(&&*folded.code) {
+        if incident.cause.is_none() && folded.code.is_reason() {
             incident.cause = Some(folded.phrase.clone());
         }
     }
@@ -96,13 +49,13 @@ mod tests {
     use super::*;
     use crate::reports::status::StatusText;
 
-    /// Reads `code` or `code@slot`; a `!` before it makes the notice urgent.
+    /// Reads `code` or `code@slot`; a `!` before it makes the case severe.
     fn notice(written: &str) -> Notice {
         let rest = written.trim_start_matches('!');
-        let code = rest.split('@').next().unwrap();
+        let code = rest.split('@').next().unwrap().parse().unwrap();
         let subject = rest.split_once('@').map_or(Subject::Service, |(_, name)| Subject::Slot(name.to_owned()));
         let text = StatusText::SystemErrors;
-        Notice::new(written.starts_with('!'), code, text, [], text).about(subject)
+        Notice::new(code, text, [], text).severe_if(written.starts_with('!')).about(subject)
     }
 
     fn shown(written: &str) -> Vec<Notice> {
@@ -130,18 +83,5 @@ mod tests {
     fn a_folded_reason_is_quoted() {
         assert!(shown("!no_judger sandbox_failing")[0].cause.is_some());
         assert!(shown("!no_judger judgers_lost")[0].cause.is_none());
-    }
-
-    #[test]
-    fn no_notice_stands_for_itself() {
-        fn follow(path: &[&str]) {
-            for next in folded_codes(&notice(&format!("!{}", path[0]))) {
-                assert!(!path.contains(next), "{next} in {path:?}");
-                follow(&[&[*next], path].concat());
-            }
-        }
-        // The manual lists every code between backticks.
-        let codes = include_str!("../../../../../docs/reference/notices.md").split('`');
-        codes.for_each(|code| follow(&[code]));
     }
 }

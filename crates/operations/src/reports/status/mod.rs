@@ -4,7 +4,7 @@
 //! derive the problems from the tables. Only the callback self-test is specific to a process.
 
 mod backlog;
-mod harm;
+mod code;
 mod incidents;
 mod notice;
 mod roster;
@@ -32,7 +32,8 @@ use judge_relay_store::operator::rejudge_batches::undecided::{self, Undecided};
 use judge_relay_store::{Pool, StoreResult, cutover};
 use serde::Serialize;
 
-pub use self::harm::Harm;
+use self::code::NoticeCode as C;
+pub use self::code::{Harm, NoticeCode};
 use self::incidents::Subject;
 pub use self::incidents::incidents;
 pub use self::notice::Notice;
@@ -135,67 +136,64 @@ impl Facts {
         self.waiting_for_people(&mut found);
         found.extend(backlog::problems(self));
         if self.oldest_seconds.is_none() {
-            found.push(Notice::note("gauges_missing", T::NumbersAreMissing, [], T::NumbersAdvice).on("actors"));
+            found.push(Notice::new(C::GaugesMissing, T::NumbersAreMissing, [], T::NumbersAdvice).on("actors"));
         }
         found.extend(self.webhooks.iter().flat_map(webhooks::problems));
         self.actors(&mut found);
         if let Some(from) = self.live_from.filter(|from| *from > self.now) {
             found.push(
-                Notice::note("cutover_in_future", T::WatermarkIsFuture, [Argument::Time(from)], T::WatermarkAdvice)
+                Notice::new(C::CutoverInFuture, T::WatermarkIsFuture, [Argument::Time(from)], T::WatermarkAdvice)
                     .on("cutover"),
             );
         }
-        harm::ranked(found)
+        notice::ranked(found)
     }
 
     fn processes_and_controller(&self, found: &mut Vec<Notice>) {
         let controller = &self.controller;
         if self.processes.is_empty() && !self.stores.explains_missing_heartbeats() {
-            found.push(Notice::urgent("no_replica", T::NobodyRuns, [], T::NobodyRunsAdvice).on("actors"));
+            found.push(Notice::new(C::NoReplica, T::NobodyRuns, [], T::NobodyRunsAdvice).on("actors"));
         }
         if !self.older_replicas.is_empty() {
             let hosts = [Argument::Verbatim(self.older_replicas.join(", "))];
-            found.push(Notice::urgent("older_replica", T::OlderReplicaRuns, hosts, T::OlderReplicaAdvice).on("relay"));
+            found.push(Notice::new(C::OlderReplica, T::OlderReplicaRuns, hosts, T::OlderReplicaAdvice).on("relay"));
         }
         let lasts = Argument::span(self.now - controller.since.unwrap_or(self.now));
         let cause = Argument::message(controller.cause.as_deref().unwrap_or_default());
         found.extend(match controller.state {
             Availability::Available => None,
-            Availability::Unreachable => Some(Notice::urgent(
-                "controller_unreachable",
-                T::ControllerIsUnreachable,
-                [lasts, cause],
-                T::OutageAdvice,
-            )),
+            Availability::Unreachable => {
+                Some(Notice::new(C::ControllerUnreachable, T::ControllerIsUnreachable, [lasts, cause], T::OutageAdvice))
+            }
             Availability::Rejecting => {
-                Some(Notice::urgent("controller_rejecting", T::ControllerRejects, [lasts, cause], T::OutageAdvice))
+                Some(Notice::new(C::ControllerRejecting, T::ControllerRejects, [lasts, cause], T::OutageAdvice))
             }
             Availability::Silent => {
-                Some(Notice::urgent("controller_silent", T::ControllerIsSilent, [lasts], T::SilentAdvice))
+                Some(Notice::new(C::ControllerSilent, T::ControllerIsSilent, [lasts], T::SilentAdvice))
             }
             Availability::Failing => {
                 let values = [lasts, Argument::count(controller.held)];
-                Some(Notice::urgent("controller_failing", T::JudgeFails, values, T::JudgeFailsAdvice))
+                Some(Notice::new(C::ControllerFailing, T::JudgeFails, values, T::JudgeFailsAdvice))
             }
         });
         if !matches!(controller.state, Availability::Unreachable | Availability::Rejecting) {
             for (host, why) in self.blocked_replicas() {
                 let values = [Argument::verbatim(host), Argument::message(why)];
-                found.push(Notice::urgent("replica_blocked", T::ReplicaIsBlocked, values, T::ReplicaAdvice));
+                found.push(Notice::new(C::ReplicaBlocked, T::ReplicaIsBlocked, values, T::ReplicaAdvice));
             }
             if let Some(why) = &controller.observer_error {
                 let values = [Argument::message(why)];
                 found.push(if controller.is_judger {
-                    Notice::urgent("judger_frozen", T::JudgerIsFrozen, values, T::FrozenJudgerAdvice)
+                    Notice::new(C::JudgerFrozen, T::JudgerIsFrozen, values, T::FrozenJudgerAdvice)
                 } else {
-                    Notice::note("observer_failing", T::ObserverFails, values, T::ObserverAdvice)
+                    Notice::new(C::ObserverFailing, T::ObserverFails, values, T::ObserverAdvice)
                 });
             }
         }
         if let Some(why) = &self.would_not_arrive {
             let values = [Argument::message(why)];
             found.push(
-                Notice::note("callback_test_failed", T::WouldNotArrive, values, T::WouldNotArriveAdvice).on("actors"),
+                Notice::new(C::CallbackTestFailed, T::WouldNotArrive, values, T::WouldNotArriveAdvice).on("actors"),
             );
         }
     }
@@ -204,18 +202,17 @@ impl Facts {
         let controller = &self.controller;
         match (controller.no_judger, &controller.judgers) {
             (true, Some(_)) if controller.sandboxes.is_some() => {
-                found.push(Notice::urgent("no_judger", T::NoSandbox, [], T::NoSandboxAdvice))
+                found.push(Notice::new(C::NoJudger, T::NoSandbox, [], T::NoSandboxAdvice))
             }
-            (true, Some(_)) => found.push(Notice::urgent("no_judger", T::NoJudger, [], T::NoJudgerAdvice)),
-            (true, None) => found.push(Notice::urgent("nothing_starts", T::NothingStarts, [], T::SilentAdvice)),
+            (true, Some(_)) => found.push(Notice::new(C::NoJudger, T::NoJudger, [], T::NoJudgerAdvice)),
+            (true, None) => found.push(Notice::new(C::NothingStarts, T::NothingStarts, [], T::SilentAdvice)),
             (false, _) => {}
         }
         if let Some(lost) = controller.lost_judgers.filter(|_| !controller.no_judger) {
             let text = if controller.sandboxes.is_some() { T::SandboxesAreLost } else { T::JudgersAreLost };
             let values =
                 [Argument::count(lost.count()), Argument::count(lost.before), Argument::span(self.now - lost.at)];
-            let problem = Notice::note("judgers_lost", text, values, T::LostJudgersAdvice);
-            found.push(if lost.are_many() { Notice { harm: Harm::Many, ..problem } } else { problem });
+            found.push(Notice::new(C::JudgersLost, text, values, T::LostJudgersAdvice).severe_if(lost.are_many()));
         }
         found.extend(roster::problems(controller));
         found.extend(sandboxes::problems(controller.sandboxes.as_deref().unwrap_or_default()));
@@ -223,29 +220,29 @@ impl Facts {
         for checker in &controller.failed_checkers {
             let values = [Argument::verbatim(&checker.problem_id), Argument::span(self.now - checker.at)];
             let encoded_id: String = checker.problem_id.bytes().map(|byte| format!("%{byte:02X}")).collect();
-            let problem = Notice::urgent("checker_failing", T::CheckerFails, values, T::CheckerAdvice);
+            let problem = Notice::new(C::CheckerFailing, T::CheckerFails, values, T::CheckerAdvice);
             found.push(problem.about(Subject::FailedCheckers).on(&format!("submissions?problem_id={encoded_id}")));
         }
         match controller.failing_since {
             None if controller.judgers_at_fault => {
-                found.push(Notice::urgent("judger_broken", T::JudgerIsBroken, [], T::BrokenJudgerAdvice))
+                found.push(Notice::new(C::JudgerBroken, T::JudgerIsBroken, [], T::BrokenJudgerAdvice))
             }
             None if controller.failing > 1 => {
-                let problem = Notice::note("system_errors", T::SystemErrors, [], T::SystemErrorsAdvice);
+                let problem = Notice::new(C::SystemErrors, T::SystemErrors, [], T::SystemErrorsAdvice);
                 found.push(problem.about(Subject::FailedCheckers).on("submissions"));
             }
             _ => {}
         }
         if let Some(undelivered) = controller.undelivered.filter(|_| controller.undelivered_pile_up) {
-            found.push(Notice::urgent(
-                "results_undelivered",
+            found.push(Notice::new(
+                C::ResultsUndelivered,
                 T::ResultsPileUp,
                 [Argument::count(undelivered)],
                 T::PileAdvice,
             ));
         }
         if controller.updates_missing {
-            found.push(Notice::note("updates_missing", T::UpdatesAreMissing, [], T::UpdatesAdvice).on("lanes"));
+            found.push(Notice::new(C::UpdatesMissing, T::UpdatesAreMissing, [], T::UpdatesAdvice).on("lanes"));
         }
     }
 
@@ -253,24 +250,24 @@ impl Facts {
         let dead_letters: i64 = self.dead_letters.iter().map(|group| group.count).sum();
         if dead_letters > self.unknown_languages {
             let values = [Argument::count(dead_letters)];
-            let problem = Notice::urgent("dead_letters", T::DeadLettersWait, values, T::DeadLettersAdvice);
+            let problem = Notice::new(C::DeadLetters, T::DeadLettersWait, values, T::DeadLettersAdvice);
             let has_other_causes = dead_letters > self.unknown_languages + self.parked_by_checkers;
             let subject = if has_other_causes { Subject::Service } else { Subject::FailedCheckers };
             found.push(problem.about(subject).on("dead-letters"));
         }
         if self.unknown_languages > 0 {
             let values = [Argument::count(self.unknown_languages)];
-            let problem = Notice::note("language_unknown", T::LanguageIsUnknown, values, T::UnknownLanguageAdvice);
+            let problem = Notice::new(C::LanguageUnknown, T::LanguageIsUnknown, values, T::UnknownLanguageAdvice);
             found.push(problem.on("submissions?state=parked"));
         }
         if self.quarantined > 0 {
             let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };
             let values = [Argument::Verbatim(format!("{}{more}", self.quarantined))];
-            found.push(Notice::urgent("quarantine", T::QuarantineWaits, values, T::QuarantineAdvice).on("quarantine"));
+            found.push(Notice::new(C::Quarantine, T::QuarantineWaits, values, T::QuarantineAdvice).on("quarantine"));
         }
         for cancelled in &self.cancelled_rejudges {
             let values = [Argument::count(cancelled.count), Argument::verbatim(&cancelled.command)];
-            let note = Notice::note("rejudge_cancelled", T::RejudgesWereCancelled, values, T::CancelledRejudgesAdvice);
+            let note = Notice::new(C::RejudgeCancelled, T::RejudgesWereCancelled, values, T::CancelledRejudgesAdvice);
             found.push(Notice { page: cancelled.batch.map(|id| format!("rejudges/{id}")), ..note });
         }
         for batch in &self.comparisons {
@@ -280,7 +277,7 @@ impl Facts {
             };
             let name = Argument::Verbatim(batch.reason.clone().unwrap_or_else(|| batch.id.to_string()));
             let values = [name, Argument::span(self.now - batch.since), Argument::count(batch.unfinished)];
-            found.push(Notice::note("comparison_waiting", text, values, advice).on(&format!("rejudges/{}", batch.id)));
+            found.push(Notice::new(C::ComparisonWaiting, text, values, advice).on(&format!("rejudges/{}", batch.id)));
         }
     }
 
@@ -292,8 +289,9 @@ impl Facts {
                     Argument::verbatim(&process.hostname),
                     Argument::message(last_error(actor)),
                 ];
-                let urgent = actor.state.is_any_of(&[ActorState::Failing, ActorState::Stopped]);
-                found.push(Notice::new(urgent, "actor_failing", T::ActorFails, values, T::ActorAdvice).on("actors"));
+                let is_down = actor.state.is_any_of(&[ActorState::Failing, ActorState::Stopped]);
+                let problem = Notice::new(C::ActorFailing, T::ActorFails, values, T::ActorAdvice);
+                found.push(problem.severe_if(is_down).on("actors"));
             }
         }
     }

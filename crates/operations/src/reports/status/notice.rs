@@ -3,21 +3,23 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{Harm, StatusText, Subject};
+use super::code::Rule;
+use super::{Harm, NoticeCode, StatusText, Subject};
 use crate::common::phrase::{Argument, Phrase};
 
 /// A problem that an operator should know about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = Problem)]
 pub struct Notice {
-    /// True if it keeps submissions from getting verdicts; otherwise it is informational.
+    /// True if verdicts, events or data are at risk, so an operator should act now.
     pub urgent: bool,
     /// The description.
     pub text: String,
     /// The recommended action.
     pub advice: &'static str,
     /// Names the kind of problem for programs, such as `data_loss`, `lane_paused` or `redis_full`. It is stable.
-    pub code: String,
+    #[schema(value_type = String)]
+    pub code: NoticeCode,
     /// The error of the store; only for the environment's administrator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
@@ -38,49 +40,39 @@ pub struct Notice {
     pub harm: Harm,
     #[serde(skip)]
     pub(super) subject: Subject,
+    #[serde(skip)]
+    pub(super) stands_for: &'static [NoticeCode],
 }
 
 impl Notice {
     pub(super) fn new(
-        urgent: bool,
-        code: &str,
+        code: NoticeCode,
         text: StatusText,
         values: impl IntoIterator<Item = Argument>,
         advice: StatusText,
     ) -> Notice {
         let phrase = Phrase::new(text, values);
+        let Rule { is_urgent, harm, stands_for } = code.rule(false);
         Notice {
-            urgent,
+            urgent: is_urgent,
             text: phrase.to_string(),
             advice: advice.english(),
-            code: code.to_owned(),
+            code,
             detail: None,
             phrase,
             cause: None,
             advice_key: advice,
             page: None,
-            harm: Harm::of(text, urgent),
+            harm,
             subject: Subject::Service,
+            stands_for,
         }
     }
 
-    /// A problem that is not urgent.
-    pub(super) fn note(
-        code: &str,
-        text: StatusText,
-        values: impl IntoIterator<Item = Argument>,
-        advice: StatusText,
-    ) -> Notice {
-        Notice::new(false, code, text, values, advice)
-    }
-
-    pub(super) fn urgent(
-        code: &str,
-        text: StatusText,
-        values: impl IntoIterator<Item = Argument>,
-        advice: StatusText,
-    ) -> Notice {
-        Notice::new(true, code, text, values, advice)
+    /// Chooses between the two [rules](NoticeCode::rule) of a code that has a mild and a severe case.
+    pub(super) fn severe_if(self, is_severe: bool) -> Notice {
+        let Rule { is_urgent, harm, stands_for } = self.code.rule(is_severe);
+        Notice { urgent: is_urgent, harm, stands_for, ..self }
     }
 
     pub(super) fn about(self, subject: Subject) -> Notice {
@@ -90,4 +82,10 @@ impl Notice {
     pub(super) fn on(self, page: &str) -> Notice {
         Notice { page: Some(page.to_owned()), ..self }
     }
+}
+
+/// Sorts notices by their harm. With equal harm, urgent ones come first.
+pub(super) fn ranked(mut notices: Vec<Notice>) -> Vec<Notice> {
+    notices.sort_by_key(|notice| (notice.harm, !notice.urgent));
+    notices
 }

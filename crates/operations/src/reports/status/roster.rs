@@ -3,32 +3,26 @@
 use judge_relay_protocol::controller::roster::{Obstacle, UnreadyStandby};
 use judge_relay_store::delivery::controller::status::ControllerStatus;
 
-use super::{Notice, StatusText as T};
+use super::{Notice, NoticeCode as C, StatusText as T};
 use crate::common::phrase::Argument;
 
 pub(super) fn problems(controller: &ControllerStatus) -> Vec<Notice> {
     let mut found = Vec::new();
     if let Some(error) = &controller.service_error {
         let values = [Argument::message(error)];
-        found.push(Notice::urgent("callbacks_blocked", T::CallbacksAreBlocked, values, T::BlockedCallbacksAdvice));
+        found.push(Notice::new(C::CallbacksBlocked, T::CallbacksAreBlocked, values, T::BlockedCallbacksAdvice));
     }
     if !controller.missing_languages.is_empty() {
         let values = [Argument::Verbatim(controller.missing_languages.join(", "))];
-        let is_urgent = controller.has_deferred_jobs;
-        found.push(Notice::new(
-            is_urgent,
-            "language_missing",
-            T::LanguagesAreMissing,
-            values,
-            T::MissingLanguagesAdvice,
-        ));
+        let problem = Notice::new(C::LanguageMissing, T::LanguagesAreMissing, values, T::MissingLanguagesAdvice);
+        found.push(problem.severe_if(controller.has_deferred_jobs));
     }
     found.extend(controller.unready_standbys.iter().map(unready));
     if controller.has_lost_standby {
-        found.push(Notice::note("standby_lost", T::StandbyIsLost, [], T::LostStandbyAdvice));
+        found.push(Notice::new(C::StandbyLost, T::StandbyIsLost, [], T::LostStandbyAdvice));
     }
     if controller.different_judgers {
-        found.push(Notice::urgent("different_judgers", T::JudgersDiffer, [], T::JudgersDifferAdvice));
+        found.push(Notice::new(C::DifferentJudgers, T::JudgersDiffer, [], T::JudgersDifferAdvice));
     }
     found
 }
@@ -41,5 +35,5 @@ fn unready(standby: &UnreadyStandby) -> Notice {
         Obstacle::NoStatus | Obstacle::Unlisted => (T::StandbyGivesNoStatus, error),
         Obstacle::Lacks(languages) => (T::StandbyLacksLanguages, Argument::Verbatim(languages.join(", "))),
     };
-    Notice::note("standby_unready", text, [Argument::verbatim(&standby.address), cause], T::UnreadyStandbyAdvice)
+    Notice::new(C::StandbyUnready, text, [Argument::verbatim(&standby.address), cause], T::UnreadyStandbyAdvice)
 }

@@ -3,7 +3,7 @@
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::delivery::controller::status::ControllerStatus;
 
-use super::{Notice, StatusText as T};
+use super::{Notice, NoticeCode as C, StatusText as T};
 use crate::common::phrase::Argument;
 
 /// Sandboxes that get no jobs, or none in some language, or whose set-up should change.
@@ -13,7 +13,7 @@ pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Notice> {
         let name = Argument::verbatim(&sandbox.name);
         if let Some(fault) = &sandbox.fault {
             let values = [name, Argument::message(fault)];
-            return Some(Notice::note("sandbox_failing", T::SandboxFails, values, T::SandboxAdvice));
+            return Some(Notice::new(C::SandboxFailing, T::SandboxFails, values, T::SandboxAdvice));
         }
         // A language that no sandbox has is probably not offered. A request in it is parked with the reason.
         let failed = sandbox.failed_languages.iter();
@@ -21,7 +21,7 @@ pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Notice> {
             failed.filter(|failed| sandbox.languages.is_empty() || works_anywhere(&failed.language)).collect();
         let languages: Vec<&str> = failed.iter().map(|failed| &*failed.language).collect();
         let values = [name, Argument::verbatim(languages.join(", ")), Argument::message(&failed.first()?.reason)];
-        Some(Notice::note("language_failing", T::LanguageFails, values, T::LanguageAdvice))
+        Some(Notice::new(C::LanguageFailing, T::LanguageFails, values, T::LanguageAdvice))
     };
     sandboxes.iter().filter_map(problem).chain(sandboxes.iter().flat_map(warnings)).collect()
 }
@@ -29,7 +29,7 @@ pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Notice> {
 fn warnings(sandbox: &SandboxStatus) -> impl Iterator<Item = Notice> {
     sandbox.warnings.iter().map(|warning| {
         let values = [Argument::verbatim(&sandbox.name), Argument::message(warning)];
-        Notice::note("sandbox_warning", T::SandboxWarns, values, T::SandboxWarningAdvice)
+        Notice::new(C::SandboxWarning, T::SandboxWarns, values, T::SandboxWarningAdvice)
     })
 }
 
@@ -40,7 +40,7 @@ pub(super) fn waiting_languages(controller: &ControllerStatus) -> impl Iterator<
         let is_served = sandboxes.any(|sandbox| sandbox.fault.is_none() && sandbox.languages.contains(language));
         let text = if is_served { T::LanguageIsBusy } else { T::LanguageHasNoSandbox };
         let values = [Argument::verbatim(language), Argument::count(*jobs)];
-        Notice::new(!is_served, "language_waiting", text, values, T::WaitingLanguageAdvice)
+        Notice::new(C::LanguageWaiting, text, values, T::WaitingLanguageAdvice).severe_if(!is_served)
     })
 }
 

@@ -17,8 +17,8 @@ use judge_relay_store::reports::storage::{self, Storage};
 use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::Streams;
 
-use super::harm::ranked;
-use super::{Notice, StatusText as T, Subject};
+use super::notice::ranked;
+use super::{Notice, NoticeCode as C, StatusText as T, Subject};
 use crate::common::phrase::Argument;
 use crate::delivery::health::{self, Health};
 
@@ -163,27 +163,27 @@ impl StoreFacts {
 
     /// A start is urgent only if it is known that no other replica works.
     fn of_fault(&self, fault: &StoreFault, hosts: BTreeSet<&str>) -> Notice {
-        let (cause, advice) = texts(fault.cause);
+        let (code, cause, advice) = wording(fault.cause);
+        debug_assert_eq!(code.as_str(), fault.cause.code(), "the metrics name the cause as the status does");
         let effect = match fault.cause {
             cause if cause.is_start() && self.is_served.is_none() => T::NotReadyYet,
             cause if cause.refuses_submissions() => T::SubmissionsAreRefused,
             HealthCause::ReadsOverloaded => T::ReadsAreRefused,
             _ => T::DispatchWaits,
         };
-        let is_urgent = !matches!(effect, T::NotReadyYet | T::ReadsAreRefused);
-        let mut problem = Notice::new(is_urgent, &fault.cause.code(), effect, [Argument::text(cause)], advice);
+        let mut problem = Notice::new(code, effect, [Argument::text(cause)], advice);
         if !hosts.is_empty() {
             let values = [Argument::Phrase(problem.phrase), Argument::Verbatim(Vec::from_iter(hosts).join(", "))];
-            let on_hosts = Notice::new(problem.urgent, &problem.code, T::OnHosts, values, advice);
-            problem = Notice { harm: problem.harm, ..on_hosts };
+            problem = Notice::new(code, T::OnHosts, values, advice);
         }
-        Notice { detail: fault.detail.clone().filter(|_| !self.hides_details), ..problem }
+        let detail = fault.detail.clone().filter(|_| !self.hides_details);
+        Notice { detail, ..problem.severe_if(effect == T::SubmissionsAreRefused) }
     }
 
     fn of_dns(&self) -> Option<Notice> {
         let faults: BTreeSet<String> = self.dns_faults.iter().map(ToString::to_string).collect();
         let detail = Vec::from_iter(faults).join("; ");
-        let problem = Notice::note("dns_failing", T::DnsFails, [], T::DnsAdvice);
+        let problem = Notice::new(C::DnsFailing, T::DnsFails, [], T::DnsAdvice);
         (!detail.is_empty()).then(|| Notice { detail: (!self.hides_details).then_some(detail), ..problem })
     }
 
@@ -191,7 +191,7 @@ impl StoreFacts {
         let stops_service = self.is_served == Some(false);
         let text = if stops_service { T::MigrationStopsService } else { T::MigrationWaits };
         let values = [Argument::verbatim(&wait.migration)];
-        let problem = Notice::new(stops_service, "migration_waiting", text, values, T::MigrationWaitAdvice);
+        let problem = Notice::new(C::MigrationWaiting, text, values, T::MigrationWaitAdvice).severe_if(stops_service);
         Notice { detail: (!self.hides_details).then(|| wait.blocker.clone()), ..problem }
     }
 
@@ -204,25 +204,25 @@ impl StoreFacts {
         };
         if !self.primaries.is_empty() {
             let servers = servers(&self.primaries);
-            found.push(Notice::urgent("several_primaries", T::SeveralPrimaries, servers, T::PrimariesAdvice));
+            found.push(Notice::new(C::SeveralPrimaries, T::SeveralPrimaries, servers, T::PrimariesAdvice));
         }
         if !self.barred.is_empty() {
-            found.push(Notice::note("server_barred", T::ServerIsBarred, servers(&self.barred), T::BarredAdvice));
+            found.push(Notice::new(C::ServerBarred, T::ServerIsBarred, servers(&self.barred), T::BarredAdvice));
         }
         if !self.undecided.is_empty() {
             let hosts = Argument::Verbatim(self.undecided.join(", "));
-            found.push(Notice::urgent("original_or_copy", T::MayBeCopy, [hosts], T::MayBeCopyAdvice));
+            found.push(Notice::new(C::OriginalOrCopy, T::MayBeCopy, [hosts], T::MayBeCopyAdvice));
         }
         for rights in &self.rights {
             let (text, advice) = match rights.are_missing {
                 true => (T::RightsAreMissing, T::MissingRightsAdvice),
                 false => (T::RightsAreWide, T::WideRightsAdvice),
             };
-            let problem = Notice::note("database_rights", text, [Argument::verbatim(&rights.role)], advice);
+            let problem = Notice::new(C::DatabaseRights, text, [Argument::verbatim(&rights.role)], advice);
             found.push(Notice { detail: Some(rights.commands.clone()), ..problem });
         }
         if self.upgrade_note.is_some() {
-            let problem = Notice::note("newer_postgres", T::NewerPostgres, [], T::NewerPostgresAdvice);
+            let problem = Notice::new(C::NewerPostgres, T::NewerPostgres, [], T::NewerPostgresAdvice);
             found.push(Notice { detail: self.upgrade_note.clone(), ..problem });
         }
         found
@@ -253,7 +253,7 @@ fn lost(loss: &DataLoss) -> Notice {
         count => Argument::phrase(T::SomeAreMissing, [Argument::verbatim(count)]),
     };
     let values = [from, Argument::ExactTime(loss.lost_until), missing];
-    Notice::urgent("data_loss", T::DataWasLost, values, T::DataLossAdvice)
+    Notice::new(C::DataLoss, T::DataWasLost, values, T::DataLossAdvice)
 }
 
 fn lagging(lag: &ConsumerLag) -> Notice {
@@ -263,30 +263,31 @@ fn lagging(lag: &ConsumerLag) -> Notice {
         _ => (T::EndpointLags, T::EndpointLagAdvice),
     };
     let name = if lag.tenant.is_empty() { lag.name.clone() } else { format!("{} ({})", lag.name, lag.tenant) };
-    let problem =
-        Notice::note("consumer_lag", text, [Argument::Verbatim(name), Argument::seconds(lag.seconds)], advice);
+    let problem = Notice::new(C::ConsumerLag, text, [Argument::Verbatim(name), Argument::seconds(lag.seconds)], advice);
     let endpoint = Subject::Endpoint { tenant: lag.tenant.clone(), name: lag.name.clone() };
     if text == T::EndpointLags { problem.about(endpoint).on("webhooks") } else { problem }
 }
 
-const fn texts(cause: HealthCause) -> (T, T) {
+/// The code, the text of the cause, and the advice.
+const fn wording(cause: HealthCause) -> (C, T, T) {
+    use HealthCause::*;
     match cause {
-        HealthCause::OutdatedServer => (T::CauseOutdatedServer, T::OutdatedServerAdvice),
-        HealthCause::PostgresReadOnly => (T::CausePostgresReadOnly, T::PostgresReadOnlyAdvice),
-        HealthCause::PostgresNoStandby => (T::CausePostgresNoStandby, T::PostgresNoStandbyAdvice),
-        HealthCause::PostgresDiskFull => (T::CausePostgresDiskFull, T::PostgresDiskFullAdvice),
-        HealthCause::PostgresConnections => (T::CausePostgresConnections, T::PostgresConnectionsAdvice),
-        HealthCause::PostgresDenied => (T::CausePostgresDenied, T::PostgresDeniedAdvice),
-        HealthCause::PostgresUnreachable => (T::CausePostgresUnreachable, T::PostgresUnreachableAdvice),
-        HealthCause::PostgresSlow => (T::CausePostgresSlow, T::PostgresSlowAdvice),
-        HealthCause::PostgresError => (T::CausePostgresError, T::PostgresErrorAdvice),
-        HealthCause::Starting => (T::CauseStarting, T::StartingAdvice),
-        HealthCause::Migrating => (T::CauseMigrating, T::MigratingAdvice),
-        HealthCause::Overloaded => (T::CauseOverloaded, T::OverloadedAdvice),
-        HealthCause::ReadsOverloaded => (T::CauseOverloaded, T::ReadsOverloadedAdvice),
-        HealthCause::RedisFull => (T::CauseRedisFull, T::RedisFullAdvice),
-        HealthCause::RedisReadOnly => (T::CauseRedisReadOnly, T::RedisReadOnlyAdvice),
-        HealthCause::RedisUnreachable => (T::CauseRedisUnreachable, T::RedisUnreachableAdvice),
-        HealthCause::Internal => (T::CauseInternal, T::InternalAdvice),
+        OutdatedServer => (C::OutdatedServer, T::CauseOutdatedServer, T::OutdatedServerAdvice),
+        PostgresReadOnly => (C::PostgresReadOnly, T::CausePostgresReadOnly, T::PostgresReadOnlyAdvice),
+        PostgresNoStandby => (C::PostgresNoStandby, T::CausePostgresNoStandby, T::PostgresNoStandbyAdvice),
+        PostgresDiskFull => (C::PostgresDiskFull, T::CausePostgresDiskFull, T::PostgresDiskFullAdvice),
+        PostgresConnections => (C::PostgresConnections, T::CausePostgresConnections, T::PostgresConnectionsAdvice),
+        PostgresDenied => (C::PostgresDenied, T::CausePostgresDenied, T::PostgresDeniedAdvice),
+        PostgresUnreachable => (C::PostgresUnreachable, T::CausePostgresUnreachable, T::PostgresUnreachableAdvice),
+        PostgresSlow => (C::PostgresSlow, T::CausePostgresSlow, T::PostgresSlowAdvice),
+        PostgresError => (C::PostgresError, T::CausePostgresError, T::PostgresErrorAdvice),
+        Starting => (C::Starting, T::CauseStarting, T::StartingAdvice),
+        Migrating => (C::Migrating, T::CauseMigrating, T::MigratingAdvice),
+        Overloaded => (C::Overloaded, T::CauseOverloaded, T::OverloadedAdvice),
+        ReadsOverloaded => (C::ReadsOverloaded, T::CauseOverloaded, T::ReadsOverloadedAdvice),
+        RedisFull => (C::RedisFull, T::CauseRedisFull, T::RedisFullAdvice),
+        RedisReadOnly => (C::RedisReadOnly, T::CauseRedisReadOnly, T::RedisReadOnlyAdvice),
+        RedisUnreachable => (C::RedisUnreachable, T::CauseRedisUnreachable, T::RedisUnreachableAdvice),
+        Internal => (C::Internal, T::CauseInternal, T::InternalAdvice),
     }
 }

@@ -1,0 +1,219 @@
+//! The kinds of notices: the code of each, its urgency, its harm, and the notices that it stands for.
+
+use judge_relay_protocol::named_enum;
+
+named_enum! {
+    /// Names a kind of notice for programs, so a released name never changes.
+    pub enum NoticeCode {
+        OutdatedServer = "outdated_server",
+        PostgresReadOnly = "postgres_read_only",
+        PostgresNoStandby = "postgres_no_standby",
+        PostgresDiskFull = "postgres_disk_full",
+        PostgresConnections = "postgres_connections",
+        PostgresDenied = "postgres_denied",
+        PostgresUnreachable = "postgres_unreachable",
+        PostgresSlow = "postgres_slow",
+        PostgresError = "postgres_error",
+        Overloaded = "overloaded",
+        ReadsOverloaded = "reads_overloaded",
+        Internal = "internal",
+        RedisFull = "redis_full",
+        RedisReadOnly = "redis_read_only",
+        RedisUnreachable = "redis_unreachable",
+        DnsFailing = "dns_failing",
+        DataLoss = "data_loss",
+        SeveralPrimaries = "several_primaries",
+        ServerBarred = "server_barred",
+        OriginalOrCopy = "original_or_copy",
+        DatabaseRights = "database_rights",
+        NewerPostgres = "newer_postgres",
+        SlotLosingWal = "slot_losing_wal",
+        SlotInactive = "slot_inactive",
+        SlotBehind = "slot_behind",
+        DeadRows = "dead_rows",
+        DiskFilling = "disk_filling",
+        DiskNearlyFull = "disk_nearly_full",
+        ArchiveStalled = "archive_stalled",
+        Starting = "starting",
+        Migrating = "migrating",
+        MigrationWaiting = "migration_waiting",
+        NoReplica = "no_replica",
+        OlderReplica = "older_replica",
+        ReplicaBlocked = "replica_blocked",
+        ActorFailing = "actor_failing",
+        GaugesMissing = "gauges_missing",
+        ControllerUnreachable = "controller_unreachable",
+        ControllerRejecting = "controller_rejecting",
+        ControllerSilent = "controller_silent",
+        ControllerFailing = "controller_failing",
+        ObserverFailing = "observer_failing",
+        JudgerFrozen = "judger_frozen",
+        DifferentJudgers = "different_judgers",
+        StandbyUnready = "standby_unready",
+        StandbyLost = "standby_lost",
+        LanguageMissing = "language_missing",
+        CallbacksBlocked = "callbacks_blocked",
+        ResultsUndelivered = "results_undelivered",
+        CallbackTestFailed = "callback_test_failed",
+        UpdatesMissing = "updates_missing",
+        NoJudger = "no_judger",
+        NothingStarts = "nothing_starts",
+        JudgersLost = "judgers_lost",
+        SandboxFailing = "sandbox_failing",
+        SandboxWarning = "sandbox_warning",
+        LanguageFailing = "language_failing",
+        LanguageWaiting = "language_waiting",
+        LanguageUnknown = "language_unknown",
+        JudgerBroken = "judger_broken",
+        CheckerFailing = "checker_failing",
+        SystemErrors = "system_errors",
+        DeadLetters = "dead_letters",
+        Quarantine = "quarantine",
+        LanePaused = "lane_paused",
+        BacklogOld = "backlog_old",
+        RejudgeCancelled = "rejudge_cancelled",
+        ComparisonWaiting = "comparison_waiting",
+        CutoverInFuture = "cutover_in_future",
+        WebhookFailing = "webhook_failing",
+        WebhookDisabled = "webhook_disabled",
+        WebhookPaused = "webhook_paused",
+        WebhookParked = "webhook_parked",
+        ConsumerLag = "consumer_lag",
+    }
+}
+
+/// Whose verdicts are missing or late, worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Harm {
+    /// Nothing is judged, or submissions are refused or lost.
+    Everyone,
+    /// Nothing is judged in a lane of live submissions.
+    Lane,
+    /// New submissions keep being affected.
+    Many,
+    /// Some submissions wait for an operator, or a little capacity is missing.
+    Few,
+    /// No contestant notices it yet.
+    Nobody,
+}
+
+/// How a notice is ranked and folded.
+pub(super) struct Rule {
+    pub is_urgent: bool,
+    pub harm: Harm,
+    /// People see this notice instead of those. A cycle would hide a whole incident.
+    pub stands_for: &'static [NoticeCode],
+}
+
+impl NoticeCode {
+    /// The code that raises a notice says whether the case [is severe](super::Notice::severe_if).
+    pub(super) fn rule(self, is_severe: bool) -> Rule {
+        use Harm::*;
+        use NoticeCode::*;
+        let urgent = |harm, stands_for: &'static [Self]| Rule { is_urgent: true, harm, stands_for };
+        let note = |harm, stands_for: &'static [Self]| Rule { is_urgent: false, harm, stands_for };
+        match self {
+            // The stores
+            OutdatedServer => urgent(Everyone, &[PostgresUnreachable, PostgresSlow, ActorFailing, GaugesMissing]),
+            PostgresDiskFull => urgent(Everyone, &[DiskFilling, DiskNearlyFull, PostgresSlow, ActorFailing]),
+            PostgresUnreachable | PostgresReadOnly | PostgresNoStandby | PostgresConnections => {
+                urgent(Everyone, &[PostgresSlow, ActorFailing, GaugesMissing, ConsumerLag, ResultsUndelivered])
+            }
+            PostgresSlow | PostgresDenied => urgent(Everyone, &[ActorFailing, GaugesMissing]),
+            RedisUnreachable | RedisFull | RedisReadOnly => {
+                urgent(Everyone, &[ActorFailing, GaugesMissing, ConsumerLag])
+            }
+            PostgresError | Overloaded | Internal | DataLoss => urgent(Everyone, &[]),
+            ReadsOverloaded => note(Many, &[]),
+            SeveralPrimaries => urgent(Everyone, &[ServerBarred]),
+            DnsFailing | ServerBarred | DatabaseRights | NewerPostgres => note(Nobody, &[]),
+            DiskFilling => urgent(Many, &[]),
+            SlotLosingWal => note(Nobody, &[SlotInactive]),
+            SlotInactive => note(Nobody, &[SlotBehind]),
+            SlotBehind | DeadRows | DiskNearlyFull | ArchiveStalled => note(Nobody, &[]),
+            // The replicas
+            NoReplica | OriginalOrCopy => urgent(Everyone, &[ConsumerLag]),
+            Starting | Migrating if is_severe => urgent(Everyone, &[ConsumerLag]),
+            Starting | Migrating => note(Nobody, &[ConsumerLag]),
+            MigrationWaiting if is_severe => urgent(Everyone, &[Migrating, NoReplica]),
+            MigrationWaiting => note(Nobody, &[Migrating, NoReplica]),
+            OlderReplica | ReplicaBlocked => urgent(Many, &[]),
+            ActorFailing if is_severe => urgent(Many, &[]),
+            ActorFailing | GaugesMissing => note(Nobody, &[]),
+            // The judge and its callbacks
+            ControllerUnreachable | ControllerRejecting => urgent(
+                Everyone,
+                &[
+                    NoJudger,
+                    NothingStarts,
+                    JudgersLost,
+                    StandbyLost,
+                    StandbyUnready,
+                    JudgerBroken,
+                    SystemErrors,
+                    LanguageWaiting,
+                    ResultsUndelivered,
+                ],
+            ),
+            ControllerSilent => urgent(Everyone, &[NothingStarts, ResultsUndelivered, CallbackTestFailed]),
+            ControllerFailing => urgent(Everyone, &[]),
+            JudgerFrozen => urgent(Everyone, &[ControllerSilent, NothingStarts]),
+            CallbacksBlocked => {
+                urgent(Everyone, &[ControllerSilent, NothingStarts, ResultsUndelivered, CallbackTestFailed])
+            }
+            NothingStarts => urgent(Everyone, &[ResultsUndelivered, CallbackTestFailed]),
+            ResultsUndelivered => urgent(Many, &[CallbackTestFailed]),
+            UpdatesMissing => note(Few, &[]),
+            ObserverFailing | CallbackTestFailed => note(Nobody, &[]),
+            // Its judgers, sandboxes and languages
+            NoJudger => {
+                urgent(Everyone, &[ControllerSilent, JudgersLost, LanguageWaiting, SandboxFailing, LanguageFailing])
+            }
+            DifferentJudgers | JudgerBroken => urgent(Many, &[]),
+            JudgersLost => note(if is_severe { Many } else { Few }, &[]),
+            SandboxFailing => note(Few, &[JudgersLost]),
+            StandbyUnready => note(Nobody, &[StandbyLost]),
+            LanguageMissing if is_severe => urgent(Many, &[]),
+            LanguageMissing | StandbyLost | SandboxWarning => note(Nobody, &[]),
+            LanguageWaiting if is_severe => urgent(Many, &[SandboxFailing]),
+            LanguageWaiting | LanguageFailing | LanguageUnknown | SystemErrors => note(Few, &[]),
+            CheckerFailing => urgent(Many, &[SystemErrors, DeadLetters]),
+            // Waiting work
+            DeadLetters | Quarantine => urgent(Few, &[]),
+            // An operator has chosen the pause, so it must not change the exit code of `status`.
+            LanePaused => note(Lane, &[]),
+            BacklogOld if is_severe => urgent(Lane, &[]),
+            BacklogOld => note(Many, &[]),
+            RejudgeCancelled | ComparisonWaiting => note(Few, &[]),
+            CutoverInFuture => note(Nobody, &[]),
+            // Consumers of events
+            WebhookFailing => urgent(Many, &[WebhookPaused, WebhookParked, ConsumerLag]),
+            WebhookDisabled if is_severe => urgent(Many, &[WebhookPaused, WebhookParked, ConsumerLag]),
+            WebhookDisabled => note(Nobody, &[WebhookPaused, WebhookParked, ConsumerLag]),
+            WebhookPaused => note(Few, &[ConsumerLag]),
+            WebhookParked => note(Few, &[]),
+            ConsumerLag => note(Nobody, &[]),
+        }
+    }
+
+    /// Whether it is the reason for a notice that stands for it. That notice then quotes its text.
+    pub(super) const fn is_reason(self) -> bool {
+        matches!(self, Self::SandboxFailing | Self::LanguageFailing | Self::CallbackTestFailed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_notice_stands_for_itself() {
+        fn follow(path: &[NoticeCode]) {
+            for next in [false, true].into_iter().flat_map(|is_severe| path[0].rule(is_severe).stands_for) {
+                assert!(!path.contains(next), "{next} in {path:?}");
+                follow(&[&[*next], path].concat());
+            }
+        }
+        NoticeCode::ALL.into_iter().for_each(|code| follow(&[code]));
+    }
+}
