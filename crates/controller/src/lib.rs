@@ -18,6 +18,7 @@ use hyper::header::{DATE, HeaderMap, RETRY_AFTER};
 use judge_relay_config::Config;
 use judge_relay_http_client::{ExchangeError, HttpClient, read_whole, send, trusted_client, trusted_client_at};
 use judge_relay_protocol::controller::answer::{Answer, Forbidden, Latency, RequestFault, Response};
+use judge_relay_protocol::controller::refusal::{REFUSAL_HEADER, RefusalCode};
 use judge_relay_protocol::controller::report::read_judger_status;
 use judge_relay_protocol::heng::request::with_callback_urls;
 use judge_relay_protocol::heng::signing::{Credentials, Unsigned};
@@ -310,6 +311,8 @@ impl Controller {
         let response = send(&self.client()?, request, body.to_owned(), timeout).await?;
         self.learn_clock(response.headers());
         let (status, retry_after) = (response.status().as_u16(), retry_after(response.headers()));
+        let refusal = response.headers().get(REFUSAL_HEADER);
+        let refusal = refusal.map(|code| code.to_str().unwrap_or_default().parse().unwrap_or(RefusalCode::Invalid));
         let is_judger = response.headers().contains_key(START_ID_HEADER);
         // Other answers may come from a proxy while the judger is down.
         if is_judger || matches!(status, 201 | 400) {
@@ -320,7 +323,7 @@ impl Controller {
             201 => Bytes::new(),
             _ => read_whole(response.into_body(), ANSWER_BYTES_MAX, config.timeout).await.unwrap_or_default(),
         };
-        Ok((Response { status, text: storable(&body), retry_after }, body))
+        Ok((Response { status, text: storable(&body), retry_after, refusal }, body))
     }
 
     fn client(&self) -> Result<HttpClient, ExchangeError> {

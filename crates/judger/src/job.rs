@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use judge_relay_protocol::JudgeId;
 use judge_relay_protocol::callback_url::{files_beside, submission_in};
+use judge_relay_protocol::controller::refusal::RefusalCode;
 use judge_relay_protocol::job::{Check, File, Job, JuryProgram, Program};
 use judge_relay_protocol::problem::icpc::Comparison;
 use judge_relay_protocol::problem::{Convention, scoring};
@@ -26,6 +27,20 @@ pub struct AdmittedJob {
     pub log_ids: LogIds,
     /// When the job's rejudge was requested, or slightly later. `None` if it is no rejudge.
     pub rejudged_at: Option<Instant>,
+}
+
+/// Why the judger does not take a job.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub struct InvalidJob {
+    pub code: RefusalCode,
+    pub message: String,
+}
+
+impl From<String> for InvalidJob {
+    fn from(message: String) -> InvalidJob {
+        InvalidJob { code: RefusalCode::Invalid, message }
+    }
 }
 
 /// The fields of the log lines about a job, in the form that the service logs.
@@ -65,7 +80,7 @@ impl Role {
 
 impl AdmittedJob {
     /// An error names its field as heng's request does, because users write only that form themselves.
-    pub fn new(spec: Job, languages: &Languages) -> Result<AdmittedJob, String> {
+    pub fn new(spec: Job, languages: &Languages) -> Result<AdmittedJob, InvalidJob> {
         scoring::validate(&spec.groups, spec.cases.len())?;
         spec.named_files.validate()?;
         let user = AdmittedProgram::new(Role::User, &spec.program, languages)?;
@@ -80,12 +95,16 @@ impl AdmittedJob {
                 icpc_comparison = Some(Comparison::parse(arguments).map_err(invalid)?);
             }
             Check::CmsComparison => icpc_comparison = Some(Comparison::of_cms()),
-            Check::None if interactor.is_none() => return Err("check must not be none without an interactor".into()),
+            Check::None if interactor.is_none() => {
+                return Err("check must not be none without an interactor".to_owned().into());
+            }
             Check::None | Check::HengComparison => {}
         }
         let is_icpc_interactor = interactor.as_ref().is_some_and(|jury| jury.convention == Convention::Icpc);
         if is_icpc_interactor && !matches!(spec.check, Check::None) {
-            return Err("check must be none, because an interactor of the convention icpc writes no file".into());
+            return Err("check must be none, because an interactor of the convention icpc writes no file"
+                .to_owned()
+                .into());
         }
         let update_url = callback_url("update", &spec.callbacks.update)?;
         let finish_url = callback_url("finish", &spec.callbacks.finish)?;
@@ -120,34 +139,43 @@ impl AdmittedJob {
 }
 
 impl AdmittedProgram {
-    fn new(role: Role, spec: &Program, languages: &Languages) -> Result<AdmittedProgram, String> {
+    fn new(role: Role, spec: &Program, languages: &Languages) -> Result<AdmittedProgram, InvalidJob> {
         if let Some(included) = &spec.included {
             included.validate().map_err(|error| error.to_string())?;
         }
         if let Some(files) = &spec.further_files {
             let File::Text(source) = &spec.source else {
-                return Err("a source with further files must be text".into());
+                return Err("a source with further files must be text".to_owned().into());
             };
             if let Some(problem) = files.problems(&spec.language, source).first() {
-                return Err(format!("{} {problem}", problem.field()));
+                return Err(format!("{} {problem}", problem.field()).into());
             }
         }
-        let recipe = languages.recipe(spec).map_err(|error| format!("judge.{}.environment.{error}", role.field()))?;
+        let recipe = languages.recipe(spec).map_err(|error| {
+            let is_known = languages.find(&spec.language).is_some();
+            let code = if is_known { RefusalCode::Invalid } else { RefusalCode::LanguageNotOffered };
+            InvalidJob { code, message: format!("judge.{}.environment.{error}", role.field()) }
+        })?;
         Ok(AdmittedProgram { role, spec: spec.clone(), recipe, convention: Convention::Heng, arguments: Vec::new() })
     }
 
-    fn jury(role: Role, jury: &JuryProgram, languages: &Languages) -> Result<AdmittedProgram, String> {
+    fn jury(role: Role, jury: &JuryProgram, languages: &Languages) -> Result<AdmittedProgram, InvalidJob> {
         let program = AdmittedProgram::new(role, &jury.program, languages)?;
         if !program.recipe.language.can_check {
             let field = role.field();
             let name = &program.recipe.language.name;
-            return Err(format!("judge.{field}.environment.language {name} cannot check answers; use another one"));
+            return Err(
+                format!("judge.{field}.environment.language {name} cannot check answers; use another one").into()
+            );
         }
         Ok(AdmittedProgram { convention: jury.convention, arguments: jury.arguments.clone(), ..program })
     }
 }
 
-fn callback_url(name: &str, text: &str) -> Result<Url, String> {
+fn callback_url(name: &str, text: &str) -> Result<Url, InvalidJob> {
     let url = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-    url.ok_or_else(|| format!("callbackUrls.{name} must begin with http:// or https://"))
+    url.ok_or_else(|| InvalidJob {
+        code: RefusalCode::CallbackUrls,
+        message: format!("callbackUrls.{name} must begin with http:// or https://"),
+    })
 }

@@ -17,10 +17,6 @@ pub const KIND: &str = "judge-relay-judger";
 pub const START_ID_HEADER: &str = "x-judger-start-id";
 /// The header by which it says, in each answer, that it knows the ICPC rules. Other judges ignore the options that select them.
 pub const ICPC_HEADER: &str = "x-judger-icpc";
-/// The judger's refusal of a job has these words if it does not know the language.
-pub const UNKNOWN_LANGUAGE: &str = "is unknown to the judger";
-/// The refusal has these words if the language is [unused](KnownLanguage::is_unused).
-pub const UNUSED_LANGUAGE: &str = "is not installed in any sandbox";
 
 /// The query of [`ROUTE`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -252,6 +252,7 @@ async fn tenants_get_the_advice_of_an_outage_without_its_error_text() {
             status,
             text: json!({"message": message}).to_string(),
             retry_after: None,
+            refusal: None,
         })
     };
     for answer in [

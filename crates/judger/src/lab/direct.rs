@@ -52,5 +52,5 @@ fn admitted(request: &str, settings: &Settings) -> anyhow::Result<AdmittedJob> {
     let mut job =
         heng_request::into_job(&serde_json::from_str(request)?, Origin::default()).map_err(anyhow::Error::msg)?;
     job.callbacks = Callbacks { update: UNUSED_URL.to_owned(), finish: UNUSED_URL.to_owned() };
-    AdmittedJob::new(job, &settings.languages).map_err(anyhow::Error::msg)
+    Ok(AdmittedJob::new(job, &settings.languages)?)
 }

@@ -13,8 +13,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context, bail, ensure};
+use judge_relay_protocol::controller::refusal::UNKNOWN_LANGUAGE;
 use judge_relay_protocol::job::{Defaults, File, Program};
-use judge_relay_protocol::judger_status::UNKNOWN_LANGUAGE;
 use judge_relay_protocol::problem::stored::LanguageOptions;
 use regex_lite::Regex;
 use serde_json::Value;

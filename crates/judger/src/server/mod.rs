@@ -14,6 +14,7 @@ use actix_web::middleware::DefaultHeaders;
 use actix_web::{App, HttpRequest, HttpResponse, HttpServer, ResponseError, web};
 use farewell::Farewell;
 use guard::Guard;
+use judge_relay_protocol::controller::refusal::{REFUSAL_HEADER, RefusalCode};
 use judge_relay_protocol::heng::json::{Violation, stringify};
 use judge_relay_protocol::heng::request::{Expected, validate};
 use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials};
@@ -30,7 +31,7 @@ use crate::actors::Actors;
 use crate::actors::callback_sender::{ListUndelivered, ProbeService};
 use crate::actors::job_scheduler::{GetStatus, IsDraining, Refusal, Submit, Withdraw};
 use crate::heng_request;
-use crate::job::AdmittedJob;
+use crate::job::{AdmittedJob, InvalidJob};
 use crate::metrics::{self, Counter};
 use crate::settings::Settings;
 
@@ -54,15 +55,18 @@ pub struct Api {
 struct Rejection {
     status: u16,
     message: Value,
+    /// Sent with the status 400.
+    code: RefusalCode,
 }
 
 impl Rejection {
     fn new(status: u16, message: impl Into<Value>) -> Rejection {
-        Rejection { status, message: message.into() }
+        Rejection { status, message: message.into(), code: RefusalCode::Invalid }
     }
 
-    fn invalid(problem: String) -> Rejection {
-        Rejection::new(400, vec![problem])
+    fn invalid(problem: impl Into<InvalidJob>) -> Rejection {
+        let InvalidJob { code, message } = problem.into();
+        Rejection { code, ..Rejection::new(400, vec![message]) }
     }
 
     fn not_now() -> Rejection {
@@ -76,6 +80,8 @@ impl ResponseError for Rejection {
         let mut response = HttpResponse::build(status);
         if status == StatusCode::SERVICE_UNAVAILABLE {
             response.insert_header((RETRY_AFTER, 1));
+        } else if status == StatusCode::BAD_REQUEST {
+            response.insert_header((REFUSAL_HEADER, self.code.as_str()));
         }
         response.json(json!({"statusCode": self.status, "message": self.message, "error": status.canonical_reason()}))
     }
@@ -115,9 +121,12 @@ impl Api {
         if !matches!(is_draining, Ok(Ok(false))) {
             return Err(Rejection::not_now());
         }
-        let problems: Vec<_> = validate(&body, Expected::Present).iter().map(Violation::controller_message).collect();
+        let problems = validate(&body, Expected::Present);
         if !problems.is_empty() {
-            return Err(Rejection::new(400, problems));
+            let is_of_callbacks = problems.iter().all(|problem| problem.path.starts_with("$.callbackUrls."));
+            let code = if is_of_callbacks { RefusalCode::CallbackUrls } else { RefusalCode::Invalid };
+            let messages: Vec<String> = problems.iter().map(Violation::controller_message).collect();
+            return Err(Rejection { code, ..Rejection::new(400, messages) });
         }
         let body: Value = serde_json::from_str(&stringify(&body))
             .map_err(|error| Rejection::invalid(format!("the request cannot be read: {error}")))?;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::Availability;
+use super::refusal::RefusalCode;
 
 /// The longest `Retry-After` that is honoured.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
@@ -40,6 +41,8 @@ pub struct Response {
     pub text: String,
     /// Its `Retry-After` header.
     pub retry_after: Option<Duration>,
+    /// The code in its header, if the judge sends one.
+    pub refusal: Option<RefusalCode>,
 }
 
 impl Response {
@@ -51,6 +54,10 @@ impl Response {
     /// The controller's list of invalid fields. A proxy's 400 has none.
     fn invalid_fields(&self) -> Vec<String> {
         if self.status == 400 { serde_json::from_value(self.message()).unwrap_or_default() } else { Vec::new() }
+    }
+
+    fn refusal_code(&self) -> RefusalCode {
+        self.refusal.unwrap_or_else(|| RefusalCode::from_text(&self.text, &self.invalid_fields()))
     }
 
     /// The path that the controller saw, from its `Cannot POST /path`.
@@ -101,12 +108,16 @@ impl RequestFault {
 
     /// The summary, as it is known once the fault has lasted this long.
     pub fn summary_after(&self, lasted: Duration) -> Option<&str> {
-        if self.cause == KEY_OR_REDIS { Some(self.cause_after(lasted)) } else { self.summary.as_deref() }
+        if self.is_unknown_key(lasted) { Some(UNKNOWN_KEY) } else { self.summary.as_deref() }
     }
 
     /// The cause, as it is known once the fault has lasted this long.
     pub fn cause_after(&self, lasted: Duration) -> &str {
-        if self.cause == KEY_OR_REDIS && lasted > REDIS_OUTAGE_MAX { UNKNOWN_KEY } else { &self.cause }
+        if self.is_unknown_key(lasted) { UNKNOWN_KEY } else { &self.cause }
+    }
+
+    fn is_unknown_key(&self, lasted: Duration) -> bool {
+        self.status == Some(500) && lasted > REDIS_OUTAGE_MAX
     }
 }
 
@@ -123,6 +134,8 @@ pub enum SendOutcome {
     Failed(String),
     /// The request is invalid and would be refused again. The submission is parked.
     Refused(String),
+    /// The same, because the judger does not offer its language.
+    LanguageNotOffered(String),
 }
 
 impl SendOutcome {
@@ -130,7 +143,11 @@ impl SendOutcome {
     pub fn message(&self) -> Option<&str> {
         match self {
             Self::Accepted => None,
-            Self::Unknown(text) | Self::Unavailable(text) | Self::Failed(text) | Self::Refused(text) => Some(text),
+            Self::Unknown(text)
+            | Self::Unavailable(text)
+            | Self::Failed(text)
+            | Self::Refused(text)
+            | Self::LanguageNotOffered(text) => Some(text),
         }
     }
 
@@ -167,16 +184,12 @@ impl Answer {
             Answer::Rejected(Response { status: 429, .. } | Response { status: 503, retry_after: Some(_), .. }) => {
                 self.fault_of_check()
             }
-            Answer::Rejected(response) => {
-                let fields = response.invalid_fields();
+            Answer::Rejected(response) if response.refusal_code() == RefusalCode::CallbackUrls => {
                 let summary = "400: the judge refuses the callback URLs. Correct BASE_URL";
-                let cause = format!("400: {}. Correct BASE_URL", fields.first()?);
-                fields
-                    .iter()
-                    .all(|field| field.starts_with("callbackUrls."))
-                    .then(|| RequestFault::new(Availability::Rejecting, summary).quoting(&cause))
+                let cause = format!("400: {}. Correct BASE_URL", response.invalid_fields().first()?);
+                Some(RequestFault::new(Availability::Rejecting, summary).quoting(&cause))
             }
-            Answer::Accepted | Answer::Unknown { .. } => None,
+            Answer::Accepted | Answer::Rejected(_) | Answer::Unknown { .. } => None,
         }
     }
 
@@ -227,6 +240,11 @@ impl Answer {
             Answer::Accepted => SendOutcome::Accepted,
             Answer::NotSent(why) => SendOutcome::Unavailable(why),
             Answer::Unknown { why, .. } => SendOutcome::Unknown(why),
+            Answer::Rejected(response)
+                if response.status == 400 && response.refusal_code() == RefusalCode::LanguageNotOffered =>
+            {
+                SendOutcome::LanguageNotOffered(response.text)
+            }
             Answer::Rejected(Response { status: 400 | 413, text, .. }) if !text.is_empty() => {
                 SendOutcome::Refused(text)
             }

@@ -8,6 +8,7 @@ pub mod limit;
 pub mod lost;
 pub mod lost_judgers;
 pub mod places;
+pub mod refusal;
 pub mod report;
 pub mod roster;
 pub mod starts;

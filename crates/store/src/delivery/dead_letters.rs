@@ -13,7 +13,8 @@ use super::transitions::{Park, park_with};
 use crate::schema::dead_letters;
 use crate::{Pool, StoreResult};
 
-/// The summary of a dead letter whose submission names a language that the judger does not offer.
+/// The summary of a dead letter whose submission names a language that the judger does not offer. It is the stored
+/// key by which the status counts them, also in rows of earlier releases, so it must not be reworded.
 pub(crate) const LANGUAGE_NOT_OFFERED: &str = "the judger does not offer the language";
 
 /// An item that cannot be processed and is to be dead-lettered.

@@ -442,6 +442,6 @@ fn outcome_name(outcome: &SendOutcome) -> &'static str {
         SendOutcome::Accepted => "accepted",
         SendOutcome::Unknown(_) => "ambiguous",
         SendOutcome::Unavailable(_) => "door",
-        SendOutcome::Failed(_) | SendOutcome::Refused(_) => "refused",
+        SendOutcome::Failed(_) | SendOutcome::Refused(_) | SendOutcome::LanguageNotOffered(_) => "refused",
     }
 }

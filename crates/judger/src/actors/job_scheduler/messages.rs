@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::sandbox_state::SandboxState;
 use super::{JobScheduler, OpenJob, UNRESOLVED};
 use crate::actors::sandbox_monitor::lookup::{FoundSandbox, Sandboxes};
-use crate::job::AdmittedJob;
+use crate::job::{AdmittedJob, InvalidJob};
 use crate::judging::{PassedTest, Runner};
 use crate::languages::Language;
 use crate::metrics::Counter;
@@ -36,7 +36,7 @@ pub enum Refusal {
     /// The judger is draining or full.
     NotNow,
     /// No sandbox can judge the request, for this reason.
-    Language(String),
+    Language(InvalidJob),
 }
 
 impl Handler<Submit> for JobScheduler {

@@ -31,7 +31,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::callback_sender::{Callback, CallbackSender};
-use crate::job::AdmittedJob;
+use crate::job::{AdmittedJob, InvalidJob};
 use crate::judging::{Output, Step, StepError, deciding_kind, system_error};
 use crate::metrics::Counter;
 use crate::scheduling::{JobNumber, Schedule};
@@ -172,14 +172,14 @@ impl JobScheduler {
     }
 
     /// Why no sandbox can judge the job. `None` as long as one of them might, after its test or its return.
-    fn refusal(&self, job: &AdmittedJob) -> Option<String> {
-        let reasons: Option<Vec<String>> = self.sandboxes.values().map(|state| state.refusal(job)).collect();
+    fn refusal(&self, job: &AdmittedJob) -> Option<InvalidJob> {
+        let reasons: Option<Vec<_>> = self.sandboxes.values().map(|state| state.refusal(job)).collect();
         reasons?.pop().filter(|_| self.unresolved.is_empty())
     }
 
     /// Ends the jobs that were accepted before their language failed. The service's next attempt is refused.
     fn finish_hopeless(&mut self, ctx: &mut Context<Self>) {
-        let failure = |job: &AdmittedJob| Some(system_error(&job.spec, &self.refusal(job)?));
+        let failure = |job: &AdmittedJob| Some(system_error(&job.spec, &self.refusal(job)?.message));
         let hopeless = self.jobs.iter().filter_map(|(number, open)| Some((*number, failure(open.job())?)));
         for (number, finish) in hopeless.collect::<Vec<_>>() {
             self.finish(number, finish, ctx);

@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use judge_relay_protocol::judger_status::{FailedLanguage, SandboxStatus, UNUSED_LANGUAGE};
+use judge_relay_protocol::controller::refusal::{RefusalCode, UNUSED_LANGUAGE};
+use judge_relay_protocol::judger_status::{FailedLanguage, SandboxStatus};
 use log::Level;
 use tokio::time::Instant;
 
 use super::lending::Lending;
 use super::probes::Probe;
-use crate::job::AdmittedJob;
+use crate::job::{AdmittedJob, InvalidJob};
 use crate::judging::{PassedTest, Runner};
 use crate::languages::Language;
 
@@ -145,17 +146,21 @@ impl SandboxState {
     }
 
     /// Why it will not judge the job, beginning with the field. A language that has worked here is worth waiting for.
-    pub fn refusal(&self, job: &AdmittedJob) -> Option<String> {
+    pub fn refusal(&self, job: &AdmittedJob) -> Option<InvalidJob> {
         job.programs().find_map(|program| {
             let role = program.role.field();
             let language = &program.recipe.language.name;
             let reason = self.failure(language).filter(|_| !self.has_worked(language))?;
-            let state = if program.recipe.language.is_optional { UNUSED_LANGUAGE } else { "works in no sandbox" };
-            Some(format!(
+            let (code, state) = match program.recipe.language.is_optional {
+                true => (RefusalCode::LanguageNotOffered, UNUSED_LANGUAGE),
+                false => (RefusalCode::Invalid, "works in no sandbox"),
+            };
+            let message = format!(
                 "judge.{role}.environment.language {language} failed its self-test, and {state} that could judge this \
                  request; install its toolchain. In {}, {reason}",
                 self.name
-            ))
+            );
+            Some(InvalidJob { code, message })
         })
     }
 

@@ -9,6 +9,7 @@ use super::answer::{Answer, Latency, Response, SendOutcome};
 use super::failures::{CheckedSubmission, FailedChecker, JudgeFailure};
 use super::limit::{Bounds, Room, Start, Unstarted};
 use super::lost::{Lost, Watch};
+use super::refusal::RefusalCode;
 use super::report::{SystemStatus, read_judger_status};
 use super::*;
 use crate::{SubmissionId, Verdict};
@@ -28,7 +29,7 @@ fn down() -> RequestFault {
 }
 
 fn rejected(status: u16, text: &str) -> Answer {
-    Answer::Rejected(Response { status, text: text.to_owned(), retry_after: None })
+    Answer::Rejected(Response { status, text: text.to_owned(), retry_after: None, refusal: None })
 }
 
 /// Does this system error count?
@@ -97,6 +98,19 @@ fn the_check_decides_whose_fault_an_answer_is() {
     assert!(rejected(504, "x").outcome(Some(&key)).is_in_flight(), "the job may be queued");
     assert!(rejected(400, r#"{"message":["callbackUrls.update must be an URL address"]}"#).evident_fault().is_some());
     assert!(rejected(400, r#"{"message":["test.policy must be a valid enum value"]}"#).evident_fault().is_none());
+}
+
+#[test]
+fn the_text_of_a_refusal_counts_only_without_a_code() {
+    let is_for_language = |refusal, text: &str| {
+        let response = Response { status: 400, text: text.to_owned(), retry_after: None, refusal };
+        matches!(Answer::Rejected(response).outcome(None), SendOutcome::LanguageNotOffered(_))
+    };
+    assert!(is_for_language(Some(RefusalCode::LanguageNotOffered), "reworded") && !is_for_language(None, "reworded"));
+    for of_older_judger in ["cobol is unknown to the judger", "go is not installed in any sandbox"] {
+        assert!(is_for_language(None, of_older_judger), "{of_older_judger}");
+        assert!(!is_for_language(Some(RefusalCode::Invalid), of_older_judger));
+    }
 }
 
 #[test]

@@ -6,7 +6,6 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::limit::Start;
 use judge_relay_protocol::controller::{Time, elapsed};
-use judge_relay_protocol::judger_status::{UNKNOWN_LANGUAGE, UNUSED_LANGUAGE};
 use judge_relay_protocol::retry::{Retry, RetryPlace};
 use judge_relay_protocol::submission::AttemptState;
 use judge_relay_protocol::{Generation, JudgeId, OutboxCause, SubmissionId};
@@ -84,7 +83,10 @@ async fn record_failed(
 ) -> StoreResult<()> {
     let (ids, judge_ids): (Vec<Uuid>, Vec<Uuid>) = sent.iter().map(|sent| (sent.submission.0, sent.judge_id.0)).unzip();
     lock_submissions(&ids).execute(connection).await?;
-    let is_refused = |sent: &Sent| matches!(sent.outcome, SendOutcome::Refused(_)) && sent.http_status == Some(400);
+    let is_refused = |sent: &Sent| {
+        matches!(sent.outcome, SendOutcome::Refused(_) | SendOutcome::LanguageNotOffered(_))
+            && sent.http_status == Some(400)
+    };
     let defers = sent.iter().any(|sent| is_refused(sent)) && controller::awaits_languages(connection).await?;
     let is_deferred = |sent: &Sent| defers && is_refused(sent);
     let reason = |sent: &&Sent| {
@@ -131,7 +133,7 @@ async fn record_failed(
 
 fn park(sent: &Sent) -> Park {
     let message = sent.outcome.message().unwrap_or_default();
-    let is_for_language = message.contains(UNKNOWN_LANGUAGE) || message.contains(UNUSED_LANGUAGE);
+    let is_for_language = matches!(sent.outcome, SendOutcome::LanguageNotOffered(_));
     let (cause_class, summary) = match sent.http_status {
         Some(status) if is_for_language => (format!("refused_{status}"), LANGUAGE_NOT_OFFERED),
         Some(status) => (format!("refused_{status}"), "the judge refused the request"),
