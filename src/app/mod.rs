@@ -271,7 +271,7 @@ async fn give_back_and_leave(engine: &Engine) {
                     "cannot release the pending entries of {destination}; another replica will take them over: \
                      {error}"
                 );
-                if matches!(error, StreamError::Unavailable(_)) {
+                if matches!(error, StreamError::Unavailable { .. }) {
                     break;
                 }
             }

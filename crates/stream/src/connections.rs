@@ -12,12 +12,13 @@ use bb8::ManageConnection;
 use futures_util::future::join_all;
 use judge_relay_base::dns::{Dns, DnsFault};
 use judge_relay_base::stale_connections::monotonic_ms;
+use judge_relay_protocol::health::HealthCause;
 use redis::aio::{ConnectionLike, MultiplexedConnection};
 use redis::{Cmd, ConnectionInfo, Pipeline, RedisFuture, RedisResult, Value};
 
 use super::address::{Address, Route, tcp, with_password};
 use super::diagnosis::explain;
-use super::error::{NO_WRITES, unless_forbidden};
+use super::error::{NO_WRITES, StreamError, cause_of, unless_forbidden};
 use super::scripts;
 use super::sentinel::{Master, Sentinels};
 use super::transport::{self, Driver};
@@ -50,7 +51,19 @@ struct Known {
     master: Option<Master>,
     master_asked_at: u64,
     /// The error of the last connection attempt; bb8 itself only reports a timeout.
-    failure: Option<String>,
+    failure: Option<Failure>,
+}
+
+#[derive(Clone)]
+struct Failure {
+    cause: HealthCause,
+    message: String,
+}
+
+impl From<String> for Failure {
+    fn from(message: String) -> Failure {
+        Failure { cause: HealthCause::RedisUnreachable, message }
+    }
 }
 
 impl Connections {
@@ -70,10 +83,12 @@ impl Connections {
     }
 
     /// Why the pool had no connection.
-    pub(super) fn failure(&self) -> String {
+    pub(super) fn failure(&self) -> StreamError {
         let unknown = "no answer in time; if Redis runs, check host, port and TLS (redis:// or rediss://) in REDIS_URL";
         let failure = self.known().failure.clone();
-        failure.or_else(|| Some(self.dns_faults().pop()?.to_string())).unwrap_or_else(|| unknown.to_owned())
+        let of_lookup = || self.dns_faults().pop().map_or(unknown.to_owned(), |fault| fault.to_string());
+        let Failure { cause, message } = failure.unwrap_or_else(|| of_lookup().into());
+        StreamError::Unavailable { cause, message: format!("no connection: {message}") }
     }
 
     pub(super) fn dns_faults(&self) -> Vec<DnsFault> {
@@ -121,7 +136,7 @@ impl Connections {
         drop(tokio::time::timeout(ASK_SENTINELS_LIMIT, self.server()).await);
     }
 
-    async fn open(&self) -> Result<Pooled, String> {
+    async fn open(&self) -> Result<Pooled, Failure> {
         let made_at = monotonic_ms();
         let (server, generation) = self.server().await?;
         let server = with_password(server, self.0.address.password_file.as_ref())?;
@@ -137,8 +152,11 @@ impl Connections {
         let (inner, driver) = tokio::time::timeout(CONNECT_LIMIT, exchange)
             .await
             .unwrap_or_else(|elapsed| Err(std::io::Error::from(elapsed).into()))
-            .map_err(|error| explain(&server, &error))?
-            .ok_or_else(|| format!("{}: the Sentinels name it as master, but it is a replica", server.addr()))?;
+            .map_err(|error| Failure { cause: cause_of(&error), message: explain(&server, &error) })?
+            .ok_or_else(|| Failure {
+                cause: HealthCause::RedisReadOnly,
+                message: format!("{}: the Sentinels name it as master, but it is a replica", server.addr()),
+            })?;
         Ok(Pooled {
             connection: Watched { inner, state: State::Ready },
             _driver: driver,

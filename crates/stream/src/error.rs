@@ -1,6 +1,7 @@
 //! Classifies Redis errors by the reaction that they need. It uses the error code, never the text.
 
 use judge_relay_base::stale_connections::StaleConnectionCheck;
+use judge_relay_protocol::health::HealthCause;
 use redis::{RedisError, RedisResult};
 
 /// The error codes of a server that was demoted in a failover.
@@ -16,14 +17,25 @@ const NO_GROUP: &str = "NOGROUP";
 #[derive(Debug, thiserror::Error)]
 pub enum StreamError {
     /// Redis did not answer, or refused for a reason of its own. It may have happened; try again later.
-    #[error("Redis is unavailable: {0}")]
-    Unavailable(String),
+    #[error("Redis is unavailable: {message}")]
+    Unavailable {
+        /// What the status reports.
+        cause: HealthCause,
+        message: String,
+    },
     /// The stream or its group is gone: record the loss, create it, make the lost work due again.
     #[error("stream {0} or its group is missing")]
     Missing(String),
     /// The stream has reached its size limit.
     #[error("stream {0} is full")]
     Full(String),
+}
+
+impl StreamError {
+    /// There is no connection, or no answer.
+    pub fn unreachable(message: impl Into<String>) -> StreamError {
+        StreamError::Unavailable { cause: HealthCause::RedisUnreachable, message: message.into() }
+    }
 }
 
 /// The result of a stream operation.
@@ -47,6 +59,7 @@ pub(super) fn unless_forbidden<T>(answer: RedisResult<T>) -> RedisResult<Option<
 /// A failed pipeline has no code of its own. A missing group in any of its commands takes precedence.
 pub(super) fn classify(error: RedisError, key: &str) -> StreamError {
     let message = error.to_string();
+    let cause = cause_of(&error);
     let code = error.code().map(str::to_owned).or_else(|| {
         let failures = error.into_server_errors()?;
         failures.iter().for_each(|(_, failure)| note_code(failure.code()));
@@ -55,6 +68,15 @@ pub(super) fn classify(error: RedisError, key: &str) -> StreamError {
     note_code(code.as_deref().unwrap_or_default());
     match code.as_deref() {
         Some(NO_GROUP) => StreamError::Missing(key.to_owned()),
-        _ => StreamError::Unavailable(message),
+        _ => StreamError::Unavailable { cause, message },
+    }
+}
+
+/// What the status reports for an error.
+pub(super) fn cause_of(error: &RedisError) -> HealthCause {
+    match error.code() {
+        Some("OOM") => HealthCause::RedisFull,
+        Some("READONLY" | "MASTERDOWN" | "NOREPLICAS" | "MISCONF") => HealthCause::RedisReadOnly,
+        _ => HealthCause::RedisUnreachable,
     }
 }

@@ -2,6 +2,7 @@
 //! and may lose the newest entries. The callers decide how to react.
 
 use judge_relay_protocol::Destination;
+use judge_relay_protocol::health::HealthCause;
 use uuid::Uuid;
 
 use super::diagnosis::{field, report};
@@ -12,7 +13,8 @@ use super::{Connection, StreamError, StreamResult, Streams, scripts};
 async fn history_of(connection: &mut Connection<'_>) -> StreamResult<Option<String>> {
     let info = report(connection, "INFO", "replication").await?;
     if field(&info, "role") == Some("slave") {
-        return Err(StreamError::Unavailable("this server is a read only replica".to_owned()));
+        let message = "this server is a read only replica".to_owned();
+        return Err(StreamError::Unavailable { cause: HealthCause::RedisReadOnly, message });
     }
     Ok(field(&info, "master_replid").map(str::to_owned))
 }
@@ -44,7 +46,7 @@ impl Streams {
         let key = self.key(destination);
         let mut connection = self.connection().await?;
         if is_other(&mut connection, history).await? {
-            return Err(StreamError::Unavailable("its master has just changed".to_owned()));
+            return Err(StreamError::unreachable("its master has just changed"));
         }
         let mut pipeline = redis::pipe();
         for (id, _) in rows {

@@ -104,8 +104,7 @@ impl Streams {
 
     async fn connection(&self) -> StreamResult<Connection<'_>> {
         let connection = self.pool.here().get().await;
-        let mut connection = connection
-            .map_err(|_| StreamError::Unavailable(format!("no connection: {}", self.connections.failure())))?;
+        let mut connection = connection.map_err(|_| self.connections.failure())?;
         if let Some(patience) = self.patience {
             // Until it is taken from the pool again.
             connection.set_response_timeout(patience);

@@ -253,7 +253,7 @@ impl VerifierState {
         let buffer_finish = self.engine.streams.buffer_finish(finish, config.callbacks.buffered_max);
         let buffered = tokio::time::timeout(buffer_limit(config, finish.body.len()), buffer_finish)
             .await
-            .unwrap_or_else(|_| Err(StreamError::Unavailable("no answer".to_owned())));
+            .unwrap_or_else(|_| Err(StreamError::unreachable("no answer")));
         match buffered {
             Ok(()) => {
                 log::debug!(

@@ -67,7 +67,7 @@ async fn a_server_that_still_reads_its_data_is_unavailable_and_nothing_of_it_is_
         }
         match streams.missing(&Destination::of_lane("default")).await {
             Ok(missing) => assert_eq!(missing, None),
-            Err(StreamError::Unavailable(_)) => is_unavailable |= says_so,
+            Err(StreamError::Unavailable { .. }) => is_unavailable |= says_so,
             Err(other) => panic!("{other}"),
         }
         tokio::time::sleep(Duration::from_millis(5)).await;

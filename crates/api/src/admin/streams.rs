@@ -37,7 +37,7 @@ pub async fn list(call: Call<ReadStatus>) -> Reply {
     let reports = tokio::time::timeout(call.api.store_limit, stream_reports(&call.api.streams, &lanes)).await;
     let items = match reports {
         Ok(reports) => reports?,
-        Err(_) => return Err(StreamError::Unavailable("no answer in time".to_owned()).into()),
+        Err(_) => return Err(StreamError::unreachable("no answer in time").into()),
     };
     Ok(HttpResponse::Ok().json(StreamList { items }))
 }

@@ -25,9 +25,6 @@ const POSTGRES_CODES: [(HealthCause, &[&str]); 6] = [
     (HealthCause::PostgresUnreachable, &["57P"]),
 ];
 
-const REDIS_PHRASES: [(HealthCause, &[&str]); 2] =
-    [(HealthCause::RedisFull, &["maxmemory"]), (HealthCause::RedisReadOnly, &["replica", "misconf", "masterdown"])];
-
 /// The cause of an error of this pool.
 pub fn of_postgres(pool: &Pool, error: &StoreError) -> StoreFault {
     let cause = match error {
@@ -44,10 +41,8 @@ pub fn of_postgres(pool: &Pool, error: &StoreError) -> StoreFault {
 
 /// The cause of an error of Redis.
 pub fn of_redis(error: &StreamError) -> StoreFault {
-    let text = error.to_string();
-    let lower = text.to_lowercase();
-    let found = REDIS_PHRASES.iter().find(|(_, phrases)| phrases.iter().any(|phrase| lower.contains(phrase)));
-    fault(found.map_or(HealthCause::RedisUnreachable, |(cause, _)| *cause), &text)
+    let cause = if let StreamError::Unavailable { cause, .. } = error { *cause } else { HealthCause::RedisUnreachable };
+    fault(cause, &error.to_string())
 }
 
 fn fault(cause: HealthCause, detail: &str) -> StoreFault {

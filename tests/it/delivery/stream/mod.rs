@@ -247,8 +247,8 @@ async fn a_server_that_is_not_there_is_unavailable_and_never_missing() {
         response_limit: Duration::from_millis(200),
     };
     let streams = Streams::new("redis://127.0.0.1:1/0", &options).unwrap();
-    assert!(matches!(streams.append(&[event(1)], MINUTE).await, Err(StreamError::Unavailable(_))));
-    assert!(matches!(streams.missing(LANE).await, Err(StreamError::Unavailable(_))));
+    assert!(matches!(streams.append(&[event(1)], MINUTE).await, Err(StreamError::Unavailable { .. })));
+    assert!(matches!(streams.missing(LANE).await, Err(StreamError::Unavailable { .. })));
     let error = Streams::new("http://user:secret@host", &options).err().unwrap().to_string();
     assert!(!error.contains("secret"), "{error}");
 }
