@@ -16,7 +16,7 @@ const PROBE_LIMIT: Duration = Duration::from_secs(2);
 
 /// Runs a transaction. A panic counts as a refusal of its data.
 pub(super) async fn caught<T>(work: impl Future<Output = StoreResult<T>>) -> StoreResult<T> {
-    catch_item(work).await.unwrap_or_else(|panic| Err(StoreError::Refused(panic.to_string())))
+    catch_item(work).await.unwrap_or_else(|panic| Err(StoreError::refused(panic.to_string())))
 }
 
 /// The same with a time limit. Silence has no error code, so a test write then tells a locked row from an outage.

@@ -62,7 +62,9 @@ impl NotYet {
     /// A migration that PostgreSQL has refused stays pending, and shows no fault of the server.
     fn failed_migration(error: StoreError) -> NotYet {
         match error {
-            StoreError::Refused(message) => StoreError::Unavailable { cause: HealthCause::Migrating, message }.into(),
+            StoreError::Refused(why) => {
+                StoreError::Unavailable { cause: HealthCause::Migrating, message: why.message }.into()
+            }
             other => other.into(),
         }
     }

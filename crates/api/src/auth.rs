@@ -152,7 +152,7 @@ pub async fn holder(api: &Api, token: &str) -> Result<Caller, ApiError> {
 }
 
 fn caller_of(row: Token) -> Result<Caller, ApiError> {
-    let unknown = || StoreError::Refused(format!("token {:?} has a role this version does not know", row.name));
+    let unknown = || StoreError::refused(format!("token {:?} has a role this version does not know", row.name));
     let role = row.role.known().ok_or_else(unknown)?;
     Ok(Caller {
         name: row.name,

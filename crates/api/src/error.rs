@@ -11,10 +11,8 @@ use actix_web::{HttpResponse, HttpResponseBuilder};
 use judge_relay_operations::{InvalidField, OperationError};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::cursor::Cursor;
-use judge_relay_store::StoreError;
-use judge_relay_store::problems::deletion::DELETED;
-use judge_relay_store::problems::languages;
 use judge_relay_store::problems::runs::{OPEN_MAX, OPEN_OF_USER_MAX};
+use judge_relay_store::{OwnRule, RefusedRows, StoreError};
 use judge_relay_stream::StreamError;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -376,18 +374,16 @@ impl ResponseError for ApiError {
 impl From<StoreError> for ApiError {
     fn from(error: StoreError) -> Self {
         super::refusals::note_cause(&error);
-        // A new version dropped the language while a submission was being stored.
-        if let Some(why) = languages::refusal(error.message()) {
-            return ApiError::NotNow(why.to_owned());
-        }
         match error {
             _ if error.is_overload() => {
                 count_hit("queue");
                 ApiError::Overloaded
             }
             StoreError::Unavailable { .. } | StoreError::Temporary { .. } => ApiError::StoreUnavailable,
-            // The problem was deleted while a submission was being stored.
-            StoreError::Refused(cause) if cause.starts_with(DELETED) => ApiError::NotNow(DELETED.to_owned()),
+            // The problem was deleted, or dropped the language, while a submission was being stored.
+            StoreError::Refused(RefusedRows { rule: Some(OwnRule::Problem { reason }), .. }) => {
+                ApiError::NotNow(reason)
+            }
             StoreError::Refused(cause) => {
                 log::error!("a request was answered 500: {cause}");
                 ApiError::Internal

@@ -20,7 +20,7 @@ pub mod recovery;
 pub mod reports;
 pub mod upkeep;
 
-pub use db::error::{StoreError, StoreResult};
+pub use db::error::{OwnRule, RefusedRows, StoreError, StoreResult};
 pub use db::or_unknown::OrUnknown;
 pub use db::pool::{Connection, Pool};
 pub use judge_relay_schema as schema;

@@ -1,9 +1,7 @@
 //! Why an operation did nothing. Each front end turns this into its own status code or exit code.
 
-use judge_relay_store::StoreError;
 use judge_relay_store::audit::Answered;
-use judge_relay_store::problems::deletion::DELETED;
-use judge_relay_store::problems::languages;
+use judge_relay_store::{OwnRule, RefusedRows, StoreError};
 use uuid::Uuid;
 
 use crate::InvalidField;
@@ -43,12 +41,11 @@ impl OperationError {
 
 impl From<StoreError> for OperationError {
     fn from(error: StoreError) -> Self {
-        if let Some(why) = languages::refusal(error.message()) {
-            return OperationError::NotNow(why.to_owned());
-        }
         match error {
-            // A trigger refuses every request for a deleted problem, whichever action adds it.
-            StoreError::Refused(why) if why.starts_with(DELETED) => OperationError::NotNow(DELETED.to_owned()),
+            // A trigger checks every request against its problem, whichever action adds it.
+            StoreError::Refused(RefusedRows { rule: Some(OwnRule::Problem { reason }), .. }) => {
+                OperationError::NotNow(reason)
+            }
             error => OperationError::Store(error),
         }
     }

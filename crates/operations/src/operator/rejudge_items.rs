@@ -61,7 +61,7 @@ async fn begin_one_by_one(pool: &Pool, batch: Uuid, ready: &[RejudgeItem]) -> Re
                 count("begun", begun.unwrap_or(0));
                 moved += begun.unwrap_or(0);
             }
-            Err(StoreError::Refused(why)) => moved += fail(pool, batch, &[(item.submission, why)]).await?,
+            Err(StoreError::Refused(why)) => moved += fail(pool, batch, &[(item.submission, why.message)]).await?,
             Err(error) => return Err(error),
         }
     }

@@ -96,5 +96,5 @@ async fn part(session: Session<'_>, file: &StoredFile, range: Range<u64>) -> Out
 }
 
 fn damaged(error: io::Error) -> StoreError {
-    StoreError::Refused(format!("the stored test data is damaged: {error}"))
+    StoreError::refused(format!("the stored test data is damaged: {error}"))
 }

@@ -15,6 +15,8 @@ pub type StoreResult<T> = Result<T, StoreError>;
 const TIMED_OUT: &str = "57014";
 /// `in_failed_sql_transaction`.
 const FOLLOWS_ANOTHER_ERROR: &str = "25P02";
+/// The constraint that `link_problem_version()` names in its errors.
+const PROBLEM_TRIGGER: &str = "judge_requests_linked";
 
 /// Why a statement or transaction failed.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -37,10 +39,35 @@ pub enum StoreError {
     },
     /// It was refused because of the data, and would be refused again.
     #[error("PostgreSQL refused the rows: {0}")]
-    Refused(String),
+    Refused(RefusedRows),
+}
+
+/// The details of [`StoreError::Refused`].
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{message}")]
+pub struct RefusedRows {
+    pub message: String,
+    pub rule: Option<OwnRule>,
+}
+
+/// A rule of ours that callers tell from other refusals.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum OwnRule {
+    /// The problem of a request is deleted, or does not take its language.
+    Problem {
+        /// The message for the user, without an error code.
+        reason: String,
+    },
+    /// Another pipeline has taken over the submission.
+    HandedOver,
 }
 
 impl StoreError {
+    /// The data is at fault.
+    pub fn refused(message: String) -> StoreError {
+        StoreError::Refused(RefusedRows { message, rule: None })
+    }
+
     /// There is no connection, or it has ended.
     pub fn unreachable(message: impl Into<String>) -> StoreError {
         StoreError::Unavailable { cause: HealthCause::PostgresUnreachable, message: message.into() }
@@ -83,7 +110,7 @@ impl StoreError {
     pub fn message(&self) -> &str {
         let (StoreError::Unavailable { message, .. }
         | StoreError::Temporary { message, .. }
-        | StoreError::Refused(message)) = self;
+        | StoreError::Refused(RefusedRows { message, .. })) = self;
         message
     }
 
@@ -122,7 +149,7 @@ impl From<Error> for StoreError {
         let (kind, details) = match &error {
             Error::DatabaseError(kind, details) => (kind, details),
             Error::SerializationError(_) | Error::DeserializationError(_) | Error::QueryBuilderError(_) => {
-                return StoreError::Refused(error.to_string());
+                return StoreError::refused(error.to_string());
             }
             _ => return StoreError::unreachable(error.to_string()),
         };
@@ -138,7 +165,9 @@ impl From<Error> for StoreError {
         if sqlstate.starts_with("08") {
             StoreError::unreachable(message)
         } else if is_about_the_data(&sqlstate, details.table_name().is_some()) {
-            StoreError::Refused(message)
+            let is_of_problem = details.constraint_name() == Some(PROBLEM_TRIGGER);
+            let rule = is_of_problem.then(|| OwnRule::Problem { reason: details.message().to_owned() });
+            StoreError::Refused(RefusedRows { message, rule })
         } else {
             StoreError::Temporary { sqlstate, message }
         }

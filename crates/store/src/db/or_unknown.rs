@@ -46,7 +46,7 @@ impl<T: Named> OrUnknown<T> {
     /// The value for a decision about `owner`, such as "submission 1".
     pub fn required(&self, owner: fmt::Arguments<'_>) -> StoreResult<T> {
         let unknown = || format!("{owner} has a state or verdict that this version does not know: {self}");
-        self.known().ok_or_else(|| StoreError::Refused(unknown()))
+        self.known().ok_or_else(|| StoreError::refused(unknown()))
     }
 }
 

@@ -16,7 +16,7 @@ use crate::delivery::lifecycle;
 use crate::delivery::transitions::{self, RejudgeItem, RejudgeOrder};
 use crate::reports::selection::{COUNTED_MAX, Count, SCANNED_MAX};
 use crate::schema::{judge_requests, rejudge_keys, submissions};
-use crate::{Pool, StoreError, StoreResult};
+use crate::{OwnRule, Pool, RefusedRows, StoreError, StoreResult};
 
 /// The lane of rejudges unless another one is named.
 pub const LANE: &str = "rejudge";
@@ -74,7 +74,10 @@ pub(crate) async fn start_generations(
     let found = lifecycle::lock(connection, command.tenant, &ids).await?;
     let has_cancelled = found.values().any(|row| row.lifecycle.state == State::Cancelled);
     if has_cancelled && is_any_handed_over(connection, found.keys()).await? {
-        return Err(StoreError::Refused(HANDED_OVER.to_owned()));
+        return Err(StoreError::Refused(RefusedRows {
+            message: HANDED_OVER.to_owned(),
+            rule: Some(OwnRule::HandedOver),
+        }));
     }
     let planned: Vec<(&RejudgeItem, Generation)> = items
         .iter()
@@ -140,7 +143,9 @@ async fn rejudge_in(
     let is_patched = item.request.is_some();
     let (id, from) = (item.submission, item.from);
     let mut started = match start_generations(connection, &[item], command, None).await {
-        Err(StoreError::Refused(why)) if why == HANDED_OVER => return Ok(Answered::Refused(why)),
+        Err(StoreError::Refused(why)) if why.rule == Some(OwnRule::HandedOver) => {
+            return Ok(Answered::Refused(why.message));
+        }
         started => started?,
     };
     let Some(generation) = started.remove(&id) else {

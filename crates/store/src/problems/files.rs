@@ -54,7 +54,7 @@ pub async fn chunk(pool: &Pool, file: &StoredFile, number: i32) -> StoreResult<O
         number
     );
     let content: Option<Vec<u8>> = found.get_result(&mut pool.get().await?).await.optional()?;
-    content.map(Some).ok_or_else(|| StoreError::Refused(format!("chunk {number} of the file {} is gone", file.id)))
+    content.map(Some).ok_or_else(|| StoreError::refused(format!("chunk {number} of the file {} is gone", file.id)))
 }
 
 /// A small part of a file. Chunks are stored uncompressed, so PostgreSQL reads no more than that.

@@ -34,7 +34,7 @@ pub(super) async fn submit(connection: &mut AsyncPgConnection, version: &Version
         request = trial.request.text()
     );
     let added: Vec<Uuid> = statement.load(connection).await?;
-    if added.is_empty() { Err(StoreError::Refused(format!("lane {lane} was deleted just now"))) } else { Ok(()) }
+    if added.is_empty() { Err(StoreError::refused(format!("lane {lane} was deleted just now"))) } else { Ok(()) }
 }
 
 /// What the judge has said, for those of the trials in which the checker or interactor has failed.

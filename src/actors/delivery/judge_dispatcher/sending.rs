@@ -185,7 +185,7 @@ impl DispatcherState {
             all.push(match self.begin_caught(std::slice::from_ref(request)).await {
                 Ok(begun) => begun.into_iter().next(),
                 Err(StoreError::Refused(why)) => {
-                    self.write_dead_letter(entry, "attempt_refused", why, Some(request)).await;
+                    self.write_dead_letter(entry, "attempt_refused", why.message, Some(request)).await;
                     None
                 }
                 Err(error) => {

@@ -46,7 +46,7 @@ impl ApplyQueue {
     async fn apply_alone(&self, incoming: &Incoming) -> StoreResult<Option<Effect>> {
         match self.transaction(std::slice::from_ref(incoming)).await {
             Err(StoreError::Refused(why)) => {
-                self.write_dead_letter(incoming, why).await?;
+                self.write_dead_letter(incoming, why.message).await?;
                 METRICS.results_total.with_label_values(&[Effect::DeadLettered.disposition()]).inc();
                 Ok(Some(Effect::DeadLettered))
             }

@@ -145,7 +145,7 @@ async fn apply_next(engine: &Engine, batch: &OpenBatch) -> Result<bool, StoreErr
     match shadows::apply_next(&engine.pool, batch.id, &rules, 1).await {
         Err(StoreError::Refused(why)) => {
             let first = shadows::first_judged(&engine.pool, batch.id).await?;
-            fail(&engine.pool, batch.id, &first.map(|id| (id, why)).into_iter().collect::<Vec<_>>()).await?;
+            fail(&engine.pool, batch.id, &first.map(|id| (id, why.message)).into_iter().collect::<Vec<_>>()).await?;
         }
         other => drop(other?),
     }

@@ -162,7 +162,7 @@ async fn end_alone(engine: &Engine, memory: &mut Memory, one: &LostJob) -> Store
     };
     memory.aside.insert(one.submission, Instant::now() + memory.aside_for);
     match error {
-        StoreError::Refused(why) => write_dead_letter(engine, one, why).await?,
+        StoreError::Refused(why) => write_dead_letter(engine, one, why.message).await?,
         error => {
             log::warn!(
                 submission_id:% = one.submission, attempt_id:% = one.judge_id;

@@ -28,7 +28,8 @@ pub async fn advance(session: Session<'_>, id: Uuid) -> Outcome<()> {
     }
     let session = Session { tenant: &version.tenant, by: &row.started_by, ..session };
     let failure = match step(session, &row, &version).await {
-        Err(OperationError::NotNow(why) | OperationError::Store(StoreError::Refused(why))) => why,
+        Err(OperationError::NotNow(why)) => why,
+        Err(OperationError::Store(StoreError::Refused(why))) => why.message,
         Err(OperationError::NotFound(what)) => format!("a {what} that it needs was deleted"),
         other => return other,
     };

@@ -49,11 +49,13 @@ pub struct ConnectError {
     pub text: String,
     /// A server has not answered in time, so it may only be slow.
     is_timeout: bool,
+    /// `target_session_attrs=read-write` has ruled out a standby.
+    pub(super) is_standby: bool,
 }
 
 impl ConnectError {
     pub fn new(cause: ConnectCause, text: impl Into<String>) -> ConnectError {
-        ConnectError { cause, text: text.into(), is_timeout: false }
+        ConnectError { cause, text: text.into(), is_timeout: false, is_standby: false }
     }
 
     pub(crate) fn no_answer(limit: Duration) -> ConnectError {
@@ -61,7 +63,12 @@ impl ConnectError {
     }
 
     pub(crate) fn timeout(text: String) -> ConnectError {
-        ConnectError { cause: ConnectCause::Unreachable, text, is_timeout: true }
+        ConnectError { is_timeout: true, ..ConnectError::new(ConnectCause::Unreachable, text) }
+    }
+
+    pub(super) fn standby() -> ConnectError {
+        let text = "the database does not allow writes: it is a standby";
+        ConnectError { is_standby: true, ..ConnectError::new(ConnectCause::ReadOnly, text) }
     }
 
     /// The same failure, with `context` before its text.
@@ -75,6 +82,7 @@ impl ConnectError {
             cause: self.cause.max(other.cause),
             text: format!("{self}; {other}"),
             is_timeout: self.is_timeout || other.is_timeout,
+            is_standby: self.is_standby && other.is_standby,
         }
     }
 }

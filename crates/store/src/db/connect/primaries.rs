@@ -8,7 +8,7 @@ use judge_relay_protocol::position::Timeline;
 use tokio_postgres::error::SqlState;
 
 use super::link::Server;
-use super::session::{Login, Purpose, REFUSED_STANDBY, set_all};
+use super::session::{Login, Purpose, set_all};
 use super::{ConnectCause, ConnectError, Connector};
 
 /// A server that has answered a statement within this time is reachable. The heartbeat alone sends one every two seconds.
@@ -169,7 +169,7 @@ impl Connector {
 
     async fn examine(&self, server: Server, learns: bool) -> Result<Option<Writable>, ConnectError> {
         let login = Login::to(self.target(), server, Purpose::SINGLE).await;
-        if login.as_ref().map_or_else(|error| error.text == REFUSED_STANDBY, |login| login.is_standby) {
+        if login.as_ref().map_or_else(|error| error.is_standby, |login| login.is_standby) {
             self.clear_rival(&self.target().endpoints[server.endpoint].to_string());
         }
         let login = login?;

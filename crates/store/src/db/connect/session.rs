@@ -18,9 +18,6 @@ use super::target::Target;
 use super::{ConnectCause, ConnectError, Connector, liveness, socket};
 use crate::db::wal_timeline;
 
-/// The error for a standby under `target_session_attrs=read-write`.
-pub(super) const REFUSED_STANDBY: &str = "the database does not allow writes: it is a standby";
-
 /// Makes the server end the session of a client whose host has died. By default, that takes over two hours.
 ///
 /// Keepalives end an idle connection after 40 s, and the user timeout one with unacknowledged data. The check lets a
@@ -71,9 +68,7 @@ impl Login {
         let mut login = Login { client, link, tasks, is_read_only: false, is_standby: false };
         login.identify().await?;
         match (target.common.get_target_session_attrs(), login.is_read_only) {
-            (TargetSessionAttrs::ReadWrite, true) if login.is_standby => {
-                Err(ConnectError::new(ConnectCause::ReadOnly, REFUSED_STANDBY))
-            }
+            (TargetSessionAttrs::ReadWrite, true) if login.is_standby => Err(ConnectError::standby()),
             (TargetSessionAttrs::ReadWrite, true) => {
                 Err(ConnectError::new(ConnectCause::ReadOnly, "the database does not allow writes"))
             }

@@ -25,7 +25,7 @@ impl History {
     /// The history of the schema in which migrations create tables.
     pub(super) async fn of_current_schema(connection: &mut AsyncPgConnection) -> StoreResult<History> {
         let first = on_search_path(connection).await?.into_iter().next();
-        first.ok_or_else(|| StoreError::Refused("there is no schema to create the tables in".to_owned()))
+        first.ok_or_else(|| StoreError::refused("there is no schema to create the tables in".to_owned()))
     }
 
     /// Those of `migrations` that are not recorded.

@@ -73,7 +73,7 @@ pub async fn apply(
     let is_connected = session.batch_execute(UNLOCK).await.is_ok();
     applied.map_err(|error| {
         if is_connected {
-            StoreError::Refused(format!("a migration failed: {}{advice}", error.message()))
+            StoreError::refused(format!("a migration failed: {}{advice}", error.message()))
         } else {
             StoreError::unreachable(format!("the connection was lost during a migration: {}", error.message()))
         }

@@ -50,7 +50,7 @@ pub(super) async fn apply_pending(
     let apply_all = async {
         for migration in &pending {
             let applied = apply(connection, migration, &history, &blockers).await;
-            applied.map_err(|error| StoreError::Refused(format!("{}: {}", migration.name, error.message())))?;
+            applied.map_err(|error| StoreError::refused(format!("{}: {}", migration.name, error.message())))?;
         }
         Ok(pending.iter().map(Migration::version).collect())
     };

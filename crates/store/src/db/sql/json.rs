@@ -31,5 +31,5 @@ pub use json_row;
 
 /// Decodes a row that a statement returned as JSON text.
 pub fn decoded<Row: DeserializeOwned>(text: &str) -> StoreResult<Row> {
-    serde_json::from_str(text).map_err(|error| StoreError::Refused(format!("a row cannot be decoded: {error}")))
+    serde_json::from_str(text).map_err(|error| StoreError::refused(format!("a row cannot be decoded: {error}")))
 }

@@ -88,7 +88,7 @@ json_row! {
 
 /// Stores the state of a replica's actors. Returns false if the replica has no row in `instances` yet.
 pub async fn report(pool: &Pool, instance: Uuid, drills: bool, actors: &[ActorSnapshot]) -> StoreResult<bool> {
-    let actors = serde_json::to_value(actors).map_err(|error| StoreError::Refused(error.to_string()))?;
+    let actors = serde_json::to_value(actors).map_err(|error| StoreError::refused(error.to_string()))?;
     let statement = sql!(
         "insert into instance_actors (instance_id, drills, actors)
          select instance_id, {drills}, {actors} from instances where instance_id = {instance}

@@ -43,6 +43,6 @@ pub async fn cancel(
     if written == done.len() {
         Ok(())
     } else {
-        Err(StoreError::Refused(format!("only {written} of {} submissions were cancelled", done.len())))
+        Err(StoreError::refused(format!("only {written} of {} submissions were cancelled", done.len())))
     }
 }

@@ -48,7 +48,7 @@ impl WebhookAttempt {
 /// The error omits serde's message, which could quote a secret.
 fn decode<T: DeserializeOwned>(row: serde_json::Value) -> StoreResult<T> {
     serde_json::from_value(row)
-        .map_err(|_| StoreError::Refused(format!("a row is not a valid {}", std::any::type_name::<T>())))
+        .map_err(|_| StoreError::refused(format!("a row is not a valid {}", std::any::type_name::<T>())))
 }
 
 /// Makes the first pending delivery due or not due, in each aggregate that one of these deliveries belongs to.

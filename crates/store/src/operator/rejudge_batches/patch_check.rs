@@ -66,5 +66,5 @@ pub async fn check(
     let requests = programs::requests(pool, &ids).await?;
     // The requests can have many megabytes together.
     let checked = tokio::task::spawn_blocking(move || PatchCheck::of(&patch, &requests)).await;
-    checked.map_err(|error| StoreError::Refused(format!("the patch cannot be checked: {error}")))
+    checked.map_err(|error| StoreError::refused(format!("the patch cannot be checked: {error}")))
 }

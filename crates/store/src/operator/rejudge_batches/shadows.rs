@@ -237,7 +237,7 @@ async fn apply_these(
 ) -> StoreResult<()> {
     let generations = applicable(connection, batch, rows).await?;
     let to_item = |(row, from): (&Judged, i32)| {
-        let unreadable = |_| StoreError::Refused(format!("the request of {}'s copy cannot be read", row.submission));
+        let unreadable = |_| StoreError::refused(format!("the request of {}'s copy cannot be read", row.submission));
         // The submission gets the version that its shadow was judged with, even if that is no longer the current one.
         let request = match StoredRequest::version_of(&row.request) {
             Some(_) => NewRequest { text: row.request.clone(), facts: None },
@@ -268,7 +268,7 @@ async fn apply_these(
         rows.iter().map(|row| (row.submission, verdict_order::from_column(row.verdict_order.clone()))).collect();
     let done = judge_results::apply_in(connection, &incoming, orders, rules, 0.0).await?;
     if let Some(other) = done.applied.iter().find(|applied| !matches!(applied, Applied::Verdict(_))) {
-        return Err(StoreError::Refused(format!("a copy's verdict could not be applied: {}", other.disposition())));
+        return Err(StoreError::refused(format!("a copy's verdict could not be applied: {}", other.disposition())));
     }
     mark(connection, batch, rows, &started).await
 }

@@ -63,7 +63,7 @@ pub async fn select(pool: &Pool, batch: Uuid, limit: i32) -> StoreResult<Option<
                 .await?;
             let Some((tenant, selection, cursor)) = found.into_iter().next() else { return Ok(None) };
             let selection: Selection = serde_json::from_value(selection).map_err(|error| {
-                StoreError::Refused(format!("the selection of batch {batch} cannot be read: {error}"))
+                StoreError::refused(format!("the selection of batch {batch} cannot be read: {error}"))
             })?;
             let (added, cursor) =
                 selection::add_batch_items(connection, batch, &tenant, &selection, cursor, limit).await?;

@@ -14,13 +14,13 @@ begin
     from @schema@.problem_versions where id = new.problem_version for key share;
     if starts_with(version.tenant, '~deleted:') then
         -- store::problems::deletion has the same text.
-        raise exception using errcode = 'invalid_parameter_value',
+        raise exception using errcode = 'invalid_parameter_value', constraint = 'judge_requests_linked',
             message = 'the problem was deleted; upload it again to judge its submissions';
     end if;
     -- store::problems::languages has the same texts.
     rule := 'must be one that the problem takes: ' || @schema@.refusing_languages(version.languages, new.body);
     if rule is not null then
-        raise exception using errcode = 'invalid_parameter_value',
+        raise exception using errcode = 'invalid_parameter_value', constraint = 'judge_requests_linked',
             message = case when new.generation > 1 then 'the submission keeps its verdict, because its ' else '' end
                 || 'language ' || rule,
             detail = jsonb_build_array(jsonb_build_object('path', '$.language', 'rule', rule));

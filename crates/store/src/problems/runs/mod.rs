@@ -28,7 +28,7 @@ pub async fn add(
     user_id: Option<&str>,
     run: &StoredRun,
 ) -> StoreResult<Option<SubmissionId>> {
-    let text = serde_json::to_string(run).map_err(|error| StoreError::Refused(error.to_string()))?;
+    let text = serde_json::to_string(run).map_err(|error| StoreError::refused(error.to_string()))?;
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
