@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use judge_relay_protocol::controller::answer::{Answer, Response};
+use judge_relay_protocol::controller::refusal::REFUSAL_HEADER;
 use judge_relay_protocol::heng::signing::{Credentials, sign};
 use judge_relay_protocol::judger_status::{KIND, START_ID_HEADER};
 use judge_relay_supervision::InjectedFault;
@@ -50,6 +51,21 @@ fn only_fresh_requests_with_the_right_key_are_admitted() {
     let (status, other) = (rig.status(), one_slot().status());
     assert_eq!((status.kind.as_str(), check.header(START_ID_HEADER)), (KIND, Some(status.start_id.as_str())));
     assert_ne!(status.start_id, other.start_id);
+}
+
+#[test]
+fn a_refusal_has_a_code() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "plaintext.run = ['false']").unwrap();
+    let rig = Rig::new(Sandbox::Local, "plaintext", &["--languages", file.path().to_str().unwrap()]);
+    for (language, code) in [("cobol", "language_not_offered"), ("plaintext", "invalid")] {
+        assert_eq!(rig.post(&sum(program(language, ""))).header(REFUSAL_HEADER), Some(code), "{language}");
+    }
+    for url in ["no URL", "ftp://127.0.0.1/"] {
+        let request = with(plain(), "/callbackUrls", json!({"update": url, "finish": url}));
+        assert_eq!(rig.signed("POST", JUDGES, &request.to_string()).header(REFUSAL_HEADER), Some("callback_urls"));
+    }
+    assert_eq!(rig.signed("POST", JUDGES, "{}").header(REFUSAL_HEADER), Some("invalid"));
 }
 
 #[test]
