@@ -1,11 +1,12 @@
 //! The properties of the reader of exported tables.
 
-use judge_relay_tabular::{Column, Quotes, Reader, Row, StatusCodes, TableOptions};
+use judge_relay_tabular::{Column, Quotes, Reader, Row, Sheet, StatusCodes, TableOptions};
 
 const COLUMNS: &[Column] = &[Column::required("id", &[]), Column::optional("name", &[]), Column::optional("at", &[])];
 
 /// Any file ends without a panic, its lines ascend, and its rows survive a file of refused rows.
 pub fn table(data: &[u8]) {
+    sheet(data);
     let (time_zone, status_codes) = ("Europe/Berlin".parse().ok(), Some(StatusCodes::Leverage));
     let options = TableOptions { time_zone, status_codes, ..TableOptions::default() };
     let Ok(mut reader) = Reader::new(data, COLUMNS, &options) else { return };
@@ -26,4 +27,11 @@ pub fn table(data: &[u8]) {
     // Nested JSON loses its line breaks.
     let values = |row: &Row| ["id", "name", "at"].map(|name| row.get(name).map(|text| text.replace(['\r', '\n'], " ")));
     assert_eq!(rows.iter().map(values).collect::<Vec<_>>(), again.iter().map(values).collect::<Vec<_>>(), "{file}");
+}
+
+/// A sheet is a rectangle, whose lines ascend.
+fn sheet(data: &[u8]) {
+    let Ok(sheet) = Sheet::read(data) else { return };
+    assert!(sheet.header.len() >= 4 && sheet.rows.iter().all(|row| row.cells.len() == sheet.header.len()));
+    assert!(sheet.rows.is_sorted_by_key(|row| row.line));
 }

@@ -10,6 +10,7 @@ use judge_relay_operations::delivery::lanes;
 use judge_relay_operations::delivery::languages::Extensions;
 use judge_relay_operations::delivery::submissions::body::read_submission;
 use judge_relay_operations::delivery::submissions::submit;
+use judge_relay_operations::reports::results::ResultFilter;
 use judge_relay_operations::reports::submissions::current_status::current_status;
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
 use judge_relay_protocol::problem::FurtherFiles;
@@ -24,7 +25,7 @@ use super::details;
 use super::operation::{CommandOutput, again, operate_again, refused};
 use super::refusal::describe;
 use super::source_file::{self, is_archive, language_of, parse_option};
-use super::submit_folder::{Pattern, are_separate};
+use super::submit_folder::{Pattern, Platform, are_separate, has_place, is_zip, is_zipped};
 
 pub(super) const POLL: Duration = Duration::from_millis(100);
 /// After so long, `--wait` says once what the submission waits for.
@@ -34,8 +35,9 @@ pub(super) const EXPLAIN_AFTER: Duration = Duration::from_secs(15);
 pub(super) struct Arguments {
     /// The source of the program, or without --problem the body that the API takes; - reads standard input.
     ///
-    /// With --problem it may be a folder with one file, subfolder or zip for each user, named by the user's id. The command
-    /// then submits the programs that are new or changed, waits for their verdicts, and prints the results.
+    /// With --problem it may be a folder with one file, subfolder or zip for each user, named by the user's id. The
+    /// command then submits the programs that are new or changed, waits for their verdicts, and prints the results.
+    /// With --platform or --pattern, it may also be a zip of all hand-ins.
     pub(super) file: PathBuf,
     /// The further files of a program that starts at FILE, such as modules, headers and data.
     #[arg(value_name = "FURTHER_FILE", requires = "user")]
@@ -46,18 +48,32 @@ pub(super) struct Arguments {
     /// Whose program it is. Required with --problem, except for a folder.
     #[arg(long, value_name = "ID", requires = "problem")]
     user: Option<String>,
+    /// The learning platform whose download FILE is, as a zip or unpacked. It may be anonymous.
+    ///
+    /// The paths then tell the users. The exit code is 1 if a hand-in gets no grade, or may have got too low a grade.
+    #[arg(long, value_enum, ignore_case = true, requires = "problem", conflicts_with = "user")]
+    pub(super) platform: Option<Platform>,
+    /// Moodle's grading worksheet, or the export of Canvas's gradebook. It is only read.
+    #[arg(long, value_name = "FILE", requires_all = ["platform", "grades"])]
+    pub(super) gradebook: Option<PathBuf>,
+    /// Write a copy of --gradebook with each hand-in's grade to this file, for the platform to import.
+    #[arg(long, value_name = "FILE", requires = "gradebook")]
+    pub(super) grades: Option<PathBuf>,
+    /// The column of --gradebook that gets the grades. For Canvas, the default is the one named like the problem.
+    #[arg(long, value_name = "NAME", requires = "gradebook")]
+    pub(super) column: Option<String>,
     /// For a folder: a regular expression that selects the programs by their whole path, and captures the user.
     ///
     /// An example is `(?<user>[^/]+)/solution\.py`. A group `name` may capture the user's display name. Each matching
     /// program is a submission, with the files that it uses. The exit code is 1 if a hand-in gets no grade, or may have
-    /// got too low a grade. docs/guides/results.md has the patterns for Moodle, Canvas and Blackboard.
+    /// got too low a grade. It replaces the pattern of --platform; docs/reference/hand-ins.md lists those.
     #[arg(long, value_name = "REGEX", requires = "problem", conflicts_with = "user", value_parser = Pattern::parse)]
     pub(super) pattern: Option<Pattern>,
-    /// For a folder: write a text file for each hand-in into this other folder, under the hand-in's own path.
+    /// For a folder: write a text file for each hand-in into this other folder or zip, under the hand-in's own path.
     ///
-    /// It names each file, and has its points, the compiler's message and the public cases. Moodle takes the folder
-    /// back as a zip.
-    #[arg(long, value_name = "FOLDER", requires = "problem", conflicts_with = "user")]
+    /// It names each file, and has its points, the compiler's message and the public cases. A name that ends with .zip
+    /// gives the zip that Moodle takes.
+    #[arg(long, value_name = "FOLDER_OR_ZIP", requires = "problem", conflicts_with = "user")]
     pub(super) feedback: Option<PathBuf>,
     /// The program's language. By default it follows from the file's extension.
     #[arg(long, requires = "problem")]
@@ -80,27 +96,70 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
+    /// Whether FILE has the programs of many users.
+    fn has_hand_ins(&self) -> bool {
+        self.file.is_dir() || (self.has_pattern() && is_zip(&self.file) && self.file.is_file())
+    }
+
+    /// Whether the teacher's pattern or a platform's finds the users.
+    pub(super) fn has_pattern(&self) -> bool {
+        self.pattern.is_some() || self.platform.is_some()
+    }
+
+    /// The results of the problem, in the contest or course.
+    pub(super) fn result_filter(&self) -> ResultFilter {
+        ResultFilter {
+            contest_id: self.contest.clone(),
+            course_id: self.course.clone().filter(|_| self.contest.is_none()),
+            problem_id: self.problem.clone(),
+            ..ResultFilter::default()
+        }
+    }
+
     /// Checks the options that depend on whether the path is a folder, which clap cannot know.
     pub(super) fn check(&self) -> Result<(), clap::Error> {
-        let rule = match self.file.is_dir() {
+        let misplaced = self.misplaced_output();
+        let rule = match self.has_hand_ins() {
             true if self.problem.is_none() => "a folder needs --problem <ID>",
             true if self.user.is_some() || self.key.is_some() => {
                 "a folder takes no --user or --key; its files give both"
             }
-            true if self.feedback.as_ref().is_some_and(|feedback| !are_separate(feedback, &self.file)) => {
-                "--feedback must be a folder beside the hand-ins, not within or around them"
-            }
+            true if misplaced.is_some() => misplaced.unwrap_or_default(),
             false if self.problem.is_some() && self.user.is_none() => &self.why_no_folder(),
             _ => return Ok(()),
         };
         Err(clap::Error::raw(ErrorKind::ArgumentConflict, format!("{rule}\n")))
     }
 
+    /// The rule that the path of an output breaks.
+    fn misplaced_output(&self) -> Option<&'static str> {
+        let overlap = |one: Option<&PathBuf>, other: Option<&PathBuf>| {
+            one.zip(other).is_some_and(|(one, other)| !are_separate(one, other))
+        };
+        let feedback = self.feedback.as_ref();
+        let grades = self.grades.as_ref();
+        if overlap(feedback, Some(&self.file)) {
+            Some("--feedback must be a folder or zip beside the hand-ins, not within or around them")
+        } else if overlap(feedback, grades) || overlap(feedback, self.gradebook.as_ref()) {
+            Some("--feedback must be a folder or zip of its own, without --gradebook and --grades")
+        } else if overlap(grades, self.gradebook.as_ref()) || overlap(grades, Some(&self.file)) {
+            Some("--grades must be another file than --gradebook, and beside the hand-ins")
+        } else if grades.is_some_and(|file| !has_place(file)) {
+            Some("--grades must be a file in a folder that exists")
+        } else if feedback.is_some_and(|file| is_zipped(file) && !has_place(file)) {
+            Some("the zip of --feedback must be in a folder that exists")
+        } else {
+            None
+        }
+    }
+
     fn why_no_folder(&self) -> String {
         let shown = visible::line(&self.file.to_string_lossy());
         match self.file.metadata() {
             Err(error) if self.file != Path::new("-") => format!("{shown} cannot be read: {error}; check the path"),
+            _ if is_zip(&self.file) => format!("{shown} is a zip; pass --platform, or unpack it and pass the folder"),
             _ if is_archive(&self.file) => format!("{shown} is an archive; unpack it, and pass the folder"),
+            _ if self.platform.is_some() => format!("{shown} is a single file, but --platform needs a zip or a folder"),
             _ if self.pattern.is_some() => format!("{shown} is a single file, but --pattern needs a folder"),
             _ if self.feedback.is_some() => format!("{shown} is a single file, but --feedback needs a folder"),
             _ => format!("{shown} is a single file, so pass --user <ID>"),
@@ -167,7 +226,7 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
     if let Some(rule) = submissions::tenant_problem(session.tenant) {
         return Ok(refused(format!("--tenant {rule}")));
     }
-    if arguments.file.is_dir() {
+    if arguments.has_hand_ins() {
         return super::submit_folder::submit(session, arguments).await;
     }
     if is_archive(&arguments.file) && arguments.language.is_none() {

@@ -2,6 +2,9 @@
 
 use std::path::Path;
 
+use flate2::Compression;
+
+use crate::flat_zip::Packer;
 use crate::tree::Tree;
 use crate::{Error, Input};
 
@@ -39,4 +42,14 @@ impl Archive {
         }
         self.tree.exact_bytes(&path, bytes_max)
     }
+}
+
+/// A zip of these texts, by their paths.
+pub fn pack<'a>(texts: impl IntoIterator<Item = (&'a str, &'a str)>) -> Result<Vec<u8>, Error> {
+    let keeps_bytes = true;
+    let mut packer = Packer::new(Vec::new(), Compression::default(), keeps_bytes);
+    for (path, text) in texts {
+        packer.add(path, text.as_bytes(), path)?;
+    }
+    Ok(packer.finish()?)
 }

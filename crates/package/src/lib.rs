@@ -33,7 +33,7 @@ use std::path::PathBuf;
 use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::{CASES_MAX, Definition, Details, UploadOptions};
 
-pub use self::archive::Archive;
+pub use self::archive::{Archive, pack};
 pub use self::destination::Destination;
 use self::draft::Draft;
 pub use self::layouts::download::write_zip;
@@ -43,6 +43,7 @@ pub use self::spool::PackageFile;
 use self::spool::Spool;
 pub use self::text::{as_test_data, decode as decode_source};
 use self::tree::Tree;
+pub use self::tree::unpack::unpack;
 
 /// Where the problem is.
 #[derive(Debug)]

@@ -33,8 +33,17 @@ pub(super) fn can_separate(byte: u8) -> bool {
 }
 
 impl Dialect {
-    /// The record at the start of the text.
+    /// The record at the start of the text, with its cells trimmed.
     pub(super) fn split(self, text: &str) -> Record {
+        let mut record = self.split_exactly(text);
+        for cell in &mut record.cells {
+            *cell = cell.trim_matches(|c: char| c.is_whitespace() || "\0\u{1a}\u{feff}".contains(c)).to_owned();
+        }
+        record
+    }
+
+    /// The record at the start of the text.
+    pub(super) fn split_exactly(self, text: &str) -> Record {
         let (mut record, mut rest) = (Record::default(), text);
         loop {
             let opened = rest.trim_start_matches([' ', '\u{feff}']).strip_prefix('"');
@@ -44,12 +53,15 @@ impl Dialect {
                 record.has_needed_quotes |= cell.is_empty() || cell.contains(['"', ',', ';', '\t', '|', '\r', '\n']);
                 (cell, after)
             } else {
-                let (cell, after) = self.until(rest, [self.separator, self.line_end]);
+                let (mut cell, after) = self.until(rest, [self.separator, self.line_end]);
+                if after.starts_with('\n') && cell.ends_with('\r') {
+                    cell.pop();
+                }
                 record.has_unclosed_quote |= opened.is_some();
                 record.has_bare_quote |= cell.contains('"') && !cell.starts_with("=\"");
                 (cell, after)
             };
-            record.cells.push(cell.trim_matches(|c: char| c.is_whitespace() || "\0\u{1a}\u{feff}".contains(c)).into());
+            record.cells.push(cell);
             rest = after.get(1..).unwrap_or_default();
             if after.as_bytes().first() != Some(&self.separator) {
                 return Record { length: text.len() - rest.len(), ..record };

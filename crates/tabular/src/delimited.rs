@@ -13,7 +13,7 @@ use super::{Error, Escapes, Notes, Quotes, Row, TableOptions, folded, is_digits,
 
 const SEPARATORS: &[u8] = b",\t;|";
 /// The header must be among this many first lines.
-const HEADER_LINES: usize = 50;
+pub(super) const HEADER_LINES: usize = 50;
 const TOTALS: &[&str] =
     &["total", "totals", "grandtotal", "subtotal", "sum", "summe", "gesamt", "合计", "总计", "汇总"];
 /// Missing values besides `NULL` and `\N`. In a required column they are text: a user may be called null.
@@ -259,7 +259,7 @@ fn is_date(cell: &str) -> bool {
 }
 
 /// Consumes Excel's line `sep=;`.
-fn declared_separator(text: &mut Text<'_>) -> Result<Option<u8>, Error> {
+pub(super) fn declared_separator(text: &mut Text<'_>) -> Result<Option<u8>, Error> {
     match *text.first_line().trim_matches(['"', '\r', '\n']).as_bytes() {
         [b's', b'e', b'p', b'=', separator] if can_separate(separator) => {
             text.skip_line()?;

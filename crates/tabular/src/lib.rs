@@ -9,6 +9,7 @@ mod delimited;
 mod json;
 mod options;
 mod row;
+mod sheet;
 mod status;
 mod text;
 mod time;
@@ -21,6 +22,7 @@ use std::io::Read;
 pub use columns::Column;
 pub use options::{DateOrder, Escapes, Quotes, StatusCodes, TableOptions};
 pub use row::Row;
+pub use sheet::{Sheet, SheetRow};
 pub use time::Zone;
 pub use write::{BOM, csv_line};
 

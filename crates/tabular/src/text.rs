@@ -33,7 +33,7 @@ pub(super) struct Text<'a> {
     /// `None` while the input has been ASCII, which may last for most of a file.
     decoder: Option<Decoder>,
     /// If the encoding is a guess: the first text that depends on it.
-    guessed_sample: Option<String>,
+    pub(super) guessed_sample: Option<String>,
     window: String,
     start: usize,
     /// Does the window reach the end of the input?

@@ -12,11 +12,16 @@ pub(super) const ANNOTATIONS: [&str; 2] = ["refused_line", "refused_reason"];
 
 /// A line of CSV with its CRLF. A cell that a spreadsheet would take for a formula gets a leading apostrophe.
 pub fn csv_line(cells: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let guarded = |cell: &str| if is_formula(cell) { format!("'{cell}") } else { cell.to_owned() };
+    exact_csv_line(cells.into_iter().map(|cell| guarded(cell.as_ref())))
+}
+
+/// A line of CSV with its CRLF, whose cells are unchanged.
+pub(super) fn exact_csv_line(cells: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let escaped = |cell: &str| {
-        let guard = if is_formula(cell) { "'" } else { "" };
         // A spreadsheet may also split at semicolons and tabs.
         let quote = if cell.contains([',', ';', '\t', '"', '\r', '\n']) { "\"" } else { "" };
-        format!("{quote}{guard}{}{quote}", cell.replace('"', "\"\""))
+        format!("{quote}{}{quote}", cell.replace('"', "\"\""))
     };
     cells.into_iter().map(|cell| escaped(cell.as_ref())).collect::<Vec<_>>().join(",") + "\r\n"
 }

@@ -1,8 +1,8 @@
-//! `--feedback FOLDER`: one text file for each hand-in, under the hand-in's own path.
+//! `--feedback`: one text file for each hand-in, under the hand-in's own path in a folder or a zip.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
-use std::path::{self, Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use judge_relay_base::visible;
@@ -14,32 +14,18 @@ use judge_relay_protocol::problem::scoring::Points;
 
 use super::doubts::Doubt;
 use super::files::{Program, plain_files};
-use super::{Graded, zips};
+use super::grades::Grade;
+use super::{Graded, output_file, platforms, zips};
 use crate::conditions::named;
 use crate::operation::operate_again;
 use crate::results::feedback::{replace, text_of_points, text_of_submission};
 
 const FILE_NAME: &str = "feedback.txt";
+const BEST_COUNTS: &str = "The best of the files below counts.";
 
-/// Whether neither folder contains the other, so that feedback can neither replace a hand-in nor be taken for one.
-pub(crate) fn are_separate(one: &Path, other: &Path) -> bool {
-    let one = resolved(one);
-    let other = resolved(other);
-    !one.starts_with(&other) && !other.starts_with(&one)
-}
-
-/// Like `canonicalize`, also for a path whose end does not exist yet.
-fn resolved(path: &Path) -> PathBuf {
-    let mut resolved = PathBuf::new();
-    for component in path::absolute(path).unwrap_or_default().components() {
-        if component == Component::ParentDir {
-            resolved.pop();
-        } else {
-            resolved.push(component);
-        }
-        resolved = resolved.canonicalize().unwrap_or(resolved);
-    }
-    resolved
+/// Whether the feedback goes into a zip, and not into a folder.
+pub(crate) fn is_zipped(target: &Path) -> bool {
+    zips::is_zip(target) && !target.is_dir()
 }
 
 pub(super) struct Writer<'a> {
@@ -48,7 +34,16 @@ pub(super) struct Writer<'a> {
     pub folder: &'a Path,
     /// The results of the one problem.
     pub results: &'a ResultTable,
+    /// Whether to state the grade of the hand-in by itself, and not the user's result.
+    pub has_own_grades: bool,
     pub doubts: &'a [Doubt],
+}
+
+struct FeedbackFile<'a> {
+    user: &'a str,
+    /// Within the folder or the zip.
+    path: PathBuf,
+    text: String,
 }
 
 #[derive(Default)]
@@ -67,27 +62,19 @@ impl Written {
 }
 
 impl Writer<'_> {
-    /// A file that cannot be written is reported, and does not keep the other students from theirs.
     pub async fn write(&self, graded: &[Graded], target: &Path) -> Outcome<Written> {
         let mut by_user: BTreeMap<&str, Vec<&Graded>> = BTreeMap::new();
         for one in graded {
             by_user.entry(&one.program.user).or_default().push(one);
         }
-        let mut written = Written::default();
+        let mut files = Vec::new();
         for (user, mut programs) in by_user {
             let Some(first) = programs.first() else { continue };
-            let file = target.join(self.path_of_feedback(&first.program));
+            let path = self.path_of_feedback(&first.program);
             programs.sort_by_key(|one| Reverse(Standing::of_file(one)));
-            match write_file(&file, &self.text(user, &programs).await?) {
-                Ok(()) => drop(written.files.insert(user.to_owned(), file)),
-                Err(error) => {
-                    written.failures += 1;
-                    err!("{}", visible::line(&format!("{} cannot be written: {error}", file.display())));
-                }
-            }
+            files.push(FeedbackFile { user, path, text: self.text(user, &programs).await? });
         }
-        warn_of_leftovers(target, &written.files.values().collect());
-        Ok(written)
+        Ok(if is_zipped(target) { write_zip(&files, target) } else { write_folder(&files, target) })
     }
 
     /// Moodle finds the student by the name of the folder, or else by the beginning of the file's name.
@@ -106,12 +93,16 @@ impl Writer<'_> {
         let row = self.results.items.iter().find(|row| row.user_id == user);
         let mut lines = vec![format!("Feedback for {}", named(user, row.and_then(|row| row.user_name.as_deref())))];
         match row.and_then(|row| row.cells.values().next()) {
+            _ if self.has_own_grades => {
+                lines.push(text_of_grade(programs.iter().filter_map(|one| Grade::of(one)).max()));
+                lines.extend((programs.len() > 1).then(|| BEST_COUNTS.to_owned()));
+            }
             Some(cell) => {
                 lines.push(text_of_points(cell));
                 if programs.iter().all(|one| Standing::of_file(one) < Standing::of_cell(cell)) {
                     lines.push("This result comes from another submission than the files below.".to_owned());
                 } else if programs.len() > 1 {
-                    lines.push("The best of the files below counts.".to_owned());
+                    lines.push(BEST_COUNTS.to_owned());
                 }
             }
             None => lines.push("No submission counts.".to_owned()),
@@ -171,6 +162,54 @@ impl Standing {
     fn of_cell(cell: &ResultCell) -> Standing {
         Standing { score: cell.score.unwrap_or_default(), is_solved: cell.solved, counts: true }
     }
+}
+
+fn text_of_grade(grade: Option<Grade>) -> String {
+    match grade {
+        Some(Grade { score: Some(score), max_score: Some(max_score), .. }) => format!("points: {score} of {max_score}"),
+        Some(Grade { is_solved, .. }) => format!("solved: {}", if is_solved { "yes" } else { "no" }),
+        None => "This hand-in has no grade.".to_owned(),
+    }
+}
+
+fn write_zip(files: &[FeedbackFile<'_>], target: &Path) -> Written {
+    let paths: Vec<String> = files.iter().map(|file| path_for_moodle(&file.path)).collect();
+    let zip =
+        judge_relay_package::pack(paths.iter().zip(files).map(|(path, file)| (path.as_str(), file.text.as_str())));
+    if let Err(error) = zip.map_err(io::Error::other).and_then(|zip| output_file::write(target, &zip)) {
+        report_failure(target, &error);
+        return Written { failures: files.len(), ..Written::default() };
+    }
+    let files = files.iter().zip(paths).map(|(file, path)| (file.user.to_owned(), target.join(path)));
+    Written { files: files.collect(), failures: 0 }
+}
+
+/// Moodle takes the student's number from behind the first `_`, and a teacher may have put one into a name.
+fn path_for_moodle(path: &Path) -> String {
+    let path = path.to_string_lossy();
+    let name = platforms::recognise(&path).and_then(|known| known.student_name).unwrap_or_default();
+    name.replace('_', " ") + &path[name.len()..]
+}
+
+/// A file that cannot be written is reported, and does not keep the other students from theirs.
+fn write_folder(files: &[FeedbackFile<'_>], target: &Path) -> Written {
+    let mut written = Written::default();
+    for FeedbackFile { user, path, text } in files {
+        let file = target.join(path);
+        match write_file(&file, text) {
+            Ok(()) => drop(written.files.insert((*user).to_owned(), file)),
+            Err(error) => {
+                written.failures += 1;
+                report_failure(&file, &error);
+            }
+        }
+    }
+    warn_of_leftovers(target, &written.files.values().collect());
+    written
+}
+
+fn report_failure(file: &Path, error: &io::Error) {
+    err!("{}", visible::line(&format!("{} cannot be written: {error}", file.display())));
 }
 
 fn write_file(file: &Path, text: &str) -> io::Result<()> {

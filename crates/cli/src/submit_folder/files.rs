@@ -28,6 +28,13 @@ pub(super) struct Found {
     pub hand_ins: BTreeMap<String, Vec<PathBuf>>,
 }
 
+impl Found {
+    /// Every file that was seen.
+    pub fn files(&self) -> impl Iterator<Item = &PathBuf> {
+        self.programs.iter().map(|program| &program.file).chain(self.skipped.iter().map(|(file, _)| file))
+    }
+}
+
 /// If the language is given and no file has a known extension, every file of a user without a zip is a program.
 pub(super) fn find(folder: &Path, is_language_given: bool, extensions: &Extensions) -> Found {
     let is_program = |file: &PathBuf| extensions.language_of(file).is_some();

@@ -1,17 +1,23 @@
-//! `submissions submit FOLDER`: submits each user's program, waits for the verdicts, and prints the results.
+//! `submissions submit FOLDER` or `ZIP`: submits each user's program, waits for the verdicts, and prints the results.
 
 mod doubts;
+mod download;
 mod feedback;
 mod files;
+mod gradebook;
+mod grades;
 mod hand_in;
 mod mismatches;
 mod names;
+mod namesakes;
+mod output_file;
 mod pattern;
 mod plan;
 mod platforms;
 mod problem_files;
 mod references;
 mod report;
+mod selection;
 mod skip;
 mod starts;
 mod submitter;
@@ -19,7 +25,7 @@ mod uses;
 mod zips;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Instant;
 
 use judge_relay_base::visible;
@@ -31,12 +37,16 @@ use judge_relay_store::OrUnknown;
 use judge_relay_store::delivery::live_status::{self, LiveStatus};
 use uuid::Uuid;
 
-pub(crate) use self::feedback::are_separate;
+use self::download::Download;
+pub(crate) use self::feedback::is_zipped;
 use self::files::{Found, Program};
+pub(crate) use self::output_file::{are_separate, has_place};
 pub(crate) use self::pattern::Pattern;
-use self::platforms::Platform;
+pub(crate) use self::platforms::Platform;
 use self::report::Report;
+use self::selection::Selection;
 use self::submitter::{Submitted, Submitter};
+pub(crate) use self::zips::is_zip;
 use super::operation::{CommandOutput, again, refused};
 use super::submit::{Arguments, EXPLAIN_AFTER, POLL};
 
@@ -61,9 +71,24 @@ impl Graded {
 }
 
 pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
+    if arguments.file.is_dir() {
+        return grade(session, arguments).await;
+    }
+    // Ending the process at once would leave the unpacked hand-ins behind.
+    tokio::select! {
+        biased;
+        () = crate::asked_to_stop() => Ok(refused("stopped; the same command continues the grading".to_owned())),
+        output = grade(session, arguments) => output,
+    }
+}
+
+async fn grade(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
     let extensions = again(async || Extensions::read(session.pool).await).await?;
-    let Found { programs, skipped, hand_ins } = find(arguments, &extensions).map_err(OperationError::NotNow)?;
-    let submitter = Submitter::new(session, arguments, extensions).await?;
+    let download = &Download::open(&arguments.file).map_err(OperationError::NotNow)?;
+    let Selection { found: Found { programs, skipped, hand_ins }, gradebook } =
+        Selection::of(download, arguments, &extensions).map_err(OperationError::NotNow)?;
+    let namesakes = namesakes::find(session, &arguments.result_filter(), download, &programs).await?;
+    let submitter = Submitter::new(session, arguments, download.folder(), extensions).await?;
     let mut skipped = BTreeMap::from_iter(skipped);
     let mut submitted = Vec::new();
     let mut doubts = Vec::new();
@@ -80,50 +105,25 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
     let used: BTreeSet<&PathBuf> = submitted.iter().flat_map(|one| &one.used).collect();
     let skipped: Vec<_> = skipped.into_iter().filter(|(file, why)| why.is_failure() || !used.contains(file)).collect();
     for line in skip::lines(&skipped) {
-        err!("{}", visible::line(&line));
+        err!("{}", visible::line(&download.shown(&line)));
     }
     let graded = wait_for_all(session, submitted).await?;
     let doubts: Vec<_> = doubts.into_iter().flat_map(|of_hand_in| doubts::unsettled(of_hand_in, &graded)).collect();
     for doubt in &doubts {
         err!("{}", visible::line(&format!("check {}: {}", doubt.user, doubt.describe())));
     }
+    for namesake in &namesakes {
+        err!("{}", visible::line(&format!("check {}: {}", namesake.user, namesake.describe())));
+    }
     if graded.is_empty() {
-        let advice = match arguments.pattern {
-            Some(_) => "--pattern must match a program's whole path below that folder",
-            None => "it needs files such as ann.py or ann/main.py, or --pattern",
+        let advice = match (&arguments.pattern, arguments.platform) {
+            (Some(_), _) => "--pattern must match a program's whole path below that folder",
+            (None, Some(_)) => "the lines that begin with `skipped` say why",
+            (None, None) => "it needs files such as ann.py or ann/main.py, or --platform, or --pattern",
         };
         return Ok(refused(format!("{} has no program to submit; {advice}", arguments.file.display())));
     }
-    Report { graded, skipped, doubts }.output(session, arguments).await
-}
-
-/// The error refuses the whole folder.
-fn find(arguments: &Arguments, extensions: &Extensions) -> Result<Found, String> {
-    let folder = &arguments.file;
-    let is_language_given = arguments.language.is_some();
-    let found = match &arguments.pattern {
-        Some(pattern) => pattern::find(folder, pattern, is_language_given, extensions),
-        None => files::find(folder, is_language_given, extensions),
-    };
-    let programs = found.programs.iter().map(|program| &program.file);
-    let files = programs.chain(found.skipped.iter().map(|(file, _)| file));
-    let paths = files.filter_map(|file| file.strip_prefix(folder).ok()?.to_str());
-    let Some(Platform { name, pattern, is_anonymous, .. }) = platforms::of_download(paths) else { return Ok(found) };
-    let advice = format!("To give each student one row, pass --pattern '{pattern}'");
-    if arguments.pattern.is_none() {
-        err!("hint: this looks like a download from {name}, whose names differ in each assignment.\n{advice}");
-    } else if *is_anonymous && !are_users_anonymous_ids(folder, &found) {
-        return Err(format!("this looks like a download from {name}, and --pattern finds no anonymous ids. {advice}"));
-    }
-    Ok(found)
-}
-
-fn are_users_anonymous_ids(folder: &Path, Found { hand_ins, .. }: &Found) -> bool {
-    let has_id = |user: &str, file: &Path| {
-        let path = file.strip_prefix(folder).unwrap_or(file).to_string_lossy();
-        platforms::recognise(&path).is_none_or(|known| user.contains(known.student))
-    };
-    !hand_ins.is_empty() && hand_ins.iter().all(|(user, files)| files.iter().all(|file| has_id(user, file)))
+    Report { download, graded, skipped, doubts, namesakes }.output(session, arguments, gradebook.as_ref()).await
 }
 
 /// Prints a line for each submission as it ends.

@@ -89,7 +89,7 @@ impl HandIn {
     /// `user` is the user's id in `path`. An ambiguous layout joins folders only if the pattern captures its id.
     fn of(path: &str, user: regex::Match<'_>) -> HandIn {
         if let Some(known) = platforms::recognise(path).filter(|known| known.prefix.len() >= user.end())
-            && (!known.platform.is_ambiguous || !path.contains('/') || known.student == user.as_str())
+            && (!known.layout.is_ambiguous || !path.contains('/') || known.student == user.as_str())
         {
             return HandIn { origin: known.student.to_owned(), prefix: Some(known.prefix.to_owned()) };
         }

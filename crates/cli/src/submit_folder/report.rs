@@ -1,34 +1,42 @@
 //! What the command prints and writes once all verdicts are there, and whether it has succeeded.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use judge_relay_operations::reports::results::{self, ResultFilter};
+use judge_relay_base::visible;
+use judge_relay_operations::reports::results::{self, ResultTable};
 use judge_relay_operations::{Outcome, Session};
 use serde_json::{Value, json};
 
-use super::Graded;
 use super::doubts::Doubt;
+use super::download::Download;
 use super::feedback::Writer;
+use super::gradebook::Gradebook;
+use super::grades::HandIns;
 use super::mismatches::Mismatches;
+use super::namesakes::Namesake;
+use super::platforms::Platform;
 use super::skip::Skip;
+use super::{Graded, output_file};
 use crate::operation::CommandOutput;
 use crate::submit::Arguments;
 
-pub(super) struct Report {
+pub(super) struct Report<'a> {
+    pub download: &'a Download,
     pub graded: Vec<Graded>,
     pub skipped: Vec<(PathBuf, Skip)>,
     pub doubts: Vec<Doubt>,
+    pub namesakes: Vec<Namesake>,
 }
 
-impl Report {
-    pub async fn output(&self, session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
-        let filter = ResultFilter {
-            contest_id: arguments.contest.clone(),
-            course_id: arguments.course.clone().filter(|_| arguments.contest.is_none()),
-            problem_id: arguments.problem.clone(),
-            ..ResultFilter::default()
-        };
+impl Report<'_> {
+    pub async fn output(
+        &self,
+        session: Session<'_>,
+        arguments: &Arguments,
+        gradebook: Option<&Gradebook>,
+    ) -> Outcome<CommandOutput> {
+        let filter = arguments.result_filter();
         let results = results::whole(session, &filter).await?;
         let mismatches = Mismatches::read(session, &filter, &self.graded).await?;
 
@@ -36,20 +44,48 @@ impl Report {
         let mut is_done = failures.is_empty();
         let summary = [vec![self.counts()], failures].concat().join("\n");
         let mut paragraphs = vec![summary, crate::results::text(&results, &filter)];
-        paragraphs.extend(mismatches.paragraphs());
+        paragraphs.extend(mismatches.paragraphs().iter().map(|paragraph| self.download.shown(paragraph)));
         let mut json = self.json();
         json["unexplained_submissions"] = mismatches.unexplained_json();
         json["results"] = json!(results);
 
         if let Some(target) = &arguments.feedback {
-            let writer = Writer { session, folder: &arguments.file, results: &results, doubts: &self.doubts };
+            // The feedback must state the grade that the platform's gradebook gets.
+            let has_own_grades = matches!(arguments.platform, Some(Platform::Moodle | Platform::Canvas));
+            let folder = self.download.folder();
+            let writer = Writer { session, folder, results: &results, has_own_grades, doubts: &self.doubts };
             let written = writer.write(&self.graded, target).await?;
             is_done &= written.failures == 0;
             paragraphs.push(written.summary(target));
             json["feedback"] =
                 written.files.iter().map(|(user, file)| (user.as_str(), file.to_string_lossy())).collect();
         }
+        if let Some((gradebook, target)) = gradebook.zip(arguments.grades.as_ref()) {
+            let filled = self.write_grades(gradebook, &results, target);
+            is_done &= filled.is_done;
+            paragraphs.push(filled.text);
+            json["gradebook"] = filled.json;
+        }
         Ok(CommandOutput { json, text: paragraphs.join("\n\n"), is_done })
+    }
+
+    fn write_grades(&self, gradebook: &Gradebook, results: &ResultTable, target: &Path) -> CommandOutput {
+        let outdated = results.items.iter().filter(|row| row.cells.values().any(|cell| cell.outdated));
+        let hand_ins =
+            HandIns::of(self, gradebook.layout.platform, &outdated.map(|row| row.user_id.as_str()).collect());
+        let (csv, summary) = gradebook.fill(hand_ins, |file| self.shown(file));
+        if let Err(error) = output_file::write(target, csv.as_bytes()) {
+            let text = format!("{} cannot be written: {error}", target.display());
+            return CommandOutput { json: json!({ "error": text }), text, is_done: false };
+        }
+        let first = format!("wrote {}; grades in {:?}: {}", target.display(), summary.column, summary.filled);
+        let lines = [vec![first], summary.lines()].concat();
+        let text = lines.iter().map(|line| visible::line(line)).collect::<Vec<_>>().join("\n");
+        CommandOutput::of(&summary, text, summary.is_complete())
+    }
+
+    fn shown(&self, file: &Path) -> String {
+        self.download.shown(&file.to_string_lossy())
     }
 
     fn counts(&self) -> String {
@@ -82,17 +118,21 @@ impl Report {
     }
 
     fn json(&self) -> Value {
-        let paths = |files: &[PathBuf]| files.iter().map(|file| file.to_string_lossy()).collect::<Value>();
+        let paths = |files: &[PathBuf]| files.iter().map(|file| self.shown(file)).collect::<Value>();
         let submission = |Graded { program, used, status, is_unchanged }: &Graded| {
             json!({
-                "file": program.file.to_string_lossy(), "user_id": program.user, "id": status.id,
+                "file": self.shown(&program.file), "user_id": program.user, "id": status.id,
                 "replayed": is_unchanged, "excluded": status.excluded, "uses": paths(used),
             })
         };
-        let skip = |(file, why): &(PathBuf, Skip)| json!({ "file": file.to_string_lossy(), "reason": why.to_string() });
+        let skip = |(file, why): &(PathBuf, Skip)| {
+            let reason = self.download.shown(&why.to_string());
+            json!({ "file": self.shown(file), "reason": reason })
+        };
+        let namesake = |one: &Namesake| json!({ "user_id": one.user, "other_user_id": one.renamed });
         let dependency = |doubt: &Doubt| {
             json!({
-                "user_id": doubt.user, "file": doubt.file.to_string_lossy(), "uses": paths(&doubt.others),
+                "user_id": doubt.user, "file": self.shown(&doubt.file), "uses": paths(&doubt.others),
                 "reason": doubt.describe(),
             })
         };
@@ -100,6 +140,7 @@ impl Report {
             "submissions": self.graded.iter().map(submission).collect::<Value>(),
             "skipped": self.skipped.iter().map(skip).collect::<Value>(),
             "dependencies": self.doubts.iter().map(dependency).collect::<Value>(),
+            "namesakes": self.namesakes.iter().map(namesake).collect::<Value>(),
         })
     }
 }

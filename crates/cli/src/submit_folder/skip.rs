@@ -66,7 +66,9 @@ impl fmt::Display for Skip {
             Skip::NoProgramOfUser => f.write_str("its extension names no language, and this user has no program"),
             Skip::EmptyFolder => f.write_str("the folder is empty"),
             Skip::SeveralPrograms => f.write_str("this user has several programs; keep one, or choose with --pattern"),
-            Skip::NoMatch => f.write_str("--pattern does not match it; rename it, or remove it if it is no hand-in"),
+            Skip::NoMatch => f.write_str(
+                "its path does not match --pattern or --platform; rename it, or remove it if it is no hand-in",
+            ),
             Skip::BesideProgram => f.write_str("another file of this user is the program"),
             Skip::Archive => f.write_str("it is an archive; replace it by a folder of that name with its files"),
             Skip::BadZip(why) => write!(f, "the zip cannot be read: {why}"),
@@ -80,7 +82,8 @@ impl fmt::Display for Skip {
             }
             Skip::UnfitData => f.write_str("the program names it, but it is not text, too large or badly named"),
             Skip::Namesakes(user) => {
-                write!(f, "{user} has several hand-ins, and may be two students; rename or remove one hand-in")
+                let advice = format!("in the unpacked download, rename one to \"{user} B\", or remove it");
+                write!(f, "{user} has several hand-ins, and may be two students; {advice}")
             }
             Skip::WholeHandIn(why) => write!(f, "{why}, so this hand-in gets no grade"),
             Skip::NameIsNotUnicode => f.write_str("the user's name is not UTF-8; rename it"),

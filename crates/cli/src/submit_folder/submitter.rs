@@ -1,7 +1,7 @@
 //! Submits the programs of one hand-in, under keys that follow from their content.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use judge_relay_operations::delivery::lanes;
 use judge_relay_operations::delivery::languages::{Extensions, LanguageNames};
@@ -43,6 +43,8 @@ pub(super) struct SubmittedHandIn {
 pub(super) struct Submitter<'a> {
     session: Session<'a>,
     arguments: &'a Arguments,
+    /// The folder of all hand-ins.
+    folder: &'a Path,
     extensions: Extensions,
     lanes: Vec<String>,
     languages: LanguageNames,
@@ -50,11 +52,17 @@ pub(super) struct Submitter<'a> {
 }
 
 impl<'a> Submitter<'a> {
-    pub async fn new(session: Session<'a>, arguments: &'a Arguments, extensions: Extensions) -> Outcome<Submitter<'a>> {
+    pub async fn new(
+        session: Session<'a>,
+        arguments: &'a Arguments,
+        folder: &'a Path,
+        extensions: Extensions,
+    ) -> Outcome<Submitter<'a>> {
         let problem_id = arguments.problem.as_deref().unwrap_or_default();
         Ok(Submitter {
             session,
             arguments,
+            folder,
             extensions,
             lanes: lanes::names(session).await?,
             languages: LanguageNames::read(session.pool).await?,
@@ -91,7 +99,7 @@ impl<'a> Submitter<'a> {
     }
 
     fn plan(&self, programs: &[Program], paths: &[PathBuf], reader: &mut Reader) -> Plan {
-        let folder = &self.arguments.file;
+        let folder = self.folder;
         let first = &programs[0];
         let mut plan = Plan::default();
         if paths.len() == 1 {
@@ -113,12 +121,12 @@ impl<'a> Submitter<'a> {
                 }
             }
         }
-        // Only a pattern says that each program of a user is meant for this problem.
-        if self.arguments.pattern.is_none() && plan.submissions.len() > 1 {
+        // Only a pattern or a platform says that each program of a user is meant for this problem.
+        if !self.arguments.has_pattern() && plan.submissions.len() > 1 {
             plan.refuse(|| Skip::SeveralPrograms);
         }
-        let is_loose_zip = zips::split(&first.file).is_some_and(|(zip, _)| zip.parent() == Some(folder.as_path()));
-        if is_loose_zip && self.arguments.pattern.is_none() && self.arguments.language.is_none() {
+        let is_loose_zip = zips::split(&first.file).is_some_and(|(zip, _)| zip.parent() == Some(folder));
+        if is_loose_zip && !self.arguments.has_pattern() && self.arguments.language.is_none() {
             plan.excuse();
         }
         plan.skip_the_rest(programs.iter().map(|program| &program.file));

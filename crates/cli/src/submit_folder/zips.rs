@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use judge_relay_operations::delivery::languages::Archive;
+use judge_relay_package::Archive;
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
 
 use super::skip::Skip;
@@ -14,7 +14,7 @@ use super::skip::Skip;
 /// A source may shrink when it is converted to UTF-8.
 const FILE_BYTES_MAX: usize = 4 * SOURCE_BYTES_MAX;
 
-pub(super) fn is_zip(file: &Path) -> bool {
+pub(crate) fn is_zip(file: &Path) -> bool {
     file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("zip"))
 }
 

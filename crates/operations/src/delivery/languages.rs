@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use chrono::{DateTime, Utc};
-pub use judge_relay_package::{Archive, decode_source};
+pub use judge_relay_package::decode_source;
 use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::judger_status::{KnownLanguage, SandboxStatus};

@@ -6,6 +6,7 @@
 mod links;
 mod listing;
 pub mod text_links;
+pub mod unpack;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -210,7 +211,7 @@ impl Tree {
         if path == EMPTY_FILE {
             return Ok(Box::new(std::io::empty()));
         }
-        self.reader_of(path, self.content(path)?)
+        reader_of(self.zip.as_deref(), path, self.content(path)?)
     }
 
     /// The whole of a small text file.
@@ -227,32 +228,36 @@ impl Tree {
             refuse!("{path} must have at most {bytes_max} bytes");
         }
         let mut bytes = Vec::new();
-        self.reader_of(path, content)?.read_to_end(&mut bytes).map_err(|error| unreadable(path, error))?;
+        reader_of(self.zip.as_deref(), path, content)?
+            .read_to_end(&mut bytes)
+            .map_err(|error| unreadable(path, error))?;
         Ok(bytes)
     }
+}
 
-    fn reader_of(&self, path: &str, content: &Content) -> Result<Box<dyn Read + '_>, Error> {
-        match (&content.location, &self.zip) {
-            (FileLocation::BrokenLink(message), _) => refuse!("{message}"),
-            (FileLocation::Disk(file), _) => {
-                Ok(Box::new(File::open(file).map_err(|error| unreadable(path, error))?.take(content.size)))
-            }
-            (FileLocation::Zip { is_encrypted: true, .. }, _) => {
-                refuse!("{path} is encrypted; make the zip without a password")
-            }
-            (FileLocation::Zip { wayfinder, method, .. }, Some(zip)) => {
-                let entry = zip.get_entry(*wayfinder).map_err(|error| unreadable(path, error))?;
-                // The verifying reader fails on a wrong checksum, and as soon as it passes the stated size.
-                match *method {
-                    CompressionMethod::STORE => Ok(Box::new(entry.verifying_reader(entry.reader()))),
-                    CompressionMethod::DEFLATE => {
-                        Ok(Box::new(entry.verifying_reader(DeflateDecoder::new(entry.reader()))))
-                    }
-                    other => refuse!("{path} is compressed with method {other}; make the zip with the method Deflate"),
-                }
-            }
-            (FileLocation::Zip { .. }, None) => Err(unreadable(path, "its zip is missing")),
+fn reader_of<'a>(
+    zip: Option<&'a ZipArchive<FileReader>>,
+    path: &str,
+    content: &Content,
+) -> Result<Box<dyn Read + 'a>, Error> {
+    match (&content.location, zip) {
+        (FileLocation::BrokenLink(message), _) => refuse!("{message}"),
+        (FileLocation::Disk(file), _) => {
+            Ok(Box::new(File::open(file).map_err(|error| unreadable(path, error))?.take(content.size)))
         }
+        (FileLocation::Zip { is_encrypted: true, .. }, _) => {
+            refuse!("{path} is encrypted; make the zip without a password")
+        }
+        (FileLocation::Zip { wayfinder, method, .. }, Some(zip)) => {
+            let entry = zip.get_entry(*wayfinder).map_err(|error| unreadable(path, error))?;
+            // The verifying reader fails on a wrong checksum, and as soon as it passes the stated size.
+            match *method {
+                CompressionMethod::STORE => Ok(Box::new(entry.verifying_reader(entry.reader()))),
+                CompressionMethod::DEFLATE => Ok(Box::new(entry.verifying_reader(DeflateDecoder::new(entry.reader())))),
+                other => refuse!("{path} is compressed with method {other}; make the zip with the method Deflate"),
+            }
+        }
+        (FileLocation::Zip { .. }, None) => Err(unreadable(path, "its zip is missing")),
     }
 }
 

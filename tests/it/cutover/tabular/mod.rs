@@ -2,6 +2,7 @@
 
 mod no_row_vanishes;
 mod properties;
+mod sheet;
 #[path = "../../../../fuzz/src/table.rs"]
 mod table;
 mod values;

@@ -190,3 +190,31 @@ fn a_students_archive_is_read_up_to_its_limit() {
     }
     assert!(matches!(archive.read("small", usize::MAX), Err(judge_relay_package::Error::TooLarge(_))));
 }
+
+#[test]
+fn a_download_is_unpacked_only_into_its_folder() {
+    let unpack = |files: &[(&str, &str)]| {
+        let folder = tempfile::tempdir().unwrap();
+        let zip = folder.path().join("all.zip");
+        std::fs::write(&zip, crate::harness::problems::zip_of(files)).unwrap();
+        let unpacked = judge_relay_package::unpack(&zip, &folder.path().join("files"), 4);
+        unpacked.map(|()| folder).map_err(|error| error.to_string())
+    };
+    let folder = unpack(&[(". Ann/a.py", "1"), (". Ann/a.PY", "2"), ("bob\\a.py", "34")]).unwrap();
+    for (path, text) in [(". Ann/a.py", "1"), (". Ann/a.PY", "2"), ("bob/a.py", "34")] {
+        assert_eq!(std::fs::read_to_string(folder.path().join("files").join(path)).unwrap(), text);
+    }
+    assert!(unpack(&[("a.py", "123"), ("b.py", "45")]).unwrap_err().contains("more than"));
+    assert!(unpack(&[("a.py", "1"), ("a.py", "2")]).unwrap_err().contains("a.py: File exists"));
+    assert!(unpack(&[("xx/a.py", "1"), ("xx", "2")]).unwrap_err().contains("xx: File exists"));
+
+    // The writer of zips would remove the dots.
+    let mut bytes = crate::harness::problems::zip_of(&[("xx/a.py", "1")]);
+    while let Some(at) = bytes.windows(3).position(|part| part == b"xx/") {
+        bytes[at..at + 2].copy_from_slice(b"..");
+    }
+    let zip = folder.path().join("all.zip");
+    std::fs::write(&zip, bytes).unwrap();
+    let refused = judge_relay_package::unpack(&zip, &folder.path().join("files"), 4).unwrap_err();
+    assert!(refused.to_string().contains("leaves its folder") && !folder.path().join("a.py").exists());
+}

@@ -1,11 +1,11 @@
-//! `submissions submit FOLDER --pattern`, on the downloads of learning platforms.
+//! `submissions submit` with `--platform` or `--pattern`, on the downloads of learning platforms.
 
 use std::fs;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::hand_ins;
+use super::{gradebook, hand_ins};
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::cases::run_cases;
 use crate::harness::command::run;
@@ -44,7 +44,7 @@ fn grade(site: &TestApp<Processes>, files: &[&str], options: &[&str]) -> Graded 
 }
 
 pub(super) fn pattern_in_manual(platform: &str) -> &'static str {
-    let mut lines = include_str!("../../../../docs/guides/results.md").lines();
+    let mut lines = include_str!("../../../../docs/reference/hand-ins.md").lines();
     lines.find(|line| line.starts_with(&format!("| {platform} |"))).unwrap().split('\'').nth(1).unwrap()
 }
 
@@ -65,6 +65,10 @@ async fn downloads_are_graded() {
             &hand_ins::submissions_without_a_file_are_named,
             &hand_ins::another_course_is_not_offered_for_exclusion,
             &hand_ins::feedback_follows_the_hand_ins,
+            &gradebook::moodle_gets_its_files_back,
+            &gradebook::a_row_gets_only_its_own_hand_in,
+            &gradebook::a_platform_gives_the_keys_of_its_pattern,
+            &gradebook::a_mistake_submits_nothing,
         ],
     )
     .await;

@@ -14,20 +14,20 @@ use crate::harness::app::{Processes, TestApp};
 use crate::harness::course::SECRET;
 use crate::harness::problems::{upload_zip, zip_of};
 
-const RIGHT: &str = "print(*[input()] * 2)";
-const WRONG: &str = "int(input())";
-const MAIN: &str = "import util\r\nutil.echo()";
-const UTIL: &str = "def echo(): print(*[input()] * 2)";
+pub(super) const RIGHT: &str = "print(*[input()] * 2)";
+pub(super) const WRONG: &str = "int(input())";
+pub(super) const MAIN: &str = "import util\r\nutil.echo()";
+pub(super) const UTIL: &str = "def echo(): print(*[input()] * 2)";
 
 /// A teacher's working folder, with the hand-ins in `download`, and a new course.
-struct Assignment<'a> {
+pub(super) struct Assignment<'a> {
     site: &'a TestApp<Processes>,
-    folder: TempDir,
-    course: String,
+    pub folder: TempDir,
+    pub course: String,
 }
 
 impl Assignment<'_> {
-    fn new(site: &TestApp<Processes>) -> Assignment<'_> {
+    pub fn new(site: &TestApp<Processes>) -> Assignment<'_> {
         Assignment { site, folder: tempfile::tempdir().unwrap(), course: Uuid::now_v7().to_string() }
     }
 
@@ -37,7 +37,7 @@ impl Assignment<'_> {
         fs::write(file, content).unwrap();
     }
 
-    fn read(&self, path: &str) -> String {
+    pub fn read(&self, path: &str) -> String {
         fs::read_to_string(self.folder.path().join(path)).unwrap()
     }
 

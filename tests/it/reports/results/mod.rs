@@ -2,6 +2,7 @@
 
 mod downloads;
 mod folder;
+mod gradebook;
 mod grades;
 mod hand_ins;
 mod recount;

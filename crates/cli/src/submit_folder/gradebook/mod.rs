@@ -1,0 +1,242 @@
+//! `--gradebook`: fills one column of the platform's own file, by the students' numbers. In doubt, a cell stays.
+
+mod canvas;
+mod moodle;
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::fs::File;
+use std::path::Path;
+
+use judge_relay_protocol::problem::scoring::Points;
+use judge_relay_tabular::{Sheet, quoted};
+use serde::Serialize;
+
+use super::grades::{Grade, HandIn, HandIns, NoGrade};
+use super::platforms::{Layout, Platform};
+
+pub(super) struct Gradebook {
+    /// That of the download.
+    pub layout: &'static Layout,
+    sheet: Sheet,
+    assignment: Assignment,
+}
+
+/// Where a sheet has the grades of one assignment.
+struct Assignment {
+    column: usize,
+    maximum: Points,
+    has_decimal_comma: bool,
+    students: Vec<Student>,
+}
+
+struct Student {
+    /// The index in the sheet's rows.
+    row: usize,
+    number: u64,
+    /// The name and the id, for messages.
+    label: String,
+}
+
+/// Why a student's cell stays as it is, although the student has handed in.
+enum Kept {
+    NoGrade(NoGrade),
+    /// With the name in the download.
+    OtherName(String),
+    AboveMaximum(Points),
+    /// With the cell, such as Canvas's `EX` for an excused student.
+    NoNumber(String),
+}
+
+impl fmt::Display for Kept {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Kept::NoGrade(why) => why.fmt(f),
+            Kept::OtherName(name) => write!(f, "the hand-in with this number is from {name}, which may be a group"),
+            Kept::AboveMaximum(points) => write!(f, "the grade {points} exceeds the maximum"),
+            Kept::NoNumber(cell) => write!(f, "the cell has {}; empty it to get the grade", quoted(cell)),
+        }
+    }
+}
+
+/// What the teacher must know of a filled gradebook. It is the field `gradebook` of `--json`.
+#[derive(Default, Serialize)]
+pub(super) struct Summary {
+    pub column: String,
+    pub maximum: Points,
+    /// The number of cells that have got a grade.
+    pub filled: usize,
+    /// Students who have handed in, and whose cell stays.
+    pub not_filled: Vec<Note>,
+    /// Hand-ins that match no row.
+    pub without_row: Vec<Note>,
+    /// Students whose cell had another grade.
+    pub replaced: Vec<Note>,
+    pub without_hand_in: Vec<String>,
+    pub warnings: Vec<String>,
+}
+
+#[derive(Serialize)]
+pub(super) struct Note {
+    /// The student, or the path of a hand-in.
+    pub subject: String,
+    pub detail: String,
+}
+
+impl Summary {
+    /// Whether each hand-in has its grade in the file.
+    pub fn is_complete(&self) -> bool {
+        self.not_filled.is_empty() && self.without_row.is_empty()
+    }
+
+    pub fn lines(&self) -> Vec<String> {
+        let mut lines: Vec<String> = self.warnings.iter().map(|warning| format!("warning: {warning}")).collect();
+        lines.extend(self.without_hand_in.iter().map(|student| format!("no hand-in from {student}")));
+        for (start, notes) in
+            [("new grade for", &self.replaced), ("no grade for", &self.not_filled), ("no row for", &self.without_row)]
+        {
+            lines.extend(notes.iter().map(|Note { subject, detail }| format!("{start} {subject}: {detail}")));
+        }
+        lines
+    }
+}
+
+/// What selects the column.
+#[derive(Clone, Copy)]
+pub(super) struct ColumnChoice<'a> {
+    /// The value of `--column`.
+    pub name: Option<&'a str>,
+    pub problem: &'a str,
+}
+
+impl Gradebook {
+    /// The error is a whole message.
+    pub fn read(file: &Path, layout: &'static Layout, choice: ColumnChoice<'_>) -> Result<Gradebook, String> {
+        let sheet = File::open(file).map_err(Into::into).and_then(Sheet::read).map_err(|error| error.to_string());
+        let gradebook = sheet.and_then(|sheet| Gradebook::of(sheet, layout, choice));
+        gradebook.map_err(|why| format!("--gradebook {}: {why}", file.display()))
+    }
+
+    fn of(sheet: Sheet, layout: &'static Layout, choice: ColumnChoice<'_>) -> Result<Gradebook, String> {
+        let assignment = match layout.platform {
+            Platform::Moodle => moodle::assignment(&sheet, layout, choice.name)?,
+            Platform::Canvas if !layout.is_anonymous => canvas::assignment(&sheet, choice)?,
+            _ => return Err(format!("no file can be filled for {}; leave out --gradebook and --grades", layout.name)),
+        };
+        let mut numbers = BTreeSet::new();
+        match assignment.students.iter().find(|student| !numbers.insert(student.number)) {
+            Some(Student { row, label, .. }) => {
+                Err(format!("line {} repeats the number of {label}; keep one row", sheet.rows[*row].line))
+            }
+            None => Ok(Gradebook { layout, sheet, assignment }),
+        }
+    }
+
+    pub fn has_row(&self, number: u64) -> bool {
+        self.assignment.students.iter().any(|student| student.number == number)
+    }
+
+    /// Returns the new file. `shown` gives the path of a hand-in for a message.
+    pub fn fill(&self, hand_ins: HandIns, shown: impl Fn(&Path) -> String) -> (String, Summary) {
+        let HandIns { mut by_number, without_number } = hand_ins;
+        let Assignment { column, maximum, has_decimal_comma, ref students } = self.assignment;
+        let mut sheet = self.sheet.clone();
+        let warnings = self.warnings(by_number.values().filter_map(|hand_in| hand_in.best).max());
+        let mut summary = Summary { column: sheet.header[column].clone(), maximum, warnings, ..Summary::default() };
+        for student in students {
+            let Some(hand_in) = by_number.remove(&student.number) else {
+                summary.without_hand_in.push(student.label.clone());
+                continue;
+            };
+            let note = |detail: String| Note { subject: student.label.clone(), detail };
+            match self.points(student, &hand_in) {
+                Ok(points) => {
+                    let cell = &mut sheet.rows[student.row].cells[column];
+                    let earlier = parse_points(cell).filter(|earlier| !are_alike(*earlier, points));
+                    summary.replaced.extend(earlier.map(|earlier| note(format!("{points} replaces {earlier}"))));
+                    *cell = points.to_string().replace('.', if has_decimal_comma { "," } else { "." });
+                    summary.filled += 1;
+                }
+                Err(why) => summary.not_filled.push(note(why.to_string())),
+            }
+        }
+        for (number, HandIn { file, .. }) in by_number {
+            summary.without_row.push(Note { subject: shown(&file), detail: format!("no student is number {number}") });
+        }
+        for file in without_number {
+            summary.without_row.push(Note { subject: shown(&file), detail: "its path has no number".to_owned() });
+        }
+        (sheet.to_csv(), summary)
+    }
+
+    fn points(&self, student: &Student, hand_in: &HandIn) -> Result<Points, Kept> {
+        let Assignment { column, maximum, .. } = self.assignment;
+        let cells = &self.sheet.rows[student.row].cells;
+        if let Some(name) =
+            hand_in.name.as_ref().filter(|name| !self.layout.is_anonymous && !moodle::may_be_named(cells, name))
+        {
+            return Err(Kept::OtherName(name.clone()));
+        }
+        let Grade { score, is_solved, .. } = hand_in.grade().map_err(Kept::NoGrade)?;
+        match score.unwrap_or(if is_solved { maximum } else { Points::default() }) {
+            points if points > maximum => Err(Kept::AboveMaximum(points)),
+            _ if !is_empty_or_points(&cells[column]) => Err(Kept::NoNumber(cells[column].clone())),
+            points => Ok(points),
+        }
+    }
+
+    /// `best` is the best grade of all hand-ins.
+    fn warnings(&self, best: Option<Grade>) -> Vec<String> {
+        let maximum = self.assignment.maximum;
+        let of_points = best.and_then(|best| match best.max_score {
+            Some(points) if are_alike(points, maximum) => None,
+            Some(points) => Some(format!(
+                "the problem has {points} points, but the assignment's maximum is {maximum}. Grades are not scaled"
+            )),
+            None => Some(format!("the problem has no points, so a solution gets {maximum}, and anything else 0")),
+        });
+        let of_encoding = self.sheet.guessed_word.as_ref().map(|word| {
+            format!("the gradebook is not in UTF-8. If {} looks wrong, save it as \"CSV UTF-8\"", quoted(word))
+        });
+        of_points.into_iter().chain(of_encoding).collect()
+    }
+}
+
+/// The platforms export two decimal places.
+fn are_alike(one: Points, other: Points) -> bool {
+    one.millionths.abs_diff(other.millionths) <= 5_000
+}
+
+/// Reads `12`, `12.50`, `12,50` and `1,000.00`. As in Canvas, the last separator is the decimal one.
+fn parse_points(cell: &str) -> Option<Points> {
+    // Some languages put a space between the thousands.
+    let cell = cell.trim().replace([' ', '\u{a0}', '\u{202f}'], "");
+    let (whole, fraction) = cell.rsplit_once(['.', ',']).unwrap_or((&cell, "0"));
+    let whole = whole.replace(['.', ','], "");
+    parse_digits(&whole).and(parse_digits(fraction))?;
+    format!("{whole}.{fraction}").parse::<f64>().ok()?.try_into().ok()
+}
+
+fn parse_digits(text: &str) -> Option<u64> {
+    text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok()).flatten()
+}
+
+fn has_decimal_comma(cell: &str) -> bool {
+    cell.rfind(',') > cell.rfind('.')
+}
+
+fn is_empty_or_points(cell: &str) -> bool {
+    cell.trim().is_empty() || parse_points(cell).is_some()
+}
+
+fn is_same_name(one: &str, other: &str) -> bool {
+    one.trim().to_lowercase() == other.trim().to_lowercase()
+}
+
+/// The names of these columns, for a message.
+fn column_names(sheet: &Sheet, columns: impl IntoIterator<Item = usize>) -> String {
+    columns.into_iter().map(|column| quoted(&sheet.header[column])).collect::<Vec<_>>().join(", ")
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,100 @@
+//! Moodle's offline grading worksheet. Its headers are in the teacher's language, so the order of its columns counts:
+//! first the identifier and, unless marking is anonymous, the name; further on the grade, the maximum and a text.
+
+use judge_relay_protocol::problem::scoring::Points;
+use judge_relay_tabular::{Sheet, SheetRow, quoted};
+use unicode_normalization::UnicodeNormalization;
+
+use super::super::platforms::Layout;
+use super::{
+    Assignment, Student, column_names, has_decimal_comma, is_empty_or_points, is_same_name, parse_digits, parse_points,
+};
+
+const IDENTIFIER: usize = 0;
+const NAME: usize = 1;
+const ADVICE: &str = "pass the file of \"Download grading worksheet\", with its columns in their order";
+
+pub(super) fn assignment(sheet: &Sheet, layout: &Layout, column_name: Option<&str>) -> Result<Assignment, String> {
+    let students = sheet.rows.iter().enumerate().map(|(index, row)| student(index, row, layout));
+    let students = students.collect::<Result<Vec<_>, _>>()?;
+    let first = sheet.rows.first().ok_or_else(|| format!("it has no students; {ADVICE}"))?;
+    let column = grade_column(sheet, column_name)?;
+    let maximum = maximum_after(sheet, column).ok_or_else(|| {
+        format!(
+            "{} is not followed by a column with the maximum grade. Grade the assignment in points, not on a scale, \
+             and {ADVICE}",
+            column_names(sheet, [column])
+        )
+    })?;
+    // Moodle reads a point in any language. In English it reads 7,5 as 7, and a spreadsheet may have put the comma.
+    let is_english = is_same_name(&sheet.header[IDENTIFIER], "Identifier");
+    let has_decimal_comma = has_decimal_comma(&first.cells[column + 1]) && !is_english;
+    Ok(Assignment { column, maximum, has_decimal_comma, students })
+}
+
+/// An identifier is a word and a number: `Participant 51`, `Teilnehmer/in51`.
+fn student(index: usize, SheetRow { line, cells }: &SheetRow, layout: &Layout) -> Result<Student, String> {
+    let identifier = cells[IDENTIFIER].trim();
+    let word = identifier.trim_end_matches(|c: char| c.is_ascii_digit());
+    let is_word = word.contains(char::is_alphabetic) && !word.contains(char::is_numeric);
+    let number = parse_digits(&identifier[word.len()..]).filter(|_| is_word).ok_or_else(|| {
+        format!(
+            "line {line} begins with {}, not with an identifier like \"Participant 51\"; {ADVICE}",
+            quoted(identifier)
+        )
+    })?;
+    let label = if layout.is_anonymous { identifier.to_owned() } else { format!("{} ({identifier})", cells[NAME]) };
+    Ok(Student { row: index, number, label })
+}
+
+fn grade_column(sheet: &Sheet, name: Option<&str>) -> Result<usize, String> {
+    let all = || NAME + 1..sheet.header.len();
+    let named = all().filter(|column| is_same_name(&sheet.header[*column], name.unwrap_or("Grade")));
+    let mut candidates: Vec<usize> = named.collect();
+    if candidates.is_empty() && name.is_none() {
+        candidates.extend(all().filter(|column| looks_like_grades(sheet, *column)));
+    }
+    match (&candidates[..], name) {
+        ([column], _) => Ok(*column),
+        (_, Some(name)) => {
+            Err(format!("--column {} must name one of its columns: {}", quoted(name), column_names(sheet, all())))
+        }
+        ([], None) => Err(format!(
+            "it has no column of grades before one with the maximum. Grade the assignment in points, not on a scale, \
+             and {ADVICE}"
+        )),
+        (_, None) => Err(format!("the grades may be in {}; choose with --column", column_names(sheet, candidates))),
+    }
+}
+
+fn looks_like_grades(sheet: &Sheet, column: usize) -> bool {
+    let fits = |SheetRow { cells, .. }: &SheetRow| {
+        is_empty_or_points(&cells[column]) && cells.get(column + 2).is_some_and(|text| !is_empty_or_points(text))
+    };
+    maximum_after(sheet, column).is_some() && sheet.rows.iter().all(fits)
+}
+
+/// The number that each row has in the next column.
+fn maximum_after(sheet: &Sheet, column: usize) -> Option<Points> {
+    let mut values = sheet.rows.iter().map(|row| parse_points(row.cells.get(column + 1)?));
+    let maximum = values.next()??;
+    values.all(|value| value == Some(maximum)).then_some(maximum)
+}
+
+/// Whether the row may be that of a hand-in with this name. A group's hand-in has the group's id where a student's has
+/// the participant number, and the two can be equal.
+pub(super) fn may_be_named(cells: &[String], name: &str) -> bool {
+    let in_download = words(name);
+    let is_alike = |in_row: &Vec<String>| {
+        let shares_word = in_row.iter().any(|word| word.chars().count() > 1 && in_download.contains(word));
+        shares_word || in_download.concat().starts_with(&in_row.concat())
+    };
+    // A download with only one hand-in may be anonymous without being recognised as that.
+    [words(&cells[NAME]), words(&cells[IDENTIFIER])].iter().any(is_alike)
+}
+
+/// Only letters count, because Moodle leaves apostrophes and other signs out of a path.
+fn words(name: &str) -> Vec<String> {
+    let letters = |word: &str| word.nfkd().filter(|c| c.is_alphabetic()).flat_map(char::to_lowercase).collect();
+    name.split([' ', '-', '_']).map(letters).collect()
+}

@@ -1,0 +1,78 @@
+//! Moodle's users are names. Once a teacher has renamed one of two namesakes, a lone hand-in may be from either.
+
+use std::collections::BTreeSet;
+
+use judge_relay_operations::reports::results::{self, PAGE_MAX, ResultFilter};
+use judge_relay_operations::{Outcome, Session};
+
+use super::download::Download;
+use super::files::Program;
+use super::{names, platforms};
+
+/// A user of this download, and an absent user of the course who looks like a renamed namesake.
+pub(super) struct Namesake {
+    pub user: String,
+    pub renamed: String,
+}
+
+impl Namesake {
+    /// The rest of a line for the teacher.
+    pub fn describe(&self) -> String {
+        let Namesake { user, renamed } = self;
+        format!(
+            "{renamed} has no hand-in here, and may have the same name in Moodle. In the results, this one counts for \
+             {user}. If it is from {renamed}, rename it so, and grade again"
+        )
+    }
+}
+
+/// `filter` has the contest or course.
+pub(super) async fn find(
+    session: Session<'_>,
+    filter: &ResultFilter,
+    download: &Download,
+    programs: &[Program],
+) -> Outcome<Vec<Namesake>> {
+    let is_named_by_moodle = |program: &&Program| {
+        let name = download.relative(&program.file).and_then(platforms::recognise).and_then(|path| path.student_name);
+        name.is_some_and(|name| names::composed(name.as_ref()) == program.user)
+    };
+    let present: BTreeSet<&String> = programs.iter().filter(is_named_by_moodle).map(|program| &program.user).collect();
+    let all_problems = ResultFilter { problem_id: None, ..filter.clone() };
+    let mut namesakes = Vec::new();
+    let mut next = (!present.is_empty()).then(String::new);
+    while let Some(after) = next {
+        let page = results::page(session, &all_problems, &after, PAGE_MAX).await?;
+        for other in page.items.iter().map(|row| &row.user_id).filter(|other| !present.contains(other)) {
+            let users = present.iter().filter(|user| is_renamed(user, other));
+            namesakes.extend(users.map(|user| Namesake { user: (*user).clone(), renamed: other.clone() }));
+        }
+        next = page.next;
+    }
+    Ok(namesakes)
+}
+
+/// Whether `other` is the name with a mark behind it: one or two letters, a number, or anything in brackets.
+fn is_renamed(name: &str, other: &str) -> bool {
+    let Some(rest) = other.strip_prefix(name) else { return false };
+    let is_apart = rest.starts_with(|c: char| !c.is_alphabetic() || c.is_ascii_uppercase());
+    let letters = rest.chars().filter(|c| c.is_alphabetic()).count();
+    let continues_number = name.ends_with(char::is_numeric) && rest.starts_with(char::is_numeric);
+    is_apart && !continues_number && (letters <= 2 || rest.trim_start().starts_with(['(', '[']))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mark_tells_a_renamed_namesake() {
+        for other in ["Ann Lee B", "Ann LeeB", "Ann Lee-b", "Ann Lee 20301", "Ann Lee2", "Ann Lee (physics)"] {
+            assert!(is_renamed("Ann Lee", other), "{other}");
+        }
+        for other in ["Ann Lee", "Ann Leeds", "Ann Lee Kim", "Ann Lee-Smith", "Joann Lee"] {
+            assert!(!is_renamed("Ann Lee", other), "{other}");
+        }
+        assert!(is_renamed("王伟", "王伟 B") && !is_renamed("王伟", "王伟明") && !is_renamed("Team 1", "Team 12"));
+    }
+}

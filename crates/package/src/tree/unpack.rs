@@ -1,0 +1,36 @@
+//! Writes the files of a zip into a folder. Unlike a `Tree`, it keeps hidden files and the spelling of each path.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use super::listing::{self, Entry};
+use super::reader_of;
+use crate::{Error, Input, refuse};
+
+/// Creates only plain files and their folders, and only below `folder`, which must be empty.
+pub fn unpack(zip: &Path, folder: &Path, bytes_max: u64) -> Result<(), Error> {
+    let (zip, entries) = listing::list(Input::Local(zip.to_owned()))?;
+    let mut files = Vec::new();
+    let mut bytes: u64 = 0;
+    for (name, entry) in entries.iter().filter(|(name, _)| !name.ends_with(['/', '\\'])) {
+        let Entry::File(content) = entry else { refuse!("{name} is a link") };
+        let parts: Vec<&str> = name.split(['/', '\\']).filter(|part| !matches!(*part, "" | ".")).collect();
+        if parts.is_empty() || parts.contains(&"..") {
+            refuse!("the path {name:?} leaves its folder");
+        }
+        bytes = bytes.saturating_add(content.size);
+        files.push((name, folder.join(PathBuf::from_iter(parts)), content));
+    }
+    if bytes > bytes_max {
+        return Err(Error::TooLarge(format!("its files have more than {} MiB", bytes_max >> 20)));
+    }
+    for (name, file, content) in files {
+        let mut reader = reader_of(zip.as_ref(), name, content)?;
+        let created = fs::create_dir_all(file.parent().unwrap_or(folder)).and_then(|()| File::create_new(&file));
+        if let Err(error) = created.and_then(|mut created| io::copy(&mut reader, &mut created)) {
+            refuse!("{name}: {error}");
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,217 @@
+//! From a platform's zip to the files that the platform takes back.
+//!
+//! The cases share the service of `downloads_are_graded`.
+
+use std::fs;
+
+use judge_relay_package::Archive;
+use serde_json::{Value, json};
+
+use super::downloads::pattern_in_manual;
+use super::hand_ins::{Assignment, MAIN, RIGHT, UTIL, WRONG};
+use crate::harness::app::{Processes, TestApp};
+use crate::harness::problems::{upload_zip, zip_of};
+
+const MOODLE: &str = "all.zip --platform moodle --gradebook sheet.csv --grades grades.csv --feedback feedback.zip";
+
+/// A teacher with one problem of 5 points, which is named like the course.
+struct Teacher<'a> {
+    site: &'a TestApp<Processes>,
+    assignment: Assignment<'a>,
+}
+
+impl Teacher<'_> {
+    async fn new(site: &TestApp<Processes>) -> Teacher<'_> {
+        let teacher = Teacher { site, assignment: Assignment::new(site) };
+        teacher.upload(&teacher.assignment.course, "a").await;
+        fs::create_dir(teacher.assignment.folder.path().join("tmp")).unwrap();
+        teacher
+    }
+
+    async fn upload(&self, problem: &str, word: &str) {
+        let cases = [("1", word), ("2", "b")];
+        let files =
+            cases.map(|(n, word)| [(format!("{n}.in"), word.into()), (format!("{n}.out"), [word; 2].join(" "))]);
+        let zip = zip_of(&files.concat());
+        let options = serde_json::from_value(json!({"points": "5"})).unwrap();
+        upload_zip(&self.site.database.pool, "default", problem, &zip, options).await.unwrap();
+    }
+
+    fn write(&self, name: &str, content: impl AsRef<[u8]>) {
+        let file = self.assignment.folder.path().join(name);
+        fs::create_dir_all(file.parent().unwrap()).unwrap();
+        fs::write(file, content).unwrap();
+    }
+
+    /// Standard output, followed by standard error. No temporary file may be left or named.
+    fn grade_problem(&self, problem: &str, exit_code: i32, options: &str) -> String {
+        let Assignment { folder, course, .. } = &self.assignment;
+        let temporary = folder.path().join("tmp");
+        let mut command = self.site.command(&["submissions", "submit", "--problem", problem, "--course", course]);
+        let output = command.args(options.split(' ')).env("TMPDIR", &temporary).current_dir(folder).output().unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert_eq!(output.status.code(), Some(exit_code), "{text}");
+        assert!(fs::read_dir(&temporary).unwrap().count() == 0 && !text.contains("/tmp/judge-relay"), "{text}");
+        text
+    }
+
+    fn grade(&self, exit_code: i32, options: &str) -> String {
+        self.grade_problem(&self.assignment.course, exit_code, options)
+    }
+
+    fn report(&self, exit_code: i32, options: &str) -> Value {
+        let text = self.grade(exit_code, &format!("{options} --json"));
+        serde_json::Deserializer::from_str(&text).into_iter().next().unwrap().unwrap()
+    }
+
+    fn feedback(&self, student: &str) -> String {
+        let mut zip = Archive::open(&self.assignment.folder.path().join("feedback.zip")).unwrap();
+        String::from_utf8(zip.read(&path(student, "feedback.txt"), 1 << 20).unwrap()).unwrap()
+    }
+}
+
+fn path(student: &str, file: &str) -> String {
+    format!("{student}_assignsubmission_file/{file}")
+}
+
+/// Each student has a number, a name and a grade.
+fn worksheet(students: &[(u32, &str, &str)]) -> String {
+    let header = "\u{feff}ID,Vollständiger Name,Status,Bewertung,Bestwertung,Änderbar,Zuletzt geändert\r\n";
+    let row = |(number, name, grade): &(u32, &str, &str)| {
+        format!("Teilnehmer/in{number},{name},Abgegeben,{grade},\"5,00\",Ja,-\r\n")
+    };
+    header.to_owned() + &String::from_iter(students.iter().map(row))
+}
+
+pub(super) async fn moodle_gets_its_files_back(site: &TestApp<Processes>) {
+    let teacher = Teacher::new(site).await;
+    let project = zip_of(&[("hw/main.py", MAIN), ("hw/util.py", UTIL)]);
+    let files: [(String, &[u8]); 9] = [
+        (path("Pat OBrien_1", "hw.zip"), &project),
+        (path("Zoë Wu_2", "a.py"), b"print('a a')"),
+        (path("Zoë Wu_2", "b.py"), WRONG.as_bytes()),
+        (path("Ann Lee_3", "a.py"), RIGHT.as_bytes()),
+        (path("Ann Lee_4", "a.py"), WRONG.as_bytes()),
+        (path("Bob Roe_5", "old.py"), WRONG.as_bytes()),
+        (path("Bob Roe_5", "new.rar"), b""),
+        (path("Team 1_6", "a.py"), RIGHT.as_bytes()),
+        (path("Gone_9", "a.py"), RIGHT.as_bytes()),
+    ];
+    teacher.write("all.zip", zip_of(&files));
+    let names = ["Pat O'Brien", "Zoë Wu", "Ann Lee", "Ann Lee", "Bob Roe", "Cy Ode", "Dee Ray"];
+    let sheet = |grades: [&str; 7]| worksheet(&Vec::from_iter((0..7).map(|i| (i as u32 + 1, names[i], grades[i]))));
+    let empty = sheet(["", "", "", "", "", "", "1"]);
+    teacher.write("sheet.csv", &empty);
+
+    let text = teacher.grade(1, MOODLE);
+    assert_eq!(teacher.assignment.read("grades.csv"), sheet(["5", "\"2,5\"", "", "", "", "", "1"]), "{text}");
+    assert_eq!(teacher.assignment.read("sheet.csv"), empty);
+    for line in [
+        "skipped all.zip/Ann Lee_3_assignsubmission_file/a.py: Ann Lee has several hand-ins",
+        "no grade for Ann Lee (Teilnehmer/in4): ",
+        "no grade for Bob Roe (Teilnehmer/in5): a file of the hand-in was skipped",
+        "no grade for Cy Ode (Teilnehmer/in6): the hand-in with this number is from Team 1",
+        "no hand-in from Dee Ray",
+        "no row for all.zip/Gone_9_",
+    ] {
+        assert!(text.contains(line), "{line}: {text}");
+    }
+    assert!(teacher.feedback("Zoë Wu_2").contains("points: 2.5 of 5\n"));
+
+    for (file, content) in &files[..5] {
+        teacher.write(&format!("all/{}", file.replace("Lee_4", "Lee_B_4")), content);
+    }
+    let report = teacher.report(0, &MOODLE.replace("all.zip", "all"));
+    assert_eq!(teacher.assignment.read("grades.csv"), sheet(["5", "\"2,5\"", "5", "0", "", "", "1"]));
+    assert_eq!((&report["gradebook"]["filled"], &report["namesakes"]), (&json!(4), &json!([])));
+    assert!(teacher.feedback("Ann Lee B_4").contains("points: 0 of 5\n"));
+
+    let next_week = format!("{}-2", teacher.assignment.course);
+    teacher.upload(&next_week, "a").await;
+    teacher.write("all.zip", zip_of(&[(path("Ann Lee_24", "a.py"), RIGHT), (path("Zoë Wu_22", "a.py"), RIGHT)]));
+    let text = teacher.grade_problem(&next_week, 0, "all.zip --platform moodle");
+    assert!(text.contains("check Ann Lee: Ann Lee_B has no hand-in") && !text.contains("check Zoë"), "{text}");
+}
+
+pub(super) async fn a_row_gets_only_its_own_hand_in(site: &TestApp<Processes>) {
+    let teacher = Teacher::new(site).await;
+    let sheet = |grade| worksheet(&[(1, "Ann Lee", grade)]);
+    let check = |exit_code, grade| {
+        let report = teacher.report(exit_code, MOODLE);
+        assert_eq!(teacher.assignment.read("grades.csv"), sheet(grade), "{report}");
+        report
+    };
+    teacher.write("sheet.csv", sheet(""));
+    teacher.write("all.zip", zip_of(&[(path("Ann Lee_1", "a.py"), RIGHT)]));
+    check(0, "5");
+    teacher.write("all.zip", zip_of(&[(path("Ann Lee_1", "a.py"), WRONG)]));
+    let report = check(0, "0");
+    assert_eq!(report["results"]["items"][0]["score"], 5.0);
+    assert!(teacher.feedback("Ann Lee_1").starts_with("Feedback for Ann Lee\npoints: 0 of 5\n"));
+
+    let run = |line: &[&str]| assert!(site.command(line).output().unwrap().status.success(), "{line:?}");
+    let why = |report: Value| report["gradebook"]["not_filled"][0]["detail"].to_string();
+    let id = report["submissions"][0]["id"].as_str().unwrap();
+    run(&["exclude", id]);
+    assert!(why(check(1, "")).contains("excluded"));
+    run(&["include", id]);
+    teacher.upload(&teacher.assignment.course, "c").await;
+    assert!(why(check(1, "")).contains("older version"));
+}
+
+pub(super) async fn a_platform_gives_the_keys_of_its_pattern(site: &TestApp<Processes>) {
+    let teacher = Teacher::new(site).await;
+    for (number, (row, platform, file)) in [
+        ("Moodle", "moodle", "Zoe\u{308}_51_assignsubmission_file/"),
+        ("Moodle, anonymous", "moodle", "Participant_51_assignsubmission_file_"),
+        ("Canvas", "canvas", "leeann_LATE_101_9001_"),
+        ("Canvas, anonymous", "Canvas", "anon_x7Kp2_9001_"),
+        ("Blackboard", "blackboard", "Week 1_alee_attempt_2030-01-31-10-00-00_"),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let files = [(format!("{file}main.py"), MAIN), (format!("{file}util.py"), UTIL)];
+        files.iter().for_each(|(name, text)| teacher.write(&format!("{number}/{name}"), text));
+        teacher.write(&format!("{number}.zip"), zip_of(&files));
+        let by_pattern = teacher.grade(0, &format!("{number} --pattern {}", pattern_in_manual(row)));
+        assert!(by_pattern.contains("1 submitted") && by_pattern.contains(": accepted"), "{by_pattern}");
+        let by_platform = teacher.grade(0, &format!("{number}.zip --platform {platform}"));
+        assert!(by_platform.contains("0 submitted, 1 unchanged"), "{by_platform}");
+    }
+
+    let export = |grade| {
+        let header = "\u{feff}Student,ID,Section,Echo (7),Quiz (8)\r\n    Points Possible,,,5.00,9.00\r\n";
+        format!("{header}\"Lee, Ann\",101,A,{grade},3.00\r\n")
+    };
+    teacher.write("export.csv", export(""));
+    teacher.grade(0, "2.zip --platform canvas --gradebook export.csv --grades grades.csv --column echo");
+    assert_eq!(teacher.assignment.read("grades.csv"), export("5"));
+}
+
+pub(super) async fn a_mistake_submits_nothing(site: &TestApp<Processes>) {
+    let teacher = Teacher::new(site).await;
+    let download = zip_of(&[(path("Ann_1", "a.py"), RIGHT)]);
+    teacher.write("all.zip", &download);
+    teacher.write("cut.zip", &download[..60]);
+    teacher.write("sheet.csv", worksheet(&[(1, "Ann", "")]));
+    teacher.write("last-week.csv", worksheet(&[(2, "Ann", "")]));
+    for (right, wrong, exit_code, advice) in [
+        ("grades.csv", "./sheet.csv", 2, "another file than --gradebook"),
+        ("grades.csv", "all.zip", 2, "beside the hand-ins"),
+        ("grades.csv", "missing/grades.csv", 2, "a folder that exists"),
+        ("feedback.zip", "all.zip", 2, "beside the hand-ins"),
+        ("feedback.zip", "sheet.csv", 2, "of its own"),
+        ("feedback.zip", "missing/feedback.zip", 2, "a folder that exists"),
+        ("all.zip", "cut.zip", 1, "Download it again"),
+        ("moodle", "canvas", 1, "needs paths such as"),
+        ("sheet.csv", "last-week.csv", 1, "from one assignment"),
+        ("sheet.csv", "cut.zip", 1, "save the sheet as"),
+    ] {
+        let text = teacher.grade(exit_code, &MOODLE.replace(right, wrong));
+        assert!(text.contains(advice), "{wrong}: {text}");
+    }
+    let count = format!("select count(*) from submissions where course_id = '{}'", teacher.assignment.course);
+    assert_eq!(site.database.row(&count).await, "0");
+    assert!(!teacher.assignment.folder.path().join("grades.csv").exists());
+}
