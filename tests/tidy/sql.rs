@@ -47,6 +47,42 @@ fn parameters_are_named_and_outside_comments() {
     assert_none(&problems);
 }
 
+/// The number of arguments without a name. `call` begins after the opening bracket.
+fn count_positional(call: &str) -> usize {
+    let mut outside_brackets = String::new();
+    let mut depth = 0;
+    for character in call.chars() {
+        depth += i32::from("([{".contains(character)) - i32::from(")]}".contains(character));
+        match depth {
+            ..0 => break,
+            0 => outside_brackets.push(character),
+            _ => {}
+        }
+    }
+    outside_brackets.split(',').filter(|argument| !argument.contains("=>")).count()
+}
+
+/// Two arguments of one type can be swapped without an error.
+#[test]
+fn long_lists_go_by_name() {
+    const POSITIONAL_MAX: usize = 6;
+    let store = [files("crates/store/src", "sql"), sources("crates/store/src")].concat();
+    let functions = store.iter().filter_map(|(path, _)| path.split_once("/functions/")?.1.strip_suffix(".sql"));
+    let mut problems = Vec::new();
+    for function in functions.chain(["unnest"]) {
+        let advice = if function == "unnest" { "select unnest(array) as name, …" } else { "name => value" };
+        for (path, text) in &store {
+            for (at, opening) in text.match_indices(&format!("{function}(")) {
+                let count = count_positional(&text[at + opening.len()..]);
+                if count > POSITIONAL_MAX && !text[..at].ends_with("function ") {
+                    problems.push(format!("{path}: {function}() gets {count} arguments by position; write `{advice}`"));
+                }
+            }
+        }
+    }
+    assert_none(&problems);
+}
+
 #[test]
 fn json_rows_require_their_nullable_columns() {
     // No statement builds these. Most are stored JSON, in which earlier versions left fields out.

@@ -6,15 +6,20 @@
 
 with item as (
     select *, case when verdict is null then 'cancelled' else 'judged' end as state
-    from unnest(
-        {ids}, {keys}, {external_ids}, {user_ids}, {problem_ids}, {contest_ids}, {course_ids}, {verdicts},
-        {submitted_at}, {judged_at}, {time_max_ms}, {time_total_ms}, {memory_max_bytes}, {identity_hashes},
-        {result_hashes}, {request_hashes}, {requests}, {case_counts}, {cpu_time_ms}, {compile_time_ms}, {are_updates}
-    ) as item (
-        id, key, external_id, user_id, problem_id, contest_id, course_id, verdict, submitted_at, judged_at, time_max_ms,
-        time_total_ms, memory_max_bytes, identity_hash, result_hash, request_hash, request, case_count, cpu_time_ms,
-        compile_time_ms, is_update
-    )
+    from (
+        select
+            unnest({ids}::uuid[]) as id, unnest({keys}::text[]) as key, unnest({external_ids}::text[]) as external_id,
+            unnest({user_ids}::text[]) as user_id, unnest({problem_ids}::text[]) as problem_id,
+            unnest({contest_ids}::text[]) as contest_id, unnest({course_ids}::text[]) as course_id,
+            unnest({verdicts}::text[]) as verdict, unnest({submitted_at}::timestamptz[]) as submitted_at,
+            unnest({judged_at}::timestamptz[]) as judged_at, unnest({time_max_ms}::bigint[]) as time_max_ms,
+            unnest({time_total_ms}::bigint[]) as time_total_ms,
+            unnest({memory_max_bytes}::bigint[]) as memory_max_bytes,
+            unnest({identity_hashes}::bigint[]) as identity_hash, unnest({result_hashes}::bigint[]) as result_hash,
+            unnest({request_hashes}::bigint[]) as request_hash, unnest({requests}::text[]) as request,
+            unnest({case_counts}::int[]) as case_count, unnest({cpu_time_ms}::int[]) as cpu_time_ms,
+            unnest({compile_time_ms}::int[]) as compile_time_ms, unnest({are_updates}::bool[]) as is_update
+    ) item
 ),
 
 added as (
@@ -120,7 +125,7 @@ accepts as (
 deltas as (
     insert into counter_moves (id, tenants, user_ids, problem_ids, contest_ids, course_ids, submits, accepts, eligible)
     select
-        {deltas_id}, array_agg({tenant}), array_agg(user_id), array_agg(problem_id), array_agg(contest_id),
+        {deltas_id}, array_agg({tenant}::text), array_agg(user_id), array_agg(problem_id), array_agg(contest_id),
         array_agg(course_id),
         array_agg(sign),
         array_agg(sign * (counted = 'accepted')::integer),

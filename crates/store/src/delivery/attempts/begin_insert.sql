@@ -6,12 +6,11 @@
 -- `running_ms`: deadlines in ms from the time that a judger starts
 
 with attempt as (
-    select *
-    from unnest(
-        {judge_ids}::uuid[], {submissions}::uuid[], {generations}::int[], {event_ids}::uuid[], {stream_ids}::text[],
-        {are_rescues}::bool[], {total_ms}::bigint[], {running_ms}::int[]
-    )
-        as attempt (judge_id, submission_id, generation, event_id, stream_id, is_rescue, deadline_ms, running_ms)
+    select
+        unnest({judge_ids}::uuid[]) as judge_id, unnest({submissions}::uuid[]) as submission_id,
+        unnest({generations}::int[]) as generation, unnest({event_ids}::uuid[]) as event_id,
+        unnest({stream_ids}::text[]) as stream_id, unnest({are_rescues}::bool[]) as is_rescue,
+        unnest({total_ms}::bigint[]) as deadline_ms, unnest({running_ms}::int[]) as running_ms
 ),
 
 inserted as (

@@ -33,9 +33,12 @@ taken as (
 delta as (
     select moved_at, delta.*
     from taken
-    cross join lateral unnest(
-        tenants, user_ids, problem_ids, contest_ids, course_ids, taken.submits, taken.accepts, taken.eligible
-    ) as delta (tenant, user_id, problem_id, contest_id, course_id, submits, accepts, eligible)
+    cross join lateral (
+        select
+            unnest(tenants) as tenant, unnest(user_ids) as user_id, unnest(problem_ids) as problem_id,
+            unnest(contest_ids) as contest_id, unnest(course_ids) as course_id, unnest(taken.submits) as submits,
+            unnest(taken.accepts) as accepts, unnest(taken.eligible) as eligible
+    ) delta
 ),
 
 scoped as (

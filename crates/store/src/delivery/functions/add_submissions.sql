@@ -19,12 +19,16 @@ declare
 begin
     return query
     with item as (
-        -- With several arrays, unnest is syntax for calls of pg_catalog.unnest.
-        select *
-        from unnest(ids, event_ids, tenants, keys, body_hashes, content_hashes, external_ids, user_ids, problem_ids,
-                    contest_ids, course_ids, lanes) with ordinality
-            as item (id, event_id, tenant, key, body_hash, content_hash, external_id, user_id, problem_id,
-                     contest_id, course_id, lane, place)
+        select *, pg_catalog.row_number() over () as place
+        from (
+            select
+                pg_catalog.unnest(ids) as id, pg_catalog.unnest(event_ids) as event_id,
+                pg_catalog.unnest(tenants) as tenant, pg_catalog.unnest(keys) as key,
+                pg_catalog.unnest(body_hashes) as body_hash, pg_catalog.unnest(content_hashes) as content_hash,
+                pg_catalog.unnest(external_ids) as external_id, pg_catalog.unnest(user_ids) as user_id,
+                pg_catalog.unnest(problem_ids) as problem_id, pg_catalog.unnest(contest_ids) as contest_id,
+                pg_catalog.unnest(course_ids) as course_id, pg_catalog.unnest(lanes) as lane
+        ) unnested
     ), added as (
         insert into @schema@.submissions (
             id, tenant, idempotency_key, body_hash, content_hash, external_id, user_id, problem_id, contest_id,
@@ -42,6 +46,7 @@ begin
         returning id, lane
     ), request as (
         -- The requests are large, so they pass through no other step.
+        -- With several arrays, unnest is syntax for calls of pg_catalog.unnest.
         insert into @schema@.judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
         select id, 1, body, case_count, cpu_time_ms, compile_time_ms
         from unnest(ids, requests, case_counts, cpu_times_ms, compile_times_ms)

@@ -50,8 +50,11 @@ begin
     end if;
     new.content_hash := @schema@.enqueue_hash(new, canonical);
 
-    outcome := @schema@.enqueue_accept(new, canonical, @schema@.new_id(), (options ->> 'submitted_at')::timestamptz, options ->> 'mode',
-                                       options ->> 'user_name', options ->> 'problem_name', options ->> 'contest_name');
+    outcome := @schema@.enqueue_accept(
+        s => new, request => canonical, event => @schema@.new_id(),
+        submitted_at => (options ->> 'submitted_at')::timestamptz, asked_mode => options ->> 'mode',
+        user_name => options ->> 'user_name', problem_name => options ->> 'problem_name',
+        contest_name => options ->> 'contest_name');
     if outcome.is_new then
         return new.id;
     elsif outcome.mode = 'cancelled' then

@@ -9,9 +9,12 @@ set search_path = @schema@, pg_temp set plan_cache_mode = force_generic_plan set
 as $$
 begin
     select * into mode, is_new from @schema@.accept_submissions(
-        array[s.id], array[event], array[s.tenant], array[s.idempotency_key], array[s.body_hash], array[s.content_hash],
-        array[s.external_id], array[s.user_id], array[s.problem_id], array[s.contest_id], array[s.course_id], array[s.lane],
-        array[request], null::integer[], null::integer[], null::integer[],
-        array[submitted_at], array[asked_mode], array[user_name], array[problem_name], array[contest_name]);
+        ids => array[s.id], event_ids => array[event], tenants => array[s.tenant], keys => array[s.idempotency_key],
+        body_hashes => array[s.body_hash], content_hashes => array[s.content_hash],
+        external_ids => array[s.external_id], user_ids => array[s.user_id], problem_ids => array[s.problem_id],
+        contest_ids => array[s.contest_id], course_ids => array[s.course_id], lanes => array[s.lane],
+        requests => array[request], case_counts => null::integer[], cpu_times_ms => null::integer[],
+        compile_times_ms => null::integer[], submitted_ats => array[submitted_at], asked_modes => array[asked_mode],
+        user_names => array[user_name], problem_names => array[problem_name], contest_names => array[contest_name]);
 end
 $$;

@@ -58,8 +58,10 @@ begin
         to_json(language), ',"options":' || @schema@.enqueue_options_text(options), content);
     new.body_hash := @schema@.enqueue_hash(new, request);
     new.content_hash := new.body_hash;
-    outcome := @schema@.enqueue_accept(new, overlay(request placing version.id::text from 24), @schema@.new_id(), submitted_at, mode,
-                                       @schema@.repaired_name(user_name), @schema@.repaired_name(problem_name), contest_name);
+    outcome := @schema@.enqueue_accept(
+        s => new, request => overlay(request placing version.id::text from 24), event => @schema@.new_id(),
+        submitted_at => submitted_at, asked_mode => mode, user_name => @schema@.repaired_name(user_name),
+        problem_name => @schema@.repaired_name(problem_name), contest_name => contest_name);
     if outcome.is_new then
         return new.id;
     elsif outcome.mode = 'cancelled' then

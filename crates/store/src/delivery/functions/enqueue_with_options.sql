@@ -12,7 +12,9 @@ begin
     perform set_config('judge_relay.enqueue_options', jsonb_strip_nulls(jsonb_build_object(
         'submitted_at', submitted_at, 'mode', mode, 'user_name', @schema@.repaired_name(user_name),
         'problem_name', @schema@.repaired_name(problem_name), 'contest_name', @schema@.repaired_name(contest_name)))::text, true);
-    id := @schema@.enqueue(request, user_id, problem_id, idempotency_key, tenant, external_id, contest_id, course_id, lane);
+    id := @schema@.enqueue(
+        request => request, user_id => user_id, problem_id => problem_id, idempotency_key => idempotency_key,
+        tenant => tenant, external_id => external_id, contest_id => contest_id, course_id => course_id, lane => lane);
     perform set_config('judge_relay.enqueue_options', '', true);
     return id;
 end

@@ -4,7 +4,7 @@
 
 select
     a.submission_id, count(*)::int as count,
-    (count(*) filter (where a.finished_at > coalesce({verdict_at}, '-infinity')))::int as since_verdict,
+    (count(*) filter (where a.finished_at > coalesce({verdict_at}::timestamptz, '-infinity')))::int as since_verdict,
     case when count(a.refunded_at) = 0 then array_agg(a.judge_id) else '{{}}' end as refundable
 from judge_attempts a
 where a.submission_id = any({failed})

@@ -10,10 +10,13 @@ insert into judge_attempts (
 select
     judge_id, submission_id, generation, state, reason, clock_timestamp(), clock_timestamp(), hash, duplicates,
     conflicts
-from unnest(
-    {judge_ids}::uuid[], {submissions}::uuid[], {generations}::int[], {states}::text[], {close_reasons}::text[],
-    {finish_hashes}::bytea[], {duplicates}::int[], {conflicts}::int[]
-) as finish (judge_id, submission_id, generation, state, reason, hash, duplicates, conflicts)
+from (
+    select
+        unnest({judge_ids}::uuid[]) as judge_id, unnest({submissions}::uuid[]) as submission_id,
+        unnest({generations}::int[]) as generation, unnest({states}::text[]) as state,
+        unnest({close_reasons}::text[]) as reason, unnest({finish_hashes}::bytea[]) as hash,
+        unnest({duplicates}::int[]) as duplicates, unnest({conflicts}::int[]) as conflicts
+) finish
 -- The same lock order as in attempts/record_answered.sql.
 order by judge_id
 on conflict (judge_id) do update

@@ -16,11 +16,12 @@ select
     id, judge_id, submission_id, generation, disposition, reason, body, hash, report::jsonb, sanitised, via,
     clock_timestamp() - age_ms * interval '1 ms',
     string_to_array(nullif(verdict_order, ''), ',')
-from unnest(
-    {ids}::uuid[], {judge_ids}::uuid[], {submissions}::uuid[], {generations}::int[], {dispositions}::text[],
-    {reasons}::text[], {bodies}::bytea[], {body_hashes}::bytea[], {reports}::text[], {sanitised_changed}::bool[],
-    {arrived_via}::text[], {age_ms}::int[], {verdict_orders}::text[]
-) as result (
-    id, judge_id, submission_id, generation, disposition, reason, body, hash, report, sanitised, via, age_ms,
-    verdict_order
-)
+from (
+    select
+        unnest({ids}::uuid[]) as id, unnest({judge_ids}::uuid[]) as judge_id,
+        unnest({submissions}::uuid[]) as submission_id, unnest({generations}::int[]) as generation,
+        unnest({dispositions}::text[]) as disposition, unnest({reasons}::text[]) as reason,
+        unnest({bodies}::bytea[]) as body, unnest({body_hashes}::bytea[]) as hash, unnest({reports}::text[]) as report,
+        unnest({sanitised_changed}::bool[]) as sanitised, unnest({arrived_via}::text[]) as via,
+        unnest({age_ms}::int[]) as age_ms, unnest({verdict_orders}::text[]) as verdict_order
+) result

@@ -5,14 +5,13 @@
 -- `details`: the `JudgedData` of each event, which also holds the scores
 
 with verdict as (
-    select *
-    from unnest(
-        {submissions}, {generations}, {verdicts}, {judge_ids}, {time_max_ms}, {time_total_ms}, {memory_max_bytes},
-        {event_ids}, {tenants}, {external_ids}, {sequences}, {details}
-    ) as verdict (
-        id, generation, verdict, judge_id, time_max_ms, time_total_ms, memory_max_bytes,
-        event_id, tenant, external_id, sequence, details
-    )
+    select
+        unnest({submissions}::uuid[]) as id, unnest({generations}::int[]) as generation,
+        unnest({verdicts}::text[]) as verdict, unnest({judge_ids}::uuid[]) as judge_id,
+        unnest({time_max_ms}::bigint[]) as time_max_ms, unnest({time_total_ms}::bigint[]) as time_total_ms,
+        unnest({memory_max_bytes}::bigint[]) as memory_max_bytes, unnest({event_ids}::uuid[]) as event_id,
+        unnest({tenants}::text[]) as tenant, unnest({external_ids}::text[]) as external_id,
+        unnest({sequences}::bigint[]) as sequence, unnest({details}::jsonb[]) as details
 ),
 
 judged as (

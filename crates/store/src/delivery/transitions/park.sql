@@ -5,11 +5,12 @@
 -- `boundaries`: the actors that gave up
 
 with park as (
-    select *
-    from unnest(
-        {submissions}::uuid[], {generations}::int[], {boundaries}::text[], {cause_classes}::text[], {messages}::text[],
-        {intent_ids}::uuid[], {dead_letter_ids}::uuid[], {event_ids}::uuid[], {summaries}::text[]
-    ) as park (id, generation, boundary, cause_class, message, intent_id, letter_id, event_id, summary)
+    select
+        unnest({submissions}::uuid[]) as id, unnest({generations}::int[]) as generation,
+        unnest({boundaries}::text[]) as boundary, unnest({cause_classes}::text[]) as cause_class,
+        unnest({messages}::text[]) as message, unnest({intent_ids}::uuid[]) as intent_id,
+        unnest({dead_letter_ids}::uuid[]) as letter_id, unnest({event_ids}::uuid[]) as event_id,
+        unnest({summaries}::text[]) as summary
 ),
 
 parked as (

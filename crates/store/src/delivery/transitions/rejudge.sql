@@ -28,10 +28,13 @@ item as (
         )
             and (select position from lanes where name = s.lane) <= (select position from lanes where name = {lane})
             as keeps_place
-    from unnest(
-        {submissions}, {previous_generations}, {new_generations}, {requests}, {case_counts}, {cpu_time_ms},
-        {compile_time_ms}
-    ) as item (id, from_generation, generation, body, case_count, cpu_time_ms, compile_time_ms)
+    from (
+        select
+            unnest({submissions}::uuid[]) as id, unnest({previous_generations}::int[]) as from_generation,
+            unnest({new_generations}::int[]) as generation, unnest({requests}::text[]) as body,
+            unnest({case_counts}::int[]) as case_count, unnest({cpu_time_ms}::int[]) as cpu_time_ms,
+            unnest({compile_time_ms}::int[]) as compile_time_ms
+    ) item
     join submissions s on s.id = item.id and s.generation = item.from_generation
     where exists (select from lanes where name = {lane})
 ),

@@ -2,6 +2,9 @@
 
 create or replace view counter_moves_each as
 select moved_at, one.*
-from counter_moves m cross join lateral
-     unnest(m.tenants, m.user_ids, m.problem_ids, m.contest_ids, m.course_ids, m.submits, m.accepts, m.eligible)
-         as one (tenant, user_id, problem_id, contest_id, course_id, submits, accepts, eligible);
+from counter_moves m cross join lateral (
+    select
+        unnest(m.tenants) as tenant, unnest(m.user_ids) as user_id, unnest(m.problem_ids) as problem_id,
+        unnest(m.contest_ids) as contest_id, unnest(m.course_ids) as course_id, unnest(m.submits) as submits,
+        unnest(m.accepts) as accepts, unnest(m.eligible) as eligible
+) one;

@@ -9,7 +9,9 @@ declare
     written record;
 begin
     perform @schema@.enqueue_authorise(tenant);
-    written := @schema@.write_own_event(aggregate_type, aggregate_id, event_type, payload, tenant, schema_version, idempotency_key);
+    written := @schema@.write_own_event(
+        aggregate_type => aggregate_type, aggregate_id => aggregate_id, event_type => event_type, payload => payload,
+        tenant => tenant, schema_version => schema_version, idempotency_key => idempotency_key);
     if written.outcome = 'invalid' then
         raise exception using errcode = 'invalid_parameter_value',
             message = (select string_agg(key || ' ' || value, '; ' order by key) from jsonb_each_text(written.problems));
@@ -30,13 +32,23 @@ revoke all on function publish(text, text, text, text, text, bigint, text) from 
 create or replace function publish(
     aggregate_type text, aggregate_id text, event_type text, payload anycompatible, tenant text default 'default',
     schema_version bigint default 1, idempotency_key text default null
-) returns uuid language sql as $$ select @schema@.publish($1, $2, $3, $4::pg_catalog.text, $5, $6, $7) $$;
+) returns uuid language sql as $$
+    select @schema@.publish(
+        aggregate_type => aggregate_type, aggregate_id => aggregate_id, event_type => event_type,
+        payload => payload::pg_catalog.text, tenant => tenant, schema_version => schema_version,
+        idempotency_key => idempotency_key)
+$$;
 
 grant execute on function publish(text, text, text, anycompatible, text, bigint, text) to public;
 
 create or replace function publish(
     aggregate_type text, aggregate_id anyelement, event_type text, payload anycompatible, tenant text default 'default',
     schema_version bigint default 1, idempotency_key text default null
-) returns uuid language sql as $$ select @schema@.publish($1, $2::pg_catalog.text, $3, $4::pg_catalog.text, $5, $6, $7) $$;
+) returns uuid language sql as $$
+    select @schema@.publish(
+        aggregate_type => aggregate_type, aggregate_id => aggregate_id::pg_catalog.text, event_type => event_type,
+        payload => payload::pg_catalog.text, tenant => tenant, schema_version => schema_version,
+        idempotency_key => idempotency_key)
+$$;
 
 grant execute on function publish(text, anyelement, text, anycompatible, text, bigint, text) to public;

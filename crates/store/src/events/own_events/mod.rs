@@ -64,8 +64,10 @@ pub enum Written {
 /// Commits one event. It waits only briefly for an aggregate that a transaction of the judge has locked.
 pub async fn write(pool: &Pool, tenant: &str, event: &NewEvent<'_>) -> StoreResult<Written> {
     let statement = sql!(
-        "select row_to_json(write_own_event({aggregate_type}, {aggregate_id}, {event_type}, {payload}, {tenant},
-             {schema_version}, {idempotency_key}))::text
+        "select row_to_json(write_own_event(
+             aggregate_type => {aggregate_type}, aggregate_id => {aggregate_id}, event_type => {event_type},
+             payload => {payload}, tenant => {tenant}, schema_version => {schema_version},
+             idempotency_key => {idempotency_key}))::text
          from set_config('lock_timeout', '250ms', true)",
         aggregate_type = &event.aggregate_type,
         aggregate_id = &event.aggregate_id,

@@ -14,11 +14,16 @@ with item as (
         case when changed.body is null then old.case_count else given.case_count end as case_count,
         case when changed.body is null then old.cpu_time_ms else given.cpu_time_ms end as cpu_time_ms,
         case when changed.body is null then old.compile_time_ms else given.compile_time_ms end as compile_time_ms
-    from unnest(
-        {submissions}, {generations}, {requests}, {case_counts}, {cpu_time_ms}, {compile_time_ms}, {shadow_ids},
-        {intent_ids}
-    ) with ordinality
-        as given (id, generation, body, case_count, cpu_time_ms, compile_time_ms, shadow_id, event_id, place)
+    from (
+        select *, row_number() over () as place
+        from (
+            select
+                unnest({submissions}::uuid[]) as id, unnest({generations}::int[]) as generation,
+                unnest({requests}::text[]) as body, unnest({case_counts}::int[]) as case_count,
+                unnest({cpu_time_ms}::int[]) as cpu_time_ms, unnest({compile_time_ms}::int[]) as compile_time_ms,
+                unnest({shadow_ids}::uuid[]) as shadow_id, unnest({intent_ids}::uuid[]) as event_id
+        ) unnested
+    ) given
     join submissions s on s.id = given.id and s.generation = given.generation
     join judge_requests old on old.submission_id = s.id and old.generation = s.generation
     cross join lateral (
@@ -34,14 +39,14 @@ added as materialized (
     select add_submissions(
         cause => 'rejudge', ids => array_agg(shadow_id),
         event_ids => array_agg(event_id),
-        tenants => array_agg({tenant}),
+        tenants => array_agg({tenant}::text),
         keys => array_agg({batch}::text || ':' || id::text),
         body_hashes => array_agg(sha256(convert_to(id::text, 'UTF8'))),
         content_hashes => null,
         external_ids => array_agg(external_id),
         user_ids => array_agg(user_id),
         problem_ids => array_agg(problem_id),
-        contest_ids => null, course_ids => null, lanes => array_agg({lane}), requests => array_agg(body),
+        contest_ids => null, course_ids => null, lanes => array_agg({lane}::text), requests => array_agg(body),
         case_counts => array_agg(case_count),
         cpu_times_ms => array_agg(cpu_time_ms),
         compile_times_ms => array_agg(compile_time_ms)

@@ -1,0 +1,1 @@
+-- There is nothing to undo: the earlier definitions do the same.
