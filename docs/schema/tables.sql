@@ -361,10 +361,6 @@ CREATE TABLE instances (
     heartbeat_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     troubles jsonb NOT NULL DEFAULT '[]'::jsonb,
     awaits_decision boolean NOT NULL DEFAULT false,
-    -- Only 0.5.0 uses it, and needs true in the rows of all replicas.
-    supports_problems boolean NOT NULL DEFAULT true,
-    -- Only 0.5.0 uses it, and needs true in the rows of all replicas.
-    supports_jobs boolean NOT NULL DEFAULT true,
     features text[] COLLATE "C" NOT NULL DEFAULT '{icpc,jobs,testlib,named_files,scores}'::text[],
     CONSTRAINT instances_pkey PRIMARY KEY (instance_id)
 ) WITH (fillfactor=50);
@@ -703,8 +699,6 @@ CREATE TABLE rejudge_batches (
     is_shadow boolean NOT NULL DEFAULT false,
     repeat integer NOT NULL DEFAULT 1,
     patch_parts text[] COLLATE "C",
-    -- Unused, but 0.5.0 writes it.
-    format_version integer NOT NULL DEFAULT 1,
     CONSTRAINT rejudge_batches_pkey PRIMARY KEY (id),
     CONSTRAINT rejudge_batches_idempotency UNIQUE (tenant, idempotency_key),
     CONSTRAINT rejudge_batches_lane_fkey FOREIGN KEY (lane) REFERENCES lanes(name),
@@ -887,8 +881,6 @@ CREATE TABLE submissions (
     contest_id text COLLATE "C",
     course_id text COLLATE "C",
     lane text COLLATE "C" NOT NULL,
-    -- Unused, but 0.5.0 selects it when it looks whether a tenant exists.
-    fair_tag bigint NOT NULL DEFAULT 0,
     state text COLLATE "C" NOT NULL DEFAULT 'pending'::text,
     generation integer NOT NULL DEFAULT 1,
     last_generation integer NOT NULL DEFAULT 1,

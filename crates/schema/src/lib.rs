@@ -168,8 +168,6 @@ diesel::table! {
         heartbeat_at -> Timestamptz,
         troubles -> Jsonb,
         awaits_decision -> Bool,
-        supports_problems -> Bool,
-        supports_jobs -> Bool,
         features -> Array<Text>,
     }
 }
@@ -346,7 +344,6 @@ diesel::table! {
         is_shadow -> Bool,
         repeat -> Int4,
         patch_parts -> Nullable<Array<Text>>,
-        format_version -> Int4,
     }
 }
 
@@ -428,7 +425,6 @@ diesel::table! {
         contest_id -> Nullable<Text>,
         course_id -> Nullable<Text>,
         lane -> Text,
-        fair_tag -> Int8,
         state -> Text,
         generation -> Int4,
         last_generation -> Int4,
@@ -450,6 +446,7 @@ diesel::table! {
         content_hash -> Nullable<Bytea>,
         excluded_at -> Nullable<Timestamptz>,
         exclusion_reason -> Nullable<Text>,
+        score -> Nullable<Numeric>,
     }
 }
 
@@ -457,7 +454,6 @@ diesel::table! {
     #[sql_name = "submissions"]
     submissions_rest (id) {
         id -> Uuid,
-        score -> Nullable<Numeric>,
         max_score -> Nullable<Numeric>,
         group_scores -> Nullable<Jsonb>,
     }
@@ -473,9 +469,6 @@ pub mod submissions {
     impl AppearsInFromClause<super::submissions_rest::table> for table {
         type Count = Once;
     }
-
-    pub use super::submissions_rest::score;
-    impl diesel::SelectableExpression<table> for score {}
 
     pub use super::submissions_rest::max_score;
     impl diesel::SelectableExpression<table> for max_score {}

@@ -73,7 +73,7 @@ data: {{ toJson $judger.files }}
 # Headless: the replicas find each judger by this name, and choose the active one.
 {{ include "judge-relay.innerService" (dict "root" . "name" (print $name "s") "pods" $name "port" 8180 "portName" "http" "isHeadless" true) }}
 ---
-# For Prometheus, and for replicas of 0.5.0 during their upgrade.
+# For Prometheus.
 {{ include "judge-relay.innerService" (merge (dict "port" 8180 "portName" "http") $this) }}
 ---
 {{ include "judge-relay.disruptionBudget" $this }}

@@ -50,13 +50,13 @@ async fn held_submissions_and_live_attempts_of_the_previous_version_are_judged()
 async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
     let url = &database.stores.database_url;
     database.execute("drop schema public cascade; create schema public").await;
-    // Older versions of psql do not know \restrict.
-    let restore = r#"gunzip -c "$1" | grep -v '^\\.*restrict' | psql -X -v ON_ERROR_STOP=1 "$2""#;
+    // Older versions of psql do not know \restrict, and a server may be built without lz4.
+    let restore = r#"gunzip -c "$1" | grep -Ev '^\\.*restrict|COMPRESSION lz4;$' | psql -X -v ON_ERROR_STOP=1 "$2""#;
     let dump = format!("{}/tests/fixtures/{fixture}.sql.gz", env!("CARGO_MANIFEST_DIR"));
     let restored = Command::new("sh").args(["-c", restore, "sh", &dump, url]).output().unwrap();
     assert!(restored.status.success(), "{restored:?}");
 
-    // Every column of these tables, as the dump has them. A migration drops is_graced.
+    // Every column of these tables, as the dump has them, except those that the migrations drop.
     let contents = "select format('select row(%s)::text collate \"C\" from %I order by 1', string_agg(quote_ident(column_name), ','), table_name)
                     from information_schema.columns where table_schema = 'public' and table_name in ('submissions', 'judge_requests',
                         'judge_attempts', 'results', 'outbox_events', 'dead_letters', 'rejudge_batches', 'rejudge_items',
@@ -64,7 +64,8 @@ async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
                         'webhook_endpoints', 'webhook_deliveries', 'imported_submissions', 'submission_keys', 'cutover_rules',
                         'display_names', 'my_cursor', 'my_board', 'problem_versions', 'problem_files',
                         'problem_file_chunks', 'counted_scores', 'my_grades')
-                    and column_name <> 'is_graced' group by table_name";
+                    and column_name not in ('is_graced', 'format_version')
+                    and (table_name, column_name) <> ('submissions', 'fair_tag') group by table_name";
     let contents = database.rows(contents).await.join(";");
     // A migration adds this lane.
     let contents = contents.replace("from lanes", "from lanes where name <> 'run'");
@@ -91,6 +92,7 @@ async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
 #[tokio::test]
 async fn only_the_default_cap_of_runs_is_removed() {
     let database = TestDatabase::fresh().await;
+    restore_leftovers(&database.client).await;
     for (before, after) in [("8", "∅"), ("9", "9")] {
         database.execute(include_str!("../../../migrations/2026-12-29-110000_turns/down.sql")).await;
         database.execute(&format!("update lanes set in_flight_cap = {before}")).await;
@@ -279,8 +281,18 @@ async fn the_fifth_release_keeps_its_grades() {
 /// `format-6.sql.gz` is a dump of a database that version 0.5.0 wrote. It adds a graded Moodle download.
 #[tokio::test]
 async fn the_sixth_release_keeps_its_results() {
+    assert_keeps_moodle_results("format-6").await;
+}
+
+/// `format-7.sql.gz` is a dump of the same course, which version 0.6.0 wrote.
+#[tokio::test]
+async fn the_seventh_release_keeps_its_results() {
+    assert_keeps_moodle_results("format-7").await;
+}
+
+async fn assert_keeps_moodle_results(fixture: &str) {
     let database = TestDatabase::fresh().await;
-    restore_and_migrate(&database, "format-6").await;
+    restore_and_migrate(&database, fixture).await;
     let scores = "select user_id, score from best_scores_now where scope_id = 'cs2' order by 1";
     assert_eq!(database.rows(scores).await, ["Ann Lee 10", "Bo Chen 5"]);
     let first = "select user_id from first_solves_now where scope_id = 'cs2'";

@@ -1,7 +1,7 @@
 -- One object of each kind for rights.rs: a judged submission whose rejudge was parked, and an error text wherever one can be stored.
-insert into submissions (id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, lane, fair_tag, state, generation,
+insert into submissions (id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, lane, state, generation,
                          last_generation, verdict_generation, verdict_judge_id, verdict, counted_verdict, judged_at, last_sequence)
-values ('$id', 'judge', '$id', sha256(''), 'private-data', 'private-data', 'private-data', 'default', 1, 'parked', 2,
+values ('$id', 'judge', '$id', sha256(''), 'private-data', 'private-data', 'private-data', 'default', 'parked', 2,
         2, 1, '$id', 'accepted', 'accepted', clock_timestamp(), 1);
 insert into submissions (id, tenant, idempotency_key, body_hash, user_id, problem_id, lane, state)
 values ('$run', '~shadow:~shadow:judge', '$run', sha256(''), '(run)', '(run)', 'run', 'cancelled');

@@ -48,7 +48,7 @@ wording! {
     NumbersAdvice "PostgreSQL 或 Redis 没有响应采集器。未知数据显示为短横线。"
     JudgeFails "评测节点已连续失败 {}；{} 个提交在等待"
     JudgeFailsAdvice "请检查评测节点。没有丢失，也不计入尝试次数；下一个结果出现后会自动继续。"
-    OlderReplicaRuns "{} 上的副本版本低于 0.5.0，无法使用此数据库"
+    OlderReplicaRuns "{} 上的副本版本低于 0.6.0，无法使用此数据库"
     OlderReplicaAdvice "它可能搁置提交，或写入没有分数的评测结果。请停止或升级该副本，然后重新投递被搁置的提交，并重测它运行期间评测的提交。"
     NobodyRuns "没有正在运行的服务进程"
     NobodyRunsAdvice "提交被拒绝，回调无人应答，评测后端会重新发送。请启动服务。如果服务已在运行，则它无法写入此数据库，原因见其 /v1/status。"

@@ -17,8 +17,7 @@ use crate::judger_status::{JudgerStatus, KIND, KnownLanguage, SandboxStatus, Ser
 
 /// An older report decides nothing and is not shown.
 const FRESH: Duration = Duration::from_secs(5);
-/// An idle judger's unchanged report is stored again after this long. A replica of 0.5.0 applies `FRESH` to every
-/// report, and finds a fresh one because it stores each of its own polls.
+/// An idle judger's unchanged report is stored again after this long.
 pub(super) const IDLE_KEPT: Duration = Duration::from_millis(6_500);
 /// More undelivered results than this, for this long, are a problem. Workers report every 3 s, so a few are only noise.
 const PILE: usize = 20;

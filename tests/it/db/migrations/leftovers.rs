@@ -1,4 +1,4 @@
-//! The migrations that drop what only releases before 0.5.0 used.
+//! The migrations that drop what only releases before 0.6.0 used.
 
 use judge_relay_operations::reports::status::{Facts, NoticeCode};
 use judge_relay_store::db::migrations;
@@ -10,6 +10,7 @@ use crate::harness::database::TestDatabase;
 use crate::harness::seed::{TENANT, new_submission, request_text};
 
 const FIRST_AFTER_0_5_0: &str = "20261230200000";
+const FIRST_WITHOUT_0_5_0: &str = "20261231164541";
 
 async fn migrated_until(version: &str) -> TestDatabase {
     let database = TestDatabase::fresh().await;
@@ -26,23 +27,42 @@ async fn notice(database: &TestDatabase) -> Option<String> {
 }
 
 #[tokio::test]
-async fn a_replica_before_0_5_0_keeps_them_pending() {
+async fn an_older_replica_keeps_them_pending() {
     let database = migrated_until(FIRST_AFTER_0_5_0).await;
     let url = &database.stores.database_url;
-    register_replica(&database, "old-pod", "0.4.0+1a2b3c4d").await;
-    register_replica(&database, "new-pod", "0.5.0+1a2b3c4d").await;
-    register_replica(&database, "later-pod", "0.10.0").await;
-    let error = migrations::run(url).await.unwrap_err().to_string();
-    assert!(error.contains("Stop the replica on old-pod (version 0.4.0+1a2b3c4d), or"), "{error}");
-    assert_eq!(database.row("select max(version) from __diesel_schema_migrations").await, "20261229160000");
-
-    let dies = "update instances set heartbeat_at = clock_timestamp() - interval '7 s' where hostname = 'old-pod'";
-    database.execute(dies).await;
-    assert_eq!(migrations::run(url).await.unwrap()[0], FIRST_AFTER_0_5_0);
+    register_replica(&database, "pod-4", "0.4.0+1a2b3c4d").await;
+    register_replica(&database, "pod-5", "0.5.0+1a2b3c4d").await;
+    register_replica(&database, "pod-6", "0.6.0+1a2b3c4d").await;
+    register_replica(&database, "pod-10", "0.10.0").await;
+    for (minor, first_pending) in [(4, FIRST_AFTER_0_5_0), (5, FIRST_WITHOUT_0_5_0)] {
+        let error = migrations::run(url).await.unwrap_err().to_string();
+        let advice = format!("Stop the replica on pod-{minor} (version 0.{minor}.0+1a2b3c4d), or");
+        assert!(error.contains(&advice), "{error}");
+        let last_applied = database.row("select max(version) from __diesel_schema_migrations").await;
+        assert_eq!(last_applied, before(first_pending).last().unwrap().version());
+        let dies = "update instances set heartbeat_at = clock_timestamp() - interval '7 s'";
+        database.execute(&format!("{dies} where hostname = 'pod-{minor}'")).await;
+    }
+    assert_eq!(migrations::run(url).await.unwrap()[0], FIRST_WITHOUT_0_5_0);
     assert_eq!(notice(&database).await, None);
 
-    register_replica(&database, "late-pod", "0.2.0").await;
+    register_replica(&database, "late-pod", "0.5.0").await;
     assert!(notice(&database).await.unwrap().contains("on late-pod is older"));
+}
+
+/// A back end's session has compiled `enqueue()` for the rows of `submissions` as they were.
+#[tokio::test]
+async fn an_open_session_keeps_submitting() {
+    let database = migrated_until(FIRST_WITHOUT_0_5_0).await;
+    let enqueue = format!("select enqueue($${}$$, 'ann', 'problem', $1, '{TENANT}')::text", request_text(2));
+    let enqueue = database.client.prepare(&enqueue).await.unwrap();
+    let submit = async |key: &str| database.client.query_one(&enqueue, &[&key]).await.unwrap().get::<_, String>(0);
+    let first = submit("first").await;
+    assert_eq!(submit("first").await, first);
+    migrations::run(&database.stores.database_url).await.unwrap();
+    assert_eq!(submit("first").await, first);
+    submit("second").await;
+    assert_eq!(database.rows("select state, lane from submissions").await, ["pending default"; 2]);
 }
 
 #[tokio::test]
@@ -58,6 +78,8 @@ async fn what_users_depend_on_stays_and_is_logged() {
         create view my_solves as select user_id, earlier_unjudged from first_solves_now where scope_kind = 'all';
         create view my_lanes as select lane from lane_clocks;
         create view my_failing as select failing from controller_state;
+        create view my_submissions as select * from submissions;
+        alter table instances add constraint my_check check (supports_jobs);
         create index my_index on judge_attempts (is_graced)";
     database.execute(dependents).await;
 
@@ -70,6 +92,8 @@ async fn what_users_depend_on_stays_and_is_logged() {
         ("table lane_clocks", "view my_lanes"),
         ("column is_graced of table judge_attempts", "index my_index"),
         ("column failing of table controller_state", "view my_failing"),
+        ("column supports_jobs of table instances", "constraint my_check on table instances"),
+        ("column fair_tag of table submissions", "view my_submissions"),
     ];
     assert_eq!(warnings.len(), expected.len(), "{log}");
     for (warning, (kept, dependent)) in warnings.iter().zip(expected) {
@@ -81,7 +105,7 @@ async fn what_users_depend_on_stays_and_is_logged() {
     assert_eq!(database.row("select count(*) from my_lanes where lane = 'mine'").await, "1");
 
     let id = database.row("table my_submit").await;
-    assert_eq!(database.row("select id from submissions where user_id = '7'").await, id);
+    assert_eq!(database.row("select id from my_submissions where user_id = '7'").await, id);
     database.judged(new_submission("later"), "Accepted").await;
     assert_eq!(database.rows("table my_solves").await, ["user t"]);
 }

@@ -39,9 +39,11 @@ pub fn before(version: &str) -> &'static [Migration<'static>] {
     &ALL[..ALL.partition_point(|migration| migration.version().as_str() < version)]
 }
 
-/// Puts back what only releases before 0.5.0 used, for a test that repeats or undoes one of their migrations.
+/// Puts back what only releases before 0.6.0 used, for a test that repeats or undoes one of their migrations.
 pub async fn restore_leftovers(client: &Client) {
     for down in [
+        include_str!("../../../../migrations/2026-12-31-164542_submission_tag/down.sql"),
+        include_str!("../../../../migrations/2026-12-31-164541_replica_columns/down.sql"),
         include_str!("../../../../migrations/2026-12-30-200400_controller_columns/down.sql"),
         include_str!("../../../../migrations/2026-12-30-200300_graced_attempts/down.sql"),
         include_str!("../../../../migrations/2026-12-30-200200_score_guard/down.sql"),

@@ -8,19 +8,12 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::sandbox::PROGRAM;
-
 /// The names of the judgers' files begin so, except uploads and the named output files of problems.
 const PREFIX: &str = "judge-relay-";
-/// A judger of 0.5.0 would delete a file with the prefix.
 pub const UPLOAD: &str = "judger-upload";
 pub const CLAIMS: &str = "judge-relay-claims";
-/// What a judger of 0.5.0 keeps in the cache. It has no claims, and may run beside this one during an upgrade.
-const KEPT_WITHOUT_CLAIMS: [&str; 2] = ["judge-relay-upload", PROGRAM];
 /// A file that nobody holds for this long is from a dead judger, or from a run whose answer was lost.
 const ORPHAN_AGE: Duration = Duration::from_secs(10);
-/// The same for [`KEPT_WITHOUT_CLAIMS`].
-const UPGRADE_TIME: Duration = Duration::from_secs(600);
 /// Claims that stay for this long are from a dead judger.
 const CLAIMS_LIFE: Duration = Duration::from_secs(60);
 /// The list of files grows with the cache, so not every check reads it.
@@ -53,8 +46,7 @@ impl Unheld {
 
     /// `known_at` is a time at which no judger held it.
     fn is_orphan(&self, known_at: Instant) -> bool {
-        let age = if KEPT_WITHOUT_CLAIMS.contains(&&*self.name) { UPGRADE_TIME } else { ORPHAN_AGE };
-        known_at >= self.since + age
+        known_at >= self.since + ORPHAN_AGE
     }
 }
 
@@ -111,6 +103,7 @@ impl Files {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::sandbox::PROGRAM;
 
     /// The second at which the file `x` is deleted. `neighbour` gives the id of another judger's claims at a second.
     fn deleted_at(name: &str, claimed: &str, neighbour: fn(u64) -> Option<u64>) -> Option<u64> {
@@ -134,7 +127,7 @@ mod tests {
         let frozen_until_40 = |second: u64| Some(if second < 40 { 0 } else { second });
         assert_eq!(deleted_at(UPLOAD, "", alone), Some(10));
         assert_eq!(deleted_at("foreign", "", alone), None);
-        assert_eq!(deleted_at(PROGRAM, "", alone), Some(600));
+        assert_eq!(deleted_at(PROGRAM, "", alone), Some(10));
         assert_eq!(deleted_at(CLAIMS, "", alone), Some(60));
         assert_eq!(deleted_at(UPLOAD, "y\n", living), Some(10));
         assert_eq!(deleted_at(UPLOAD, "y\nx\n", living), None);

@@ -46,7 +46,7 @@ crate::common::phrase::texts! {
     NumbersAdvice "PostgreSQL or Redis did not answer the collector. Numbers that are not known are shown as a dash."
     JudgeFails "The workers have failed on every job for {}; {} submissions wait for them"
     JudgeFailsAdvice "Check the workers. Nothing is lost and no attempt is counted; judging resumes automatically after the next verdict."
-    OlderReplicaRuns "A replica on {} is older than 0.5.0, and cannot work with this database"
+    OlderReplicaRuns "A replica on {} is older than 0.6.0, and cannot work with this database"
     OlderReplicaAdvice "It can park submissions, and write verdicts without their scores. Stop or upgrade it. Then redrive the parked submissions, and rejudge those that were judged while it ran."
     NobodyRuns "No process of the service runs"
     NobodyRunsAdvice "Submissions are refused and callbacks are not answered; the judge sends these again. Start the service. If it runs, it cannot write to this database: its /v1/status says why."
