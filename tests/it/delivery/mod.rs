@@ -7,6 +7,7 @@ mod controller_monitor;
 mod counters;
 pub mod enqueue;
 mod fair_order;
+mod fast_paths;
 pub mod journey;
 mod judge_dispatcher;
 mod judge_results;
