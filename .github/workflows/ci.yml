@@ -4,7 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
-  # These two add the slow tests.
+  # These two add the slow tests, and other versions of PostgreSQL.
   schedule:
     - cron: '17 3 * * 1'
   workflow_dispatch:
@@ -64,6 +64,29 @@ jobs:
           dotnet-version: 10.0.x
       - if: env.RUNS_ALL == 'true'
         run: scripts/test --all --no-skips
+
+  # The oldest PostgreSQL that the manual promises, and the newest. These images are Debian with the server in PATH.
+  postgresql:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        version: ['14', latest]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: postgres:${{ matrix.version }}
+      options: --init --shm-size 5g
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Run the tests of the store's subjects
+        run: >-
+          scripts/test --system
+          db:: delivery:: reports:: events:: operator:: problems:: recovery:: cutover:: upkeep::
 
   # Without a container, the judger meets Ubuntu's own compilers, Python and kernel settings. It gets Landlock
   # there, unless user namespaces are allowed.

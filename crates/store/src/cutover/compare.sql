@@ -34,8 +34,8 @@ compared as materialized (
         where tenant = {tenant} and idempotency_key = s.idempotency_key
         offset 0
     ) k
-    where submitted_at >= coalesce({from}, '-infinity')
-        and submitted_at < coalesce({to}, 'infinity')
+    where submitted_at >= coalesce({from}::timestamptz, '-infinity')
+        and submitted_at < coalesce({to}::timestamptz, 'infinity')
         and ({problem_id} is null or problem_id = {problem_id})
 ),
 

@@ -61,9 +61,9 @@ pub async fn chunk(pool: &Pool, file: &StoredFile, number: i32) -> StoreResult<O
 pub async fn read_range(pool: &Pool, file: &StoredFile, range: Range<u64>) -> StoreResult<Vec<u8>> {
     // A start before the chunk's first byte shortens the result accordingly.
     let statement = sql!(
-        "select substr(content, ({start} - number * {chunk_bytes} + 1)::int, ({end} - {start})::int)
+        "select substr(content, ({start} - number * {chunk_bytes} + 1)::int, ({end}::bigint - {start})::int)
          from problem_file_chunks
-         where file_id = {id} and number between {start} / {chunk_bytes} and ({end} - 1) / {chunk_bytes}
+         where file_id = {id} and number between {start}::bigint / {chunk_bytes} and ({end} - 1) / {chunk_bytes}
          order by number",
         id = file.id,
         start = range.start.cast_signed(),

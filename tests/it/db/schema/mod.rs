@@ -2,6 +2,7 @@
 //! catalogue of a migrated database.
 
 mod sources;
+mod statements;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;

@@ -7,7 +7,7 @@ select
     earlier.submission_id, earlier.identity_hash, earlier.result_hash, earlier.request_hash,
     coalesce((select last_generation = 1 from submissions s where s.id = earlier.submission_id), false) as can_change,
     other.id, other.is_same, other.is_cancelled, shadow.key as shadow_key
-from unnest({external_ids}, {keys}, {user_ids}, {problem_ids})
+from unnest({external_ids}::text[], {keys}::text[], {user_ids}::text[], {problem_ids}::text[])
     with ordinality as item (external_id, key, user_id, problem_id, place)
 left join lateral (
     select * from imported_submissions i where i.tenant = {tenant} and i.external_id = item.external_id offset 0

@@ -232,8 +232,8 @@ async fn note_names(connection: &mut AsyncPgConnection, tenant: &str, mut names:
     names.retain(|name| seen.insert(*name));
     if !names.is_empty() {
         let note = sql!(
-            "select note_names(array_agg({tenant}), array_agg(kind), array_agg(id), array_agg(name))
-             from unnest({kinds}, {ids}, {names}) as given (kind, id, name)
+            "select note_names(array_agg({tenant}::text), array_agg(kind), array_agg(id), array_agg(name))
+             from unnest({kinds}::text[], {ids}::text[], {names}::text[]) as given (kind, id, name)
              where not exists (select from display_names n
                  where n.tenant = {tenant} and n.kind = given.kind and n.id = given.id offset 0)",
             tenant,

@@ -43,7 +43,7 @@ accepts as (
 delete from names
 where ctid = any(array(
     select n.ctid
-    from unnest({kinds}, {ids}) as given (kind, id)
+    from unnest({kinds}::text[], {ids}::text[]) as given (kind, id)
     cross join lateral (
         select ctid from names where tenant = {tenant} and kind = given.kind and id = given.id for update skip locked
     ) n

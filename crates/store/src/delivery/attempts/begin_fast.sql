@@ -58,7 +58,7 @@ ready as materialized (
 begun as materialized (
     select *
     from ready
-    where (select count(*) from ready) = cardinality({submissions})
+    where (select count(*) from ready) = cardinality({submissions}::uuid[])
 ),
 
 inserted as (

@@ -43,7 +43,8 @@ select json_build_object(
                 and sent_at <= clock_timestamp()
                 -- A POST that hangs, or whose sender died, must not block the others. It counts as answered after a
                 -- second.
-                and least(answered_at, sent_at + interval '1 second') >= coalesce({started_until}, '-infinity')
+                and least(answered_at, sent_at + interval '1 second')
+                    >= coalesce({started_until}::timestamptz, '-infinity')
         ) u
     )
 )::text

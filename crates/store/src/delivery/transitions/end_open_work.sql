@@ -24,7 +24,7 @@ closed as (
     where state in ('sending', 'accepted', 'ambiguous')
         and judge_id = any(array(
             select live.judge_id
-            from unnest({ids}) submission
+            from unnest({ids}::uuid[]) submission
             cross join lateral (
                 select judge_id
                 from judge_attempts
@@ -48,6 +48,6 @@ set resolved_at = clock_timestamp(), resolved_by = {by}, resolution = {resolutio
 where resolved_by is null
     and id = any(array(
         select own.id
-        from unnest({ids}) submission
+        from unnest({ids}::uuid[]) submission
         cross join lateral (select id from dead_letters where submission_id = submission offset 0) own
     ))

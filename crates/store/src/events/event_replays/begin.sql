@@ -30,7 +30,7 @@ load as (
                     and q.published_at is null
                     and q.superseded_at is null
             )
-        limit {window} + {busy}
+        limit {window}::bigint + {busy}
     ) e
 ),
 

@@ -10,8 +10,8 @@ insert into event_replays (
     id, tenant, reason, created_by, selection, problem_id, from_at, until_at, idempotency_key, body_hash
 )
 values (
-    {id}, {tenant}, {reason}, {created_by}, {selection}, {problem_id}, coalesce({from}, '-infinity'),
-    least(coalesce({to}, 'infinity'), clock_timestamp()),
+    {id}, {tenant}, {reason}, {created_by}, {selection}, {problem_id}, coalesce({from}::timestamptz, '-infinity'),
+    least(coalesce({to}::timestamptz, 'infinity'), clock_timestamp()),
     {idempotency_key}, {body_hash}
 )
 on conflict (tenant, idempotency_key) do nothing

@@ -15,8 +15,8 @@ with selected as materialized (
         and {index_condition}
         and ({event_ids}::uuid[] is null or o.event_id = any({event_ids}))
         and ({problem_id}::text is null or s.problem_id = {problem_id})
-        and o.published_at >= coalesce({from}, '-infinity')
-        and o.published_at < coalesce({to}, 'infinity')
+        and o.published_at >= coalesce({from}::timestamptz, '-infinity')
+        and o.published_at < coalesce({to}::timestamptz, 'infinity')
     limit 100000
 ),
 

@@ -8,7 +8,7 @@ from (
     (
         select *
         from own_events
-        where event_id = any(array(select jsonb_array_elements_text({selection} -> 'ids')::uuid))
+        where event_id = any(array(select jsonb_array_elements_text({selection}::jsonb -> 'ids')::uuid))
         offset 0
     )
     union all
@@ -19,8 +19,8 @@ from (
             and aggregate_key = (
                 select aggregate_key
                 from own_aggregates
-                where tenant = {tenant} and aggregate_type = {selection} ->> 'aggregate_type'
-                    and aggregate_id = {selection} ->> 'aggregate_id'
+                where tenant = {tenant} and aggregate_type = {selection}::jsonb ->> 'aggregate_type'
+                    and aggregate_id = {selection}::jsonb ->> 'aggregate_id'
             )
         offset 0
     )
@@ -31,7 +31,7 @@ from (
 ) candidate
 where state = 'published'
     and tenant = {tenant}
-    and aggregate_type = coalesce({selection} ->> 'aggregate_type', aggregate_type)
-    and aggregate_id = coalesce({selection} ->> 'aggregate_id', aggregate_id)
-    and changed_at >= coalesce({from}, '-infinity')
-    and changed_at < coalesce({to}, 'infinity')
+    and aggregate_type = coalesce({selection}::jsonb ->> 'aggregate_type', aggregate_type)
+    and aggregate_id = coalesce({selection}::jsonb ->> 'aggregate_id', aggregate_id)
+    and changed_at >= coalesce({from}::timestamptz, '-infinity')
+    and changed_at < coalesce({to}::timestamptz, 'infinity')

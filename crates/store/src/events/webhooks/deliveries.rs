@@ -6,7 +6,7 @@ use chrono::{DateTime, Utc};
 use diesel::dsl::{exists, not, sql};
 use diesel::pg::Pg;
 use diesel::sql_types::{Array, BigInt, Bool, Text};
-use diesel::{ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
+use diesel::{BoolExpressionMethods, ExpressionMethods, NullableExpressionMethods, OptionalExtension, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::states::DeliveryState;
 use serde::{Deserialize, Serialize};
@@ -203,13 +203,14 @@ pub async fn repeat(
         }
         // A repeated event goes before the later ones of its aggregate that are still pending.
         set_heads_due(connection, id, &positions, false).await?;
+        let was_over = deliveries::state.ne(DeliveryState::Pending.as_str());
         diesel::update(deliveries::table)
             .filter(deliveries::endpoint_id.eq(id))
             .filter(deliveries::position.eq_any(&positions))
             .set((
                 deliveries::state.eq(DeliveryState::Pending.as_str()),
                 // One that is pending anyway keeps its place.
-                deliveries::is_low_priority.eq(sql::<Bool>("is_low_priority or state <> 'pending'")),
+                deliveries::is_low_priority.eq(deliveries::is_low_priority.or(was_over)),
                 deliveries::requests.eq(0),
                 deliveries::attempts_used.eq(0),
                 deliveries::successes_seen.eq(None::<i64>),

@@ -2,7 +2,7 @@
 update webhook_deliveries set due_at = case when {is_due} then clock_timestamp() end
 where ctid = any(array(
     select head.ctid
-    from unnest({positions}) as item (position),
+    from unnest({positions}::bigint[]) as item (position),
     lateral (
         select * from webhook_deliveries where endpoint_id = {endpoint} and position = item.position offset 0
     ) changed,

@@ -7,5 +7,5 @@ update rejudge_items
 set state = {state}, generation = coalesce(generation, 0), updated_at = clock_timestamp()
 where batch_id = {batch}
     and state in ('waiting', 'begun')
-    and ({ids}::uuid[] is null or submission_id in (select unnest({ids})))
+    and ({ids}::uuid[] is null or submission_id in (select unnest({ids}::uuid[])))
 returning submission_id, shadow_id

@@ -154,7 +154,7 @@ pub async fn apply(
                 excluded = sql!(
                     "update rejudge_items set state = 'excluded', updated_at = clock_timestamp()
                      where batch_id = {id} and state = 'judged'
-                         and (submission_id in (select unnest({named}))) = {excludes_named}",
+                         and (submission_id in (select unnest({named}::uuid[]))) = {excludes_named}",
                     id,
                     named,
                     excludes_named = matches!(choice, Choice::Except(_))

@@ -9,15 +9,15 @@
 -- `open_of_user_max`: maximum number of unfinished runs of a user
 
 select add_submissions(
-    cause => 'submit', ids => array[{run_id}], event_ids => array[{intent_id}], tenants => array[{tenant}],
+    cause => 'submit', ids => array[{run_id}::uuid], event_ids => array[{intent_id}::uuid], tenants => array[{tenant}],
     keys => array[{run_id}::text],
     body_hashes => array[sha256(convert_to({text}, 'UTF8'))],
     content_hashes => null, external_ids => null,
     user_ids => array[coalesce({user_id}, '(run)')],
     problem_ids => array[coalesce({problem_version}::text, '(run)')],
     contest_ids => null, course_ids => null, lanes => array['run'], requests => array[{text}],
-    case_counts => array[{case_count}], cpu_times_ms => array[{case_time_ms}],
-    compile_times_ms => array[{compile_time_ms}]
+    case_counts => array[{case_count}::int], cpu_times_ms => array[{case_time_ms}::int],
+    compile_times_ms => array[{compile_time_ms}::int]
 )
 where (
     select count(*) < {open_max} and count(*) filter (where user_id = {user_id}) < {open_of_user_max}

@@ -17,7 +17,7 @@ decision as (
 
 stored as (
     insert into deployment_marks (mark, role)
-    select distinct unnest({marks}), current_user
+    select distinct unnest({marks}::text[]), current_user
     from decision
     where is_accepted
     -- Replicas that start together lock the rows in the same order.

@@ -41,7 +41,7 @@ with matching as not materialized (
                 ) s on true
                 where not exists (
                     select
-                    from (select unnest({typed_words}) as typed, unnest({words}::text[]) as word) words
+                    from (select unnest({typed_words}::text[]) as typed, unnest({words}::text[]) as word) words
                     where (
                         strpos(
                             lower(concat_ws(' ', actor, action, target, outcome, details ->> 'reason') collate "C"),

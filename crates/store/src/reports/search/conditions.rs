@@ -25,7 +25,7 @@ pub const ASCII: [(&str, &str); 20] = [
 ];
 
 /// A folded text with its Latin letters in ASCII. This is not stored, so it also holds for what older replicas index.
-pub(super) fn in_ascii(text: &str) -> String {
+pub fn in_ascii(text: &str) -> String {
     let (mut replaced, mut from, mut to) = (text.to_owned(), String::new(), String::new());
     for (letters, plain) in ASCII {
         if plain.len() > 1 {
@@ -44,7 +44,7 @@ pub(super) fn in_ascii(text: &str) -> String {
 }
 
 /// A query for `word`, `id` and `size`: each of `words` with the ids of this kind whose id or name contains it.
-pub(super) fn named(tenant: &str, kind: &str, words: &str) -> String {
+pub fn named(tenant: &str, kind: &str, words: &str) -> String {
     let (name, word) = (in_ascii("search_text"), in_ascii("word"));
     // `offset 0` converts each text once.
     format!(
@@ -67,12 +67,12 @@ fn has_word(tenant: &str, external_id: &str, words: &str) -> String {
 
 /// Whether each of `words` is part of the folded `external_id`, or of the id or name of the user, problem or contest of
 /// the row `s`.
-pub(super) fn has_words(tenant: &str, external_id: &str, words: &str) -> String {
+pub fn has_words(tenant: &str, external_id: &str, words: &str) -> String {
     every_word(words, &has_word(tenant, external_id, words))
 }
 
 /// Whether `word`, which is one of `words`, is found in the indexed submission `s` or is a part of its id.
-pub(super) fn submission_has_word(tenant: &str, words: &str) -> String {
+pub fn submission_has_word(tenant: &str, words: &str) -> String {
     let has_word = has_word(tenant, "s.search_text", words);
     // Folding turns the ellipsis of a short id into dots.
     let digits = "btrim(word, '.')";
@@ -81,7 +81,7 @@ pub(super) fn submission_has_word(tenant: &str, words: &str) -> String {
 
 /// Whether the tenant's submission with this id has all `words`; true if there are none.
 /// `id` must not refer to a row `s`.
-pub(crate) fn submission_has_words(tenant: &str, id: &str, words: &str) -> String {
+pub fn submission_has_words(tenant: &str, id: &str, words: &str) -> String {
     let found = every_word(words, &submission_has_word(tenant, words));
     format!(
         "(cardinality({words}::text[]) = 0

@@ -4,7 +4,7 @@
 //! Both proceed in windows of bounded size, until the result is complete or the caller's time is up.
 
 pub mod choices;
-pub(crate) mod conditions;
+pub mod conditions;
 mod counts;
 pub mod index;
 mod text;

@@ -10,7 +10,7 @@ from (
     union all
     select day, contest_id, state, verdict, delta from submission_changes where tenant = {tenant}
 ) counts
-where ({contest_id}::text is null or contest_id = {contest_id}) and day >= coalesce({from}, '-infinity')
-    and day < coalesce({to}, 'infinity')
+where ({contest_id}::text is null or contest_id = {contest_id}) and day >= coalesce({from}::timestamptz, '-infinity')
+    and day < coalesce({to}::timestamptz, 'infinity')
 group by 1, 2
 having sum(total) <> 0

@@ -38,12 +38,13 @@ impl Selection {
             q,
             search,
         } = self;
-        let (tenant_condition, scan_limit) = match scan {
-            Scan::Newest => (
-                sql!("tenant = any(array[{tenant}])", tenant),
-                sql!("order by tenant, id desc limit {limit}", limit = self.scanned_max()),
-            ),
-            Scan::All => (sql!("tenant = {tenant}", tenant), sql!("")),
+        let tenant_condition = match scan {
+            Scan::Newest => sql!("tenant = any(array[{tenant}])", tenant),
+            Scan::All => sql!("tenant = {tenant}", tenant),
+        };
+        let scan_limit = match scan {
+            Scan::Newest => sql!("order by tenant, id desc limit {limit}", limit = self.scanned_max()),
+            Scan::All => sql!(""),
         };
         let text = search.as_deref().or(q.as_deref());
         let (first_id, last_id) = text.and_then(ids_beginning_with).unzip();

@@ -23,7 +23,7 @@ union all
 select
     '',
     ({databases}) + greatest((select max(bytes) from slots), pg_size_bytes(current_setting('max_wal_size'))),
-    {disk_bytes}
+    {disk_bytes}::bigint
 where {disk_bytes} > 0 and '' not in (select slot from recent)
 order by 1
 on conflict (slot) do update

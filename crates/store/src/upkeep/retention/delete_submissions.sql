@@ -87,7 +87,7 @@ periods as (
 counted as (
     update sweeps w
     set
-        keep_days = case when w.kind = 'submissions' then {days} end,
+        keep_days = case when w.kind = 'submissions' then {days}::int end,
         swept_at = case when w.kind = 'submissions' then clock_timestamp() end,
         removed = removed + case w.kind
             when 'submissions' then (select count(*) from deletable)

@@ -240,10 +240,13 @@ async fn delete_expired(pool: &Pool, kind: &Kind, days: i32, limit: i32) -> Stor
     Ok((kind.sql)(days, limit).execute(&mut connection).await?)
 }
 
+fn deletable() -> Sql<'static> {
+    sql_file!("deletable.sql", is_hidden = HiddenTenant::Shadows.matches_column("s.tenant"))
+}
+
 /// Deletes the expired data of up to `limit` runs, and of as many submissions.
 async fn sweep_submissions(pool: &Pool, keep: &Keep, limit: i32) -> StoreResult<Vec<Swept>> {
     let mut swept = runs::sweep(pool, limit).await?;
-    let deletable = || sql_file!("deletable.sql", is_hidden = HiddenTenant::Shadows.matches_column("s.tenant"));
     let statements = [
         (
             sql_file!(
