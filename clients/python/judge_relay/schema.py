@@ -199,6 +199,7 @@ ProblemChangeSubject: TypeAlias = Literal[
     "submission_name",
     "driver",
     "include_in_runs",
+    "full_feedback",
     "checker_points",
     "open",
     "group_points",

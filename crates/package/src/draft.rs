@@ -40,6 +40,7 @@ pub struct Draft {
     pub languages: BTreeSet<String>,
     pub included: ByLanguage,
     pub include_in_runs: bool,
+    pub has_full_feedback: bool,
     pub defines_eval: bool,
     /// It counts only for a new id.
     pub has_samples_first: bool,
@@ -165,6 +166,7 @@ impl Draft {
             is_time_limit_guessed: options.time_limit_ms.is_none() && self.time.is_none(),
             time_rule: self.time_rule,
             include_in_runs: !self.included.is_empty() && options.include_in_runs.unwrap_or(self.include_in_runs),
+            has_full_feedback: !self.included.is_empty() && self.has_full_feedback,
             jury_files: Vec::new(),
             has_samples_first: self.puts_samples_first(context),
             options: Some(UploadOptions { layout: options.layout.or(self.pinned_layout), ..options.clone() }.given()),

@@ -58,6 +58,7 @@ const fn subject_label(subject: Subject) -> L {
         Subject::SubmissionName => L::ProblemSubmissionName,
         Subject::Driver => L::ProblemDriver,
         Subject::IncludeInRuns => L::ProblemIncludeInRuns,
+        Subject::FullFeedback => L::ProblemFullFeedback,
         Subject::CheckerPoints => L::ProblemCheckerPoints,
         Subject::Open => L::ProblemIsOpen,
         Subject::GroupPoints => L::PointsOfGroup,

@@ -112,6 +112,7 @@ labels! {
     ProblemSubmissionName "Name of the submission's file" "提交文件的名称"
     ProblemDriver "Driver" "驱动程序"
     ProblemIncludeInRuns "Runs get the included files" "运行时提供附带文件"
+    ProblemFullFeedback "Feedback may quote the included files" "反馈可以引用附带文件"
     ProblemCheckerPoints "Points from the checker" "检查器给分方式"
     ProblemInteractorFile "Comparison of the interactor's file" "比较交互器写出的文件"
     ProblemOnlineJudge "Compiled with ONLINE_JUDGE" "编译时定义在线评测宏"

@@ -1,4 +1,4 @@
-//! Collects what an operator needs to mend a checker or interactor that has failed.
+//! Collects what an operator needs to mend a checker, interactor or driver that has failed.
 //!
 //! Its texts can quote secret cases. So they are no part of the case's message, which reaches clients and events.
 
@@ -20,6 +20,22 @@ use crate::sandbox::{Command, End, File, Outcome, SandboxError};
 
 /// The file that gets a copy of a program's side of a dialogue.
 const COPY: &str = "judge-relay-copy";
+
+/// A fault of the included files, which would fail every submission.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub struct BrokenDriver {
+    /// It does not quote the files, which may be secret.
+    pub message: String,
+    /// It may quote them.
+    pub compiler_message: String,
+}
+
+impl BrokenDriver {
+    pub fn for_operators(&self) -> CheckerFailure {
+        CheckerFailure::of_source(ProblemProgram::Driver, self.message.clone(), self.compiler_message.clone())
+    }
+}
 
 /// What a checker or interactor has written before it failed.
 pub struct FailedJury {

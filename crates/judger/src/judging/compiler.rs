@@ -16,7 +16,7 @@ use super::recent_programs::{Key, RecentProgram};
 use super::{Runner, compiler_message, killed_pass};
 use crate::content::Content;
 use crate::job::{AdmittedProgram, Role};
-use crate::languages::{Language, Recipe, header};
+use crate::languages::{Hint, Language, Recipe, header};
 use crate::sandbox::{Command, Descriptor, End, File, Limits, Outcome, PROGRAM, SandboxError};
 
 pub const READ_SOURCE_BYTES_MAX: u64 = 1 << 20;
@@ -60,8 +60,8 @@ pub struct Compilation {
     /// `None` for a language without a compiler.
     pub report: Option<CompilerResult>,
     pub symptom: Option<Symptom>,
-    /// See [`Recipe::hint`].
-    pub hint: Option<String>,
+    /// See [`Recipe::hints`].
+    pub hints: Vec<Hint>,
 }
 
 impl Compilation {
@@ -312,34 +312,39 @@ impl Runner {
             Rc::new(Compiled { file, beside, further, run_files, recipe: recipe.clone(), driver_text, began_at })
         };
         let began_at = Instant::now();
-        let hint = recipe.hint.clone();
+        let hints = recipe.hints.clone();
         let source = recipe.text.clone().map_or_else(|| sources.own.clone(), Content::from);
         if recipe.compile.is_empty() {
             let file = Rc::new(self.sandbox.put(&source).await?);
-            return Ok(Compilation { result: Ok(compiled(file, began_at)), report: None, symptom: None, hint });
+            return Ok(Compilation { result: Ok(compiled(file, began_at)), report: None, symptom: None, hints });
         }
         let key = Key::new(recipe, &source, sources, program.spec.compiler_limits).await?;
         let recent = key.as_ref().and_then(|key| self.recent_programs.borrow().find(key));
         if let Some(RecentProgram { file, report, began_at }) = recent.filter(|made| sources.may_reuse(made.began_at)) {
-            return Ok(Compilation { result: Ok(compiled(file, began_at)), report: Some(report), symptom: None, hint });
+            return Ok(Compilation {
+                result: Ok(compiled(file, began_at)),
+                report: Some(report),
+                symptom: None,
+                hints,
+            });
         }
         let limits = extra_time.widen(program.spec.compiler_limits.into());
         let mut outcome = self.run_compiler(recipe, &source, &included, precompiled, limits).await?;
         let report = CompilerResult { time: outcome.milliseconds(), message: outcome.messages.concat() };
         let Some(file) = outcome.kept_file.take().filter(|_| outcome.end == End::Exited(0)).map(Rc::new) else {
             let symptom = Some(symptom_of_failure(&outcome, &report.message));
-            return Ok(Compilation { result: Err(outcome.end), report: Some(report), symptom, hint });
+            return Ok(Compilation { result: Err(outcome.end), report: Some(report), symptom, hints });
         };
         if let Some(key) = key {
             let size = self.sandbox.get(&file, 0).await?.size;
             let recent = RecentProgram { file: Rc::clone(&file), report: report.clone(), began_at };
             self.recent_programs.borrow_mut().add(key, recent, size);
         }
-        Ok(Compilation { result: Ok(compiled(file, began_at)), report: Some(report), symptom: None, hint })
+        Ok(Compilation { result: Ok(compiled(file, began_at)), report: Some(report), symptom: None, hints })
     }
 
     /// Whatever this gives the compiler must be a part of [`Key`].
-    async fn run_compiler(
+    pub(super) async fn run_compiler(
         &self,
         recipe: &Recipe,
         source: &Content,
@@ -373,7 +378,7 @@ impl Runner {
     }
 }
 
-fn symptom_of_failure(compiler: &Outcome, message: &str) -> Symptom {
+pub(super) fn symptom_of_failure(compiler: &Outcome, message: &str) -> Symptom {
     match compiler.end {
         // A source cannot choose its compiler's exit code, so 137 is a shell's report of a kill.
         end @ End::Exited(_) if end.is_kill() || killed_pass::is_reported(message) => {

@@ -21,6 +21,7 @@ mod host_settings;
 mod icpc;
 mod killed_pass;
 mod known_good;
+mod libraries;
 mod progress;
 mod recent_programs;
 mod rulings;
@@ -36,12 +37,11 @@ use compiler::{Compilation, Compiled};
 use confirmation::{Conditions, Decision, Run, conditions_after, decide};
 use judge_relay_protocol::job::result::{Finish, Kind};
 pub use known_good::PassedTest;
-use progress::{CaseContext, Progress, all_failed};
+use progress::{CaseContext, Progress, finish_of_error};
 pub use progress::{deciding_kind, system_error};
 pub use runner::Runner;
 use step::JudgedCase;
 pub use step::{Output, Step, StepError, Task};
-use syntax::BrokenDriver;
 
 use crate::job::{AdmittedJob, LogIds, Role};
 use crate::metrics::Counter;
@@ -207,7 +207,7 @@ impl Judging {
                 self.ended.insert(index, Ok(*case));
             }
             Err(error) => {
-                let Step::Case(index) = step else { return Some(system_error(&self.job.spec, &format!("{error:#}"))) };
+                let Step::Case(index) = step else { return Some(finish_of_error(&self.job.spec, &error)) };
                 self.ended.insert(index, Err(error));
             }
         }
@@ -251,7 +251,7 @@ impl Judging {
         }
         self.progress.add_compiler_result(role, compilation.report);
         if role == Role::User {
-            self.progress.hint = compilation.hint;
+            self.progress.hints = compilation.hints;
         }
         let job = &self.job.spec;
         match compilation.result {
@@ -279,13 +279,7 @@ impl Judging {
             self.ended.retain(|ended, _| *ended >= index);
             let mut case = match self.ended.remove(&index)? {
                 Ok(case) => case,
-                // With this kind, the service blames the problem and not the judger.
-                Err(error) if error.is::<BrokenDriver>() => {
-                    let checker_failure = error.downcast_ref().map(BrokenDriver::for_operators);
-                    let finish = all_failed(&job.spec, Kind::SystemRuntimeError, &error.to_string());
-                    return Some(Finish { checker_failure, ..finish });
-                }
-                Err(error) => return Some(system_error(&job.spec, &format!("{error:#}"))),
+                Err(error) => return Some(finish_of_error(&job.spec, &error)),
             };
             // Cases that have counted since this one started can make its symptom and its explanation needless.
             let context = self.progress.context(&job.spec, index);

@@ -7,9 +7,11 @@ use judge_relay_protocol::job::{Explain, Job};
 use judge_relay_protocol::problem::credit::{Credit, Scale};
 use judge_relay_protocol::problem::{Policy, scoring};
 
+use super::checker_failure::BrokenDriver;
 use super::rulings::is_judge_failure;
 use super::{checker_failure, compiler_message, cut, explained_cases};
 use crate::job::Role;
+use crate::languages::Hint;
 
 /// The messages of all cases together, so that a result stays far below the 10 MiB that the service takes.
 const MESSAGES_BYTES_MAX: usize = 1 << 20;
@@ -20,8 +22,8 @@ pub struct Progress {
     finish: Finish,
     /// The distinct kinds of those cases.
     kinds: Vec<Kind>,
-    /// Begins the compiler's message unless the program is accepted.
-    pub(super) hint: Option<String>,
+    /// Those that can explain the result of a case begin the compiler's message.
+    pub(super) hints: Vec<Hint>,
 }
 
 /// What the results so far mean for one case. Later results can make a confirmation or an explanation needless, but
@@ -124,12 +126,12 @@ impl Progress {
         if !job.groups.is_empty() && !result.cases.iter().any(|case| is_judge_failure(case.kind)) {
             result.score = Some(scoring::score(&job.groups, job.checker_points, |case| result.cases[case].credit()));
         }
-        if let Some(hint) = &self.hint
-            && result.cases.iter().any(|case| case.kind != Kind::Accepted)
-        {
+        let hints = self.hints.iter().filter(|hint| result.cases.iter().any(|case| hint.may_explain(case.kind)));
+        let notes: String = hints.map(Hint::note).collect();
+        if !notes.is_empty() {
             let empty = CompilerResult { time: 0, message: String::new() };
             let report = result.extra.entry(Role::User.field()).or_insert(empty);
-            report.message = compiler_message::with_note(hint, &report.message, &job.program);
+            report.message = compiler_message::with_note(&notes, &report.message, &job.program);
         }
         result.sandbox = sandbox.to_owned();
         finish
@@ -170,7 +172,19 @@ pub fn system_error(job: &Job, message: &str) -> Finish {
     all_failed(job, Kind::SystemError, message)
 }
 
-pub(super) fn all_failed(job: &Job, kind: Kind, message: &str) -> Finish {
+/// For an error that is the job's fault.
+pub(super) fn finish_of_error(job: &Job, error: &anyhow::Error) -> Finish {
+    match error.downcast_ref::<BrokenDriver>() {
+        // With this kind, the service blames the problem and not the judger.
+        Some(broken) => Finish {
+            checker_failure: Some(broken.for_operators()),
+            ..all_failed(job, Kind::SystemRuntimeError, &broken.message)
+        },
+        None => system_error(job, &format!("{error:#}")),
+    }
+}
+
+fn all_failed(job: &Job, kind: Kind, message: &str) -> Finish {
     let mut progress = Progress::default();
     for _ in 0..job.cases.len().max(1) {
         progress.add_case(job, CaseResult { kind, message: message.to_owned(), ..CaseResult::default() }, None);

@@ -159,6 +159,9 @@ impl Task {
         }
         let compilation = self.runner.compile(program, &sources, self.conditions.extra_time).await?;
         let run = self.with_evidence(compilation.symptom).await?;
+        if matches!(compilation.result, Err(End::Exited(_))) && decide(&run, &self.repeated) == Decision::Count {
+            self.runner.check_libraries(program, &sources).await?;
+        }
         Ok(Output::Compiled { role, compilation, run })
     }
 

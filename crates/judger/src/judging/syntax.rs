@@ -2,32 +2,17 @@
 
 use std::path::Path;
 
-use judge_relay_protocol::job::result::{CheckerFailure, CompilerResult, ProblemProgram};
+use judge_relay_protocol::job::result::CompilerResult;
 use judge_relay_protocol::problem::further_files::is_source;
 use judge_relay_protocol::problem::included::is_source_name;
 
+use super::checker_failure::BrokenDriver;
 use super::compiler::Executable;
 use super::{Runner, StepError, compiler_message};
 use crate::sandbox::{Command, Descriptor, End, File, SandboxError};
 
 /// The most further files of a submission that are checked. Each check starts an interpreter.
 const FURTHER_CHECKS_MAX: usize = 10;
-
-/// The message does not quote the file, which may be secret.
-#[derive(Debug, thiserror::Error)]
-#[error("the problem's file {path} has a syntax error in {language}; correct it, and upload the problem again")]
-pub struct BrokenDriver {
-    path: String,
-    language: String,
-    /// The interpreter's message, which does quote the file.
-    syntax_error: String,
-}
-
-impl BrokenDriver {
-    pub fn for_operators(&self) -> CheckerFailure {
-        CheckerFailure::of_source(ProblemProgram::Driver, self.to_string(), self.syntax_error.clone())
-    }
-}
 
 fn names_module(text: &str, path: &str) -> bool {
     let module = path.trim_end_matches("/__init__.py").trim_end_matches("/index.js");
@@ -68,8 +53,11 @@ impl Executable<'_> {
             let is_drivers = is_module && names_module(&self.compiled.driver_text, path);
             let was_loaded = driver == Some(path) || (is_drivers && error_output.contains(&format!("/{path}")));
             if was_loaded && let Some(found) = self.check_syntax(runner, path, file).await? {
-                let language = recipe.language.name.clone();
-                let broken = BrokenDriver { path: path.clone(), language, syntax_error: found.message };
+                let message = format!(
+                    "the problem's file {path} has a syntax error in {}; correct it, and upload the problem again",
+                    recipe.language.name
+                );
+                let broken = BrokenDriver { message, compiler_message: found.message };
                 return Err(StepError::Job(broken.into()));
             }
         }

@@ -29,7 +29,8 @@ impl Sources<'_> {
         self.adapted(without_main, MAIN_RENAMED)
     }
 
-    /// Moves the sources that share the start's package, unless the included sources name one of their classes.
+    /// Moves the sources that share the start's package, unless the included sources are in that package or name one
+    /// of their classes.
     pub fn in_package_of(&self, driver: &str, included_text: &str) -> Option<Adaptation> {
         let package = Outline::read(self.start).package;
         let is_in_package = |source: &&str| Outline::read(source).package == package;
@@ -42,8 +43,9 @@ impl Sources<'_> {
             Some(&[class]) => class == "*" || outlines.iter().any(|outline| outline.declares(class)),
             _ => false,
         };
-        if drivers_package == Some(own_package) || tokens(included_text).windows(prefix.len() + 1).any(names_own_class)
-        {
+        let statement = [&["package"], &prefix[..prefix.len() - 1], &[";"]].concat();
+        let uses_package = |window: &[&str]| window == statement || names_own_class(window);
+        if drivers_package == Some(own_package) || tokens(included_text).windows(prefix.len() + 1).any(uses_package) {
             return None;
         }
         self.adapted(|source| in_package(drivers_package, source).filter(|_| is_in_package(&source)), PACKAGE_IGNORED)

@@ -306,6 +306,7 @@ mod tests {
             submission: Some(asked.clone()),
             includes_submission: false,
             driver: of_problem.first().map(ToString::to_string),
+            needs_class_path: false,
         };
         let around = Surroundings { language, included: Some(&included), included_text, other_paths: vec!["in.txt"] };
         let texts = own[1..].iter().map(|path| (path.to_string(), String::new())).collect();

@@ -2,8 +2,10 @@
 
 mod adaptation;
 pub mod header;
+mod hints;
 mod java;
 mod layout;
+pub mod libraries;
 mod recipe;
 mod retry;
 mod table;
@@ -19,6 +21,7 @@ use judge_relay_protocol::problem::stored::LanguageOptions;
 use regex_lite::Regex;
 use serde_json::Value;
 
+pub use self::hints::Hint;
 use self::recipe::Request;
 pub use self::recipe::{Recipe, names_compile_time};
 use self::table::Tables;
@@ -175,9 +178,9 @@ impl Language {
         .recipe()
     }
 
-    fn hint_for(&self, source: &str) -> Option<String> {
+    fn toolchain_hint(&self, source: &str) -> Option<Hint> {
         let text = &self.tables.long_form.hint.text;
-        (!text.is_empty() && self.needs_hint.is_match(source)).then(|| format!("Note: {text}\n"))
+        (!text.is_empty() && self.needs_hint.is_match(source)).then(|| Hint::Toolchain(text.clone()))
     }
 
     /// Whether the runtime says that a failed program ran out of memory.

@@ -13,7 +13,7 @@ use super::adaptation::{self, Adaptation};
 use super::layout::{Layout, Surroundings};
 use super::retry::{Commands, ONLINE_JUDGE, OWN_HEADERS_LAST, Retry};
 use super::table::Table;
-use super::{Language, header, java};
+use super::{Hint, Language, header, hints, java, libraries};
 use crate::content::Content;
 use crate::sandbox::PROGRAM;
 
@@ -75,8 +75,8 @@ pub struct Recipe {
     pub extra_memory: u64,
     /// What to try in place of `compile` after a compile error.
     pub retries: Vec<Retry>,
-    /// Begins the compiler's message if the program is not accepted.
-    pub hint: Option<String>,
+    /// Each begins the compiler's message if it can explain the result of a case.
+    pub hints: Vec<Hint>,
 }
 
 impl Recipe {
@@ -169,6 +169,9 @@ impl<'a> Request<'a> {
             run.push(OUTPUT_PATHS.iter().any(is_named).to_string());
         }
         run.extend(placeholders.fill_all(&table.run));
+        if let Some(included) = self.included.filter(|_| table.source.ends_with(".java")) {
+            libraries::add_to_class_path(included.jars(), &mut environment, &mut run);
+        }
         // In the long form, a byte order mark in plain text is a part of the output.
         let drops_mark = self.defaults != Defaults::Heng || !table.compile.is_empty();
         let without_mark = self.text.strip_prefix('\u{feff}').filter(|_| drops_mark);
@@ -204,7 +207,7 @@ impl<'a> Request<'a> {
             run_files,
             environment,
             syntax_check: placeholders.with_sources(vec![SOURCE.to_owned()]).fill_all(&table.syntax_check),
-            hint: self.language.hint_for(self.text),
+            hints: self.hints(),
             unbuffered: table.unbuffered.clone(),
             testlib: self.testlib.cloned(),
             stack_bytes: self.stack_bytes(),
@@ -239,6 +242,16 @@ impl<'a> Request<'a> {
         self.layout.into_iter().flat_map(|layout| &layout.files).map(move |(path, text)| {
             (path.as_str(), if is_source(language, path) { text.trim_start_matches('\u{feff}') } else { text.as_str() })
         })
+    }
+
+    fn hints(&self) -> Vec<Hint> {
+        let language = self.language.name.as_str();
+        let further = self.further_files().filter(|(path, _)| is_source(language, path)).map(|(_, text)| text);
+        let sources: Vec<&str> = further.chain([self.text]).collect();
+        let has_driver = self.included.is_some_and(|included| included.driver.is_some());
+        let mut found = hints::find(language, &sources, has_driver.then_some(self.included_text));
+        found.extend(self.language.toolchain_hint(self.text));
+        found
     }
 
     /// Only C and C++ are known to send no signal that their source does not name.

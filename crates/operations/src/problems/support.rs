@@ -66,6 +66,7 @@ impl Support {
             Feature::Scores => "drop the points with the option points=none",
             Feature::CheckerPoints => "use a checker that gives no points",
             Feature::IncludedFiles => "remove the included files",
+            Feature::Jars => "remove the jars",
             Feature::Languages => "allow any language with the option languages=all",
             Feature::Cms => "take the files as plain pairs with the option layout=pairs",
             Feature::Jobs | Feature::FurtherFiles | Feature::NamedFiles => {

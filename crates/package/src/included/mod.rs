@@ -6,7 +6,7 @@ mod submission_name;
 use std::collections::{BTreeMap, BTreeSet};
 
 use judge_relay_protocol::languages::{BuiltInLanguage, canonical_language};
-use judge_relay_protocol::problem::included::{BYTES_MAX, DEFAULT, FILES_MAX, InvalidIncluded};
+use judge_relay_protocol::problem::included::{BYTES_MAX, DEFAULT, FILES_MAX, InvalidIncluded, is_jar};
 use judge_relay_protocol::problem::{FileHash, Included, UploadOptions};
 
 use crate::draft::Draft;
@@ -135,7 +135,7 @@ pub fn read(
         let mut total = 0;
         for path in included.files.values() {
             let bytes = tree.exact_bytes(path, BYTES_MAX as usize)?;
-            let bytes = if keeps_bytes { bytes } else { converted(path, bytes) };
+            let bytes = if keeps_bytes || is_jar(path) { bytes } else { converted(path, bytes) };
             oddities.add(path, Oddity::of_start(&bytes).filter(|_| !keeps_bytes));
             total += bytes.len() as u64;
             hashes.insert(path, spool.add(bytes)?);

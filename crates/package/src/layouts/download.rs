@@ -103,6 +103,7 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
         solutions: labelled.chain(definition.skipped_solutions.iter().cloned().map(Candidate::Skipped)).collect(),
         included: included_files(tree, &definition, options)?,
         include_in_runs: details.include_in_runs,
+        has_full_feedback: details.has_full_feedback,
         has_samples_first: details.has_samples_first,
         checker_points: definition.checker_points,
         languages: definition.languages,

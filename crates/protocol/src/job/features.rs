@@ -30,6 +30,8 @@ named_enum! {
         Cms = "cms",
         /// A submission has several files.
         FurtherFiles = "further_files",
+        /// Included jars are on Java's class path.
+        Jars = "jars",
     }
 }
 
@@ -47,6 +49,7 @@ impl Feature {
             Feature::Languages => "a choice of languages",
             Feature::Cms => "the rules of CMS",
             Feature::FurtherFiles => "programs of several files",
+            Feature::Jars => "jars on the class path",
         }
     }
 
@@ -62,6 +65,7 @@ impl Feature {
             Feature::IncludedFiles => !definition.included.is_empty(),
             Feature::Languages => !definition.languages.is_empty(),
             Feature::Cms => convention == Convention::Cms || definition.defines_eval,
+            Feature::Jars => definition.included.values().any(|included| included.jars().next().is_some()),
         }
     }
 }

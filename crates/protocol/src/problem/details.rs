@@ -24,6 +24,9 @@ pub struct Details {
     /// Whether runs get the included files, which they can print.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub include_in_runs: bool,
+    /// Whether feedback shows what a program printed, although that can quote included files that runs do not get.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_full_feedback: bool,
     /// Whether uploads of pairs put the samples before the other cases. The first version of an id decides that.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_samples_first: bool,

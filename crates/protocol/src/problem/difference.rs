@@ -35,6 +35,7 @@ named_enum! {
         SubmissionName = "submission_name",
         Driver = "driver",
         IncludeInRuns = "include_in_runs",
+        FullFeedback = "full_feedback",
         CheckerPoints = "checker_points",
         Open = "open",
         GroupPoints = "group_points",
@@ -168,6 +169,7 @@ impl Facts {
             is_time_limit_guessed,
             time_rule,
             include_in_runs,
+            has_full_feedback,
             has_samples_first: _,
             jury_files: _,
             samples: _,
@@ -183,6 +185,7 @@ impl Facts {
         facts.value(Subject::OnlineJudge, online_judge);
         facts.value(Subject::Eval, defines_eval);
         facts.value(Subject::IncludeInRuns, include_in_runs);
+        facts.value(Subject::FullFeedback, has_full_feedback);
         if let Some(expected) = checker_points {
             facts.value(Subject::CheckerPoints, expected);
         }

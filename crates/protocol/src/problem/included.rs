@@ -31,6 +31,10 @@ pub struct Included<Content> {
     pub includes_submission: bool,
     /// The file that starts in place of the submission. In Java it is a class.
     pub driver: Option<String>,
+    /// Makes a replica or judger refuse these files if it would leave the jars off the class path. Versions that were
+    /// stored without this mark can have jars too, so ask [`Included::jars`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_class_path: bool,
 }
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -50,7 +54,13 @@ pub enum InvalidIncluded {
 }
 
 impl<Content> Included<Content> {
-    /// The same files with another kind of content. `convert` gets the path and the content of each.
+    /// The paths of the files for Java's class path, in its order.
+    pub fn jars(&self) -> impl Iterator<Item = &str> {
+        self.files.keys().map(String::as_str).filter(|path| is_jar(path))
+    }
+
+    /// The same files with another kind of content, to be stored or sent. `convert` gets the path and the content of
+    /// each.
     pub fn map<Other>(&self, convert: impl Fn(&str, &Content) -> Other) -> Included<Other> {
         Included {
             files: self.files.iter().map(|(path, content)| (path.clone(), convert(path, content))).collect(),
@@ -58,6 +68,7 @@ impl<Content> Included<Content> {
             submission: self.submission.clone(),
             includes_submission: self.includes_submission,
             driver: self.driver.clone(),
+            needs_class_path: self.jars().next().is_some(),
         }
     }
 
@@ -86,6 +97,10 @@ impl<Content> Included<Content> {
         }
         Ok(())
     }
+}
+
+pub fn is_jar(path: &str) -> bool {
+    path.rsplit_once('.').is_some_and(|(_, extension)| extension.eq_ignore_ascii_case("jar"))
 }
 
 /// In the zip of a download, a colon would end the name of a drive.

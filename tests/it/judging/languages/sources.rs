@@ -5,6 +5,7 @@ mod adaptation;
 #[path = "../../../../crates/judger/src/languages/java.rs"]
 mod java;
 #[path = "../../../../crates/judger/src/languages/tokens.rs"]
+#[expect(dead_code, reason = "the hints have their tests in the judger")]
 mod tokens;
 
 use judge_relay_protocol::problem::FileHash;

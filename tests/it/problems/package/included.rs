@@ -1,5 +1,6 @@
 //! How the folder `include` and a problem's languages are read.
 
+use judge_relay_protocol::job::{Feature, Features};
 use judge_relay_protocol::problem::FileHash;
 use serde_json::json;
 
@@ -43,6 +44,35 @@ fn pairs_include_files_for_every_language() {
     let package = read(&format!("{}@include/ruby/words.txt\n", cases("1")));
     assert!(package.definition.included_for("ruby").unwrap().files.contains_key("words.txt"));
     assert_refused(&format!("{}@include/kotlin/Main.kt\n", cases("1")), json!({}), "remove those for kotlin");
+}
+
+#[test]
+fn jars_need_a_judge_that_uses_them() {
+    let mut older = Features::all();
+    older.0.retain(|name| name != Feature::Jars.as_str());
+    let plain = read(FILES).definition;
+    assert_eq!(older.missing_for(&plain), None);
+    assert!(!json!(plain).to_string().contains("needs_class_path"));
+
+    let mut definition = read(&format!("{FILES}@include/java/lib/unit (1).jar\nPK\r\n")).definition;
+    let java = definition.included.get_mut("java").unwrap();
+    assert_eq!(java.files["lib/unit (1).jar"], FileHash::of(b"PK\r\n"));
+    assert_eq!(json!(java)["needs_class_path"], true);
+    // 0.6.0 has stored its versions without the mark. Their jobs get it too.
+    java.needs_class_path = false;
+    assert!(java.map(|_, hash| *hash).needs_class_path);
+    assert_eq!(older.missing_for(&definition), Some(Feature::Jars));
+
+    assert_refused(&format!("{}@include/kotlin/unit.jar\n", cases("1")), json!({}), "remove those for kotlin");
+}
+
+#[test]
+fn full_feedback_must_be_asked_for() {
+    let files = format!("{}@include/python/course.py\n@problem.yaml\n", cases("data/sample/1"));
+    for (settings, expected) in [("", false), ("full_feedback: false", false), ("full_feedback: true", true)] {
+        let details = read(&format!("{files}@data/sample/test_group.yaml\n{settings}\n")).details;
+        assert_eq!((details.has_full_feedback, details.include_in_runs), (expected, false));
+    }
 }
 
 #[test]

@@ -149,6 +149,7 @@ async fn an_upload_compiles_its_checker(service: &TestApp<Processes>) {
         ("", format!("{header}@output_validator/v.cc\n#include \"v.h\"\nint main() {{ return 42; }}\n"), None),
         ("interactive", "@output_validator/talk.py\n\nprint(\n".to_owned(), Some("talk.py\", line 2")),
         ("interactive", "@output_validator/talk.py\nimport sys\nopen(sys.argv[1])\n".to_owned(), None),
+        ("interactive", "@output_validator/talk.py\nprint('ok')\ndef ask(): input('Guess: ')\n".to_owned(), None),
     ] {
         let files = format!("@problem.yaml\nvalidation: custom {kind}\n@data/secret/1.in\n@data/secret/1.ans\n{files}");
         let folder = folder(&files_of(files.as_bytes()));

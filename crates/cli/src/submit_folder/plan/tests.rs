@@ -248,6 +248,7 @@ fn a_driver_chooses_the_start() {
             submission: Some(format!("solution.{}", extension_of(language))),
             includes_submission: false,
             driver: Some(path),
+            needs_class_path: false,
         };
         submitted(&plan_beside(&ProblemFiles([(language, Given::new(language, included, driver))].into()), texts))
     };

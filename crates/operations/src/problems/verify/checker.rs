@@ -75,7 +75,9 @@ pub fn compile_failure(version: &Version, index: usize, ending: &Ending) -> Resu
         return Err(format!("the {program} was not compiled: {}", ending.trial.message.as_deref().unwrap_or_default()));
     };
     let is_script = SCRIPT_LANGUAGES.contains(&jury.program.language.as_str());
-    let has_failed = !verdict.is_eligible() || (is_script && ending.compile_message.is_some());
+    // With a wrong answer, the message is only a hint.
+    let has_syntax_error = is_script && verdict == Verdict::RuntimeError && ending.compile_message.is_some();
+    let has_failed = !verdict.is_eligible() || has_syntax_error;
     let message = ending.compile_message.as_deref().unwrap_or(verdict.as_str());
     Ok(has_failed.then(|| CompileFailure { program, message: renamed(version, index, message) }))
 }

@@ -11,7 +11,7 @@ use crate::{Outcome, Session};
 pub struct Feedback {
     pub submission: SubmissionRow,
     pub details: Details,
-    /// Whether the problem has included files that runs may not have.
+    /// Whether the problem has included files that neither runs nor feedback may show.
     pub has_secret_files: bool,
 }
 
@@ -71,7 +71,8 @@ fn secret_case(index: usize, verdict: &'static str) -> ReportedCase {
 }
 
 fn secret_file_names(version: &Version) -> impl Iterator<Item = &str> {
-    let secret = version.definition.included.values().filter(|_| !version.details.include_in_runs);
+    let may_be_quoted = version.details.include_in_runs || version.details.has_full_feedback;
+    let secret = version.definition.included.values().filter(move |_| !may_be_quoted);
     secret.flat_map(|included| included.files.keys()).filter_map(|path| path.rsplit('/').next())
 }
 
@@ -87,8 +88,9 @@ fn remove_output(details: &mut Details) {
     }
 }
 
-/// A compiler names a file before it quotes from it. If the message names a secret file, only the first lines of the
-/// errors in other files stay, such as `solution.c:3:1: error: expected ';'`.
+/// A compiler names a file before it quotes from it. So the lines before the first name of a secret file stay, with
+/// the judger's notes. After it, only the first lines of the errors in other files do, such as
+/// `solution.c:3:1: error: expected ';'`.
 fn without_quotes(message: String, secret_files: &[&str]) -> String {
     let names_secret = |text: &str| secret_files.iter().any(|name| text.contains(name));
     if !names_secret(&message) {
@@ -96,5 +98,19 @@ fn without_quotes(message: String, secret_files: &[&str]) -> String {
     }
     let is_place = |text: &str| !text.contains(char::is_whitespace) && text.ends_with(char::is_numeric);
     let is_error = |line: &str| line.split_once(": error: ").is_some_and(|(place, _)| is_place(place));
-    message.lines().filter(|line| is_error(line) && !names_secret(line)).collect::<Vec<_>>().join("\n")
+    let mut kept: Vec<&str> = message.lines().take_while(|line| !names_secret(line)).collect();
+    let rest = message.lines().skip(kept.len());
+    kept.extend(rest.filter(|line| is_error(line) && !names_secret(line)));
+    kept.join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn notes_stay_and_quotes_go() {
+        let message = "Note: a hint\nmain.c:1:2: error: one\n 1 | password\nNote: password\nown.c:3:4: error: two\n";
+        assert_eq!(without_quotes(message.to_owned(), &["main.c"]), "Note: a hint\nown.c:3:4: error: two");
+    }
 }

@@ -66,6 +66,12 @@ pub fn read(tree: &Tree, is_interactive: bool, warnings: &mut Vec<String>) -> Re
     Ok(cases)
 }
 
+/// The format's default for samples does not count, because a package that says nothing may have a secret driver.
+pub fn asks_for_full_feedback(tree: &Tree) -> Result<bool, Error> {
+    let value = Settings::read(tree, "data/sample/test_group.yaml")?.text("full_feedback")?;
+    Ok(value.is_some_and(|value| value.eq_ignore_ascii_case("true")))
+}
+
 /// The validator's arguments, which must be the same for all cases. Adds keys without effect to `unknown`.
 pub fn arguments(
     tree: &Tree,

@@ -96,6 +96,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         checker_points,
         languages,
         included: included::in_folder(tree, |_| true, context.options, warnings)?,
+        has_full_feedback: cases::asks_for_full_feedback(tree)?,
         ..Draft::default()
     })
 }

@@ -1,0 +1,179 @@
+//! Finds the mistakes in a source that a verdict does not explain. Only the source is read, so the submitter may see a
+//! hint even if all cases are secret.
+
+use judge_relay_protocol::job::result::Kind;
+
+use super::tokens::{Syntax, is_literal, tokens_and_literals};
+
+/// The functions and objects with which beginners read their input.
+const READERS: &str = "cin fgets getchar getline gets input next nextDouble nextFloat nextInt nextLine nextLong \
+                       readLine readline scanf";
+/// A driver with one of these texts is taken to keep what a submission prints out of the output.
+const REDIRECTIONS: [&str; 4] = ["dup2", "rdbuf", "setOut", "stdout"];
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Hint {
+    /// In C, `main` has another type than `int`.
+    MainWithoutInt,
+    /// The program asks for its input.
+    Prompt,
+    /// The text from the language's table.
+    Toolchain(String),
+}
+
+impl Hint {
+    pub fn may_explain(&self, kind: Kind) -> bool {
+        match self {
+            Hint::MainWithoutInt => kind == Kind::RuntimeError,
+            Hint::Prompt => matches!(kind, Kind::WrongAnswer | Kind::PresentationError),
+            Hint::Toolchain(_) => kind != Kind::Accepted,
+        }
+    }
+
+    /// A line for the compiler's message.
+    pub fn note(&self) -> String {
+        let text = match self {
+            Hint::MainWithoutInt => {
+                "main must return int. With `void main`, the program ends with an arbitrary exit code, and any code \
+                 but 0 is a runtime error. Write `int main(void)`, and end it with `return 0;`."
+            }
+            Hint::Prompt => {
+                "your program prints a prompt before it reads, such as \"Name: \". A prompt is part of the output, \
+                 which must match the expected output. Remove it, unless the task asks for it."
+            }
+            Hint::Toolchain(text) => text,
+        };
+        format!("Note: {text}\n")
+    }
+}
+
+/// `sources` are the submission's. `driver` is the text of the included sources, if one of them starts the program.
+pub fn find(language: &str, sources: &[&str], driver: Option<&str>) -> Vec<Hint> {
+    let syntax = match language {
+        "c" | "cpp" | "java" => Syntax::C,
+        "pypy" | "python" => Syntax::Python,
+        _ => return Vec::new(),
+    };
+    let files: Vec<Vec<&str>> = sources.iter().map(|source| tokens_and_literals(source, syntax)).collect();
+    let mut hints = Vec::new();
+    if language == "c" && driver.is_none() && files.iter().any(|tokens| has_main_without_int(tokens)) {
+        hints.push(Hint::MainWithoutInt);
+    }
+    let is_redirected = driver.is_some_and(|text| REDIRECTIONS.iter().any(|word| text.contains(word)));
+    let asks = |tokens: &Vec<&str>| prints_prompt(tokens) || (syntax == Syntax::Python && gives_prompt(tokens));
+    if !is_redirected && files.iter().any(asks) {
+        hints.push(Hint::Prompt);
+    }
+    hints
+}
+
+fn has_main_without_int(tokens: &[&str]) -> bool {
+    tokens.windows(3).any(|window| matches!(window, ["void" | "char" | "float" | "double", "main", "("]))
+}
+
+/// Whether Python's own function `input` gets a prompt.
+fn gives_prompt(tokens: &[&str]) -> bool {
+    let mut has_prompt = false;
+    let tokens: Vec<&str> = [";"].iter().chain(tokens).copied().filter(|token| *token != "\n").collect();
+    for start in 0..tokens.len() {
+        match tokens[start..] {
+            ["." | "(" | ",", "input", "=", ..] | [_, "input", "=", "=", ..] | [".", "input", ..] => {}
+            ["def" | "as", "input", ..] | [_, "input", "=", ..] => return false,
+            [_, "input", "(", ")", ..] | [_, "input", "(", "''" | "\"\"", ")", ..] => {}
+            [_, "input", "(", ..] => has_prompt = true,
+            _ => {}
+        }
+    }
+    has_prompt
+}
+
+/// Whether a statement prints nothing but a question, and the next one reads.
+fn prints_prompt(tokens: &[&str]) -> bool {
+    let statements = tokens.split(|token| matches!(*token, ";" | "\n")).filter(|statement| !statement.is_empty());
+    let statements: Vec<&[&str]> = statements.filter(|statement| !statement.contains(&"fflush")).collect();
+    let reads = |statement: &[&str]| READERS.split(' ').any(|reader| statement.contains(&reader));
+    statements.windows(2).any(|pair| printed_literal(pair[0]).is_some_and(is_question) && reads(pair[1]))
+}
+
+/// The literal at the end of a statement that prints only that, to the standard output.
+fn printed_literal<'a>(statement: &[&'a str]) -> Option<&'a str> {
+    let printed = match *statement {
+        [.., "err", ".", _, "(", _, ")"] => return None,
+        [.., "print" | "printf" | "println" | "puts", "(", text, ")"]
+        | [.., "print", "(", text, ",", "end", "=", _, ")"]
+        | [.., "cout", "<", "<", text]
+        | [.., "cout", "<", "<", text, "<", "<", "endl"]
+        | [.., "cout", "<", "<", text, "<", "<", "std", ":", ":", "endl"] => text,
+        _ => return None,
+    };
+    is_literal(printed).then_some(printed)
+}
+
+fn is_question(literal: &str) -> bool {
+    let text = literal.trim_matches(['"', '\'']).replace("\\n", " ").trim().to_lowercase();
+    let is_request = ["enter ", "input ", "please "].iter().any(|start| text.starts_with(start));
+    is_request || (text.ends_with([':', '?', '：', '？']) && text.contains(char::is_alphabetic))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn main_without_int() {
+        for (source, is_found) in [
+            ("void main() {}", true),
+            ("void /* start */\r\nmain (void) {}", true),
+            ("double main() {}", true),
+            ("int main(void) {} // void main()", false),
+            ("/* void main() */ int main() { puts(\"void main()\"); }", false),
+            ("void main_menu() {} main() {}", false),
+        ] {
+            assert_eq!(find("c", &["", source], None) == [Hint::MainWithoutInt], is_found, "{source}");
+        }
+        assert_eq!(find("c", &["void main() {}"], Some("int main() {}")), []);
+        assert_eq!(find("java", &["static void main(String[] a) {}"], None), []);
+    }
+
+    #[test]
+    fn prompts() {
+        for (language, source, is_found) in [
+            ("python", "input('Name: ')", true),
+            ("python", "half = 4 // int(input(\n    f\"{name}\"))", true),
+            ("pypy", "# Ann's\nrun(input=1)\ninput(question)", true),
+            ("python", "print('Name?', end='')\r\n\r\nname = input()", true),
+            ("python", "input(); input(''); input( # 'Name: '\n)", false),
+            ("python", "# input('Name: ')\n'''it's\ninput('Name: ')'''\nprint(\"input('Name: ')\")", false),
+            ("python", "form.input('Name: '); my_input('Name: ')", false),
+            ("python", "input = sys.stdin.readline\ninput(9)", false),
+            ("python", "def input(prompt): pass\ninput('Name: ')", false),
+            ("python", "print('Name:', file=sys.stderr)\ninput()", false),
+            ("c", "int main() { printf(\"Enter a number\\n\"); fflush(stdout); scanf(\"%d\", &n); }", true),
+            ("c", "printf(\"Sum: %d\", sum); scanf(\"%d\", &n);", false),
+            ("c", "puts(\"Sums:\"); puts(sum); scanf(\"%d\", &n);", false),
+            ("c", "puts(\"?\"); scanf(\"%d\", &n); // puts(\"Name:\"); gets(name);", false),
+            ("cpp", "std::cout << \"请输入：\" << std::endl; std::cin >> n;", true),
+            ("cpp", "cout << \"Sum: \" << sum; cin >> n;", false),
+            ("java", "System.out.print(\"Age: \"); int age = in.nextInt();", true),
+            ("java", "System.err.print(\"Age: \"); int age = in.nextInt();", false),
+        ] {
+            assert_eq!(find(language, &[source], None) == [Hint::Prompt], is_found, "{source}");
+        }
+    }
+
+    #[test]
+    fn a_driver_may_hide_the_prompt() {
+        assert_eq!(find("python", &["input('Name: ')"], Some("import solution")), [Hint::Prompt]);
+        assert_eq!(find("python", &["input('Name: ')"], Some("with redirect_stdout(sys.stderr):")), []);
+    }
+
+    #[test]
+    fn any_text_is_read() {
+        let parts = ["\"", "'", "'''", "R\"", "(", "\\", "#", "/*", "//", "\n", "é", "1", "input", "\u{feff}"];
+        for number in 0..parts.len().pow(4) {
+            let source: String = (0..4).map(|place| parts[number / parts.len().pow(place) % parts.len()]).collect();
+            assert_eq!(find("c", &[&source], None), []);
+            assert!(find("python", &[&source], None).is_empty() || source.contains("input"), "{source}");
+        }
+    }
+}

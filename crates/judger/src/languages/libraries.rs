@@ -1,0 +1,77 @@
+//! The libraries of a problem in Java: its jars, and the test frameworks that its sources import.
+
+use std::collections::BTreeSet;
+
+use super::java::Outline;
+use super::tokens::tokens;
+
+const VARIABLE: &str = "CLASSPATH=";
+const FLAGS: [&str; 3] = ["-cp", "-classpath", "--class-path"];
+/// The packages that are never a submission's. Any other package that is missing may be the submitter's fault.
+const FRAMEWORKS: [&str; 7] =
+    ["junit.", "org.assertj.", "org.hamcrest.", "org.junit.", "org.mockito.", "org.opentest4j.", "org.testng."];
+
+/// The compiler gets the jars by a variable, so that no shell reads their names. They come after the program's own
+/// classes, which the compiler prefers too. No placeholder is needed, so an operator's commands get them as well.
+pub fn add_to_class_path<'a>(jars: impl Iterator<Item = &'a str>, environment: &mut Vec<String>, run: &mut [String]) {
+    let further: String = jars.flat_map(|jar| [":", jar]).collect();
+    if further.is_empty() {
+        return;
+    }
+    match environment.iter_mut().find(|pair| pair.starts_with(VARIABLE)) {
+        Some(pair) => *pair += &further,
+        None => environment.push(format!("{VARIABLE}.{further}")),
+    }
+    if let Some(class_path) = run.iter_mut().skip_while(|argument| !FLAGS.contains(&argument.as_str())).nth(1) {
+        *class_path += &further;
+    }
+}
+
+/// Statements that import what these sources take from test frameworks, unless the sources are that framework. Each
+/// ends with `.*`, which works for a class too, so that two classes of one name do not collide.
+pub fn framework_imports(sources: &[String]) -> String {
+    let packages: Vec<String> = sources.iter().filter_map(|text| Some(Outline::read(text).package? + ".")).collect();
+    let is_included = |framework: &str| packages.iter().any(|package| package.starts_with(framework));
+    let needed: Vec<&str> = FRAMEWORKS.into_iter().filter(|framework| !is_included(framework)).collect();
+    let mut names = BTreeSet::new();
+    for text in sources {
+        names.extend(tokens(text).split(|token| *token == ";").filter_map(|statement| match statement {
+            ["import", "static", name @ .., ".", _] | ["import", name @ .., ".", "*"] | ["import", name @ ..] => {
+                Some(name.concat() + ".")
+            }
+            _ => None,
+        }));
+    }
+    names.retain(|name| needed.iter().any(|framework| name.starts_with(framework)));
+    names.iter().map(|name| format!("import {name}*;\n")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn words(text: &str) -> Vec<String> {
+        text.split_whitespace().map(str::to_owned).collect()
+    }
+
+    #[test]
+    fn jars_extend_the_class_path() {
+        for (before, after) in [("", "CLASSPATH=.:a.jar:b.jar"), ("CLASSPATH=/own", "CLASSPATH=/own:a.jar:b.jar")] {
+            let mut environment = words(before);
+            let mut run = words("java -cp program Main");
+            add_to_class_path(["a.jar", "b.jar"].into_iter(), &mut environment, &mut run);
+            assert_eq!(environment, [after]);
+            assert_eq!(run, words("java -cp program:a.jar:b.jar Main"));
+        }
+    }
+
+    #[test]
+    fn only_frameworks_are_imported() {
+        let tests = "package a; import static org.junit.Assert.fail; import org.junit.Test; import org.mockito.*;
+            import org.example.Stack; // import org.testng.Assert;"
+            .to_owned();
+        let all = "import org.junit.Assert.*;\nimport org.junit.Test.*;\nimport org.mockito.*;\n";
+        assert_eq!(framework_imports(std::slice::from_ref(&tests)), all);
+        assert_eq!(framework_imports(&[tests, "package org.junit;".to_owned()]), "import org.mockito.*;\n");
+    }
+}
