@@ -248,6 +248,15 @@ fn examples_with_real_programs_work_against_the_demo_with_a_judger() {
 }
 
 #[test]
+fn examples_with_real_programs_work_when_tests_fail_or_frameworks_lack() {
+    let demo = Demo::start(&["--judge", "local"]);
+    for framework in ["pytest", "junit"] {
+        let page = format!("```sh\nframework={framework}\n{}```", include_str!("fixtures/frameworks.sh"));
+        run(&page, &demo.exports).unwrap_or_else(|problem| panic!("{framework}: {problem}"));
+    }
+}
+
+#[test]
 fn every_other_example_works_against_the_demo() {
     let demo = Demo::start(&[]);
     let count = run_pages(&demo, false);

@@ -1,0 +1,18 @@
+"""The checker of both exercises. The last line of a runner's output is `passed`, `failed` or `broken`.
+
+The message never quotes the output, because sites get the messages of secret cases too.
+"""
+
+import sys
+
+ACCEPTED = 42
+WRONG_ANSWER = 43
+
+result = sys.stdin.buffer.read().rstrip().rpartition(b"\n")[2]
+if result == b"passed":
+    sys.exit(ACCEPTED)
+if result == b"broken":
+    # Any other exit code is a system error: the submission gets no verdict, and waits for the teacher.
+    sys.exit("The tests cannot run. The output of the submitted program says why.")
+print("the test failed" if result == b"failed" else "the program exited before the test ended", file=sys.stderr)
+sys.exit(WRONG_ANSWER)

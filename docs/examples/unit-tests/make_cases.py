@@ -1,0 +1,152 @@
+"""Makes one case from each test of an exercise. Usage: python3 make_cases.py FOLDER
+
+It runs the tests on this machine, with the first solution in submissions/accepted/, which must pass them. Skipped tests
+get no case. It reads FOLDER/points.txt, and replaces FOLDER/data and FOLDER/output_validator/check.py. Run it again
+whenever you add, rename or remove a test.
+"""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from dataclasses import dataclass
+from decimal import Decimal
+from fnmatch import fnmatchcase
+from importlib.util import find_spec
+from pathlib import Path
+
+MARK = "# Written by make_cases.py.\n"
+
+
+@dataclass(frozen=True)
+class Test:
+    name: str
+    # By this, the runner finds the test.
+    id: str
+
+
+@dataclass(frozen=True)
+class Rule:
+    points: Decimal
+    is_public: bool
+    pattern: str
+
+
+def copy_program(exercise: Path, language: str, work: Path) -> Path:
+    """Puts the model solution beside the included files, and returns it."""
+    model = min(exercise.glob("submissions/accepted/[!._]*"), default=None)
+    if model is None:
+        sys.exit(f"error: put a model solution into {exercise / 'submissions/accepted'}")
+    for source in [model, exercise / "include/default", exercise / "include" / language]:
+        if source.is_dir():
+            shutil.copytree(source, work, dirs_exist_ok=True)
+        elif source.is_file():
+            shutil.copy(source, work)
+    return model
+
+
+def prepare_python(exercise: Path, work: Path) -> list[str]:
+    """Returns the command of the runner."""
+    model = copy_program(exercise, "python", work)
+    if model.is_file():
+        shutil.copy(model, work / "solution.py")
+    # A virtual environment does not see the system's pytest.
+    system_python = shutil.which("python3", path=os.defpath)
+    return [sys.executable if find_spec("pytest") or not system_python else system_python, "main.py"]
+
+
+def prepare_java(exercise: Path, work: Path) -> list[str]:
+    """Returns the command of the runner."""
+    copy_program(exercise, "java", work)
+    jars = sorted(str(jar) for jar in work.rglob("*.jar"))
+    if not jars:
+        sys.exit(f"error: copy junit-platform-console-standalone.jar into {exercise / 'include/java'}")
+    class_path = os.pathsep.join(["classes", *jars])
+    sources = [str(source) for source in work.rglob("*.java")]
+    run(["javac", "-encoding", "UTF-8", "-cp", class_path, "-d", "classes", *sources], work)
+    return ["java", "-cp", class_path, "Main"]
+
+
+def run(command: list[str], work: Path) -> str:
+    if not shutil.which(command[0]):
+        sys.exit(f"error: {command[0]} is missing; install it")
+    done = subprocess.run(command, cwd=work, stdin=subprocess.DEVNULL, capture_output=True, check=False)
+    output = done.stdout.decode(errors="replace")
+    if done.returncode != 0:
+        sys.exit(f"{done.stderr.decode(errors='replace')}{output}error: the tests do not pass with the model solution")
+    return output
+
+
+def list_tests(exercise: Path) -> list[Test]:
+    prepare = prepare_java if (exercise / "include/java").is_dir() else prepare_python
+    with tempfile.TemporaryDirectory() as folder:
+        work = Path(folder)
+        output = run([*prepare(exercise, work), "--list"], work)
+    tests = [Test(*line.split("\t", 1)) for line in output.splitlines() if "\t" in line]
+    if not tests:
+        sys.exit(f"error: no test was found; put your tests beside the runner in {exercise / 'include'}")
+    return tests
+
+
+def read_rules(file: Path) -> list[Rule]:
+    rules = []
+    for number, line in enumerate(file.read_text(encoding="utf-8-sig", errors="replace").splitlines(), start=1):
+        if fields := re.fullmatch(r"(\d+(?:\.\d+)?)\s+(public|secret)\s+(.+)", line.strip()):
+            rules.append(Rule(Decimal(fields[1]), is_public=fields[2] == "public", pattern=fields[3]))
+        elif line.strip() and not line.lstrip().startswith("#"):
+            sys.exit(f"error: {file}, line {number}: write points, public or secret, and a name, as in: 2 secret *pop*")
+    return rules
+
+
+def assign(tests: list[Test], rules: list[Rule]) -> dict[Test, Rule]:
+    """Each test gets the first rule that matches. Only `*` is a wildcard, because names can have brackets."""
+    assigned = {}
+    for test in tests:
+        rule = next((rule for rule in rules if fnmatchcase(test.name, rule.pattern.replace("[", "[[]"))), None)
+        if rule is None:
+            sys.exit(f"error: no line of points.txt matches {test.name}; add one")
+        assigned[test] = rule
+    for rule in rules:
+        if rule.pattern != "*" and rule not in assigned.values():
+            names = "\n".join(test.name for test in tests)
+            sys.exit(f"error: no test is left for {rule.pattern} in points.txt; correct it. The tests are:\n{names}")
+    return assigned
+
+
+def write(file: Path, text: str) -> None:
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_bytes(text.encode())
+
+
+def write_cases(data: Path, assigned: dict[Test, Rule]) -> None:
+    """A public test is both a sample and a group with points. The judge runs it once."""
+    settings = data / "secret/test_group.yaml"
+    if data.exists():
+        if not settings.exists() or not settings.read_text().startswith(MARK):
+            sys.exit(f"error: this script has not written {data}; move it away")
+        shutil.rmtree(data)
+    write(settings, f"{MARK}max_score: {sum(rule.points for rule in assigned.values())}\n")
+    # Without this, feedback files would leave out the assertion, because it can quote the tests.
+    write(data / "sample/test_group.yaml", "full_feedback: true\n")
+    for number, (test, rule) in enumerate(assigned.items(), start=1):
+        name = f"{number:03}-" + re.sub(r"\W+", "-", test.name, flags=re.ASCII)[-80:].strip("-")
+        write(data / f"secret/{name}/test_group.yaml", f"max_score: {rule.points}\n")
+        for case in [f"secret/{name}/test", f"sample/{name}"] if rule.is_public else [f"secret/{name}/test"]:
+            write(data / f"{case}.in", f"{test.id}\n")
+            write(data / f"{case}.ans", "passed\n")
+        print(f"{rule.points:>4} {'public' if rule.is_public else 'secret'} {test.name}")
+
+
+def main() -> None:
+    if len(sys.argv) != 2 or not Path(sys.argv[1], "points.txt").is_file():
+        sys.exit("usage: python3 make_cases.py FOLDER, where FOLDER is an exercise with points.txt")
+    exercise = Path(sys.argv[1])
+    rules = read_rules(exercise / "points.txt")
+    write_cases(exercise / "data", assign(list_tests(exercise), rules))
+    write(exercise / "output_validator/check.py", Path(__file__).with_name("check.py").read_text())
+
+
+if __name__ == "__main__":
+    main()

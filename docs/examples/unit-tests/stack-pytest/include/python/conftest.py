@@ -1,0 +1,1 @@
+"""Your fixtures. Keep this file even if it is empty: it replaces a student's own conftest.py."""
