@@ -125,11 +125,11 @@ impl DispatcherState {
         if !self.pending.borrow_mut().begin_reread() {
             return Ok(Vec::new());
         }
-        let found = self.read_own(lanes, requested).await;
-        if !found.as_ref().is_ok_and(Vec::is_empty) {
-            self.pending.borrow_mut().request_reread();
+        let found = self.read_own(lanes, requested).await?;
+        if found.is_empty() {
+            self.pending.borrow_mut().end_reread();
         }
-        found
+        Ok(found)
     }
 
     /// Reads entries that Redis delivered to this replica earlier, and that are neither acknowledged nor in flight.

@@ -8,14 +8,22 @@ use judge_relay_stream::Entry;
 pub(super) struct PendingList {
     /// The entries that batches hold, by stream key and id.
     held: HashMap<(String, String), Held>,
-    /// Whether the list may have entries that no batch holds.
-    has_left_entries: bool,
+    reread: Reread,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Held {
     InFlight,
     Acked,
+}
+
+/// The search for entries that no batch holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Reread {
+    NotNeeded,
+    Requested,
+    /// It is needed until it finds nothing: its pass may be dropped at any await.
+    Begun,
 }
 
 fn key_of(entry: &Entry) -> (String, String) {
@@ -25,7 +33,7 @@ fn key_of(entry: &Entry) -> (String, String) {
 impl PendingList {
     /// The dispatcher may have left entries when it crashed.
     pub(super) fn at_start() -> PendingList {
-        PendingList { held: HashMap::new(), has_left_entries: true }
+        PendingList { held: HashMap::new(), reread: Reread::Requested }
     }
 
     /// Gives the entry to a batch, unless another holds it. Returns whether it did.
@@ -51,16 +59,28 @@ impl PendingList {
 
     /// Takes the entry from its batch, which has ended.
     pub(super) fn release(&mut self, entry: &Entry) {
-        self.has_left_entries |= self.held.remove(&key_of(entry)) == Some(Held::InFlight);
+        if self.held.remove(&key_of(entry)) == Some(Held::InFlight) {
+            self.request_reread();
+        }
     }
 
     /// Whether the list must be read again. An entry that is left from now on asks for a further reread.
     pub(super) fn begin_reread(&mut self) -> bool {
-        std::mem::take(&mut self.has_left_entries)
+        if self.reread == Reread::Requested {
+            self.reread = Reread::Begun;
+        }
+        self.reread == Reread::Begun
+    }
+
+    /// Notes that the reread has found nothing.
+    pub(super) fn end_reread(&mut self) {
+        if self.reread == Reread::Begun {
+            self.reread = Reread::NotNeeded;
+        }
     }
 
     pub(super) fn request_reread(&mut self) {
-        self.has_left_entries = true;
+        self.reread = Reread::Requested;
     }
 }
 
@@ -89,9 +109,27 @@ mod tests {
         assert!(list.begin_reread());
         list.note_acked(&entry("1-0"));
         list.release(&entry("1-0"));
+        list.end_reread();
         assert!(!list.begin_reread());
         list.release(&entry("2-0"));
         assert!(list.begin_reread());
         assert!(list.hold(&entry("2-0")));
+    }
+
+    #[test]
+    fn a_dropped_reread_is_repeated() {
+        let mut list = PendingList::at_start();
+        assert!(list.begin_reread());
+        assert!(list.begin_reread());
+    }
+
+    #[test]
+    fn an_entry_left_during_a_reread_needs_another() {
+        let mut list = PendingList::at_start();
+        list.hold(&entry("1-0"));
+        assert!(list.begin_reread());
+        list.release(&entry("1-0"));
+        list.end_reread();
+        assert!(list.begin_reread());
     }
 }
