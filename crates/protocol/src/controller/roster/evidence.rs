@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::rank::{Capability, Rank, SandboxHealth, rank};
+use super::rank::{Capability, Rank, rank};
 use super::{KNOWN_MAX, Poll, Response, STANDS_BY};
 use crate::controller::lost_judgers::REMEMBERED;
 use crate::controller::report::IDLE_KEPT;
@@ -35,6 +35,8 @@ pub(super) struct Record {
     pub capability: Capability,
     /// The error of its sandboxes if none works, or else of its probe of the service.
     pub error: String,
+    #[serde(default)]
+    has_faulty_sandbox: bool,
     /// The languages that have worked since it started.
     pub offered: BTreeSet<String>,
     pub first_polled_at: Time,
@@ -68,6 +70,7 @@ impl Record {
             address: response.address.clone(),
             capability: Capability::of(response),
             error: String::new(),
+            has_faulty_sandbox: false,
             offered: BTreeSet::new(),
             first_polled_at: now,
             polled_at: now,
@@ -94,6 +97,7 @@ impl Record {
         self.no_service_since =
             (capability.reaches_service == Some(false)).then(|| self.no_service_since.unwrap_or(now));
         self.error = error_of(&response.status, &capability).unwrap_or_default();
+        self.has_faulty_sandbox = response.status.sandboxes.iter().any(|sandbox| sandbox.fault.is_some());
         self.capability = capability;
     }
 }
@@ -154,9 +158,9 @@ impl Evidence {
         })
     }
 
-    /// Did no sandbox of this judger work when it last responded?
+    /// Was a sandbox of this judger dead or hanging when it last responded?
     pub(super) fn has_sandbox_failed(&self, start_id: &str) -> bool {
-        self.judgers.get(start_id).is_some_and(|record| record.capability.sandbox == SandboxHealth::Failing)
+        self.judgers.get(start_id).is_some_and(|record| record.has_faulty_sandbox)
     }
 
     /// The languages that the active judger offers or should offer.

@@ -20,7 +20,7 @@
 //! | change | the active judger | its successor |
 //! |---|---|---|
 //! | handover | responds | has ranked better in every poll for some seconds |
-//! | sandbox failure | responds, but no sandbox works | is the same. A job that was running may be the cause. |
+//! | sandbox failure | responds, but a sandbox has died or hangs | is the same. A job that was running may be the cause. |
 //! | handover | has drained | is the best one with a tested sandbox |
 //! | failover | has failed | is the same; after a longer wait, any judger will do |
 //! | restart | does not respond | has taken its address or started after its last response, and no standby responds |

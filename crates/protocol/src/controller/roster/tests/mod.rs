@@ -23,13 +23,14 @@ fn response(word: &str) -> Response {
             sandbox.languages.push(language);
         }
     }
+    let dead = SandboxStatus { fault: Some("refused".to_owned()), ..SandboxStatus::default() };
     let probe =
         if is("no-service") { ServiceProbe::Failed { reason: "refused".to_owned() } } else { ServiceProbe::Reached };
     let status = JudgerStatus {
         start_id: start_id.to_owned(),
         uptime_ms: u64::from(b'z' - start_id.as_bytes()[0]) + if is("long-up") { 3_600_000 } else { 0 },
         draining: is("draining"),
-        sandboxes: vec![sandbox],
+        sandboxes: if is("one-dead") { vec![sandbox, dead] } else { vec![sandbox] },
         languages: ["c", "python"].map(|name| KnownLanguage { name: name.to_owned(), ..Default::default() }).to_vec(),
         service: (!is("0.6.0")).then_some(probe),
         ..JudgerStatus::default()
@@ -103,7 +104,7 @@ fn changes() {
 
 #[test]
 fn judgers_that_half_work() {
-    let cases: [(&str, &str, &[_]); 17] = [
+    let cases: [(&str, &str, &[_]); 18] = [
         ("no service", "0-19 a b, 20-60 a:no-service b, 61-99 a b", &[(25, 'b', Handover)]),
         ("for a moment", "0-19 a b, 20-24 a:no-service b, 25 a b, 26-30 a:no-service b", &[]),
         ("for both", "0 a b, 1-60 a:no-service b:no-service", &[]),
@@ -112,6 +113,7 @@ fn judgers_that_half_work() {
         ("a pause of the polls", "0-19 a b, 20 a:no-service b, 25-29 a:no-service b", &[]),
         ("death during an outage", "0 a b, 1-9 b:no-service", &[(5, 'b', Failover)]),
         ("a language breaks", "0-19 a b, 20-40 a:no-c b", &[(25, 'b', Handover)]),
+        ("its only sandbox dies", "0-19 a b, 20-40 a:no-c:one-dead b", &[(25, 'b', SandboxFailure)]),
         ("each lacks one", "0 a b, 1-60 a:no-c b:no-python", &[]),
         ("tests run again", "0 a b, 1-60 a:testing b", &[]),
         ("some languages beat none", "0-19 a b:no-c, 20-40 a:no-service b:no-c", &[(25, 'b', Handover)]),
