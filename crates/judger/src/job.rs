@@ -37,9 +37,9 @@ pub struct InvalidJob {
     pub message: String,
 }
 
-impl From<String> for InvalidJob {
-    fn from(message: String) -> InvalidJob {
-        InvalidJob { code: RefusalCode::Invalid, message }
+impl<Text: Into<String>> From<Text> for InvalidJob {
+    fn from(message: Text) -> InvalidJob {
+        InvalidJob { code: RefusalCode::Invalid, message: message.into() }
     }
 }
 
@@ -95,16 +95,12 @@ impl AdmittedJob {
                 icpc_comparison = Some(Comparison::parse(arguments).map_err(invalid)?);
             }
             Check::CmsComparison => icpc_comparison = Some(Comparison::of_cms()),
-            Check::None if interactor.is_none() => {
-                return Err("check must not be none without an interactor".to_owned().into());
-            }
+            Check::None if interactor.is_none() => return Err("check must not be none without an interactor".into()),
             Check::None | Check::HengComparison => {}
         }
         let is_icpc_interactor = interactor.as_ref().is_some_and(|jury| jury.convention == Convention::Icpc);
         if is_icpc_interactor && !matches!(spec.check, Check::None) {
-            return Err("check must be none, because an interactor of the convention icpc writes no file"
-                .to_owned()
-                .into());
+            return Err("check must be none, because an interactor of the convention icpc writes no file".into());
         }
         let update_url = callback_url("update", &spec.callbacks.update)?;
         let finish_url = callback_url("finish", &spec.callbacks.finish)?;
@@ -145,7 +141,7 @@ impl AdmittedProgram {
         }
         if let Some(files) = &spec.further_files {
             let File::Text(source) = &spec.source else {
-                return Err("a source with further files must be text".to_owned().into());
+                return Err("a source with further files must be text".into());
             };
             if let Some(problem) = files.problems(&spec.language, source).first() {
                 return Err(format!("{} {problem}", problem.field()).into());
