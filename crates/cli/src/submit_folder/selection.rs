@@ -36,7 +36,15 @@ impl Selection {
         let problem = arguments.problem.as_deref().unwrap_or_default();
         let gradebook = Gradebook::read(file, layout, ColumnChoice { name: arguments.column.as_deref(), problem })?;
         let paths = found.files().filter_map(|file| layout.platform.recognise(download.relative(file)?));
-        if !paths.filter_map(|path| path.number()).any(|number| gradebook.has_row(number)) {
+        let paths: Vec<_> = paths.collect();
+        if let Some(group) = gradebook.find_group(&paths) {
+            return Err(format!(
+                "{group:?} is a group in {}, and a group's hand-in has no participant number. Leave out --gradebook \
+                 and --grades, and enter the grades in Moodle",
+                file.display()
+            ));
+        }
+        if !paths.iter().filter_map(|path| path.number()).any(|number| gradebook.has_row(number)) {
             return Err(format!(
                 "no hand-in of {} has its number in a row of {}. Both must be from one assignment, without groups",
                 download.given.display(),

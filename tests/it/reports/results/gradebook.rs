@@ -196,6 +196,7 @@ pub(super) async fn a_mistake_submits_nothing(site: &TestApp<Processes>) {
     teacher.write("cut.zip", &download[..60]);
     teacher.write("sheet.csv", worksheet(&[(1, "Ann", "")]));
     teacher.write("last-week.csv", worksheet(&[(2, "Ann", "")]));
+    teacher.write("groups.csv", "Identifier,Full name,Group,Grade,Maximum grade\nParticipant 1,Ann Lee,Ann,,5");
     for (right, wrong, exit_code, advice) in [
         ("grades.csv", "./sheet.csv", 2, "another file than --gradebook"),
         ("grades.csv", "all.zip", 2, "beside the hand-ins"),
@@ -206,6 +207,7 @@ pub(super) async fn a_mistake_submits_nothing(site: &TestApp<Processes>) {
         ("all.zip", "cut.zip", 1, "Download it again"),
         ("moodle", "canvas", 1, "needs paths such as"),
         ("sheet.csv", "last-week.csv", 1, "from one assignment"),
+        ("sheet.csv", "groups.csv", 1, "is a group in groups.csv"),
         ("sheet.csv", "cut.zip", 1, "save the sheet as"),
     ] {
         let text = teacher.grade(exit_code, &MOODLE.replace(right, wrong));

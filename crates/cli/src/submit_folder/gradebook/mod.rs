@@ -13,7 +13,7 @@ use judge_relay_tabular::{Sheet, quoted};
 use serde::Serialize;
 
 use super::grades::{Grade, HandIn, HandIns, NoGrade};
-use super::platforms::{Layout, Platform};
+use super::platforms::{Layout, Platform, PlatformPath};
 
 pub(super) struct Gradebook {
     /// That of the download.
@@ -28,6 +28,12 @@ struct Assignment {
     maximum: Points,
     has_decimal_comma: bool,
     students: Vec<Student>,
+}
+
+impl Assignment {
+    fn student(&self, number: u64) -> Option<&Student> {
+        self.students.iter().find(|student| student.number == number)
+    }
 }
 
 struct Student {
@@ -133,7 +139,12 @@ impl Gradebook {
     }
 
     pub fn has_row(&self, number: u64) -> bool {
-        self.assignment.students.iter().any(|student| student.number == number)
+        self.assignment.student(number).is_some()
+    }
+
+    /// The name of a Moodle group that has one of these paths.
+    pub fn find_group<'a>(&self, paths: &[PlatformPath<'a>]) -> Option<&'a str> {
+        moodle::find_group(&self.sheet, &self.assignment, paths)
     }
 
     /// Returns the new file. `shown` gives the path of a hand-in for a message.

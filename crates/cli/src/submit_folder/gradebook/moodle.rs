@@ -1,11 +1,13 @@
 //! Moodle's offline grading worksheet. Its headers are in the teacher's language, so the order of its columns counts:
 //! first the identifier and, unless marking is anonymous, the name; further on the grade, the maximum and a text.
 
+use std::collections::BTreeSet;
+
 use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_tabular::{Sheet, SheetRow, quoted};
 use unicode_normalization::UnicodeNormalization;
 
-use super::super::platforms::Layout;
+use super::super::platforms::{Layout, PlatformPath};
 use super::{
     Assignment, Student, column_names, has_decimal_comma, is_empty_or_points, is_same_name, parse_digits, parse_points,
 };
@@ -81,8 +83,22 @@ fn maximum_after(sheet: &Sheet, column: usize) -> Option<Points> {
     values.all(|value| value == Some(maximum)).then_some(maximum)
 }
 
-/// Whether the row may be that of a hand-in with this name. A group's hand-in has the group's id where a student's has
-/// the participant number, and the two can be equal.
+/// The name of a group that has handed in. Its path has the group's id, which can equal anybody's participant number.
+/// The worksheet of such an assignment has a column of groups between the names and the grades.
+pub(super) fn find_group<'a>(sheet: &Sheet, assignment: &Assignment, paths: &[PlatformPath<'a>]) -> Option<&'a str> {
+    let plain = |name: &str| name.nfkd().filter(|c| c.is_alphanumeric()).collect::<String>();
+    let cells = sheet.rows.iter().flat_map(|row| row.cells[..assignment.column].iter().skip(NAME + 1));
+    let groups: BTreeSet<String> = cells.map(|cell| plain(cell)).filter(|name| !name.is_empty()).collect();
+    paths.iter().find_map(|path| {
+        let name = path.student_name.filter(|name| groups.contains(&plain(name)))?;
+        // Another column, such as that of the markers, may have a student's name.
+        let student = assignment.student(path.number()?);
+        let is_student = student.is_some_and(|student| plain(&sheet.rows[student.row].cells[NAME]) == plain(name));
+        (!is_student).then_some(name)
+    })
+}
+
+/// Whether the row may be that of a hand-in with this name.
 pub(super) fn may_be_named(cells: &[String], name: &str) -> bool {
     let in_download = words(name);
     let is_alike = |in_row: &Vec<String>| {

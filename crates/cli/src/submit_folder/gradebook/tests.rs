@@ -76,6 +76,24 @@ fn a_doubtful_cell_stays() {
 }
 
 #[test]
+fn a_group_is_told_by_its_column() {
+    let text = "ID,Name,Status,Gruppe,Bewerter,Bewertung,Bestwertung,Änderbar\n\
+                Teilnehmer/in1,Ann Lee,-,Lee & Wu,Bob Lee,,12,Ja\n\
+                Teilnehmer/in2,Bob Lee,-,Bob Lee,,,12,Ja";
+    let gradebook = moodle(text).unwrap();
+    for (start, group) in [
+        ("Lee  Wu_1", Some("Lee  Wu")),
+        ("Lee  Wu_9", Some("Lee  Wu")),
+        ("Bob Lee_1", Some("Bob Lee")),
+        ("Bob Lee_2", None),
+        ("Lee  Wu-Ann Lee_1", None),
+    ] {
+        let path = format!("{start}_assignsubmission_file/a.py");
+        assert_eq!(gradebook.find_group(&[Platform::Moodle.recognise(&path).unwrap()]), group, "{start}");
+    }
+}
+
+#[test]
 fn moodle_is_read_in_any_language() {
     for (text, name, grade) in [
         (format!("{GERMAN}\nTeilnehmer/in1;Jörg Ö;;;Abgegeben;;12,00;Ja"), "Jo\u{308}rg O\u{308}", "7,5"),
