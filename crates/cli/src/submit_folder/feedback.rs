@@ -62,9 +62,9 @@ impl Written {
 }
 
 impl Writer<'_> {
-    pub async fn write(&self, graded: &[Graded], target: &Path) -> Outcome<Written> {
+    pub async fn write(&self, graded: &[&Graded], target: &Path) -> Outcome<Written> {
         let mut by_user: BTreeMap<&str, Vec<&Graded>> = BTreeMap::new();
-        for one in graded {
+        for &one in graded {
             by_user.entry(&one.program.user).or_default().push(one);
         }
         let mut files = Vec::new();

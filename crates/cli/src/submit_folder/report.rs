@@ -54,7 +54,7 @@ impl Report<'_> {
             let has_own_grades = matches!(arguments.platform, Some(Platform::Moodle | Platform::Canvas));
             let folder = self.download.folder();
             let writer = Writer { session, folder, results: &results, has_own_grades, doubts: &self.doubts };
-            let written = writer.write(&self.graded, target).await?;
+            let written = writer.write(&self.with_feedback(gradebook), target).await?;
             is_done &= written.failures == 0;
             paragraphs.push(written.summary(target));
             json["feedback"] =
@@ -67,6 +67,15 @@ impl Report<'_> {
             json["gradebook"] = filled.json;
         }
         Ok(CommandOutput { json, text: paragraphs.join("\n\n"), is_done })
+    }
+
+    /// Moodle hands out feedback by the number alone, so a hand-in with another student's number gets none.
+    fn with_feedback(&self, gradebook: Option<&Gradebook>) -> Vec<&Graded> {
+        let has_other_owner = |one: &Graded| {
+            let path = self.download.relative(&one.program.file);
+            gradebook.zip(path).is_some_and(|(gradebook, path)| gradebook.has_other_owner(path))
+        };
+        self.graded.iter().filter(|one| !has_other_owner(one)).collect()
     }
 
     fn write_grades(&self, gradebook: &Gradebook, results: &ResultTable, target: &Path) -> CommandOutput {

@@ -58,7 +58,7 @@ impl fmt::Display for Kept {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Kept::NoGrade(why) => why.fmt(f),
-            Kept::OtherName(name) => write!(f, "the hand-in with this number is from {name}, which may be a group"),
+            Kept::OtherName(name) => write!(f, "the hand-in with this number is from {name}, and gets no feedback"),
             Kept::AboveMaximum(points) => write!(f, "the grade {points} exceeds the maximum"),
             Kept::NoNumber(cell) => write!(f, "the cell has {}; empty it to get the grade", quoted(cell)),
         }
@@ -147,6 +147,17 @@ impl Gradebook {
         moodle::find_group(&self.sheet, &self.assignment, paths)
     }
 
+    /// Whether the number in this path of the download is that of a student with another name.
+    pub fn has_other_owner(&self, path: &str) -> bool {
+        let Some(path) = self.layout.platform.recognise(path) else { return false };
+        let student = path.number().and_then(|number| self.assignment.student(number));
+        student.zip(path.student_name).is_some_and(|(student, name)| self.has_other_name(student, name))
+    }
+
+    fn has_other_name(&self, student: &Student, name: &str) -> bool {
+        !self.layout.is_anonymous && !moodle::may_be_named(&self.sheet.rows[student.row].cells, name)
+    }
+
     /// Returns the new file. `shown` gives the path of a hand-in for a message.
     pub fn fill(&self, hand_ins: HandIns, shown: impl Fn(&Path) -> String) -> (String, Summary) {
         let HandIns { mut by_number, without_number } = hand_ins;
@@ -183,9 +194,7 @@ impl Gradebook {
     fn points(&self, student: &Student, hand_in: &HandIn) -> Result<Points, Kept> {
         let Assignment { column, maximum, .. } = self.assignment;
         let cells = &self.sheet.rows[student.row].cells;
-        if let Some(name) =
-            hand_in.name.as_ref().filter(|name| !self.layout.is_anonymous && !moodle::may_be_named(cells, name))
-        {
+        if let Some(name) = hand_in.name.as_ref().filter(|name| self.has_other_name(student, name)) {
             return Err(Kept::OtherName(name.clone()));
         }
         let Grade { score, is_solved, .. } = hand_in.grade().map_err(Kept::NoGrade)?;

@@ -63,7 +63,7 @@ fn a_doubtful_cell_stays() {
     let gradebook = moodle(&format!("{ENGLISH}\nParticipant 1,Ann A Lee,-,2,12,Yes,")).unwrap();
     let with_gap = |score| HandIn { gap: Some(NoGrade::Skipped), ..hand_in(None, score) };
     for (hand_in, why) in [
-        (hand_in(Some("Team A"), 5.0), "may be a group"),
+        (hand_in(Some("Team A"), 5.0), "is from Team A"),
         (hand_in(None, 12.000001), "exceeds the maximum"),
         (with_gap(11.0), "was skipped"),
         (HandIn { is_outdated: true, ..hand_in(None, 12.0) }, "older version"),
