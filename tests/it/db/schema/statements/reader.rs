@@ -13,7 +13,7 @@ use regex::{Captures, Regex};
 use super::code::{Code, Found, Function, Module};
 
 static SQL: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\b(sql!|sql_file!|Sql::fixed|batch_execute|sql::<[\w<>]+>)\(").unwrap());
+    LazyLock::new(|| Regex::new(r"\b(sql!|sql_file!|Sql::fixed|batch_execute|sql_query|sql::<.+?>)\(").unwrap());
 static STRING: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#"(include_str!\()?" *""#).unwrap());
 static NAMED_ARGUMENT: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"^\s*(\w+) =").unwrap());
 static CALL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"^\s*[\w:.]*?(\w+)\(").unwrap());
