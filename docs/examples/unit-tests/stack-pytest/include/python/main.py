@@ -1,7 +1,7 @@
 """Runs the test that the case names, with pytest. It prints why that failed, and then its result for check.py.
 
-Put your files test_*.py beside this one; they may use unittest. They import the submission as `solution`, or by the
-name of the model solution. Each test runs in a process of its own, so it must not depend on another test.
+Put your files test_*.py beside this one; they may use unittest. They import the submission as the module solution, or
+by the name of the model solution. Each test runs in a process of its own, so it must not depend on another test.
 
 With --list, it runs all tests, and prints their names for make_cases.py.
 """
