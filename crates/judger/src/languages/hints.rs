@@ -61,7 +61,9 @@ pub fn find(language: &str, sources: &[&str], driver: Option<&str>) -> Vec<Hint>
     }
     let is_redirected = driver.is_some_and(|text| REDIRECTIONS.iter().any(|word| text.contains(word)));
     let asks = |tokens: &Vec<&str>| prints_prompt(tokens) || (syntax == Syntax::Python && gives_prompt(tokens));
-    if !is_redirected && files.iter().any(asks) {
+    // Students try their functions in a `main` of their own, which does not run beside a driver.
+    let may_run = |tokens: &&Vec<&str>| driver.is_none() || !has_own_start(tokens, syntax);
+    if !is_redirected && files.iter().filter(may_run).any(asks) {
         hints.push(Hint::Prompt);
     }
     hints
@@ -69,6 +71,13 @@ pub fn find(language: &str, sources: &[&str], driver: Option<&str>) -> Vec<Hint>
 
 fn has_main_without_int(tokens: &[&str]) -> bool {
     tokens.windows(3).any(|window| matches!(window, ["void" | "char" | "float" | "double", "main", "("]))
+}
+
+fn has_own_start(tokens: &[&str], syntax: Syntax) -> bool {
+    match syntax {
+        Syntax::C => tokens.windows(2).any(|window| matches!(window, ["main", "("])),
+        Syntax::Python => tokens.contains(&"__name__"),
+    }
 }
 
 /// Whether Python's own function `input` gets a prompt.
@@ -165,6 +174,17 @@ mod tests {
     fn a_driver_may_hide_the_prompt() {
         assert_eq!(find("python", &["input('Name: ')"], Some("import solution")), [Hint::Prompt]);
         assert_eq!(find("python", &["input('Name: ')"], Some("with redirect_stdout(sys.stderr):")), []);
+    }
+
+    #[test]
+    fn a_driver_does_not_run_the_prompt_in_main() {
+        for (language, source) in [
+            ("python", "if __name__ == '__main__':\n    print(twice(input('Number: ')))"),
+            ("c", "int main() { printf(\"Number: \"); scanf(\"%d\", &n); }"),
+        ] {
+            assert_eq!(find(language, &[source], None), [Hint::Prompt]);
+            assert_eq!(find(language, &[source], Some("twice(2)")), []);
+        }
     }
 
     #[test]
