@@ -47,12 +47,15 @@ pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Option<Feedback>> {
         }
     }
     // A later upload may have made the files secret.
-    let secret_files: Vec<&str> = judged_with.iter().chain(&current).flat_map(secret_file_names).collect();
-    let has_secret_files = !secret_files.is_empty();
+    let versions = || judged_with.iter().chain(&current);
+    let secret_files: Vec<&str> = versions().flat_map(secret_file_names).collect();
+    let has_secret_files =
+        versions().any(|version| !version.details.has_full_feedback && secret_file_names(version).next().is_some());
     if has_secret_files {
         remove_output(&mut details);
-        details.compile_message = details.compile_message.map(|message| without_quotes(message, &secret_files));
     }
+    let errors = if has_secret_files { Errors::InOwnFiles } else { Errors::InAllFiles };
+    details.compile_message = details.compile_message.map(|message| without_quotes(message, &secret_files, errors));
     Ok(Some(Feedback { submission: journey.submission, details, has_secret_files }))
 }
 
@@ -71,8 +74,7 @@ fn secret_case(index: usize, verdict: &'static str) -> ReportedCase {
 }
 
 fn secret_file_names(version: &Version) -> impl Iterator<Item = &str> {
-    let may_be_quoted = version.details.include_in_runs || version.details.has_full_feedback;
-    let secret = version.definition.included.values().filter(move |_| !may_be_quoted);
+    let secret = version.definition.included.values().filter(|_| !version.details.include_in_runs);
     secret.flat_map(|included| included.files.keys()).filter_map(|path| path.rsplit('/').next())
 }
 
@@ -88,10 +90,18 @@ fn remove_output(details: &mut Details) {
     }
 }
 
+/// The compile errors that a student may read.
+#[derive(Clone, Copy)]
+enum Errors {
+    InOwnFiles,
+    /// An error in a unit test tells which method the submission lacks. Its line would reveal a secret test.
+    InAllFiles,
+}
+
 /// A compiler names a file before it quotes from it. So the lines before the first name of a secret file stay, with
-/// the judger's notes. After it, only the first lines of the errors in other files do, such as
+/// the judger's notes. After it, only the first lines of the `errors` do, such as
 /// `solution.c:3:1: error: expected ';'`.
-fn without_quotes(message: String, secret_files: &[&str]) -> String {
+fn without_quotes(message: String, secret_files: &[&str], errors: Errors) -> String {
     let names_secret = |text: &str| secret_files.iter().any(|name| text.contains(name));
     if !names_secret(&message) {
         return message;
@@ -100,7 +110,11 @@ fn without_quotes(message: String, secret_files: &[&str]) -> String {
     let is_error = |line: &str| line.split_once(": error: ").is_some_and(|(place, _)| is_place(place));
     let mut kept: Vec<&str> = message.lines().take_while(|line| !names_secret(line)).collect();
     let rest = message.lines().skip(kept.len());
-    kept.extend(rest.filter(|line| is_error(line) && !names_secret(line)));
+    kept.extend(rest.filter(|line| match errors {
+        Errors::InOwnFiles => is_error(line) && !names_secret(line),
+        // javac names what it cannot find in a line of its own.
+        Errors::InAllFiles => is_error(line) || line.starts_with("  symbol: "),
+    }));
     kept.join("\n")
 }
 
@@ -111,6 +125,15 @@ mod tests {
     #[test]
     fn notes_stay_and_quotes_go() {
         let message = "Note: a hint\nmain.c:1:2: error: one\n 1 | password\nNote: password\nown.c:3:4: error: two\n";
-        assert_eq!(without_quotes(message.to_owned(), &["main.c"]), "Note: a hint\nown.c:3:4: error: two");
+        let kept = without_quotes(message.to_owned(), &["main.c"], Errors::InOwnFiles);
+        assert_eq!(kept, "Note: a hint\nown.c:3:4: error: two");
+    }
+
+    #[test]
+    fn full_feedback_quotes_no_test() {
+        let error = "Tests.java:9: error: cannot find symbol";
+        let symbol = "  symbol:   method size()";
+        let message = format!("{error}\n    assertEquals(42, stack.size());\n         ^\n{symbol}\n1 error\n");
+        assert_eq!(without_quotes(message, &["Tests.java"], Errors::InAllFiles), format!("{error}\n{symbol}"));
     }
 }
