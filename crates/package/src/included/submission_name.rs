@@ -25,7 +25,8 @@ pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<
         text.push('\n');
     }
     let lines = || programs::code_lines(&text);
-    let mut loaded: BTreeSet<&str> = lines().flat_map(imported).chain(lines().flat_map(quoted)).collect();
+    let strings = lines().flat_map(|line| quoted(line, language));
+    let mut loaded: BTreeSet<&str> = lines().flat_map(imported).chain(strings).collect();
     let usual_file = format!("{}{extension}", drivers::USUAL_NAME);
     if loaded.contains(drivers::USUAL_NAME) || lines().any(|line| line.contains(&usual_file)) {
         return Ok(None);
@@ -63,6 +64,8 @@ fn imported(line: &str) -> Vec<&str> {
 }
 
 /// The files that the strings of a line may name, as in `require("./triple.js")`.
-fn quoted(line: &str) -> impl Iterator<Item = &str> {
-    line.split(['"', '\'', '`']).skip(1).map(stem_of)
+fn quoted<'a>(line: &'a str, language: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+    // In Python, backquotes only mark a word of a docstring.
+    let quotes: &[char] = if language == "javascript" { &['"', '\'', '`'] } else { &['"', '\''] };
+    line.split(quotes).skip(1).map(stem_of)
 }
