@@ -239,11 +239,27 @@ async fn pump(
 async fn until_broken(mode: &mut watch::Receiver<Mode>) {
     let loses = |mode: Mode| matches!(mode, Mode::Hang | Mode::HangAndRefuse | Mode::OneWay);
     let mut before = *mode.borrow_and_update();
-    while mode.changed().await.is_ok() {
+    // The cut may have come while the proxy was still connecting to the server.
+    while before != Mode::Cut && mode.changed().await.is_ok() {
         let now = *mode.borrow_and_update();
-        if now == Mode::Cut || loses(before) && !loses(now) {
+        if loses(before) && !loses(now) {
             return;
         }
         before = now;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn a_cut_ends_a_connection_that_is_being_made() {
+        let (mode, mut watched) = watch::channel(Mode::Through);
+        assert_eq!(until_broken(&mut watched).now_or_never(), None);
+        mode.send_replace(Mode::Cut);
+        assert_eq!(until_broken(&mut watched).now_or_never(), Some(()));
     }
 }
