@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::on_dashboard;
 use crate::delivery::journey::read_until;
-use crate::harness::database::{connect, rows};
+use crate::harness::database::{connect, rows, until};
 
 #[test]
 #[ignore = "slow"]
@@ -26,6 +26,8 @@ fn parked_work_is_found_by_names_and_a_button_acts_on_its_row() {
              from submissions"
         );
         rows(&database, &named).await;
+        // A search waits only briefly for the index.
+        until(&database, "select count(*) from submission_changes", "0").await;
         let shows_only = |name: &str| {
             format!(
                 "[...document.querySelectorAll('.named-submission small')].map((one) => one.textContent).join() === {}",

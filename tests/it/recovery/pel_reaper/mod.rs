@@ -316,7 +316,7 @@ async fn a_crash_at_any_await_of_a_pass_is_survived_by_the_same_process_and_by_a
         published(relay).await;
         published(relay).await;
         held_by(relay, LANE, DEAD).await;
-        let done = polled(relay.process.reaper_pass(), polls).await;
+        let done = relay.while_alive(&[], polled(relay.process.reaper_pass(), polls)).await;
         if polls % 2 == 0 {
             relay.die().await
         } else {
