@@ -88,10 +88,10 @@ async fn bad_files_are_refused(site: &TestApp<Processes>) {
 
 async fn the_commands_take_paths(site: &TestApp<Processes>) {
     let folder = tempfile::tempdir().unwrap();
-    fs::create_dir_all(folder.path().join("work/lib")).unwrap();
-    fs::write(folder.path().join("work/main.py"), MAIN).unwrap();
-    fs::write(folder.path().join("work/lib/util.py"), UTIL).unwrap();
-    let files = ["work/main.py", "./work/lib/../lib/util.py", "work/main.py", "--problem", "echo"];
+    fs::create_dir_all(folder.path().join("task/lib")).unwrap();
+    fs::write(folder.path().join("task/main.py"), MAIN).unwrap();
+    fs::write(folder.path().join("task/lib/util.py"), UTIL).unwrap();
+    let files = ["task/main.py", "./task/lib/../lib/util.py", "task/main.py", "--problem", "echo"];
     for command in [&["submissions", "submit", "--user", "bob", "--wait"][..], &["run"]] {
         let output = site.command(command).args(files).current_dir(&folder).output().unwrap();
         assert!(String::from_utf8_lossy(&output.stdout).contains("verdict: accepted"), "{output:?}");
