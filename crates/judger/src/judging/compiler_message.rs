@@ -1,13 +1,12 @@
 //! What a submitter sees of a compiler's message.
 
 use judge_relay_protocol::job::Program;
+use judge_relay_protocol::job::result::is_error_line;
 
 use super::cut;
 use crate::sandbox::LOG_PART_BYTES;
 
 pub const BYTES_MAX: usize = 10 << 10;
-/// Parts of the lines in which gcc and its linker report an error.
-const ERROR_MARKS: [&str; 4] = [": error: ", ": fatal error: ", ": undefined reference", ": multiple definition"];
 
 /// Puts a note before the message, and cuts both to the length that the job allows.
 pub fn with_note(note: &str, message: &str, program: &Program) -> String {
@@ -22,8 +21,7 @@ pub fn has_warning(message: &str) -> bool {
 /// Leaves out the warnings before the first error if they take more than half of a message that must be cut.
 pub fn with_error_in_view(message: &str, program: &Program) -> String {
     let room = program.message_bytes.min(BYTES_MAX);
-    let is_error = |line: &str| !line.starts_with(' ') && ERROR_MARKS.iter().any(|mark| line.contains(mark));
-    let start: usize = message.split_inclusive('\n').take_while(|line| !is_error(line)).map(str::len).sum();
+    let start: usize = message.split_inclusive('\n').take_while(|line| !is_error_line(line)).map(str::len).sum();
     let (before, errors) = message.split_at(start);
     if message.len() > room && start > room / 2 && has_warning(before) && !errors.is_empty() {
         format!("Note: the warnings before the first error are left out.\n{errors}")

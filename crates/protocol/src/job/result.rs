@@ -95,6 +95,12 @@ pub struct CompilerResult {
     pub message: String,
 }
 
+/// Whether gcc, its linker or javac reports an error in this line of a compiler's message. Quoted lines are indented.
+pub fn is_error_line(line: &str) -> bool {
+    const MARKS: [&str; 4] = [": error: ", ": fatal error: ", ": undefined reference", ": multiple definition"];
+    !line.starts_with(char::is_whitespace) && MARKS.iter().any(|mark| line.contains(mark))
+}
+
 /// The result of a case. The names are heng's, misspellings included.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub enum Kind {

@@ -1,6 +1,6 @@
 //! What a student may read of a submission.
 
-use judge_relay_protocol::job::result::Excerpt;
+use judge_relay_protocol::job::result::{Excerpt, is_error_line};
 use judge_relay_store::problems::{self, Version};
 use judge_relay_store::reports::journey::{self, SubmissionRow};
 use uuid::Uuid;
@@ -107,13 +107,13 @@ fn without_quotes(message: String, secret_files: &[&str], errors: Errors) -> Str
         return message;
     }
     let is_place = |text: &str| !text.contains(char::is_whitespace) && text.ends_with(char::is_numeric);
-    let is_error = |line: &str| line.split_once(": error: ").is_some_and(|(place, _)| is_place(place));
+    let is_error_at_place = |line: &str| line.split_once(": error: ").is_some_and(|(place, _)| is_place(place));
     let mut kept: Vec<&str> = message.lines().take_while(|line| !names_secret(line)).collect();
     let rest = message.lines().skip(kept.len());
     kept.extend(rest.filter(|line| match errors {
-        Errors::InOwnFiles => is_error(line) && !names_secret(line),
+        Errors::InOwnFiles => is_error_at_place(line) && !names_secret(line),
         // javac names what it cannot find in a line of its own.
-        Errors::InAllFiles => is_error(line) || line.starts_with("  symbol: "),
+        Errors::InAllFiles => is_error_line(line) || line.starts_with("  symbol: "),
     }));
     kept.join("\n")
 }
@@ -135,5 +135,18 @@ mod tests {
         let symbol = "  symbol:   method size()";
         let message = format!("{error}\n    assertEquals(42, stack.size());\n         ^\n{symbol}\n1 error\n");
         assert_eq!(without_quotes(message, &["Tests.java"], Errors::InAllFiles), format!("{error}\n{symbol}"));
+    }
+
+    #[test]
+    fn full_feedback_names_a_missing_function() {
+        let message = "/usr/bin/ld: main.o: in function `main':\nmain.c:(.text+0x1a): undefined reference to `twice'";
+        assert_eq!(without_quotes(message.to_owned(), &["main.c"], Errors::InAllFiles), message);
+    }
+
+    #[test]
+    fn full_feedback_names_a_missing_header() {
+        let error = "own.h:1:10: fatal error: conio.h: No such file or directory";
+        let message = format!("In file included from main.c:2:\n{error}\n    3 | puts(\"a: error: secret\");\n");
+        assert_eq!(without_quotes(message, &["main.c"], Errors::InAllFiles), error);
     }
 }
