@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::rank::{Capability, Rank, rank};
+use super::rank::{Capability, Rank, SandboxHealth, rank};
 use super::{KNOWN_MAX, Poll, Response, STANDS_BY};
 use crate::controller::lost_judgers::REMEMBERED;
 use crate::controller::report::IDLE_KEPT;
@@ -158,9 +158,12 @@ impl Evidence {
         })
     }
 
-    /// Was a sandbox of this judger dead or hanging when it last responded?
+    /// Had this judger lost a language with a dead or hanging sandbox when it last responded, or all of them?
     pub(super) fn has_sandbox_failed(&self, start_id: &str) -> bool {
-        self.judgers.get(start_id).is_some_and(|record| record.has_faulty_sandbox)
+        self.judgers.get(start_id).is_some_and(|record| {
+            let lacks_language = !record.offered.is_subset(&record.capability.languages);
+            record.capability.sandbox == SandboxHealth::Failing || (record.has_faulty_sandbox && lacks_language)
+        })
     }
 
     /// The languages that the active judger offers or should offer.

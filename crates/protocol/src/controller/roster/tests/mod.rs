@@ -104,7 +104,7 @@ fn changes() {
 
 #[test]
 fn judgers_that_half_work() {
-    let cases: [(&str, &str, &[_]); 18] = [
+    let cases: [(&str, &str, &[_]); 19] = [
         ("no service", "0-19 a b, 20-60 a:no-service b, 61-99 a b", &[(25, 'b', Handover)]),
         ("for a moment", "0-19 a b, 20-24 a:no-service b, 25 a b, 26-30 a:no-service b", &[]),
         ("for both", "0 a b, 1-60 a:no-service b:no-service", &[]),
@@ -114,6 +114,7 @@ fn judgers_that_half_work() {
         ("death during an outage", "0 a b, 1-9 b:no-service", &[(5, 'b', Failover)]),
         ("a language breaks", "0-19 a b, 20-40 a:no-c b", &[(25, 'b', Handover)]),
         ("its only sandbox dies", "0-19 a b, 20-40 a:no-c:one-dead b", &[(25, 'b', SandboxFailure)]),
+        ("a spare sandbox is dead", "0-19 a:one-dead b, 20-40 a:no-service:one-dead b", &[(25, 'b', Handover)]),
         ("each lacks one", "0 a b, 1-60 a:no-c b:no-python", &[]),
         ("tests run again", "0 a b, 1-60 a:testing b", &[]),
         ("some languages beat none", "0-19 a b:no-c, 20-40 a:no-service b:no-c", &[(25, 'b', Handover)]),
