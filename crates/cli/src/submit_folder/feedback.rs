@@ -13,8 +13,9 @@ use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::scoring::Points;
 
 use super::doubts::Doubt;
+use super::download::Download;
 use super::files::{Program, plain_files};
-use super::grades::Grade;
+use super::grades::{Grade, HandIns};
 use super::{Graded, output_file, platforms, zips};
 use crate::conditions::named;
 use crate::operation::operate_again;
@@ -30,12 +31,11 @@ pub(crate) fn is_zipped(target: &Path) -> bool {
 
 pub(super) struct Writer<'a> {
     pub session: Session<'a>,
-    /// The folder of the hand-ins.
-    pub folder: &'a Path,
+    pub download: &'a Download,
     /// The results of the one problem.
     pub results: &'a ResultTable,
-    /// Whether to state the grade of the hand-in by itself, and not the user's result.
-    pub has_own_grades: bool,
+    /// With these, the feedback states the grade of the hand-in by itself, and not the user's result.
+    pub hand_ins: Option<HandIns>,
     pub doubts: &'a [Doubt],
 }
 
@@ -83,7 +83,7 @@ impl Writer<'_> {
             return own_folder.join(FILE_NAME);
         }
         let file = zips::on_disk(&program.file);
-        let mut path = file.strip_prefix(self.folder).unwrap_or(file).as_os_str().to_owned();
+        let mut path = file.strip_prefix(self.download.folder()).unwrap_or(file).as_os_str().to_owned();
         path.push(format!(".{FILE_NAME}"));
         path.into()
     }
@@ -92,12 +92,15 @@ impl Writer<'_> {
     async fn text(&self, user: &str, programs: &[&Graded]) -> Outcome<String> {
         let row = self.results.items.iter().find(|row| row.user_id == user);
         let mut lines = vec![format!("Feedback for {}", named(user, row.and_then(|row| row.user_name.as_deref())))];
-        match row.and_then(|row| row.cells.values().next()) {
-            _ if self.has_own_grades => {
+        let lacks_grade =
+            |hand_ins: &HandIns| programs.iter().any(|one| hand_ins.lacks_grade(self.download, &one.program.file));
+        match (&self.hand_ins, row.and_then(|row| row.cells.values().next())) {
+            (Some(hand_ins), _) if lacks_grade(hand_ins) => lines.push(text_of_grade(None)),
+            (Some(_), _) => {
                 lines.push(text_of_grade(programs.iter().filter_map(|one| Grade::of(one)).max()));
                 lines.extend((programs.len() > 1).then(|| BEST_COUNTS.to_owned()));
             }
-            Some(cell) => {
+            (None, Some(cell)) => {
                 lines.push(text_of_points(cell));
                 if programs.iter().all(|one| Standing::of_file(one) < Standing::of_cell(cell)) {
                     lines.push("This result comes from another submission than the files below.".to_owned());
@@ -105,7 +108,7 @@ impl Writer<'_> {
                     lines.push(BEST_COUNTS.to_owned());
                 }
             }
-            None => lines.push("No submission counts.".to_owned()),
+            (None, None) => lines.push("No submission counts.".to_owned()),
         }
         let doubts = self.doubts.iter().filter(|doubt| doubt.user == user);
         lines.extend(doubts.map(|doubt| visible::line(&doubt.describe()) + "."));
@@ -123,7 +126,7 @@ impl Writer<'_> {
 
     /// The path within the hand-in. The folders above it are the teacher's.
     fn name_of(&self, program: &Program) -> String {
-        let own_folder = program.own_folder.as_ref().map(|own_folder| self.folder.join(own_folder));
+        let own_folder = program.own_folder.as_ref().map(|own_folder| self.download.folder().join(own_folder));
         let within = own_folder.and_then(|own_folder| program.file.strip_prefix(own_folder).ok());
         within.map(Path::as_os_str).or(program.file.file_name()).unwrap_or_default().to_string_lossy().into_owned()
     }
@@ -168,7 +171,7 @@ fn text_of_grade(grade: Option<Grade>) -> String {
     match grade {
         Some(Grade { score: Some(score), max_score: Some(max_score), .. }) => format!("points: {score} of {max_score}"),
         Some(Grade { is_solved, .. }) => format!("solved: {}", if is_solved { "yes" } else { "no" }),
-        None => "This hand-in has no grade.".to_owned(),
+        None => "This hand-in has no automatic grade.".to_owned(),
     }
 }
 

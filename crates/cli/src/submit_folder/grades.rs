@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use judge_relay_operations::reports::results::ResultTable;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::scoring::Points;
 
@@ -82,20 +83,21 @@ impl HandIn {
     }
 }
 
-#[derive(Default)]
 pub(super) struct HandIns {
+    pub platform: Platform,
     pub by_number: BTreeMap<u64, HandIn>,
     /// Submitted programs whose path has no number. Only a pattern can select them.
     pub without_number: Vec<PathBuf>,
 }
 
 impl HandIns {
-    /// `outdated` has the users with a result from an older version of the problem.
-    pub fn of(report: &Report<'_>, platform: Platform, outdated: &BTreeSet<&str>) -> HandIns {
-        let mut all = HandIns::default();
+    pub fn of(report: &Report<'_>, platform: Platform, results: &ResultTable) -> HandIns {
+        let outdated = results.items.iter().filter(|row| row.cells.values().any(|cell| cell.outdated));
+        let outdated: BTreeSet<&str> = outdated.map(|row| row.user_id.as_str()).collect();
+        let mut all = HandIns { platform, by_number: BTreeMap::new(), without_number: Vec::new() };
         let download = report.download;
         for one in &report.graded {
-            let Some(hand_in) = all.owner(download, platform, &one.program.file) else {
+            let Some(hand_in) = all.owner(download, &one.program.file) else {
                 all.without_number.push(one.program.file.clone());
                 continue;
             };
@@ -108,15 +110,21 @@ impl HandIns {
         let skipped = report.skipped.iter().filter(|(_, why)| why.is_failure());
         let skipped = skipped.map(|(file, _)| (file, NoGrade::Skipped));
         for (file, gap) in skipped.chain(report.doubts.iter().map(|doubt| (&doubt.file, NoGrade::Doubted))) {
-            if let Some(hand_in) = all.owner(download, platform, file) {
+            if let Some(hand_in) = all.owner(download, file) {
                 hand_in.gap.get_or_insert(gap);
             }
         }
         all
     }
 
-    fn owner(&mut self, download: &Download, platform: Platform, file: &Path) -> Option<&mut HandIn> {
-        let path = platform.recognise(download.relative(file)?)?;
+    /// Whether the hand-in with this file has no grade that can be relied on.
+    pub fn lacks_grade(&self, download: &Download, file: &Path) -> bool {
+        let number = download.relative(file).and_then(|path| self.platform.recognise(path)?.number());
+        number.and_then(|number| self.by_number.get(&number)).is_some_and(|hand_in| hand_in.grade().is_err())
+    }
+
+    fn owner(&mut self, download: &Download, file: &Path) -> Option<&mut HandIn> {
+        let path = self.platform.recognise(download.relative(file)?)?;
         let name = path.student_name.map(str::to_owned);
         let new = || HandIn { name, file: file.to_owned(), ..HandIn::default() };
         Some(self.by_number.entry(path.number()?).or_insert_with(new))

@@ -51,9 +51,9 @@ impl Report<'_> {
 
         if let Some(target) = &arguments.feedback {
             // The feedback must state the grade that the platform's gradebook gets.
-            let has_own_grades = matches!(arguments.platform, Some(Platform::Moodle | Platform::Canvas));
-            let folder = self.download.folder();
-            let writer = Writer { session, folder, results: &results, has_own_grades, doubts: &self.doubts };
+            let platform = arguments.platform.filter(|one| matches!(one, Platform::Moodle | Platform::Canvas));
+            let hand_ins = platform.map(|platform| HandIns::of(self, platform, &results));
+            let writer = Writer { session, download: self.download, results: &results, hand_ins, doubts: &self.doubts };
             let written = writer.write(&self.with_feedback(gradebook), target).await?;
             is_done &= written.failures == 0;
             paragraphs.push(written.summary(target));
@@ -79,9 +79,7 @@ impl Report<'_> {
     }
 
     fn write_grades(&self, gradebook: &Gradebook, results: &ResultTable, target: &Path) -> CommandOutput {
-        let outdated = results.items.iter().filter(|row| row.cells.values().any(|cell| cell.outdated));
-        let hand_ins =
-            HandIns::of(self, gradebook.layout.platform, &outdated.map(|row| row.user_id.as_str()).collect());
+        let hand_ins = HandIns::of(self, gradebook.layout.platform, results);
         let (csv, summary) = gradebook.fill(hand_ins, |file| self.shown(file));
         if let Err(error) = output_file::write(target, csv.as_bytes()) {
             let text = format!("{} cannot be written: {error}", target.display());

@@ -40,7 +40,8 @@ impl Selection {
         if let Some(group) = gradebook.find_group(&paths) {
             return Err(format!(
                 "{group:?} is a group in {}, and a group's hand-in has no participant number. Leave out --gradebook \
-                 and --grades, and enter the grades in Moodle",
+                 and --grades, and enter the grades in Moodle. Do not upload the files of --feedback: Moodle may give \
+                 them to other students",
                 file.display()
             ));
         }

@@ -117,6 +117,7 @@ pub(super) async fn moodle_gets_its_files_back(site: &TestApp<Processes>) {
         assert!(text.contains(line), "{line}: {text}");
     }
     assert!(teacher.feedback("Zoë Wu_2").contains("points: 2.5 of 5\n"));
+    assert!(teacher.feedback("Bob Roe_5").starts_with("Feedback for Bob Roe\nThis hand-in has no automatic grade.\n"));
     let mut zip = Archive::open(&teacher.assignment.folder.path().join("feedback.zip")).unwrap();
     assert!(zip.read(&path("Team 1_6", "feedback.txt"), 1 << 20).is_err(), "Moodle would give it to Cy Ode");
 

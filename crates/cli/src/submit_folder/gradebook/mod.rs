@@ -160,7 +160,7 @@ impl Gradebook {
 
     /// Returns the new file. `shown` gives the path of a hand-in for a message.
     pub fn fill(&self, hand_ins: HandIns, shown: impl Fn(&Path) -> String) -> (String, Summary) {
-        let HandIns { mut by_number, without_number } = hand_ins;
+        let HandIns { mut by_number, without_number, .. } = hand_ins;
         let Assignment { column, maximum, has_decimal_comma, ref students } = self.assignment;
         let mut sheet = self.sheet.clone();
         let warnings = self.warnings(by_number.values().filter_map(|hand_in| hand_in.best).max());

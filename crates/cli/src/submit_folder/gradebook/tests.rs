@@ -27,7 +27,11 @@ fn hand_in(name: Option<&str>, score: f64) -> HandIn {
 
 /// The new grades, and the lines for the teacher. All other cells must stay.
 fn fill(gradebook: &Gradebook, hand_ins: impl IntoIterator<Item = (u64, HandIn)>) -> (Vec<String>, Vec<String>) {
-    let hand_ins = HandIns { by_number: hand_ins.into_iter().collect(), without_number: Vec::new() };
+    let hand_ins = HandIns {
+        platform: gradebook.layout.platform,
+        by_number: hand_ins.into_iter().collect(),
+        without_number: Vec::new(),
+    };
     let (text, summary) = gradebook.fill(hand_ins, |file| file.display().to_string());
     let column = gradebook.assignment.column;
     let mut sheet = Sheet::read(text.as_bytes()).unwrap();
