@@ -52,12 +52,23 @@ pub(super) struct Written {
     pub files: BTreeMap<String, PathBuf>,
     /// The number of files that could not be written.
     pub failures: usize,
+    /// The number of files that state no grade, because it cannot be relied on.
+    pub without_grade: usize,
 }
 
 impl Written {
+    pub fn is_complete(&self) -> bool {
+        self.failures == 0 && self.without_grade == 0
+    }
+
     pub fn summary(&self, target: &Path) -> String {
-        let failures = if self.failures > 0 { format!("; not written: {}", self.failures) } else { String::new() };
-        format!("wrote feedback into {}; users: {}{failures}", target.display(), self.files.len())
+        let mut summary = format!("wrote feedback into {}; users: {}", target.display(), self.files.len());
+        for (what, count) in [("without a grade", self.without_grade), ("not written", self.failures)] {
+            if count > 0 {
+                summary += &format!("; {what}: {count}");
+            }
+        }
+        summary
     }
 }
 
@@ -67,6 +78,7 @@ impl Writer<'_> {
         for &one in graded {
             by_user.entry(&one.program.user).or_default().push(one);
         }
+        let without_grade = by_user.values().filter(|programs| self.lacks_grade(programs)).count();
         let mut files = Vec::new();
         for (user, mut programs) in by_user {
             let Some(first) = programs.first() else { continue };
@@ -74,7 +86,13 @@ impl Writer<'_> {
             programs.sort_by_key(|one| Reverse(Standing::of_file(one)));
             files.push(FeedbackFile { user, path, text: self.text(user, &programs).await? });
         }
-        Ok(if is_zipped(target) { write_zip(&files, target) } else { write_folder(&files, target) })
+        let written = if is_zipped(target) { write_zip(&files, target) } else { write_folder(&files, target) };
+        Ok(Written { without_grade, ..written })
+    }
+
+    fn lacks_grade(&self, programs: &[&Graded]) -> bool {
+        let Some(hand_ins) = &self.hand_ins else { return false };
+        programs.iter().any(|one| hand_ins.lacks_grade(self.download, &one.program.file))
     }
 
     /// Moodle finds the student by the name of the folder, or else by the beginning of the file's name.
@@ -92,15 +110,13 @@ impl Writer<'_> {
     async fn text(&self, user: &str, programs: &[&Graded]) -> Outcome<String> {
         let row = self.results.items.iter().find(|row| row.user_id == user);
         let mut lines = vec![format!("Feedback for {}", named(user, row.and_then(|row| row.user_name.as_deref())))];
-        let lacks_grade =
-            |hand_ins: &HandIns| programs.iter().any(|one| hand_ins.lacks_grade(self.download, &one.program.file));
-        match (&self.hand_ins, row.and_then(|row| row.cells.values().next())) {
-            (Some(hand_ins), _) if lacks_grade(hand_ins) => lines.push(text_of_grade(None)),
-            (Some(_), _) => {
+        match row.and_then(|row| row.cells.values().next()) {
+            _ if self.lacks_grade(programs) => lines.push(text_of_grade(None)),
+            _ if self.hand_ins.is_some() => {
                 lines.push(text_of_grade(programs.iter().filter_map(|one| Grade::of(one)).max()));
                 lines.extend((programs.len() > 1).then(|| BEST_COUNTS.to_owned()));
             }
-            (None, Some(cell)) => {
+            Some(cell) => {
                 lines.push(text_of_points(cell));
                 if programs.iter().all(|one| Standing::of_file(one) < Standing::of_cell(cell)) {
                     lines.push("This result comes from another submission than the files below.".to_owned());
@@ -108,7 +124,7 @@ impl Writer<'_> {
                     lines.push(BEST_COUNTS.to_owned());
                 }
             }
-            (None, None) => lines.push("No submission counts.".to_owned()),
+            None => lines.push("No submission counts.".to_owned()),
         }
         let doubts = self.doubts.iter().filter(|doubt| doubt.user == user);
         lines.extend(doubts.map(|doubt| visible::line(&doubt.describe()) + "."));
@@ -184,7 +200,7 @@ fn write_zip(files: &[FeedbackFile<'_>], target: &Path) -> Written {
         return Written { failures: files.len(), ..Written::default() };
     }
     let files = files.iter().zip(paths).map(|(file, path)| (file.user.to_owned(), target.join(path)));
-    Written { files: files.collect(), failures: 0 }
+    Written { files: files.collect(), ..Written::default() }
 }
 
 /// Moodle takes the student's number from behind the first `_`, and a teacher may have put one into a name.

@@ -55,7 +55,7 @@ impl Report<'_> {
             let hand_ins = platform.map(|platform| HandIns::of(self, platform, &results));
             let writer = Writer { session, download: self.download, results: &results, hand_ins, doubts: &self.doubts };
             let written = writer.write(&self.with_feedback(gradebook), target).await?;
-            is_done &= written.failures == 0;
+            is_done &= written.is_complete();
             paragraphs.push(written.summary(target));
             json["feedback"] =
                 written.files.iter().map(|(user, file)| (user.as_str(), file.to_string_lossy())).collect();

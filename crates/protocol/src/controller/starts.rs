@@ -23,7 +23,7 @@ pub enum Succession {
     Handover,
     /// It stood by, and the other has stopped answering.
     Failover,
-    /// It stood by, and the other responds, but one of its sandboxes has died or hangs.
+    /// It stood by, and the other responds, but no sandbox of it works, or none of those for one language.
     SandboxFailure,
 }
 

@@ -95,7 +95,7 @@ pub struct CompilerResult {
     pub message: String,
 }
 
-/// Whether gcc, its linker or javac reports an error in this line of a compiler's message. Quoted lines are indented.
+/// Whether gcc, its linker or javac reports an error in this line of a compiler's message. gcc indents its quotes.
 pub fn is_error_line(line: &str) -> bool {
     const MARKS: [&str; 4] = [": error: ", ": fatal error: ", ": undefined reference", ": multiple definition"];
     !line.starts_with(char::is_whitespace) && MARKS.iter().any(|mark| line.contains(mark))

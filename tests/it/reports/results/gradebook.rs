@@ -160,6 +160,8 @@ pub(super) async fn a_row_gets_only_its_own_hand_in(site: &TestApp<Processes>) {
     run(&["include", id]);
     teacher.upload(&teacher.assignment.course, "c").await;
     assert!(why(check(1, "")).contains("older version"));
+    let text = teacher.grade(1, "all.zip --platform moodle --feedback feedback.zip");
+    assert!(text.contains("users: 1; without a grade: 1"), "{text}");
 }
 
 pub(super) async fn a_platform_gives_the_keys_of_its_pattern(site: &TestApp<Processes>) {

@@ -108,12 +108,14 @@ fn without_quotes(message: String, secret_files: &[&str], errors: Errors) -> Str
     }
     let is_place = |text: &str| !text.contains(char::is_whitespace) && text.ends_with(char::is_numeric);
     let is_error_at_place = |line: &str| line.split_once(": error: ").is_some_and(|(place, _)| is_place(place));
+    // javac quotes a line as it stands, and a test may have an error's text in a string.
+    let begins_with_path = |line: &str| line.split_once(": ").is_some_and(|(path, _)| !path.contains([' ', '"']));
     let mut kept: Vec<&str> = message.lines().take_while(|line| !names_secret(line)).collect();
     let rest = message.lines().skip(kept.len());
     kept.extend(rest.filter(|line| match errors {
         Errors::InOwnFiles => is_error_at_place(line) && !names_secret(line),
         // javac names what it cannot find in a line of its own.
-        Errors::InAllFiles => is_error_line(line) || line.starts_with("  symbol: "),
+        Errors::InAllFiles => (is_error_line(line) && begins_with_path(line)) || line.starts_with("  symbol: "),
     }));
     kept.join("\n")
 }
@@ -135,6 +137,13 @@ mod tests {
         let symbol = "  symbol:   method size()";
         let message = format!("{error}\n    assertEquals(42, stack.size());\n         ^\n{symbol}\n1 error\n");
         assert_eq!(without_quotes(message, &["Tests.java"], Errors::InAllFiles), format!("{error}\n{symbol}"));
+    }
+
+    #[test]
+    fn a_quoted_string_is_no_error() {
+        let error = "Tests.java:9: error: cannot find symbol";
+        let message = format!("{error}\nassertEquals(\"a:1: error: secret\", parse(text));\n");
+        assert_eq!(without_quotes(message, &["Tests.java"], Errors::InAllFiles), error);
     }
 
     #[test]
