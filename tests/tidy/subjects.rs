@@ -1,4 +1,4 @@
-//! The subjects of the store: their order in CONTRIBUTING.md, and the headers of their folders.
+//! The order of the subjects of the store and of the steps of grading, and the headers of the subjects.
 
 use super::pages::quoted;
 use super::{assert_none, code, sources, text_of};
@@ -112,5 +112,20 @@ fn headers_name_their_invariants_and_every_table_once() {
         }
     }
     problems.extend(unnamed.iter().map(|table| format!("name the table {table} in the header of its subject")));
+    assert_none(&problems);
+}
+
+#[test]
+fn a_step_of_grading_uses_no_later_one() {
+    const GRADING: &str = "crates/grading/src";
+    const STEPS: [&str; 6] = ["download", "hand_ins", "projects", "grades", "gradebook", "feedback"];
+    let mut problems = Vec::new();
+    for (rank, step) in STEPS.iter().enumerate() {
+        for (path, text) in sources(&format!("{GRADING}/{step}")) {
+            let names = names_from_root(&path[GRADING.len() + 1..], &text);
+            let later = names.iter().filter(|name| STEPS[rank + 1..].contains(name));
+            problems.extend(later.map(|name| format!("{path} uses crate::{name}, which comes after {step}")));
+        }
+    }
     assert_none(&problems);
 }

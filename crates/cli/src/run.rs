@@ -5,7 +5,8 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use judge_relay_operations::delivery::languages::{Extensions, LanguageNames};
+use judge_relay_grading::download::file_types::Extensions;
+use judge_relay_operations::delivery::languages::LanguageNames;
 use judge_relay_operations::problems::runs::{self, Run, RunInput, StartRun};
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
 use serde_json::Value;
@@ -99,7 +100,7 @@ impl Arguments {
 
 pub(super) fn run(arguments: &Arguments) -> ExitCode {
     arguments.operation.operate(async |session| {
-        let command = match arguments.to_command(&Extensions::read(session.pool).await?) {
+        let command = match arguments.to_command(&source_file::extensions(session.pool).await?) {
             Ok(command) => command,
             Err(why) => return Ok(refused(why)),
         };

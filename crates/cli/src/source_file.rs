@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::path::{self, Component, Path, PathBuf};
 
-use judge_relay_operations::delivery::languages::{Extensions, decode_source};
+use judge_relay_grading::download::file_types::{Extensions, text};
 use judge_relay_protocol::problem::FurtherFiles;
+use judge_relay_store::delivery::controller;
+use judge_relay_store::{Pool, StoreResult};
 use serde_json::{Map, Value};
 use unicode_normalization::UnicodeNormalization;
 
@@ -17,11 +19,6 @@ pub(super) fn read(file: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     io::stdin().read_to_end(&mut bytes)?;
     Ok(bytes)
-}
-
-/// A file in UTF-8 stays as it is. A source in another encoding is converted, as in an upload.
-pub(super) fn text(bytes: Vec<u8>) -> String {
-    String::from_utf8(bytes).unwrap_or_else(|error| decode_source(error.as_bytes()))
 }
 
 /// The error is a whole message.
@@ -70,9 +67,9 @@ fn absolute(file: &Path) -> PathBuf {
     whole
 }
 
-pub(super) fn is_archive(file: &Path) -> bool {
-    let extension = file.extension().unwrap_or_default();
-    ["zip", "7z", "rar", "tar", "tgz", "gz", "bz2", "xz"].iter().any(|known| extension.eq_ignore_ascii_case(known))
+/// An old report of the judger counts too, so that a file keeps its language while the judger is away.
+pub(super) async fn extensions(pool: &Pool) -> StoreResult<Extensions> {
+    Ok(Extensions(controller::report(pool).await?.unwrap_or_default().languages))
 }
 
 /// Booleans and whole numbers keep their type: `o2=false` must not be a text.

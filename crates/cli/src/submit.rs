@@ -6,8 +6,13 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use clap::error::ErrorKind;
 use judge_relay_base::visible;
+use judge_relay_grading::download::file_types::{Extensions, is_archive};
+use judge_relay_grading::download::platforms::Platform;
+use judge_relay_grading::download::zips::is_zip;
+use judge_relay_grading::feedback::is_zipped;
+use judge_relay_grading::hand_ins::pattern::Pattern;
+use judge_relay_grading::output_file::{are_separate, has_place};
 use judge_relay_operations::delivery::lanes;
-use judge_relay_operations::delivery::languages::Extensions;
 use judge_relay_operations::delivery::submissions::body::read_submission;
 use judge_relay_operations::delivery::submissions::submit;
 use judge_relay_operations::reports::results::ResultFilter;
@@ -24,8 +29,7 @@ use uuid::Uuid;
 use super::details;
 use super::operation::{CommandOutput, again, operate_again, refused};
 use super::refusal::describe;
-use super::source_file::{self, is_archive, language_of, parse_option};
-use super::submit_folder::{Pattern, Platform, are_separate, has_place, is_zip, is_zipped};
+use super::source_file::{self, language_of, parse_option};
 
 pub(super) const POLL: Duration = Duration::from_millis(100);
 /// After so long, `--wait` says once what the submission waits for.
@@ -232,7 +236,7 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
     if is_archive(&arguments.file) && arguments.language.is_none() {
         return Ok(refused(arguments.why_no_folder()));
     }
-    let extensions = again(async || Extensions::read(session.pool).await).await?;
+    let extensions = again(async || source_file::extensions(session.pool).await).await?;
     let body = match arguments.body_of_files(&extensions) {
         Ok(body) => body,
         Err(why) => return Ok(refused(why)),

@@ -1,11 +1,11 @@
 //! `results --feedback FOLDER`: one text file for each user.
 
 use std::collections::HashMap;
-use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write};
+use std::fs;
 use std::path::Path;
 
 use judge_relay_base::visible;
+use judge_relay_grading::output_file::replace;
 use judge_relay_operations::reports::results::feedback::{self, Feedback};
 use judge_relay_operations::reports::results::{ResultCell, ResultRow, ResultTable};
 use judge_relay_operations::{Outcome, Session};
@@ -34,14 +34,6 @@ pub(super) async fn write<'a>(
         replace(&file, &visible::lines(&text)).map_err(|error| unwritable(&file, &error))?;
     }
     Ok(names)
-}
-
-/// A link of this name is replaced, not followed.
-pub(crate) fn replace(file: &Path, text: &str) -> io::Result<()> {
-    match fs::remove_file(file) {
-        Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
-        _ => File::create_new(file)?.write_all(text.as_bytes()),
-    }
 }
 
 /// An id that is no safe name, or that Windows or macOS would take for another user's, gets `~` and its hash.

@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use judge_relay_grading::projects::graded::Graded;
 use judge_relay_operations::common::shell;
 use judge_relay_operations::reports::results::ResultFilter;
 use judge_relay_operations::{Outcome, Session};
@@ -9,7 +10,6 @@ use judge_relay_store::reports::result_table::{self, CountedSubmission};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::Graded;
 use super::submitter::is_folder_key;
 use crate::operation::{again, table, time};
 
@@ -29,13 +29,13 @@ pub(super) struct Mismatches<'a> {
 impl<'a> Mismatches<'a> {
     pub async fn read(session: Session<'a>, filter: &ResultFilter, graded: &'a [Graded]) -> Outcome<Mismatches<'a>> {
         let counted = again(async || result_table::counted_submissions(session.pool, session.tenant, filter).await);
-        let explained: HashSet<Uuid> = graded.iter().map(|one| one.status.id).collect();
+        let explained: HashSet<Uuid> = graded.iter().map(|one| one.id).collect();
         let unexplained = counted.await?.into_iter().filter(|one| !explained.contains(&one.id));
         // A table without a scope counts all contests and courses, whose grades are not this folder's to change.
         let has_scope = filter.contest_id.is_some() || filter.course_id.is_some();
         let (earlier, others) =
             unexplained.partition(|one| is_folder_key(&one.idempotency_key) && one.has_scope == has_scope);
-        let excluded = graded.iter().filter(|one| one.status.excluded).collect();
+        let excluded = graded.iter().filter(|one| one.is_excluded).collect();
         Ok(Mismatches { tenant: session.tenant, earlier, others, excluded })
     }
 
@@ -71,7 +71,7 @@ impl<'a> Mismatches<'a> {
     }
 
     fn excluded_text(&self) -> Option<String> {
-        let row = |one: &&Graded| vec![one.status.id.to_string(), one.program.file.display().to_string()];
+        let row = |one: &&Graded| vec![one.id.to_string(), one.program.file.display().to_string()];
         (!self.excluded.is_empty()).then(|| {
             format!(
                 "note: files that do not count, because their submissions are excluded: {}.\n{}\n\

@@ -2,12 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use judge_relay_grading::download::{Download, paths, platforms};
+use judge_relay_grading::hand_ins::files::Program;
 use judge_relay_operations::reports::results::{self, PAGE_MAX, ResultFilter};
 use judge_relay_operations::{Outcome, Session};
-
-use super::download::Download;
-use super::files::Program;
-use super::{names, platforms};
 
 /// A user of this download, and an absent user of the course who looks like a renamed namesake.
 pub(super) struct Namesake {
@@ -35,7 +33,7 @@ pub(super) async fn find(
 ) -> Outcome<Vec<Namesake>> {
     let is_named_by_moodle = |program: &&Program| {
         let name = download.relative(&program.file).and_then(platforms::recognise).and_then(|path| path.student_name);
-        name.is_some_and(|name| names::composed(name.as_ref()) == program.user)
+        name.is_some_and(|name| paths::composed(name.as_ref()) == program.user)
     };
     let present: BTreeSet<&String> = programs.iter().filter(is_named_by_moodle).map(|program| &program.user).collect();
     let all_problems = ResultFilter { problem_id: None, ..filter.clone() };

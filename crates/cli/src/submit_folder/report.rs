@@ -4,20 +4,21 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use judge_relay_base::visible;
+use judge_relay_grading::download::Download;
+use judge_relay_grading::download::platforms::Platform;
+use judge_relay_grading::gradebook::Gradebook;
+use judge_relay_grading::grades::{HandIns, Run};
+use judge_relay_grading::hand_ins::skip::Skip;
+use judge_relay_grading::output_file;
+use judge_relay_grading::projects::doubts::Doubt;
+use judge_relay_grading::projects::graded::Graded;
 use judge_relay_operations::reports::results::{self, ResultTable};
 use judge_relay_operations::{Outcome, Session};
 use serde_json::{Value, json};
 
-use super::doubts::Doubt;
-use super::download::Download;
 use super::feedback::Writer;
-use super::gradebook::Gradebook;
-use super::grades::HandIns;
 use super::mismatches::Mismatches;
 use super::namesakes::Namesake;
-use super::platforms::Platform;
-use super::skip::Skip;
-use super::{Graded, output_file};
 use crate::operation::CommandOutput;
 use crate::submit::Arguments;
 
@@ -52,7 +53,7 @@ impl Report<'_> {
         if let Some(target) = &arguments.feedback {
             // The feedback must state the grade that the platform's gradebook gets.
             let platform = arguments.platform.filter(|one| matches!(one, Platform::Moodle | Platform::Canvas));
-            let hand_ins = platform.map(|platform| HandIns::of(self, platform, &results));
+            let hand_ins = platform.map(|platform| self.hand_ins(platform, &results));
             let writer = Writer { session, download: self.download, results: &results, hand_ins, doubts: &self.doubts };
             let written = writer.write(&self.with_feedback(gradebook), target).await?;
             is_done &= written.is_complete();
@@ -69,6 +70,12 @@ impl Report<'_> {
         Ok(CommandOutput { json, text: paragraphs.join("\n\n"), is_done })
     }
 
+    fn hand_ins(&self, platform: Platform, results: &ResultTable) -> HandIns {
+        let outdated = results.items.iter().filter(|row| row.cells.values().any(|cell| cell.outdated));
+        let run = Run { download: self.download, graded: &self.graded, skipped: &self.skipped, doubts: &self.doubts };
+        HandIns::of(run, platform, &outdated.map(|row| row.user_id.as_str()).collect())
+    }
+
     /// Moodle hands out feedback by the number alone, so a hand-in with another student's number gets none.
     fn with_feedback(&self, gradebook: Option<&Gradebook>) -> Vec<&Graded> {
         let has_other_owner = |one: &Graded| {
@@ -79,7 +86,7 @@ impl Report<'_> {
     }
 
     fn write_grades(&self, gradebook: &Gradebook, results: &ResultTable, target: &Path) -> CommandOutput {
-        let hand_ins = HandIns::of(self, gradebook.layout.platform, results);
+        let hand_ins = self.hand_ins(gradebook.layout.platform, results);
         let (csv, summary) = gradebook.fill(hand_ins, |file| self.shown(file));
         if let Err(error) = output_file::write(target, csv.as_bytes()) {
             let text = format!("{} cannot be written: {error}", target.display());
@@ -103,7 +110,7 @@ impl Report<'_> {
     /// A line for each reason why a grade may be missing or too low.
     fn failures(&self) -> Vec<String> {
         let mut lines = Vec::new();
-        let unjudged = self.graded.iter().filter(|one| one.verdict().is_none()).count();
+        let unjudged = self.graded.iter().filter(|one| one.verdict.is_none()).count();
         if unjudged > 0 {
             lines.push(format!(
                 "{unjudged} parked or cancelled; see `judge-relay status`, or rejudge them by their ids"
@@ -126,10 +133,10 @@ impl Report<'_> {
 
     fn json(&self) -> Value {
         let paths = |files: &[PathBuf]| files.iter().map(|file| self.shown(file)).collect::<Value>();
-        let submission = |Graded { program, used, status, is_unchanged }: &Graded| {
+        let submission = |Graded { program, used, id, is_excluded, is_unchanged, .. }: &Graded| {
             json!({
-                "file": self.shown(&program.file), "user_id": program.user, "id": status.id,
-                "replayed": is_unchanged, "excluded": status.excluded, "uses": paths(used),
+                "file": self.shown(&program.file), "user_id": program.user, "id": id,
+                "replayed": is_unchanged, "excluded": is_excluded, "uses": paths(used),
             })
         };
         let skip = |(file, why): &(PathBuf, Skip)| {

@@ -3,8 +3,16 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use judge_relay_grading::download::file_types::{self, Extensions};
+use judge_relay_grading::download::zips::{self, Reader};
+use judge_relay_grading::hand_ins::files::Program;
+use judge_relay_grading::hand_ins::skip::Skip;
+use judge_relay_grading::projects::doubts::Doubt;
+use judge_relay_grading::projects::plan::{Plan, Planned};
+use judge_relay_grading::projects::problem_files::ProblemFiles;
+use judge_relay_grading::projects::search::Search;
 use judge_relay_operations::delivery::lanes;
-use judge_relay_operations::delivery::languages::{Extensions, LanguageNames};
+use judge_relay_operations::delivery::languages::LanguageNames;
 use judge_relay_operations::delivery::submissions::body::read_submission;
 use judge_relay_operations::delivery::submissions::submit::{self, Receipt};
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
@@ -14,15 +22,8 @@ use judge_relay_store::delivery::submissions::verdicts_by_key;
 use serde_json::Value;
 use uuid::{Uuid, Version};
 
-use super::doubts::Doubt;
-use super::files::Program;
-use super::hand_in::Search;
-use super::plan::{Plan, Planned};
-use super::problem_files::ProblemFiles;
-use super::skip::Skip;
-use super::zips::{self, Reader};
+use super::problem_files;
 use crate::operation::{again, operate_again};
-use crate::source_file;
 use crate::submit::Arguments;
 
 const KEY_PREFIX: &str = "folder-";
@@ -66,7 +67,7 @@ impl<'a> Submitter<'a> {
             extensions,
             lanes: lanes::names(session).await?,
             languages: LanguageNames::read(session.pool).await?,
-            problem: again(async || ProblemFiles::read(session.pool, session.tenant, problem_id).await).await?,
+            problem: again(async || problem_files::read(session.pool, session.tenant, problem_id).await).await?,
         })
     }
 
@@ -115,7 +116,7 @@ impl<'a> Submitter<'a> {
                 }
             }
             Err(why) => {
-                plan.skipped.insert(first.file.clone(), Skip::NotSearched(why));
+                plan.skipped.insert(first.file.clone(), Skip::NotSearched(why.to_string()));
                 for program in programs {
                     plan.skipped.entry(program.file.clone()).or_insert(Skip::BesideProgram);
                 }
@@ -148,7 +149,7 @@ impl<'a> Submitter<'a> {
     }
 
     fn body(&self, program: &Program, further: Option<&FurtherFiles>, reader: &mut Reader) -> Result<String, String> {
-        let source = source_file::text(reader.read(&program.file)?);
+        let source = file_types::text(reader.read(&program.file).map_err(|error| error.to_string())?);
         self.arguments.body(&program.file, &source, further, Some(&program.user), &self.extensions)
     }
 

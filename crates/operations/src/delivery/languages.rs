@@ -1,13 +1,10 @@
 //! The languages that the judger offers, by its last status.
 
-use std::path::Path;
-
 use chrono::{DateTime, Utc};
 pub use judge_relay_package::decode_source;
 use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::judger_status::{KnownLanguage, SandboxStatus};
-use judge_relay_protocol::languages::language_of_extension;
 use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_store::db::clock;
 use judge_relay_store::delivery::controller;
@@ -83,22 +80,6 @@ impl LanguageNames {
     pub fn warning(&self, request: &str) -> Option<Warning> {
         let message = self.flaw(StoredRequest::language_of(request)?)?;
         Some(Warning { path: "$.language".to_owned(), message })
-    }
-}
-
-/// Tells the language of a file. The extensions in the judger's languages file win over the built-in ones.
-pub struct Extensions(Vec<KnownLanguage>);
-
-impl Extensions {
-    /// An old report counts too, so that a file keeps its language while the judger is away.
-    pub async fn read(pool: &Pool) -> StoreResult<Extensions> {
-        Ok(Extensions(controller::report(pool).await?.unwrap_or_default().languages))
-    }
-
-    pub fn language_of(&self, file: &Path) -> Option<&str> {
-        let extension = file.extension()?.to_str()?;
-        let named = self.0.iter().find(|language| language.extensions.contains(&extension.to_ascii_lowercase()));
-        named.map(|language| language.name.as_str()).or(language_of_extension(extension))
     }
 }
 

@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 
 use judge_relay_protocol::Verdict;
 
-use super::Graded;
+use super::graded::Graded;
 
 /// The most doubts of one hand-in that are reported, and the most files that each names.
 const REPORTED_MAX: usize = 10;
 
-pub(super) struct Doubt {
+pub struct Doubt {
     pub user: String,
     pub file: PathBuf,
     pub others: Vec<PathBuf>,
@@ -17,7 +17,7 @@ pub(super) struct Doubt {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Kind {
+pub enum Kind {
     /// The file imports the others, but its language takes only one file.
     ImportsOthers,
     /// The same for names that the others declare. A file that compiles has found them elsewhere.
@@ -48,13 +48,13 @@ fn name_of(file: &Path) -> String {
 }
 
 /// The first names of these files.
-pub(super) fn list(files: &[PathBuf]) -> String {
+pub fn list(files: &[PathBuf]) -> String {
     let names: Vec<String> = files.iter().take(REPORTED_MAX).map(|file| name_of(file)).collect();
     names.join(", ") + if files.len() > REPORTED_MAX { ", ..." } else { "" }
 }
 
 /// The doubts about one hand-in that its verdicts do not settle. An accepted submission settles all.
-pub(super) fn unsettled(doubts: Vec<Doubt>, graded: &[Graded]) -> Vec<Doubt> {
+pub fn unsettled(doubts: Vec<Doubt>, graded: &[Graded]) -> Vec<Doubt> {
     let remains = |doubt: &Doubt| {
         let of_user = || graded.iter().filter(|one| one.program.user == doubt.user);
         let Some(own) = of_user().find(|one| one.program.file == doubt.file) else { return false };

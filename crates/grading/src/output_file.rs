@@ -1,19 +1,19 @@
 //! The files that the command writes for the platform: where they may be, and how they appear.
 
-use std::fs::Permissions;
-use std::io::{self, Write};
+use std::fs::{self, File, Permissions};
+use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{self, Component, Path, PathBuf};
 
 /// Whether neither path is within the other, so that an output can neither replace an input nor be taken for one.
-pub(crate) fn are_separate(one: &Path, other: &Path) -> bool {
+pub fn are_separate(one: &Path, other: &Path) -> bool {
     let one = resolved(one);
     let other = resolved(other);
     !one.starts_with(&other) && !other.starts_with(&one)
 }
 
 /// Whether the path can name a file in a folder that exists.
-pub(crate) fn has_place(file: &Path) -> bool {
+pub fn has_place(file: &Path) -> bool {
     (file.is_file() || !file.exists()) && file != Path::new("-") && folder_of(file).is_dir()
 }
 
@@ -36,11 +36,19 @@ fn folder_of(file: &Path) -> &Path {
 }
 
 /// The file appears whole or not at all. A link of this name is replaced, not followed.
-pub(super) fn write(file: &Path, content: &[u8]) -> io::Result<()> {
+pub fn write(file: &Path, content: &[u8]) -> io::Result<()> {
     // The umask applies, as to any new file.
     let mut new = tempfile::Builder::new().permissions(Permissions::from_mode(0o666)).tempfile_in(folder_of(file))?;
     new.write_all(content)?;
     new.as_file().sync_all()?;
     new.persist(file)?;
     Ok(())
+}
+
+/// A link of this name is replaced, not followed.
+pub fn replace(file: &Path, text: &str) -> io::Result<()> {
+    match fs::remove_file(file) {
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
+        _ => File::create_new(file)?.write_all(text.as_bytes()),
+    }
 }

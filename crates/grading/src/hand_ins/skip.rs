@@ -7,7 +7,7 @@ use std::{fmt, io};
 /// The file names that a line for many files gives as examples.
 const NAMES_SHOWN: usize = 3;
 
-pub(super) enum Skip {
+pub enum Skip {
     Hidden,
     NoPlainFile,
     NoProgram,
@@ -94,7 +94,7 @@ impl fmt::Display for Skip {
 }
 
 /// Harmless files are summed up, so that they do not hide the lines that need the teacher.
-pub(super) fn lines(skipped: &[(PathBuf, Skip)]) -> Vec<String> {
+pub fn lines(skipped: &[(PathBuf, Skip)]) -> Vec<String> {
     let mut hidden = Vec::new();
     let mut beside_programs = Vec::new();
     let mut lines = Vec::new();

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use judge_relay_protocol::problem::further_files::{is_source, work_in};
 
-use super::hand_in::File;
-use super::names::{self, file_name, stem};
+use super::names;
 use super::problem_files::{Given, ProblemFiles};
+use super::search::File;
 use super::uses::{Used, Uses};
+use crate::download::paths::{file_name, stem};
 
 /// A file that may be a start, with its program.
 pub(super) struct Candidate<'a> {

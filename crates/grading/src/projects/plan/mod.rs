@@ -9,18 +9,20 @@ use judge_relay_protocol::problem::further_files::{check_path, check_source_path
 use judge_relay_protocol::problem::included::RESERVED_IN_JAVA;
 
 use super::doubts::{Doubt, Kind};
-use super::hand_in::File;
-use super::names::{common_folder, folder, may_be_of_tool};
+use super::names::may_be_of_tool;
 use super::problem_files::ProblemFiles;
-use super::skip::Skip;
+use super::search::File;
 use super::starts::{Candidate, Choice, Starts};
 use super::uses::Uses;
-use crate::source_file;
+use crate::download::file_types;
+use crate::download::paths::{common_folder, folder};
+use crate::download::zips::ReadError;
+use crate::hand_ins::skip::Skip;
 
-/// Reads a file of the hand-in. The error is a whole message.
-pub(super) type Read<'a> = &'a mut dyn FnMut(&Path) -> Result<Vec<u8>, String>;
+/// Reads a file of the hand-in.
+pub type Read<'a> = &'a mut dyn FnMut(&Path) -> Result<Vec<u8>, ReadError>;
 
-pub(super) struct Planned {
+pub struct Planned {
     pub start: PathBuf,
     pub further_files: Option<FurtherFiles>,
     /// The other files of the hand-in that the program uses, with the copies of the problem's files.
@@ -28,7 +30,7 @@ pub(super) struct Planned {
 }
 
 #[derive(Default)]
-pub(super) struct Plan {
+pub struct Plan {
     pub submissions: Vec<Planned>,
     pub skipped: BTreeMap<PathBuf, Skip>,
     pub doubts: Vec<Doubt>,
@@ -130,7 +132,7 @@ impl Planner<'_, '_> {
                 self.plan.submissions.push(planned);
             }
             Err(why) => {
-                self.skip(start, Skip::Refused(why));
+                self.skip(start, Skip::Refused(why.to_string()));
                 candidate.program.sources.iter().for_each(|file| self.skip(*file, Skip::BesideProgram));
             }
         }
@@ -189,7 +191,7 @@ impl Planner<'_, '_> {
     }
 
     /// Reads the program's files. Their paths begin at the deepest folder that keeps its imports working.
-    fn assemble(&mut self, Candidate { start, program }: &Candidate<'_>) -> Result<Planned, String> {
+    fn assemble(&mut self, Candidate { start, program }: &Candidate<'_>) -> Result<Planned, ReadError> {
         let files = self.starts.files;
         let File { path, name, start_language, .. } = &files[*start];
         let language = start_language.as_deref().unwrap_or_default();
@@ -209,7 +211,7 @@ impl Planner<'_, '_> {
         for index in further.filter(|file| *file != start) {
             let file = &files[*index];
             let own_path = path_of(file);
-            let text = (self.read)(&file.path).map(source_file::text);
+            let text = (self.read)(&file.path).map(file_types::text);
             let is_fit = |text: &String| {
                 !text.contains('\0')
                     && bytes + text.len() <= SOURCE_BYTES_MAX

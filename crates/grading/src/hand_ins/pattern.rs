@@ -3,30 +3,34 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use judge_relay_operations::delivery::languages::Extensions;
 use regex::Regex;
 use unicode_normalization::UnicodeNormalization;
 
 use super::files::{Found, Program, is_windows_litter, members_with_program, plain_files};
 use super::skip::Skip;
-use super::{names, platforms, zips};
-use crate::source_file::is_archive;
+use crate::download::file_types::{Extensions, is_archive};
+use crate::download::{paths, platforms, zips};
 
 const EXAMPLE: &str = r"'(?<user>[^/]+)/solution\.py'";
 
+#[derive(Debug, thiserror::Error)]
+pub enum PatternError {
+    #[error("must be a regular expression such as {EXAMPLE}\n{0}")]
+    Syntax(#[from] regex::Error),
+    #[error("must capture the user in a group (?<user>...), as in {EXAMPLE}")]
+    NoUser,
+}
+
 /// Matches a whole path below the folder, and has the group `user`.
 #[derive(Clone)]
-pub(crate) struct Pattern(Regex);
+pub struct Pattern(Regex);
 
 impl Pattern {
-    pub(crate) fn parse(text: &str) -> Result<Pattern, String> {
-        let compile = |text: &str| {
-            Regex::new(text).map_err(|error| format!("must be a regular expression such as {EXAMPLE}\n{error}"))
-        };
-        if !compile(text)?.capture_names().any(|name| name == Some("user")) {
-            return Err(format!("must capture the user in a group (?<user>...), as in {EXAMPLE}"));
+    pub fn parse(text: &str) -> Result<Pattern, PatternError> {
+        if !Regex::new(text)?.capture_names().any(|name| name == Some("user")) {
+            return Err(PatternError::NoUser);
         }
-        compile(&format!("^(?:{})$", text.nfc())).map(Pattern)
+        Ok(Pattern(Regex::new(&format!("^(?:{})$", text.nfc()))?))
     }
 
     /// `path` is the text that must match for this file.
@@ -52,13 +56,13 @@ impl Pattern {
     fn read_zip(&self, folder: &Path, zip: &Path) -> Option<Match> {
         let path = relative(folder, zip);
         let own_name = platforms::recognise(&path).and_then(|known| known.file_name);
-        let own_name = names::file_name(own_name.unwrap_or(&path));
+        let own_name = paths::file_name(own_name.unwrap_or(&path));
         let before_name = &path[..path.len() - own_name.len()];
         let mut matches = Vec::new();
         let mut chosen = BTreeSet::new();
         for member in zips::members(zip).ok()? {
             let within = relative(zip, &member);
-            let paths = [format!("{}/{within}", names::stem(&path)), [before_name, names::file_name(&within)].concat()];
+            let paths = [format!("{}/{within}", paths::stem(&path)), [before_name, paths::file_name(&within)].concat()];
             if let Some(one) = paths.iter().find_map(|path| self.read(folder, zip, path).ok()) {
                 matches.push(one);
                 chosen.insert(member);
@@ -106,12 +110,12 @@ fn own_folder<'a>(path: &'a str, user: regex::Match<'_>) -> Option<&'a str> {
 
 /// macOS writes `ö` as two characters. Composing them gives a student the same id in every download.
 fn relative(folder: &Path, file: &Path) -> String {
-    names::composed(file.strip_prefix(folder).unwrap_or(file))
+    paths::composed(file.strip_prefix(folder).unwrap_or(file))
 }
 
 /// If the language is given and no match has a known extension, every match but an archive counts as a program,
 /// except beside a zip that has one.
-pub(super) fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, extensions: &Extensions) -> Found {
+pub fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, extensions: &Extensions) -> Found {
     let mut others = Vec::new();
     let files = plain_files(folder, &mut others);
     let mut by_user: BTreeMap<String, Vec<Match>> = BTreeMap::new();

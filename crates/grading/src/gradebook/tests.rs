@@ -8,8 +8,9 @@ const CANVAS: &str = "Student,ID,Section,Median (7),\"Sort, fast (8)\",Final Sco
                       ,,,Manual Posting,,\n    Points Possible,,,12.00,\"1,000.00\",(read only)\n";
 
 fn open(path: &str, text: &str, name: Option<&str>) -> Result<Gradebook, String> {
-    let layout = super::super::platforms::of_download([path].into_iter()).unwrap();
+    let layout = crate::download::platforms::of_download([path].into_iter()).unwrap();
     Gradebook::of(Sheet::read(text.as_bytes()).unwrap(), layout, ColumnChoice { name, problem: "median" })
+        .map_err(|error| error.to_string())
 }
 
 fn moodle(text: &str) -> Result<Gradebook, String> {

@@ -3,9 +3,9 @@
 use judge_relay_protocol::languages::{extension_of, language_of_extension};
 use judge_relay_protocol::problem::{FileHash, Included};
 
-use super::super::hand_in::language_of_part;
 use super::super::problem_files::Given;
 use super::super::references::References;
+use super::super::search::language_of_part;
 use super::*;
 
 type Files<'a> = &'a [(&'a str, &'a str)];

@@ -3,30 +3,38 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use judge_relay_operations::delivery::languages::Extensions;
 use judge_relay_protocol::languages::canonical_language;
 
-use super::files::Program;
-use super::names::{self, file_name, stem};
+use super::names;
 use super::references::References;
-use super::zips::{self, Reader};
-use crate::source_file;
+use crate::download::file_types::{self, Extensions};
+use crate::download::paths::{file_name, stem};
+use crate::download::zips::{self, Reader};
+use crate::hand_ins::files::Program;
+use crate::hand_ins::original_names;
 
 /// A hand-in may contain whole libraries, whose search would hold up the others.
 const SOURCES_MAX: usize = 1_000;
 const SOURCE_BYTES_MAX: usize = 16 << 20;
 
-pub(super) struct File {
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "its hand-in has more than {SOURCES_MAX} sources, or {} MiB of them; remove the libraries",
+    SOURCE_BYTES_MAX >> 20
+)]
+pub struct TooManySources;
+
+pub struct File {
     pub path: PathBuf,
     /// Its path within the hand-in, as it was on the student's computer.
     pub name: String,
     /// The language in which it would be submitted, if it may be a start.
     pub start_language: Option<String>,
     /// Empty for a file that is no source.
-    pub references: References,
+    pub(super) references: References,
 }
 
-pub(super) struct Search<'a> {
+pub struct Search<'a> {
     /// The folder of all hand-ins.
     pub folder: &'a Path,
     pub extensions: &'a Extensions,
@@ -35,15 +43,19 @@ pub(super) struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// The files without those of tools. `programs` are the files that may be a start; there is at least one. The error
-    /// says why the hand-in is refused.
-    pub fn read(&self, programs: &[Program], paths: &[PathBuf], reader: &mut Reader) -> Result<Vec<File>, String> {
+    /// The files without those of tools. `programs` are the files that may be a start; there is at least one.
+    pub fn read(
+        &self,
+        programs: &[Program],
+        paths: &[PathBuf],
+        reader: &mut Reader,
+    ) -> Result<Vec<File>, TooManySources> {
         let starts: BTreeSet<&PathBuf> = programs.iter().map(|program| &program.file).collect();
         let mut files = Vec::new();
         let mut sources = 0;
         let mut bytes = 0;
         for path in paths {
-            let name = names::within_hand_in(self.folder, &programs[0], path);
+            let name = original_names::within_hand_in(self.folder, &programs[0], path);
             let is_start = starts.contains(path);
             let is_only_start = is_start && programs.len() == 1;
             if names::is_of_tool(&name) && !is_only_start {
@@ -55,14 +67,11 @@ impl Search<'_> {
             let mut references = References::default();
             if let Some(language) = of_extension.or(language_of_part(&name)).or(start_language.as_deref()) {
                 // An unreadable file can still be imported by its name.
-                let text = source_file::text(reader.read(path).unwrap_or_default());
+                let text = file_types::text(reader.read(path).unwrap_or_default());
                 sources += 1;
                 bytes += text.len();
                 if sources > SOURCES_MAX || bytes > SOURCE_BYTES_MAX {
-                    return Err(format!(
-                        "its hand-in has more than {SOURCES_MAX} sources, or {} MiB of them; remove the libraries",
-                        SOURCE_BYTES_MAX >> 20
-                    ));
+                    return Err(TooManySources);
                 }
                 references = References::of(&canonical_language(language), &text);
             }
@@ -76,7 +85,7 @@ impl Search<'_> {
 }
 
 /// The language of a file that is a part of a program, but has no extension of a program.
-pub(super) fn language_of_part(name: &str) -> Option<&'static str> {
+pub fn language_of_part(name: &str) -> Option<&'static str> {
     match name.rsplit_once('.')?.1 {
         "h" | "hh" | "hpp" | "hxx" | "h++" | "inc" | "inl" | "ipp" | "tpp" => Some("cpp"),
         "cjs" | "mjs" => Some("javascript"),
@@ -91,7 +100,7 @@ fn remove_upload_numbers(files: &mut [File]) {
     let mut taken: BTreeSet<String> = files.iter().map(|file| file.name.clone()).collect();
     for file in files.iter_mut().filter(|file| zips::split(&file.path).is_none()) {
         let own = file_name(&file.name).to_lowercase();
-        if let Some(original) = names::without_upload_number(&file.name)
+        if let Some(original) = original_names::without_upload_number(&file.name)
             && !named.contains(&own)
             && !named.contains(stem(&own))
             && taken.insert(original.clone())

@@ -4,18 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use judge_relay_operations::reports::results::ResultTable;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::scoring::Points;
 
-use super::Graded;
-use super::download::Download;
-use super::platforms::Platform;
-use super::report::Report;
+use crate::download::Download;
+use crate::download::platforms::Platform;
+use crate::hand_ins::skip::Skip;
+use crate::projects::doubts::Doubt;
+use crate::projects::graded::Graded;
 
 /// The result of a submission. The better one is the greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Grade {
+pub struct Grade {
     /// `None` for a pass-fail problem.
     pub score: Option<Points>,
     pub is_solved: bool,
@@ -25,10 +25,8 @@ pub(super) struct Grade {
 impl Grade {
     /// `None` if the submission is excluded, or has no verdict.
     pub fn of(one: &Graded) -> Option<Grade> {
-        let status = &one.status;
-        let points = |points: Option<f64>| points?.try_into().ok();
-        let is_solved = *one.verdict().filter(|_| !status.excluded)? == Verdict::Accepted;
-        Some(Grade { score: points(status.score), is_solved, max_score: points(status.max_score) })
+        let grade = Grade { score: one.score, is_solved: one.has_verdict(Verdict::Accepted), max_score: one.max_score };
+        (one.verdict.is_some() && !one.is_excluded).then_some(grade)
     }
 
     fn is_perfect(self) -> bool {
@@ -38,7 +36,7 @@ impl Grade {
 
 /// Why a hand-in has no grade that can be relied on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum NoGrade {
+pub enum NoGrade {
     Skipped,
     Unjudged,
     Doubted,
@@ -60,7 +58,7 @@ impl fmt::Display for NoGrade {
 
 /// The files of a download that have one student's number.
 #[derive(Default)]
-pub(super) struct HandIn {
+pub struct HandIn {
     /// The student's name in the paths, if the platform puts one there that can be compared.
     pub name: Option<String>,
     /// A path of it, for messages.
@@ -83,7 +81,16 @@ impl HandIn {
     }
 }
 
-pub(super) struct HandIns {
+/// What has become of the files of a download.
+#[derive(Clone, Copy)]
+pub struct Run<'a> {
+    pub download: &'a Download,
+    pub graded: &'a [Graded],
+    pub skipped: &'a [(PathBuf, Skip)],
+    pub doubts: &'a [Doubt],
+}
+
+pub struct HandIns {
     pub platform: Platform,
     pub by_number: BTreeMap<u64, HandIn>,
     /// Submitted programs whose path has no number. Only a pattern can select them.
@@ -91,25 +98,24 @@ pub(super) struct HandIns {
 }
 
 impl HandIns {
-    pub fn of(report: &Report<'_>, platform: Platform, results: &ResultTable) -> HandIns {
-        let outdated = results.items.iter().filter(|row| row.cells.values().any(|cell| cell.outdated));
-        let outdated: BTreeSet<&str> = outdated.map(|row| row.user_id.as_str()).collect();
+    /// `outdated` are the users with a result from an older version of the problem.
+    pub fn of(run: Run<'_>, platform: Platform, outdated: &BTreeSet<&str>) -> HandIns {
         let mut all = HandIns { platform, by_number: BTreeMap::new(), without_number: Vec::new() };
-        let download = report.download;
-        for one in &report.graded {
+        let download = run.download;
+        for one in run.graded {
             let Some(hand_in) = all.owner(download, &one.program.file) else {
                 all.without_number.push(one.program.file.clone());
                 continue;
             };
-            if !one.status.excluded {
+            if !one.is_excluded {
                 hand_in.best = hand_in.best.max(Grade::of(one));
                 hand_in.is_outdated |= outdated.contains(one.program.user.as_str());
-                hand_in.gap = hand_in.gap.or(one.verdict().is_none().then_some(NoGrade::Unjudged));
+                hand_in.gap = hand_in.gap.or(one.verdict.is_none().then_some(NoGrade::Unjudged));
             }
         }
-        let skipped = report.skipped.iter().filter(|(_, why)| why.is_failure());
+        let skipped = run.skipped.iter().filter(|(_, why)| why.is_failure());
         let skipped = skipped.map(|(file, _)| (file, NoGrade::Skipped));
-        for (file, gap) in skipped.chain(report.doubts.iter().map(|doubt| (&doubt.file, NoGrade::Doubted))) {
+        for (file, gap) in skipped.chain(run.doubts.iter().map(|doubt| (&doubt.file, NoGrade::Doubted))) {
             if let Some(hand_in) = all.owner(download, file) {
                 hand_in.gap.get_or_insert(gap);
             }

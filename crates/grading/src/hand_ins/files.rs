@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use judge_relay_operations::delivery::languages::Extensions;
-
 use super::skip::Skip;
-use super::zips;
+use crate::download::file_types::Extensions;
+use crate::download::zips;
 
 /// A file that may be the start of a submission.
-#[derive(Clone)]
-pub(super) struct Program {
+#[derive(Clone, Default)]
+pub struct Program {
     pub user: String,
     /// The display name of the user.
     pub name: Option<String>,
@@ -21,7 +20,7 @@ pub(super) struct Program {
 }
 
 #[derive(Default)]
-pub(super) struct Found {
+pub struct Found {
     pub programs: Vec<Program>,
     pub skipped: Vec<(PathBuf, Skip)>,
     /// Each user's files, also the skipped ones. A user who may be two students is left out.
@@ -36,7 +35,7 @@ impl Found {
 }
 
 /// If the language is given and no file has a known extension, every file of a user without a zip is a program.
-pub(super) fn find(folder: &Path, is_language_given: bool, extensions: &Extensions) -> Found {
+pub fn find(folder: &Path, is_language_given: bool, extensions: &Extensions) -> Found {
     let is_program = |file: &PathBuf| extensions.language_of(file).is_some();
     let mut found = Found::default();
     let files = plain_files(folder, &mut found.skipped);
@@ -85,8 +84,8 @@ pub(super) fn find(folder: &Path, is_language_given: bool, extensions: &Extensio
 }
 
 /// The files of a zip, if one of them is a program.
-pub(super) fn members_with_program(zip: &Path, extensions: &Extensions) -> Result<Vec<PathBuf>, Skip> {
-    let members = zips::members(zip)?;
+pub fn members_with_program(zip: &Path, extensions: &Extensions) -> Result<Vec<PathBuf>, Skip> {
+    let members = zips::members(zip).map_err(|error| Skip::BadZip(error.to_string()))?;
     let has_program = members.iter().any(|member| extensions.language_of(member).is_some());
     if has_program { Ok(members) } else { Err(Skip::ZipWithoutProgram) }
 }
@@ -98,13 +97,13 @@ fn user_of(folder: &Path, file: &Path) -> Option<String> {
     name.to_str().map(str::to_owned)
 }
 
-pub(super) fn is_windows_litter(file: &Path) -> bool {
+pub fn is_windows_litter(file: &Path) -> bool {
     let name = file.file_name().unwrap_or_default();
     name.eq_ignore_ascii_case("Thumbs.db") || name.eq_ignore_ascii_case("desktop.ini")
 }
 
 /// Links are not followed, because one could lead to another user's program.
-pub(super) fn plain_files(folder: &Path, skipped: &mut Vec<(PathBuf, Skip)>) -> Vec<PathBuf> {
+pub fn plain_files(folder: &Path, skipped: &mut Vec<(PathBuf, Skip)>) -> Vec<PathBuf> {
     let entries = match fs::read_dir(folder).and_then(Iterator::collect::<io::Result<Vec<_>>>) {
         Ok(entries) if !entries.is_empty() => entries,
         other => {

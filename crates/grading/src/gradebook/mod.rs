@@ -1,6 +1,8 @@
 //! `--gradebook`: fills one column of the platform's own file, by the students' numbers. In doubt, a cell stays.
 
+mod assignment;
 mod canvas;
+mod error;
 mod moodle;
 
 use std::collections::BTreeSet;
@@ -12,36 +14,19 @@ use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_tabular::{Sheet, quoted};
 use serde::Serialize;
 
-use super::grades::{Grade, HandIn, HandIns, NoGrade};
-use super::platforms::{Layout, Platform, PlatformPath};
+pub use self::assignment::ColumnChoice;
+use self::assignment::{Assignment, Student, is_empty_or_points, parse_points};
+pub use self::error::{GradebookError, SheetError};
+use crate::download::Download;
+use crate::download::platforms::{Layout, Platform, PlatformPath};
+use crate::grades::{Grade, HandIn, HandIns, NoGrade};
+use crate::hand_ins::files::Found;
 
-pub(super) struct Gradebook {
+pub struct Gradebook {
     /// That of the download.
     pub layout: &'static Layout,
     sheet: Sheet,
     assignment: Assignment,
-}
-
-/// Where a sheet has the grades of one assignment.
-struct Assignment {
-    column: usize,
-    maximum: Points,
-    has_decimal_comma: bool,
-    students: Vec<Student>,
-}
-
-impl Assignment {
-    fn student(&self, number: u64) -> Option<&Student> {
-        self.students.iter().find(|student| student.number == number)
-    }
-}
-
-struct Student {
-    /// The index in the sheet's rows.
-    row: usize,
-    number: u64,
-    /// The name and the id, for messages.
-    label: String,
 }
 
 /// Why a student's cell stays as it is, although the student has handed in.
@@ -67,7 +52,7 @@ impl fmt::Display for Kept {
 
 /// What the teacher must know of a filled gradebook. It is the field `gradebook` of `--json`.
 #[derive(Default, Serialize)]
-pub(super) struct Summary {
+pub struct Summary {
     pub column: String,
     pub maximum: Points,
     /// The number of cells that have got a grade.
@@ -83,7 +68,7 @@ pub(super) struct Summary {
 }
 
 #[derive(Serialize)]
-pub(super) struct Note {
+pub struct Note {
     /// The student, or the path of a hand-in.
     pub subject: String,
     pub detail: String,
@@ -107,43 +92,43 @@ impl Summary {
     }
 }
 
-/// What selects the column.
-#[derive(Clone, Copy)]
-pub(super) struct ColumnChoice<'a> {
-    /// The value of `--column`.
-    pub name: Option<&'a str>,
-    pub problem: &'a str,
-}
-
 impl Gradebook {
-    /// The error is a whole message.
-    pub fn read(file: &Path, layout: &'static Layout, choice: ColumnChoice<'_>) -> Result<Gradebook, String> {
-        let sheet = File::open(file).map_err(Into::into).and_then(Sheet::read).map_err(|error| error.to_string());
+    pub fn read(file: &Path, layout: &'static Layout, choice: ColumnChoice<'_>) -> Result<Gradebook, GradebookError> {
+        let sheet = File::open(file).map_err(Into::into).and_then(Sheet::read).map_err(SheetError::Unreadable);
         let gradebook = sheet.and_then(|sheet| Gradebook::of(sheet, layout, choice));
-        gradebook.map_err(|why| format!("--gradebook {}: {why}", file.display()))
+        gradebook.map_err(|error| GradebookError::Sheet { file: file.to_owned(), error })
     }
 
-    fn of(sheet: Sheet, layout: &'static Layout, choice: ColumnChoice<'_>) -> Result<Gradebook, String> {
+    fn of(sheet: Sheet, layout: &'static Layout, choice: ColumnChoice<'_>) -> Result<Gradebook, SheetError> {
         let assignment = match layout.platform {
             Platform::Moodle => moodle::assignment(&sheet, layout, choice.name)?,
             Platform::Canvas if !layout.is_anonymous => canvas::assignment(&sheet, choice)?,
-            _ => return Err(format!("no file can be filled for {}; leave out --gradebook and --grades", layout.name)),
+            _ => return Err(SheetError::Unsupported(layout.name)),
         };
         let mut numbers = BTreeSet::new();
         match assignment.students.iter().find(|student| !numbers.insert(student.number)) {
             Some(Student { row, label, .. }) => {
-                Err(format!("line {} repeats the number of {label}; keep one row", sheet.rows[*row].line))
+                Err(SheetError::RepeatedNumber { line: sheet.rows[*row].line, student: label.clone() })
             }
             None => Ok(Gradebook { layout, sheet, assignment }),
         }
     }
 
-    pub fn has_row(&self, number: u64) -> bool {
-        self.assignment.student(number).is_some()
+    /// Refuses a download that does not belong to this gradebook, which is from `file`.
+    pub fn check_download(&self, file: &Path, download: &Download, found: &Found) -> Result<(), GradebookError> {
+        let paths = found.files().filter_map(|file| self.layout.platform.recognise(download.relative(file)?));
+        let paths: Vec<_> = paths.collect();
+        if let Some(group) = self.find_group(&paths) {
+            return Err(GradebookError::Group { file: file.to_owned(), group: group.to_owned() });
+        }
+        if !paths.iter().filter_map(PlatformPath::number).any(|number| self.assignment.student(number).is_some()) {
+            return Err(GradebookError::OtherAssignment { file: file.to_owned(), download: download.given.clone() });
+        }
+        Ok(())
     }
 
     /// The name of a Moodle group that has one of these paths.
-    pub fn find_group<'a>(&self, paths: &[PlatformPath<'a>]) -> Option<&'a str> {
+    fn find_group<'a>(&self, paths: &[PlatformPath<'a>]) -> Option<&'a str> {
         moodle::find_group(&self.sheet, &self.assignment, paths)
     }
 
@@ -225,37 +210,6 @@ impl Gradebook {
 /// The platforms export two decimal places.
 fn are_alike(one: Points, other: Points) -> bool {
     one.millionths.abs_diff(other.millionths) <= 5_000
-}
-
-/// Reads `12`, `12.50`, `12,50` and `1,000.00`. As in Canvas, the last separator is the decimal one.
-fn parse_points(cell: &str) -> Option<Points> {
-    // Some languages put a space between the thousands.
-    let cell = cell.trim().replace([' ', '\u{a0}', '\u{202f}'], "");
-    let (whole, fraction) = cell.rsplit_once(['.', ',']).unwrap_or((&cell, "0"));
-    let whole = whole.replace(['.', ','], "");
-    parse_digits(&whole).and(parse_digits(fraction))?;
-    format!("{whole}.{fraction}").parse::<f64>().ok()?.try_into().ok()
-}
-
-fn parse_digits(text: &str) -> Option<u64> {
-    text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok()).flatten()
-}
-
-fn has_decimal_comma(cell: &str) -> bool {
-    cell.rfind(',') > cell.rfind('.')
-}
-
-fn is_empty_or_points(cell: &str) -> bool {
-    cell.trim().is_empty() || parse_points(cell).is_some()
-}
-
-fn is_same_name(one: &str, other: &str) -> bool {
-    one.trim().to_lowercase() == other.trim().to_lowercase()
-}
-
-/// The names of these columns, for a message.
-fn column_names(sheet: &Sheet, columns: impl IntoIterator<Item = usize>) -> String {
-    columns.into_iter().map(|column| quoted(&sheet.header[column])).collect::<Vec<_>>().join(", ")
 }
 
 #[cfg(test)]

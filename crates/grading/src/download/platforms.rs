@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 use clap::ValueEnum;
 use regex::Regex;
 
-#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Platform {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Platform {
     Moodle,
     Canvas,
     Blackboard,
@@ -14,12 +14,12 @@ pub(crate) enum Platform {
 
 impl Platform {
     /// The value of `--platform`.
-    pub(super) fn option(self) -> String {
+    pub fn option(self) -> String {
         self.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
     }
 
     /// A path in a download.
-    pub(super) fn example(self) -> &'static str {
+    pub fn example(self) -> &'static str {
         match self {
             Platform::Moodle => "Ann Lee_51_assignsubmission_file/median.py",
             Platform::Canvas => "leeann_101_9001_median.py",
@@ -28,13 +28,14 @@ impl Platform {
     }
 
     /// `None` also for a path of another platform.
-    pub(super) fn recognise(self, path: &str) -> Option<PlatformPath<'_>> {
+    pub fn recognise(self, path: &str) -> Option<PlatformPath<'_>> {
         recognise(path).filter(|known| known.layout.platform == self)
     }
 }
 
 /// One way in which a platform names the files.
-pub(super) struct Layout {
+#[derive(Debug)]
+pub struct Layout {
     pub platform: Platform,
     pub name: &'static str,
     /// Recognises a path. Its groups are the fields of [`PlatformPath`].
@@ -98,7 +99,7 @@ static LAYOUTS: LazyLock<Vec<(&Layout, Regex)>> = LazyLock::new(|| {
     layouts.into_iter().filter_map(|layout| Some((layout, Regex::new(layout.regex).ok()?))).collect()
 });
 
-pub(super) struct PlatformPath<'a> {
+pub struct PlatformPath<'a> {
     pub layout: &'static Layout,
     /// The beginning that all paths of this student share.
     pub prefix: &'a str,
@@ -120,7 +121,7 @@ impl PlatformPath<'_> {
 }
 
 /// `path` is relative to the folder of the download.
-pub(super) fn recognise(path: &str) -> Option<PlatformPath<'_>> {
+pub fn recognise(path: &str) -> Option<PlatformPath<'_>> {
     LAYOUTS.iter().find_map(|(layout, regex)| {
         let groups = regex.captures(path)?;
         let group = |name| groups.name(name).map(|found| found.as_str());
@@ -136,7 +137,7 @@ pub(super) fn recognise(path: &str) -> Option<PlatformPath<'_>> {
 }
 
 /// The layout of a download with these relative paths.
-pub(super) fn of_download<'a>(paths: impl Iterator<Item = &'a str>) -> Option<&'static Layout> {
+pub fn of_download<'a>(paths: impl Iterator<Item = &'a str>) -> Option<&'static Layout> {
     // macOS puts a file `._NAME` beside each file.
     let known: Vec<PlatformPath<'_>> = paths.filter(|path| !path.starts_with("._")).filter_map(recognise).collect();
     if is_anonymous_moodle(&known) {

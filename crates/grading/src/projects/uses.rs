@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use judge_relay_protocol::problem::further_files::{folders_of, is_compiled};
 
-use super::hand_in::{File, language_of_part};
-use super::names::{self, common_folder, file_name, folder, stem};
+use super::names;
 use super::problem_files::Given;
 use super::references::References;
+use super::search::{File, language_of_part};
+use crate::download::paths::{common_folder, file_name, folder, stem};
 
 /// The files by which a folder can be imported.
 const FOLDER_MODULES: [&str; 3] = ["__init__.py", "index.js", "mod.rs"];

@@ -4,30 +4,24 @@
 use std::collections::BTreeSet;
 
 use judge_relay_protocol::problem::scoring::Points;
-use judge_relay_tabular::{Sheet, SheetRow, quoted};
+use judge_relay_tabular::{Sheet, SheetRow};
 use unicode_normalization::UnicodeNormalization;
 
-use super::super::platforms::{Layout, PlatformPath};
-use super::{
+use super::assignment::{
     Assignment, Student, column_names, has_decimal_comma, is_empty_or_points, is_same_name, parse_digits, parse_points,
 };
+use super::error::SheetError;
+use crate::download::platforms::{Layout, PlatformPath};
 
 const IDENTIFIER: usize = 0;
 const NAME: usize = 1;
-const ADVICE: &str = "pass the file of \"Download grading worksheet\", with its columns in their order";
 
-pub(super) fn assignment(sheet: &Sheet, layout: &Layout, column_name: Option<&str>) -> Result<Assignment, String> {
+pub(super) fn assignment(sheet: &Sheet, layout: &Layout, column_name: Option<&str>) -> Result<Assignment, SheetError> {
     let students = sheet.rows.iter().enumerate().map(|(index, row)| student(index, row, layout));
     let students = students.collect::<Result<Vec<_>, _>>()?;
-    let first = sheet.rows.first().ok_or_else(|| format!("it has no students; {ADVICE}"))?;
+    let first = sheet.rows.first().ok_or(SheetError::NoStudents)?;
     let column = grade_column(sheet, column_name)?;
-    let maximum = maximum_after(sheet, column).ok_or_else(|| {
-        format!(
-            "{} is not followed by a column with the maximum grade. Grade the assignment in points, not on a scale, \
-             and {ADVICE}",
-            column_names(sheet, [column])
-        )
-    })?;
+    let maximum = maximum_after(sheet, column).ok_or_else(|| SheetError::NoMaximum(sheet.header[column].clone()))?;
     // Moodle reads a point in any language. In English it reads 7,5 as 7, and a spreadsheet may have put the comma.
     let is_english = is_same_name(&sheet.header[IDENTIFIER], "Identifier");
     let has_decimal_comma = has_decimal_comma(&first.cells[column + 1]) && !is_english;
@@ -35,21 +29,18 @@ pub(super) fn assignment(sheet: &Sheet, layout: &Layout, column_name: Option<&st
 }
 
 /// An identifier is a word and a number: `Participant 51`, `Teilnehmer/in51`.
-fn student(index: usize, SheetRow { line, cells }: &SheetRow, layout: &Layout) -> Result<Student, String> {
+fn student(index: usize, SheetRow { line, cells }: &SheetRow, layout: &Layout) -> Result<Student, SheetError> {
     let identifier = cells[IDENTIFIER].trim();
     let word = identifier.trim_end_matches(|c: char| c.is_ascii_digit());
     let is_word = word.contains(char::is_alphabetic) && !word.contains(char::is_numeric);
-    let number = parse_digits(&identifier[word.len()..]).filter(|_| is_word).ok_or_else(|| {
-        format!(
-            "line {line} begins with {}, not with an identifier like \"Participant 51\"; {ADVICE}",
-            quoted(identifier)
-        )
-    })?;
+    let number = parse_digits(&identifier[word.len()..])
+        .filter(|_| is_word)
+        .ok_or_else(|| SheetError::NoIdentifier { line: *line, cell: identifier.to_owned() })?;
     let label = if layout.is_anonymous { identifier.to_owned() } else { format!("{} ({identifier})", cells[NAME]) };
     Ok(Student { row: index, number, label })
 }
 
-fn grade_column(sheet: &Sheet, name: Option<&str>) -> Result<usize, String> {
+fn grade_column(sheet: &Sheet, name: Option<&str>) -> Result<usize, SheetError> {
     let all = || NAME + 1..sheet.header.len();
     let named = all().filter(|column| is_same_name(&sheet.header[*column], name.unwrap_or("Grade")));
     let mut candidates: Vec<usize> = named.collect();
@@ -58,14 +49,9 @@ fn grade_column(sheet: &Sheet, name: Option<&str>) -> Result<usize, String> {
     }
     match (&candidates[..], name) {
         ([column], _) => Ok(*column),
-        (_, Some(name)) => {
-            Err(format!("--column {} must name one of its columns: {}", quoted(name), column_names(sheet, all())))
-        }
-        ([], None) => Err(format!(
-            "it has no column of grades before one with the maximum. Grade the assignment in points, not on a scale, \
-             and {ADVICE}"
-        )),
-        (_, None) => Err(format!("the grades may be in {}; choose with --column", column_names(sheet, candidates))),
+        (_, Some(name)) => Err(SheetError::NoSuchColumn { name: name.to_owned(), columns: column_names(sheet, all()) }),
+        ([], None) => Err(SheetError::NoGradeColumn),
+        (_, None) => Err(SheetError::UnclearColumn { columns: column_names(sheet, candidates) }),
     }
 }
 

@@ -1,0 +1,11 @@
+//! Finds the programs of a hand-in: where each starts, and which files it uses.
+
+pub mod doubts;
+pub mod graded;
+mod names;
+pub mod plan;
+pub mod problem_files;
+mod references;
+pub mod search;
+mod starts;
+mod uses;

@@ -1,0 +1,30 @@
+//! What the problem puts beside a submission. It decides which file of a hand-in is the start.
+
+use std::collections::BTreeMap;
+
+use judge_relay_package::decode_source;
+use judge_relay_protocol::problem::{FileHash, Included};
+
+use super::references::References;
+
+/// By language, for those in which a submission may have several files.
+#[derive(Default)]
+pub struct ProblemFiles(pub BTreeMap<&'static str, Given>);
+
+pub struct Given {
+    pub included: Included<FileHash>,
+    /// Of all included sources together, if one of them is a driver.
+    pub(super) driver: Option<References>,
+}
+
+impl Given {
+    /// `text` has all included sources.
+    pub fn new(language: &str, included: Included<FileHash>, text: &str) -> Given {
+        Given { driver: included.driver.as_ref().map(|_| References::of_driver(language, text)), included }
+    }
+
+    /// Whether the problem has this very file, so that a submission can do without its copy.
+    pub fn has_copy(&self, path: &str, text: &str) -> bool {
+        self.included.files.get(path) == Some(&FileHash::of(decode_source(text.as_bytes()).as_bytes()))
+    }
+}
