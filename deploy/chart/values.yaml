@@ -58,6 +58,11 @@ podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 
+# Fields that replace those of the chart's security contexts, in all pods but the sandboxes. "" removes a field.
+# OpenShift assigns the ids itself, and needs podSecurityContext: {runAsUser: "", runAsGroup: "", fsGroup: ""}
+podSecurityContext: {}
+securityContext: {}
+
 service:
   type: ClusterIP
   annotations: {}
@@ -145,6 +150,9 @@ drill:
 # The data ends with PostgreSQL's pod.
 trial:
   enabled: false
+  # A secret text of at least 32 characters, from which the secrets are derived. By default they are random.
+  # A change restarts all pods, and so deletes the data.
+  seed: ""
   postgresImage: postgres:17-bookworm
   redisImage: redis:7.4-bookworm
   # By default `image`.

@@ -21,19 +21,32 @@ metadata:
     {{- with .labels }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}
 
+{{/* defaults, overrides. An empty text removes a field as null does, because some tools drop a null before the chart sees it. */}}
+{{- define "judge-relay.securityContext" -}}
+{{- $context := .defaults }}
+{{- range $field, $value := .overrides }}
+{{- if has (toJson $value) (list `null` `""`) }}
+{{- $_ := unset $context $field }}
+{{- else }}
+{{- $_ := set $context $field $value }}
+{{- end }}
+{{- end -}}
+securityContext:
+  {{- toYaml $context | nindent 2 }}
+{{- end }}
+
 {{/* root, user; placement is the part of the values with nodeSelector and tolerations. */}}
 {{- define "judge-relay.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
 {{- if .user }}
-securityContext:
-  runAsNonRoot: true
-  runAsUser: {{ .user }}
-  runAsGroup: {{ .user }}
-  # Makes a fresh volume writable.
-  fsGroup: {{ .user }}
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: { type: RuntimeDefault }
+{{- /* fsGroup makes a fresh volume writable. */}}
+{{- $defaults := dict
+  "runAsNonRoot" true "runAsUser" .user "runAsGroup" .user
+  "fsGroup" .user "fsGroupChangePolicy" "OnRootMismatch"
+  "seccompProfile" (dict "type" "RuntimeDefault")
+}}
+{{ include "judge-relay.securityContext" (dict "defaults" $defaults "overrides" .root.Values.podSecurityContext) }}
 {{- end }}
 {{- with .root.Values.imagePullSecrets }}
 imagePullSecrets:
@@ -76,10 +89,8 @@ spec:
 {{- define "judge-relay.container" -}}
 image: {{ .image | default .root.Values.image | quote }}
 imagePullPolicy: {{ .root.Values.imagePullPolicy }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: { drop: [ALL] }
+{{- $defaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+{{ include "judge-relay.securityContext" (dict "defaults" $defaults "overrides" .root.Values.securityContext) }}
 {{- end }}
 
 {{/* For the small containers of the drill and the trial. */}}

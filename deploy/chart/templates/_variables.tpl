@@ -31,7 +31,7 @@
 
 {{/* root, variables: changes with their values. As a pod's annotation, it makes `helm upgrade` replace the pod. */}}
 {{- define "judge-relay.checksum" }}
-{{- $contents := list }}
+{{- $contents := list .root.Values.trial.seed | compact }}
 {{- range .variables }}
 {{- $source := include "judge-relay.secretKey" (dict "root" $.root "variable" .) | fromJson }}
 {{- $contents = append $contents (get $.root.Values.secrets .) }}

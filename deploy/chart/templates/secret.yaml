@@ -2,15 +2,17 @@
 {{- $name := include "judge-relay.name" . }}
 {{- $secrets := deepCopy .Values.secrets }}
 {{- if .Values.trial.enabled }}
-{{- $madeUp := dict "JUDGE_RELAY_CALLBACK_KEYS" (print "k1:" (randAlphaNum 48)) }}
-{{- $variables := list "JUDGE_RELAY_ADMIN_TOKEN" "HENG_AK" "HENG_SK" "POSTGRES_PASSWORD" "REDIS_PASSWORD" }}
-{{- range concat $variables (ternary (list "JUDGER_SANDBOX_TOKEN") (list "HENG_OBSERVER_AK" "HENG_OBSERVER_SK") .Values.judger.enabled) }}
-{{- $_ := set $madeUp . (randAlphaNum 48) }}
-{{- end }}
-{{- /* An upgrade keeps what the installation made up. */}}
+{{- $seed := .Values.trial.seed }}
+{{- $variables := list "JUDGE_RELAY_CALLBACK_KEYS" "JUDGE_RELAY_ADMIN_TOKEN" "HENG_AK" "HENG_SK" "POSTGRES_PASSWORD" "REDIS_PASSWORD" }}
 {{- $stored := lookup "v1" "Secret" .Release.Namespace $name | dig "data" dict }}
-{{- range $variable, $value := $madeUp }}
-{{- $_ := set $secrets $variable (get $secrets $variable | default (get $stored $variable | b64dec) | default $value) }}
+{{- range concat $variables (ternary (list "JUDGER_SANDBOX_TOKEN") (list "HENG_OBSERVER_AK" "HENG_OBSERVER_SK") .Values.judger.enabled) }}
+{{- $prefix := ternary "k1:" "" (eq . "JUDGE_RELAY_CALLBACK_KEYS") }}
+{{- $value := print . ":" ($seed | default (randAlphaNum 48)) | sha256sum | trunc 48 | print $prefix }}
+{{- if not $seed }}
+{{- /* An upgrade keeps what the installation made up. */}}
+{{- $value = get $stored . | b64dec | default $value }}
+{{- end }}
+{{- $_ := set $secrets . (get $secrets . | default $value) }}
 {{- end }}
 {{- end }}
 apiVersion: v1
