@@ -63,7 +63,7 @@ async fn restore_and_migrate(database: &TestDatabase, fixture: &str) {
                         'event_replays', 'api_tokens', 'operator_actions', 'lanes', 'event_log', 'feed_readers', 'own_events',
                         'webhook_endpoints', 'webhook_deliveries', 'imported_submissions', 'submission_keys', 'cutover_rules',
                         'display_names', 'my_cursor', 'my_board', 'problem_versions', 'problem_files',
-                        'problem_file_chunks', 'counted_scores', 'my_grades')
+                        'problem_file_chunks', 'counted_scores', 'my_grades', 'verifications')
                     and column_name not in ('is_graced', 'format_version')
                     and (table_name, column_name) <> ('submissions', 'fair_tag') group by table_name";
     let contents = database.rows(contents).await.join(";");
@@ -290,11 +290,27 @@ async fn the_seventh_release_keeps_its_results() {
     assert_keeps_moodle_results("format-7").await;
 }
 
-async fn assert_keeps_moodle_results(fixture: &str) {
+/// `format-8.sql.gz` is a dump of the same course, which version 0.7.0 wrote. It adds verifications, and a hand-in of
+/// several files.
+#[actix::test]
+async fn the_eighth_release_keeps_its_results() {
+    let database = assert_keeps_moodle_results("format-8").await;
+    let service = start_judging(database, "python").await;
+    let database = &service.database;
+
+    let several_files = "from submissions where user_id = 'dee'";
+    let id = database.row(&format!("select id {several_files}")).await;
+    operate(database, &format!("rejudge --tenant default submission {id}"));
+    let result = format!("select verdict_generation, verdict, score {several_files}");
+    until(&database.client, &result, "2 accepted 10").await;
+}
+
+async fn assert_keeps_moodle_results(fixture: &str) -> TestDatabase {
     let database = TestDatabase::fresh().await;
     restore_and_migrate(&database, fixture).await;
     let scores = "select user_id, score from best_scores_now where scope_id = 'cs2' order by 1";
     assert_eq!(database.rows(scores).await, ["Ann Lee 10", "Bo Chen 5"]);
     let first = "select user_id from first_solves_now where scope_id = 'cs2'";
     assert_eq!(database.rows(first).await, ["Ann Lee"]);
+    database
 }
