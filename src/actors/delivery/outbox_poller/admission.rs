@@ -1,7 +1,8 @@
 //! How many intents may leave each lane. The others stay in PostgreSQL, where they can be seen, ordered, paused and
 //! cancelled.
 //!
-//! A lane's *window* is the number of entries that its stream may hold.
+//! A lane's *window* is the number of entries that its stream may hold. `docs/internals/fair-order.md` has a worked
+//! example of the window, the places and the room.
 
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::fair_order::Admission;
