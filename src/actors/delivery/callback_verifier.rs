@@ -139,7 +139,8 @@ impl Handler<VerifyCallback> for CallbackVerifier {
         let work = async move {
             match callback.kind() {
                 CallbackKind::Update => {
-                    shared.note_progress(&callback, &body);
+                    // An update is only a hint, so one that panics is dropped.
+                    catch_item(async { shared.note_progress(&callback, &body) }).await.unwrap_or_default();
                     handle.wake();
                     Ok(Stored::Noted)
                 }

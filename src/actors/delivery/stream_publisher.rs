@@ -18,7 +18,7 @@ use judge_relay_protocol::outgoing::unpublishable;
 use judge_relay_store::delivery::outbox::{self, Leased, Published, Unpublished};
 use judge_relay_store::recovery::redis_history;
 use judge_relay_stream::{Appended, EventOut};
-use judge_relay_supervision::{CheckedPolicy, Escalation, PolicyError};
+use judge_relay_supervision::{CheckedPolicy, Escalation, PolicyError, catch_item};
 use tokio::time::Instant;
 
 use crate::actors::{Engine, PublishBatch, PublishReport, policy};
@@ -76,7 +76,8 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
     let mut rows = Vec::with_capacity(batch.rows.len());
     let mut unpublished = Vec::new();
     for row in batch.rows {
-        match unpublishable(row.destination.as_str(), &row.payload) {
+        let checked = catch_item(async { unpublishable(row.destination.as_str(), &row.payload) }).await;
+        match checked.unwrap_or_else(|panic| Some(format!("checking its payload {panic}"))) {
             Some(why) => {
                 log::error!(
                     submission_id:% = row.aggregate_id, event_id:% = row.event_id;

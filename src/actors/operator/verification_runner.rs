@@ -4,15 +4,16 @@
 //! Takes: the unfinished rows of `verifications`.
 //! Leaves: the trials of a stage submitted, or their results recorded, in one transaction with the row.
 //! If it dies here: the row is unchanged, and any replica takes the same step.
-//! Poison: a verification whose step is refused ends with the reason; the others continue.
+//! Poison: a verification whose step is refused or panics ends with the reason; the others continue.
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::Context;
 use judge_relay_operations::problems::verify;
 use judge_relay_operations::{OperationError, Session};
 use judge_relay_store::problems::verifications;
-use judge_relay_supervision::Progress;
+use judge_relay_supervision::{Progress, catch_item};
 use uuid::Uuid;
 
 use crate::actors::Engine;
@@ -48,7 +49,7 @@ impl Periodic for VerificationRunner {
         let ids = verifications::unfinished(pool, self.after, PAGE.into()).await?;
         for id in &ids {
             self.after = *id;
-            match verify::advance(session, *id).await {
+            match catch_item(verify::advance(session, *id)).await.with_context(|| format!("verification {id}"))? {
                 Ok(()) => {}
                 Err(OperationError::Store(error)) => return Err(error.into()),
                 Err(other) => anyhow::bail!("verification {id} cannot go on: {other:?}"),

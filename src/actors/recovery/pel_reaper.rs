@@ -8,7 +8,8 @@
 //! Poison: an entry whose readers keep dying parks its submission. If the submission no longer needs the entry, it is
 //! only acknowledged. A readable finish is never given up.
 
-use std::collections::HashSet;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,7 +22,7 @@ use judge_relay_protocol::Destination;
 use judge_relay_store::delivery::dead_letters::{self, DeadEntry};
 use judge_relay_store::delivery::{attempts, instances, lanes};
 use judge_relay_stream::{BufferedFinish, Entry, JudgeRequested, PendingEntry, Undecodable};
-use judge_relay_supervision::Progress;
+use judge_relay_supervision::{Progress, catch_item};
 use tokio::time::Instant;
 
 use crate::actors::delivery::judge_dispatcher::JudgeDispatcher;
@@ -60,6 +61,22 @@ pub struct PelReaper {
     reaped_at: Option<Instant>,
     /// Whether the dispatcher has stopped sending jobs, because the judge takes no requests.
     is_blocked: bool,
+    takeovers: RefCell<Takeovers>,
+}
+
+/// How many entries were taken over since the last log line, by stream and former consumer.
+#[derive(Default)]
+struct Takeovers(BTreeMap<(String, String), usize>);
+
+impl Takeovers {
+    fn add(&mut self, destination: &Destination, pending: &PendingEntry) {
+        *self.0.entry((destination.to_string(), pending.consumer.clone())).or_default() += 1;
+    }
+
+    fn summary(&self) -> Option<String> {
+        let parts = self.0.iter().map(|((stream, consumer), count)| format!("{count} of {stream} from {consumer}"));
+        (!self.0.is_empty()).then(|| parts.collect::<Vec<_>>().join(", "))
+    }
 }
 
 /// The scan of one stream in one pass.
@@ -92,6 +109,9 @@ impl Periodic for PelReaper {
             }
         }
         let progress = self.reap_all().await;
+        if let Some(summary) = self.takeovers.take().summary() {
+            log::info!("{NAME}: took over the pending entries of dead or stuck replicas: {summary}");
+        }
         self.reaped_at = matches!(progress, Ok(Progress::Idle)).then(Instant::now);
         progress
     }
@@ -106,7 +126,15 @@ impl Receives<DispatcherStatus> for PelReaper {
 impl PelReaper {
     /// An actor that hands intents to `dispatcher`, and buffered finishes to `applier`.
     pub fn new(engine: Arc<Engine>, dispatcher: Addr<JudgeDispatcher>, applier: Addr<ResultApplier>) -> PelReaper {
-        PelReaper { engine, dispatcher, applier, consumer_idle: CONSUMER_IDLE, reaped_at: None, is_blocked: false }
+        PelReaper {
+            engine,
+            dispatcher,
+            applier,
+            consumer_idle: CONSUMER_IDLE,
+            reaped_at: None,
+            is_blocked: false,
+            takeovers: RefCell::default(),
+        }
     }
 
     /// Sets how long a consumer without entries may be idle before the reaper deletes it.
@@ -170,7 +198,7 @@ impl PelReaper {
         if Instant::now() >= scan.until {
             return Ok(());
         }
-        let handling = self.inspect_and_take(scan.destination, pending);
+        let handling = async { catch_item(self.inspect_and_take(scan.destination, pending)).await? };
         let handled = tokio::time::timeout(HANDLE_LIMIT, handling).await.unwrap_or_else(|late| Err(late.into()));
         handled.map_err(|error| error.context(format!("entry {}", pending.id)))
     }
@@ -203,7 +231,7 @@ impl PelReaper {
         let taken = self.engine.streams.take_over(destination, pending, &self.engine.consumer()).await?;
         let outcome = if taken.is_some() { "taken_over" } else { "lost" };
         METRICS.stream_reclaimed_total.with_label_values(&[outcome]).inc();
-        Ok(taken)
+        Ok(taken.inspect(|_| self.takeovers.borrow_mut().add(destination, pending)))
     }
 
     async fn send_to_applier(&self, pending: &PendingEntry, finish: BufferedFinish) -> anyhow::Result<()> {
@@ -296,6 +324,16 @@ mod tests {
             idle: Duration::from_secs(idle_seconds),
             deliveries: 99,
         }
+    }
+
+    #[test]
+    fn takeovers_are_summed_up_by_consumer() {
+        let mut takeovers = Takeovers::default();
+        assert_eq!(takeovers.summary(), None);
+        for consumer in ["b", "a", "b"] {
+            takeovers.add(&Destination::RESULTS, &pending(consumer, 0));
+        }
+        assert_eq!(takeovers.summary().unwrap(), "1 of results from a, 2 of results from b");
     }
 
     #[test]

@@ -4,6 +4,7 @@ use chrono::{DateTime, Utc};
 use judge_relay_store::events::event_log::reports::{self, VerdictKey};
 use judge_relay_store::events::event_log::{LoggedEvent, Payload};
 use judge_relay_store::{Pool, StoreResult};
+use judge_relay_supervision::catch_item;
 use serde::Serialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -86,7 +87,8 @@ pub async fn render(pool: &Pool, events: Vec<LoggedEvent>, details_bytes: Option
     let fits = |details: &Details| serde_json::to_vec(details).is_ok_and(|json| json.len() <= limit);
     for event in &mut events {
         let Some(VerdictKey { submission, generation, .. }) = event.verdict() else { continue };
-        event.details = reports.next().flatten().as_ref().map(Details::of).filter(fits);
+        let report = reports.next().flatten();
+        event.details = catch_item(async { report.as_ref().map(Details::of).filter(fits) }).await.unwrap_or_default();
         if event.details.is_none() {
             event.details_url = Some(format!("/v1/submissions/{submission}/results/{generation}"));
         }

@@ -223,7 +223,8 @@ impl DispatcherState {
             );
             (entry, Sent { judge_id, submission, generation, outcome, http_status, took })
         };
-        let request = match self.build_request(&to_send, &entry.key).await {
+        let built = catch_item(self.build_request(&to_send, &entry.key)).await;
+        let request = match built.unwrap_or_else(|panic| Err(format!("building its job {panic}"))) {
             Ok(request) => request,
             Err(why) => return ended(SendOutcome::Refused(why), None, Duration::ZERO),
         };

@@ -13,6 +13,7 @@ use judge_relay_http_client::{HttpClient, NoAddress, RequestError, Resolver, htt
 use judge_relay_protocol::webhook::address::{AddressPolicy, is_public};
 use judge_relay_protocol::webhook::delivery::{DeliveryOutcome, retry_after};
 use judge_relay_store::events::webhooks::WebhookAttempt;
+use judge_relay_supervision::catch_item;
 use standardwebhooks::{HEADER_WEBHOOK_ID, HEADER_WEBHOOK_SIGNATURE, HEADER_WEBHOOK_TIMESTAMP};
 use tokio::time::Instant;
 
@@ -55,7 +56,9 @@ impl Client {
     /// Sends a request once.
     pub async fn send(&self, request: &Request) -> (DeliveryOutcome, WebhookAttempt) {
         let began = Instant::now();
-        let (outcome, attempt) = self.post(request, began).await.unwrap_or_else(|(outcome, error)| {
+        let posted = catch_item(self.post(request, began)).await;
+        let posted = posted.unwrap_or_else(|panic| Err((DeliveryOutcome::NoAnswer, format!("judge-relay {panic}"))));
+        let (outcome, attempt) = posted.unwrap_or_else(|(outcome, error)| {
             let shown: String = visible::line(&error).chars().take(300).collect();
             (outcome, WebhookAttempt { error: Some(shown + &advice(&error)), ..WebhookAttempt::default() })
         });

@@ -20,7 +20,7 @@ use judge_relay_protocol::webhook::TEST_EVENT;
 use judge_relay_protocol::webhook::delivery::DeliveryDecision;
 use judge_relay_store::events::event_log::{self, Payload};
 use judge_relay_store::events::webhooks::sending::{self, Finished, Lease, Sender, SendingEndpoint, Step};
-use judge_relay_supervision::Progress;
+use judge_relay_supervision::{Progress, catch_item};
 use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -68,7 +68,7 @@ impl Periodic for WebhookSender {
             self.unused_until = Instant::now() + POLL_UNUSED;
         }
         while let Some(ended) = self.requests.try_join_next() {
-            // A panic in a request restarts the actor.
+            // The client catches a request's panic, so this one is the actor's.
             let (endpoint, finished) = ended.unwrap_or_else(|error| judge_relay_supervision::crash(error.to_string()));
             self.running.retain(|lease| *lease != finished.lease);
             self.finished.entry(endpoint).or_default().push(finished);
@@ -79,7 +79,8 @@ impl Periodic for WebhookSender {
         for (endpoint, seconds) in schedule {
             let wait = seconds.map_or(POLL, |seconds| Duration::try_from_secs_f64(seconds).unwrap_or_default());
             if wait.is_zero() || self.finished.contains_key(&endpoint) {
-                failure = failure.or(self.step(endpoint).await.err());
+                let stepped = catch_item(self.step(endpoint)).await.unwrap_or_else(|panic| Err(panic.into()));
+                failure = failure.or(stepped.err());
                 rest = Duration::ZERO;
             }
             rest = rest.min(wait);

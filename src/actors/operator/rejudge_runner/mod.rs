@@ -19,6 +19,7 @@ use judge_relay_store::operator::rejudge_batches::{repeats, shadows};
 use judge_relay_supervision::Progress;
 
 use crate::actors::Engine;
+use crate::actors::isolation::caught;
 use crate::actors::periodic::{Periodic, Schedule};
 
 /// The actor's name.
@@ -100,7 +101,7 @@ async fn batches(engine: &Engine, page: u32) -> anyhow::Result<Visit> {
     let mut visit = Visit { has_moved: false, pages: open.iter().map(|batch| batch.pages).max().unwrap_or(1) };
     let mut error = None;
     for batch in open {
-        match step(engine, &batch).await {
+        match caught(step(engine, &batch)).await {
             Ok(has_moved) => visit.has_moved |= has_moved,
             Err(failed) => error = error.or(Some(anyhow::anyhow!("batch {}: {failed}", batch.id))),
         }
@@ -137,12 +138,12 @@ async fn step(engine: &Engine, batch: &OpenBatch) -> Result<bool, StoreError> {
 async fn apply_next(engine: &Engine, batch: &OpenBatch) -> Result<bool, StoreError> {
     let pace = &engine.config.pace;
     let rules = ResultRules { budget: pace.budget, retry: pace.retry, streak_max: pace.streak_max };
-    match shadows::apply_next(&engine.pool, batch.id, &rules, APPLIED_TOGETHER).await {
+    match caught(shadows::apply_next(&engine.pool, batch.id, &rules, APPLIED_TOGETHER)).await {
         Ok(applied) => return Ok(applied.is_some_and(|applied| applied > 0)),
         Err(StoreError::Refused(why)) => log::warn!("{NAME}: batch {}: {why}", batch.id),
         Err(error) => return Err(error),
     }
-    match shadows::apply_next(&engine.pool, batch.id, &rules, 1).await {
+    match caught(shadows::apply_next(&engine.pool, batch.id, &rules, 1)).await {
         Err(StoreError::Refused(why)) => {
             let first = shadows::first_judged(&engine.pool, batch.id).await?;
             fail(&engine.pool, batch.id, &first.map(|id| (id, why.message)).into_iter().collect::<Vec<_>>()).await?;

@@ -6,6 +6,7 @@ use judge_relay_store::events::own_events::replay as own;
 
 use super::NAME;
 use crate::actors::Engine;
+use crate::actors::isolation::caught;
 
 /// Replays looked at in one pass.
 const REPLAYS: i32 = 20;
@@ -23,7 +24,7 @@ const SETTLED_TOGETHER: i32 = 5_000;
 pub(super) async fn pass(engine: &Engine) -> anyhow::Result<bool> {
     let (mut moved, mut error) = (false, None);
     for replay in work::open(&engine.pool, REPLAYS).await? {
-        match step(engine, &replay).await {
+        match caught(step(engine, &replay)).await {
             Ok(has_moved) => moved |= has_moved,
             Err(failed) => error = error.or(Some(anyhow::anyhow!("replay {}: {failed}", replay.id))),
         }

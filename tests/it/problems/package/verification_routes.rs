@@ -1,5 +1,8 @@
 //! Verifications through the routes, and their steps.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_operations::problems::manage;
 use judge_relay_operations::problems::verify::{self, StartVerification};
@@ -67,6 +70,23 @@ async fn concurrent_steps_submit_once_and_a_timeout_cancels() {
     let report = verify::read(session, id).await.unwrap();
     assert!(report.finished && !report.passed && report.solutions.len() == 2, "{report:?}");
     assert_eq!(database.rows("select state from submissions").await, ["cancelled", "cancelled"]);
+}
+
+#[tokio::test]
+async fn a_step_that_panics_ends_its_verification() {
+    /// The pool calls this for each connection. The first two find the verification and its problem.
+    fn panic_in_the_step() -> Arc<str> {
+        static CALLS: AtomicUsize = AtomicUsize::new(0);
+        assert!(CALLS.fetch_add(1, Ordering::Relaxed) != 2, "a bug");
+        Arc::default()
+    }
+    let database = TestDatabase::fresh().await;
+    let session = session(&database);
+    upload(&database, "1\n").await;
+    let id = verify::start(session, "p", StartVerification::default().into()).await.unwrap().id;
+    verify::advance(Session { pool: &database.pool.limited(1, panic_in_the_step), ..session }, id).await.unwrap();
+    let failure = database.row("select failure from verifications where finished_at is not null").await;
+    assert_eq!(failure, "judge-relay panicked: a bug");
 }
 
 #[tokio::test]

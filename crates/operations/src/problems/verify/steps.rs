@@ -9,6 +9,7 @@ use judge_relay_store::delivery::submissions;
 use judge_relay_store::problems::trials::{self, NewTrial};
 use judge_relay_store::problems::verifications::{self, Step, VerificationRow};
 use judge_relay_store::problems::{Version, deletion};
+use judge_relay_supervision::catch_item;
 use uuid::Uuid;
 
 use super::plan::{Entry, Plan, Stage};
@@ -27,7 +28,8 @@ pub async fn advance(session: Session<'_>, id: Uuid) -> Outcome<()> {
         return Ok(());
     }
     let session = Session { tenant: &version.tenant, by: &row.started_by, ..session };
-    let failure = match step(session, &row, &version).await {
+    let stepped = catch_item(step(session, &row, &version)).await;
+    let failure = match stepped.unwrap_or_else(|panic| Err(OperationError::NotNow(format!("judge-relay {panic}")))) {
         Err(OperationError::NotNow(why)) => why,
         Err(OperationError::Store(StoreError::Refused(why))) => why.message,
         Err(OperationError::NotFound(what)) => format!("a {what} that it needs was deleted"),
