@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use chrono::{DateTime, Utc};
+use judge_relay_base::telemetry::METRICS;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -368,6 +369,20 @@ impl ActorHandle {
     /// Whether the process is draining.
     pub fn draining(&self) -> bool {
         self.registry.draining()
+    }
+
+    /// Whether a requested restart waits for the actor's work. An actor without a pass loop must then begin no more.
+    pub fn awaits_restart(&self) -> bool {
+        self.cell.retires()
+    }
+
+    /// Runs a pass, and records its duration and its error in the metrics. A pass loop does this by itself.
+    pub async fn measure<T, E>(&self, pass: impl Future<Output = Result<T, E>>) -> Result<T, E> {
+        let began = Instant::now();
+        let result = pass.await;
+        METRICS.actor_pass_seconds.with_label_values(&[self.name()]).observe(began.elapsed().as_secs_f64());
+        METRICS.actor_pass_errors_total.with_label_values(&[self.name()]).inc_by(result.is_err().into());
+        result
     }
 
     /// Marks work in flight outside the passes. A requested restart waits for it; a crash does not.

@@ -129,7 +129,7 @@ impl PassLoop {
                 woken.as_mut().enable();
             }
             let began = Instant::now();
-            let result = self.limited(&mut pass).await;
+            let result = handle.measure(self.limited(&mut pass)).await;
             let pause = self.settle(result, began);
             drop(running);
             self.pause(pause, woken).await;

@@ -6,8 +6,8 @@ use std::sync::LazyLock;
 
 use judge_relay_protocol::Destination;
 use prometheus::{
-    Encoder, Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
-    Registry, TextEncoder,
+    Encoder, Gauge, GaugeVec, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec,
+    Opts, Registry, TextEncoder,
 };
 
 /// All metrics of the process.
@@ -198,6 +198,10 @@ metrics! {
     actor_up: IntGaugeVec ["actor"],
     /// Seconds since an actor's last pass ended.
     actor_last_pass_seconds: GaugeVec ["actor"],
+    /// Seconds that an actor's pass took.
+    actor_pass_seconds: HistogramVec ["actor"],
+    /// Passes of an actor that ended with an error or timed out.
+    actor_pass_errors_total: IntCounterVec ["actor"],
     /// 1 if the last collection of table and stream gauges succeeded. Gauges that could not be collected are absent.
     collector_up: IntGauge,
     /// Failed gauge collections, by source.
@@ -248,6 +252,12 @@ impl Made for Histogram {
     fn make(registry: &Registry, name: &str, help: &str, _: &[&str]) -> Self {
         let opts = HistogramOpts::new(name, help).buckets(SECONDS.to_vec());
         registered(registry, Histogram::with_opts(opts))
+    }
+}
+
+impl Made for HistogramVec {
+    fn make(registry: &Registry, name: &str, help: &str, labels: &[&str]) -> Self {
+        registered(registry, HistogramVec::new(HistogramOpts::new(name, help).buckets(SECONDS.to_vec()), labels))
     }
 }
 
