@@ -97,8 +97,10 @@ spec:
             - { name: BASE_URL, value: "http://judge-relay.$(POD_NAMESPACE).svc:8080" }
             - { name: JUDGE_RELAY_DATABASE_CONNECTIONS, value: "20" }
             - { name: JUDGE_RELAY_LISTEN, value: "[::]:8080" }
+            - { name: JUDGE_RELAY_PROBE_LISTEN, value: "[::]:8081" }
           ports:
             - { name: http, containerPort: 8080 }
+            - { name: probes, containerPort: 8081 }
           resources:
             limits:
               memory: 2097Mi
@@ -115,18 +117,18 @@ spec:
               exec: { command: [sleep, "5"] }
           # Not /readyz: a restart does not help a replica that waits for PostgreSQL or migrates it.
           startupProbe:
-            httpGet: { path: /healthz, port: http }
+            httpGet: { path: /healthz, port: probes }
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 30
           readinessProbe:
-            httpGet: { path: /readyz, port: http }
+            httpGet: { path: /readyz, port: probes }
             periodSeconds: 3
             timeoutSeconds: 2
             failureThreshold: 2
           # Only for a process that no longer answers. It restarts its own actors, and exits if that does not help.
           livenessProbe:
-            httpGet: { path: /healthz, port: http }
+            httpGet: { path: /healthz, port: probes }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3

@@ -16,6 +16,8 @@ mod manual;
 mod packaging;
 #[path = "tidy/pages.rs"]
 mod pages;
+#[path = "tidy/panics.rs"]
+mod panics;
 #[path = "tidy/reference/mod.rs"]
 mod reference;
 #[path = "tidy/sql.rs"]
@@ -176,22 +178,37 @@ fn every_module_says_what_it_is() {
     assert_none(&silent.map(|(path, _)| format!("{path} does not begin with //!")).collect::<Vec<_>>());
 }
 
+/// The main file of an actor.
+struct ActorFile {
+    module: String,
+    path: String,
+    text: String,
+}
+
+fn actor_files() -> Vec<ActorFile> {
+    let of_api = sources("crates/api/src/shared").into_iter().filter(|(_, text)| text.contains("Policy::new("));
+    let as_actor = |(path, text): (String, String)| {
+        let file = path.replace("crates/judger/src/actors/", "judger/").replace("crates/api/src/", "");
+        let file = file.trim_start_matches("src/actors/").trim_end_matches(".rs").trim_end_matches("/mod");
+        // An actor is `group/name.rs` or `group/name/mod.rs`; the other files in its directory are its parts.
+        let [_group, module] = file.split('/').collect::<Vec<_>>()[..] else { return None };
+        Some(ActorFile { module: module.to_owned(), path, text })
+    };
+    sources("src/actors crates/judger/src/actors").into_iter().chain(of_api).filter_map(as_actor).collect()
+}
+
 #[test]
 fn every_actor_says_what_happens_when_it_dies_and_has_its_place_in_the_book() {
     let book = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("actors.md")).ok();
     let headings: Vec<&str> = book.iter().flat_map(|book| book.lines()).filter(|line| line.starts_with('#')).collect();
     let mut problems = Vec::new();
     let mut actors = Vec::new();
-    for (path, text) in sources("src/actors crates/judger/src/actors") {
-        let file = path.replace("crates/judger/src/actors/", "judger/");
-        let file = file.trim_start_matches("src/actors/").trim_end_matches(".rs").trim_end_matches("/mod");
-        // An actor is `group/name.rs` or `group/name/mod.rs`; the other files in its directory are its parts.
-        let [_group, file] = file.split('/').collect::<Vec<_>>()[..] else { continue };
+    for ActorFile { module, path, text } in actor_files() {
         let header: Vec<&str> = text.lines().take_while(|line| line.starts_with("//!")).collect();
         let missing = HEADER.iter().filter(|start| header.iter().filter(|line| line.starts_with(**start)).count() != 1);
         problems.extend(missing.map(|start| format!("{path} has no single line \"{start}…\"")));
         let name = text.strip_prefix("//! ").and_then(|text| text.split_once(':')).map_or("", |(name, _)| name);
-        if name.to_lowercase() != file.replace('_', "") {
+        if name.to_lowercase() != module.replace('_', "") {
             problems.push(format!("{path} begins with the name {name:?}"));
         }
         actors.push(name.to_owned());

@@ -4,6 +4,7 @@ pub mod callback_endpoint;
 pub mod check;
 mod copy_decision;
 pub mod pools;
+mod probes;
 mod startup;
 mod store_warnings;
 
@@ -13,7 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actix_rt::{Arbiter, ArbiterHandle};
+use actix_rt::Arbiter;
 use actix_web::dev::ServerHandle;
 use actix_web::{App as WebApp, HttpServer, web};
 use anyhow::Context as _;
@@ -47,13 +48,11 @@ pub struct App {
     engine: Arc<Engine>,
     registry: Registry,
     pools: Pools,
-    edge_streams: Streams,
     listener: TcpListener,
     verifier: actix::Addr<CallbackVerifier>,
-    /// The thread of the API's owners of shared work. Like the actors' threads, it outlives the HTTP server.
-    intake_thread: ArbiterHandle,
+    api: web::Data<Api>,
     open_files: OpenFiles,
-    _watchdog: Watchdog,
+    watchdog: Arc<Watchdog>,
 }
 
 impl App {
@@ -69,24 +68,14 @@ impl App {
         let pools = Pools::new(&config)?;
         let engine =
             Arc::new(Engine::new(Arc::clone(&config), pools.engine.clone(), streams(&config, 4)?, Uuid::new_v4()));
-        let edge_streams = streams(&config, 2)?;
         startup::hold(&engine, &registry);
         let verifier = crate::actors::start::all(&engine, pools.heartbeat.clone(), &registry, &watchdog)?;
         let intake_thread = Arbiter::new().handle();
         watchdog.watch("intake", &intake_thread);
         let open_files = OpenFiles::raise(&config.access);
-        Ok(App {
-            config,
-            engine,
-            registry,
-            pools,
-            edge_streams,
-            listener,
-            verifier,
-            intake_thread,
-            open_files,
-            _watchdog: watchdog,
-        })
+        let options = api_options(&engine, pools.edge.clone(), &registry, open_files)?;
+        let api = web::Data::new(Api::new(options, &intake_thread)?);
+        Ok(App { config, engine, registry, pools, listener, verifier, api, open_files, watchdog: Arc::new(watchdog) })
     }
 
     /// The address that the server listens on.
@@ -99,10 +88,18 @@ impl App {
         self.registry.clone()
     }
 
-    /// Runs until `shutdown` completes, then drains. Intake stops at once; callbacks are accepted until the end.
+    /// Runs until `shutdown` completes, then drains. Submissions and callbacks are accepted until the end.
     pub async fn run(self, shutdown: impl Future<Output = ()>) -> anyhow::Result<()> {
-        let api = self.api();
-        let server = self.server(api.clone())?;
+        let Some(address) = &self.config.probe_listen else { return self.serve(shutdown).await };
+        let probes = probes::server(address, self.api.clone())?;
+        tokio::select! {
+            ended = self.serve(shutdown) => ended,
+            ended = probes => ended.context("the HTTP server for probes failed"),
+        }
+    }
+
+    async fn serve(&self, shutdown: impl Future<Output = ()>) -> anyhow::Result<()> {
+        let server = self.server(self.api.clone())?;
         let handle = server.handle();
         let serving = async { server.await.context("the HTTP server failed") };
         tokio::pin!(serving);
@@ -119,7 +116,7 @@ impl App {
         }
         log::info!("draining");
         // Keep polling the server: dropping it would refuse the callbacks of jobs in flight.
-        let ((), ended) = tokio::join!(self.drain_and_leave(handle, &api), serving);
+        let ((), ended) = tokio::join!(self.drain_and_leave(handle, &self.api), serving);
         ended
     }
 
@@ -148,36 +145,16 @@ impl App {
         }
     }
 
-    fn api(&self) -> web::Data<Api> {
-        let engine = Arc::clone(&self.engine);
-        let options = ApiOptions {
-            pool: self.pools.edge.clone(),
-            streams: self.edge_streams.clone(),
-            registry: self.registry.clone(),
-            admin_token_hashes: self.config.admin_token_hashes.clone(),
-            admin_tenant: self.config.admin_tenant.clone(),
-            wake: Arc::new(move || engine.addresses.poller.wake()),
-            has_backlog: Arc::clone(&self.engine.has_backlog),
-            health: Arc::clone(&self.engine.health),
-            metrics: metrics(self.registry.clone()),
-            body_limits: judge_relay_api::BodyLimits::default(),
-            store_limit: judge_relay_api::STORE_LIMIT * self.config.store_timeout_factor,
-            secure_cookies: self.config.secure_cookies,
-            access: self.config.access.clone(),
-            events: judge_relay_api::EventOptions {
-                config: self.open_files.fit(self.config.events),
-                keys: self.config.callbacks.keys.clone(),
-                logged: Arc::clone(&self.engine.logged),
-            },
-        };
-        web::Data::new(Api::new(options, &self.intake_thread))
-    }
-
     fn server(&self, api: web::Data<Api>) -> anyhow::Result<actix_web::dev::Server> {
         let endpoint = web::Data::new(CallbackEndpoint::new(Arc::clone(&self.config), self.verifier.clone()));
         let panels = web::Data::new(judge_relay_dashboard::Panels::default());
         let for_connections = api.clone();
+        let watchdog = Arc::downgrade(&self.watchdog);
         let server = HttpServer::new(move || {
+            // This runs on each worker's thread. A probe at the second port would not notice that one is stuck.
+            if let Some((watchdog, worker)) = watchdog.upgrade().zip(Arbiter::try_current()) {
+                watchdog.watch("http", &worker);
+            }
             let (api, endpoint, panels) = (api.clone(), endpoint.clone(), panels.clone());
             WebApp::new()
                 .wrap(actix_web::middleware::from_fn(judge_relay_api::limit_anonymous))
@@ -205,6 +182,37 @@ impl App {
     }
 }
 
+fn api_options(
+    engine: &Arc<Engine>,
+    pool: Pool,
+    registry: &Registry,
+    open_files: OpenFiles,
+) -> anyhow::Result<ApiOptions> {
+    let config = &engine.config;
+    let woken = Arc::clone(engine);
+    Ok(ApiOptions {
+        pool,
+        streams: streams(config, 2)?,
+        hang_after: config.hang_after,
+        registry: registry.clone(),
+        admin_token_hashes: config.admin_token_hashes.clone(),
+        admin_tenant: config.admin_tenant.clone(),
+        wake: Arc::new(move || woken.addresses.poller.wake()),
+        has_backlog: Arc::clone(&engine.has_backlog),
+        health: Arc::clone(&engine.health),
+        metrics: metrics(registry.clone()),
+        body_limits: judge_relay_api::BodyLimits::default(),
+        store_limit: judge_relay_api::STORE_LIMIT * config.store_timeout_factor,
+        secure_cookies: config.secure_cookies,
+        access: config.access.clone(),
+        events: judge_relay_api::EventOptions {
+            config: open_files.fit(config.events),
+            keys: config.callbacks.keys.clone(),
+            logged: Arc::clone(&engine.logged),
+        },
+    })
+}
+
 fn streams(config: &Config, size: u32) -> anyhow::Result<Streams> {
     let connect_limit = Duration::from_secs(1) * config.store_timeout_factor;
     let response_limit = Duration::from_secs(2) * config.store_timeout_factor;
@@ -217,7 +225,7 @@ fn last_quarter(config: &Config) -> Duration {
     config.pace.drain / 4
 }
 
-/// Stops all intake and finishes the work in flight, within three quarters of the drain timeout.
+/// Stops all passes and finishes the work in flight, within three quarters of the drain timeout.
 async fn finish_work_in_flight(config: &Config, engine: &Engine, heartbeat: &Pool, registry: &Registry) {
     registry.drain();
     let finished = async {
@@ -297,6 +305,9 @@ fn metrics(registry: Registry) -> Arc<dyn Fn() -> String + Send + Sync> {
                 .actor_restarts
                 .with_label_values(&[&actor.name])
                 .set(i64::try_from(actor.restarts).unwrap_or(i64::MAX));
+            if let Some(pass) = &actor.last_pass {
+                METRICS.actor_last_pass_seconds.with_label_values(&[&actor.name]).set(pass.age_ms as f64 / 1e3);
+            }
         }
         METRICS.render()
     })

@@ -16,7 +16,7 @@ use judge_relay_store::operator::tokens::Token;
 use subtle::ConstantTimeEq;
 
 use super::limits::{connections, party};
-use super::shared::reads::TokenHistory;
+use super::shared::shared_reader::TokenHistory;
 use super::{Api, ApiError};
 
 /// How long a valid token is cached, and so how long other replicas may accept it after it was revoked.

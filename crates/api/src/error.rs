@@ -79,6 +79,10 @@ pub enum ApiError {
     StoreUnavailable,
     /// 503: more requests wait for PostgreSQL than can be served. This one was not sent.
     Overloaded,
+    /// 503: like `Overloaded`, for a batch. A smaller one may get in.
+    BatchOverloaded,
+    /// 503: like `StoreUnavailable`, for a batch. A smaller one may be stored in time.
+    BatchUnanswered,
     /// 503: the replica is close to its limit on open files.
     TooManyConnections,
     /// 503: the budget for request bodies is used up.
@@ -153,6 +157,8 @@ impl ApiError {
             ApiError::StoreUnavailable
             | ApiError::StreamsUnavailable
             | ApiError::Overloaded
+            | ApiError::BatchOverloaded
+            | ApiError::BatchUnanswered
             | ApiError::TooManyConnections
             | ApiError::Busy
             | ApiError::TooManyUploads
@@ -200,7 +206,9 @@ impl ApiError {
                 ("too-many-waits", "Too many requests are waiting")
             }
             ApiError::TooManyReports => ("busy", "Too many reports are waiting"),
-            ApiError::Overloaded | ApiError::TooManyConnections => ("busy", "This replica is overloaded"),
+            ApiError::Overloaded | ApiError::BatchOverloaded | ApiError::TooManyConnections => {
+                ("busy", "This replica is overloaded")
+            }
             ApiError::TooManyRuns => ("too-many-runs", "Too many runs are waiting"),
             ApiError::ShuttingDown => ("shutting-down", "This replica is shutting down"),
             ApiError::BodyTooSlow => ("body-too-slow", "The body did not arrive in time"),
@@ -214,7 +222,9 @@ impl ApiError {
             ApiError::Compressed => ("compressed-body", "Compressed bodies are not accepted"),
             ApiError::NotJson => ("not-json", "The body must be declared as JSON"),
             ApiError::Invalid(_) => ("invalid-request", "The request breaks rules"),
-            ApiError::StoreUnavailable => ("store-unavailable", "PostgreSQL does not answer"),
+            ApiError::StoreUnavailable | ApiError::BatchUnanswered => {
+                ("store-unavailable", "PostgreSQL does not answer")
+            }
             ApiError::StreamsUnavailable => ("streams-unavailable", "Redis does not answer"),
             ApiError::Internal => ("internal", "The service failed"),
         }
@@ -247,6 +257,10 @@ impl ApiError {
             ApiError::Overloaded | ApiError::TooManyConnections => format!(
                 "Send the same request again in {RETRY_AFTER_SECONDS} seconds. If this happens often, send fewer \
                  requests; the status tells the operator what else helps."
+            ),
+            ApiError::BatchOverloaded | ApiError::BatchUnanswered => format!(
+                "PostgreSQL cannot store this batch in time now. Send its items again in {RETRY_AFTER_SECONDS} \
+                 seconds, in smaller batches; an item with the same idempotency key is never stored twice."
             ),
             ApiError::ShuttingDown => "Send the request again on a new connection.".to_owned(),
             ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),

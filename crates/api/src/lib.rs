@@ -53,15 +53,16 @@ use judge_relay_operations::Session;
 use judge_relay_operations::delivery::languages::LanguageNames;
 use judge_relay_store::{Pool, StoreError, StoreResult};
 use judge_relay_stream::Streams;
-use judge_relay_supervision::Registry;
+use judge_relay_supervision::{PolicyError, Registry};
 pub use limits::connections::{Connections, limit_anonymous};
 pub use limits::open_files::OpenFiles;
 use limits::read_queue::ReadQueue;
 pub use openapi::{CALLBACK_PATHS, document};
 use pools::ApiPools;
-pub use routes::{Endpoint, configure, endpoints};
+pub use routes::{Endpoint, configure, configure_probes, endpoints};
+pub use shared::actor::ActorLoops;
 pub use shared::intake::{Intake, Written};
-use shared::reads::SharedReads;
+use shared::shared_reader::SharedReads;
 pub use waits::EventOptions;
 
 /// The longest wait for one call of the store. Shared work may also wait this long in its queue.
@@ -75,6 +76,8 @@ pub struct ApiOptions {
     pub streams: Streams,
     /// The actors, for health and status.
     pub registry: Registry,
+    /// An actor of the API that makes no progress for this long is restarted.
+    pub hang_after: Duration,
     /// SHA-256 of the environment's administrator token, and of the one that it replaces.
     pub admin_token_hashes: Vec<[u8; 32]>,
     /// The tenant that this token acts for unless it names another.
@@ -158,15 +161,17 @@ impl fmt::Debug for Api {
 }
 
 impl Api {
-    /// Creates the API, which connects on first use. The owners of shared work run on `thread` until it is dropped.
-    pub fn new(options: ApiOptions, thread: &ArbiterHandle) -> Api {
+    /// Creates the API, which connects on first use. Its actors run on `thread` until that ends.
+    pub fn new(options: ApiOptions, thread: &ArbiterHandle) -> Result<Api, PolicyError> {
         let connections = options.pool.size();
         let pools = ApiPools::new(&options.pool);
-        Api {
+        let mut intake = Intake::actor();
+        let mut reader = SharedReads::actor();
+        let api = Api {
             health: options.health,
-            shared_reads: SharedReads::start(&pools, options.store_limit, thread),
-            intake: Intake::start(pools.intake, options.has_backlog, options.store_limit, thread),
-            refusals: refusals::RefusalLog::start(thread),
+            shared_reads: SharedReads::new(&pools, options.store_limit, &mut intake, &mut reader),
+            intake: Intake::new(pools.intake, options.has_backlog, options.store_limit, &mut intake),
+            refusals: refusals::RefusalLog::new(&mut intake),
             pool: pools.others,
             verdict_pool: pools.verdicts,
             download_pool: pools.downloads,
@@ -191,7 +196,10 @@ impl Api {
             events: options.events,
             waits: waits::Waits::new(connections),
             in_flight: in_flight::InFlight::default(),
-        }
+        };
+        intake.start(thread, &api.registry, options.hang_after)?;
+        reader.start(thread, &api.registry, options.hang_after)?;
+        Ok(api)
     }
 
     /// Lets the waits of an accepted connection end when its client leaves; for `HttpServer::on_connect`.

@@ -24,7 +24,7 @@ use super::error::ApiError;
 use super::limits::connections;
 use super::limits::read_queue::unless_shutdown;
 use super::query::{QueryString, query};
-use super::shared::reads::ReadFor;
+use super::shared::shared_reader::ReadFor;
 use super::waits::{Outcome, Seen, WaitPermit};
 
 /// How long a signed URL is valid, by the database's clock.

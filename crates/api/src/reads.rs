@@ -26,7 +26,7 @@ use super::live_status::wait_for_change;
 use super::openapi_routes::WAIT_REFUSED;
 use super::query::{QueryString, query};
 use super::report::{self, Excerpt, ReportedCase};
-use super::shared::reads::ReadFor;
+use super::shared::shared_reader::ReadFor;
 use super::waits::SECONDS_MAX;
 
 /// The URL of a submission.

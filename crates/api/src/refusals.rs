@@ -8,7 +8,6 @@ use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use actix_rt::ArbiterHandle;
 use actix_web::body::MessageBody;
 use actix_web::dev::{ServiceRequest, ServiceResponse};
 use actix_web::http::{Method, StatusCode};
@@ -21,7 +20,7 @@ use judge_relay_store::StoreError;
 use tokio::sync::Notify;
 
 use super::limits::{lock, party};
-use super::shared::owner::Task;
+use super::shared::actor::ActorLoops;
 use super::{Api, ApiError};
 
 /// The log has at most one line for each kind and cause in this time.
@@ -111,7 +110,6 @@ pub(super) async fn watch<Body: MessageBody>(
 /// Counts the answers 503, and sums them up in the log. A line for each would add to the overload.
 pub(super) struct RefusalLog {
     unlogged: Arc<Unlogged>,
-    _task: Task,
 }
 
 #[derive(Default)]
@@ -127,10 +125,11 @@ struct Sum {
 }
 
 impl RefusalLog {
-    pub(super) fn start(thread: &ArbiterHandle) -> RefusalLog {
+    pub(super) fn new(actor: &mut ActorLoops) -> RefusalLog {
         let unlogged = Arc::new(Unlogged::default());
         let logged = Arc::clone(&unlogged);
-        RefusalLog { unlogged, _task: Task::start("the log of refusals", thread, async move || logged.log().await) }
+        actor.add(async move |_| logged.log().await);
+        RefusalLog { unlogged }
     }
 
     fn count(&self, kind: RequestKind, fault: &StoreFault) {

@@ -189,6 +189,14 @@ pub fn configure(config: &mut web::ServiceConfig, api: web::Data<Api>) {
     config.default_service(web::to(no_such_route));
 }
 
+/// Mounts only `/healthz` and `/readyz`.
+pub fn configure_probes(config: &mut web::ServiceConfig, api: web::Data<Api>) {
+    config.app_data(api);
+    for endpoint in endpoints().iter().filter(|endpoint| ["/healthz", "/readyz"].contains(&&*endpoint.path)) {
+        config.service(resource(&[endpoint]));
+    }
+}
+
 /// Mounts the API's routes.
 pub fn mount(config: &mut web::ServiceConfig) {
     let endpoints = endpoints();

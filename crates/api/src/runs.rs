@@ -12,7 +12,7 @@ use super::call::{Call, Reply, Submit};
 use super::error::ApiError;
 use super::openapi_routes::WAIT_REFUSED;
 use super::query::{QueryString, query};
-use super::shared::reads::ReadFor;
+use super::shared::shared_reader::ReadFor;
 use super::waits::{Outcome, SECONDS_MAX, Seen, WaitPermit};
 
 query! {

@@ -16,8 +16,8 @@ use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
+use judge_relay_store::OrUnknown;
 use judge_relay_store::delivery::submissions::{Mode, NewSubmission, Submitted, tenant_problem};
-use judge_relay_store::{OrUnknown, StoreError};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -108,7 +108,6 @@ enum Outcome {
 )]
 pub async fn submit(call: Call<Submit>, body: web::Payload) -> Reply {
     let body = read_json(&call.request, body, call.api.body_limits.single).await?;
-    refuse_early(&call)?;
     let lanes = call.api.lane_names().await?;
     let checked = submission_body::single(&body, required_key(&call.request), &lanes);
     let mut outcomes = counted(store(&call.api, call.tenant(), vec![checked], |_| "$".to_owned()).await)?;
@@ -132,21 +131,11 @@ pub async fn submit(call: Call<Submit>, body: web::Payload) -> Reply {
 )]
 pub async fn submit_batch(call: Call<Submit>, body: web::Payload) -> Reply {
     let body = read_json(&call.request, body, call.api.body_limits.batch).await?;
-    refuse_early(&call)?;
     let lanes = call.api.lane_names().await?;
     let checked = submission_body::batch(&body, &lanes).map_err(ApiError::Invalid)?;
     let outcomes = counted(store(&call.api, call.tenant(), checked, |at| format!("$.items[{at}]")).await)?;
     let items = outcomes.into_iter().map(item_answer).collect();
     Ok(HttpResponse::Ok().json(BatchAnswer { items }))
-}
-
-/// Spares an overloaded replica the validation of what it would not write.
-fn refuse_early(call: &Call<Submit>) -> Result<(), ApiError> {
-    if call.api.intake.has_room(call.tenant()) {
-        Ok(())
-    } else {
-        counted(Err(StoreError::overloaded().into())).map(drop)
-    }
 }
 
 /// Counts each answer by its kind.
@@ -228,7 +217,11 @@ async fn store(
         return Ok(planned.into_iter().filter_map(Result::err).map(Outcome::Invalid).collect());
     }
     KillPoint::Checked.pass();
-    let written = api.intake.submit(tenant, distinct.clone()).await?;
+    let written = api.intake.submit(tenant, &distinct).await.map_err(|error| match error.into() {
+        ApiError::Overloaded if distinct.len() > 1 => ApiError::BatchOverloaded,
+        ApiError::StoreUnavailable if distinct.len() > 1 => ApiError::BatchUnanswered,
+        other => other,
+    })?;
     KillPoint::Submitted.pass();
     if written.iter().any(|one| matches!(one.submitted, Submitted::New | Submitted::Shadow(_))) {
         (api.wake)();

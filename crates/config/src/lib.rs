@@ -41,6 +41,8 @@ pub const EXIT_CONFIGURATION: i32 = 64;
 pub struct Config {
     /// Where the HTTP server listens, `host:port`.
     pub listen: String,
+    /// Where a second server answers only the health checks.
+    pub probe_listen: Option<String>,
     /// PostgreSQL.
     pub database_url: Secret,
     /// Maximum number of this process's connections to PostgreSQL.
@@ -209,6 +211,7 @@ impl Config {
         }
         let config = Config {
             listen: reader.text("JUDGE_RELAY_LISTEN"),
+            probe_listen: Some(reader.text("JUDGE_RELAY_PROBE_LISTEN")).filter(|address| !address.is_empty()),
             database_url: Secret(DATABASE_URL.read(&mut reader)),
             database_connections: reader.number("JUDGE_RELAY_DATABASE_CONNECTIONS", crate::CONNECTIONS_MIN, 1_000),
             redis_url: Secret(REDIS_URL.read(&mut reader)),

@@ -119,6 +119,11 @@ const HTTP_SERVER: &[Variable] = &[
         "largest cases and compiler message that an event includes; larger ones become a link",
     ),
     optional("JUDGE_RELAY_LISTEN", "0.0.0.0:8080", "address of the HTTP server; [::]:8080 takes IPv6 and IPv4"),
+    optional(
+        "JUDGE_RELAY_PROBE_LISTEN",
+        "",
+        "a second address for /healthz and /readyz, where they wait behind no other request",
+    ),
     optional("JUDGE_RELAY_HTTP_WORKERS", "2", "threads of the HTTP server"),
     optional("JUDGE_RELAY_CALLBACK_CONCURRENCY", "512", "callbacks being read or applied at once"),
     optional("JUDGE_RELAY_CALLBACK_BYTES", "134217728", "bytes of callback bodies being held at once"),

@@ -20,7 +20,7 @@ use crate::http::{request, submission};
 
 /// The API over a pool, as each process has it. It knows no token and no lane yet, so that each sweep asks for them, too.
 pub(super) fn api(pool: &Pool, store_limit: Duration) -> web::Data<Api> {
-    web::Data::new(Api::new(api_options(pool, store_limit), &actix::Arbiter::current()))
+    web::Data::new(Api::new(api_options(pool, store_limit), &actix::Arbiter::current()).expect("an API"))
 }
 
 /// Who calls: a token that has to be looked up.

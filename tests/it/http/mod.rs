@@ -12,7 +12,7 @@ mod dead_letters;
 mod encodings;
 mod enqueue;
 mod intake;
-mod intake_owner;
+mod intake_actor;
 mod journeys;
 mod lanes;
 mod lists;

@@ -4,14 +4,16 @@ use std::cell::Cell;
 use std::time::Instant;
 
 use futures_util::future::join_all;
+use judge_relay_lab::ports::free_port;
 use judge_relay_lab::variables::ADMIN_TOKEN;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::database::until;
 use crate::harness::process::PRODUCTION_TIMEOUTS;
 use crate::harness::socket::Socket;
 use crate::harness::wait::until_contains;
+use crate::http::with;
 
 const SLOW_INSERTS: &str = "
     create function slow() returns trigger language plpgsql as 'begin perform pg_sleep(0.02); return new; end';
@@ -61,6 +63,28 @@ async fn refused_submissions_are_reported_in_sum() {
     // One line in 10 s for each cause: the overload, and statements that time out.
     let lines_max = 2 * (began.elapsed().as_secs() / 10 + 1);
     assert!(log.matches("submissions answered with 503").count() as u64 <= lines_max, "{log}");
+}
+
+#[actix::test]
+async fn a_batch_that_takes_too_long_is_told_to_be_smaller() {
+    let service = TestApp::builder().variables(&[PRODUCTION_TIMEOUTS]).serve().await;
+    service.database.execute(SLOW_INSERTS).await;
+    let items: Vec<Value> = (0..200).map(|key| with("/idempotency_key", json!(key.to_string()))).collect();
+    let answer = service.act(ADMIN_TOKEN, "/v1/submissions:batch", &json!({ "items": items })).await;
+    assert!(answer.problem(503)["detail"].as_str().unwrap().contains("in smaller batches"), "{answer:?}");
+    assert_eq!(service.database.row("select count(*) from submissions").await, "0");
+    until_metric(&service, "actor_pass_errors_total{actor=\"Intake\"} 1\n").await;
+    until_metric(&service, "actor_pass_seconds_count{actor=\"Heartbeat\"}").await;
+    until_metric(&service, "actor_last_pass_seconds{actor=\"Heartbeat\"}").await;
+}
+
+#[actix::test]
+async fn the_port_for_probes_serves_nothing_else() {
+    let address = format!("127.0.0.1:{}", free_port().unwrap());
+    let service = TestApp::builder().variable("JUDGE_RELAY_PROBE_LISTEN", &address).serve().await;
+    for (path, status) in [("healthz", 200), ("readyz", 200), ("metrics", 404), ("v1/status", 404)] {
+        assert_eq!(service.get(&format!("http://{address}/{path}"), ADMIN_TOKEN).await.status, status, "{path}");
+    }
 }
 
 /// Opens waits of a tenant until this many are open in all.

@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use actix_rt::ArbiterHandle;
 use judge_relay_store::StoreResult;
 use tokio::time::{Instant, timeout};
 
+use super::actor::ActorLoops;
 use super::lookup::{Batches, Lookup};
 use crate::limits::lock;
 
@@ -16,7 +16,7 @@ const USABLE_FOR: Duration = Duration::from_secs(10);
 /// A caller that has a stale value waits for the refresh for this fraction of its limit.
 const STALE_WAIT_DIVISOR: u32 = 20;
 
-/// The value with the time of its read, and the owner of its refresh.
+/// The value with the time of its read, and the queue for its refresh.
 pub(super) struct Recent<T> {
     last: Arc<Mutex<Option<(Instant, T)>>>,
     refresh: Lookup<(), T>,
@@ -24,10 +24,9 @@ pub(super) struct Recent<T> {
 
 impl<T: Clone + Send + 'static> Recent<T> {
     /// `read` needs a time limit of its own.
-    pub(super) fn start(
-        name: &'static str,
-        thread: &ArbiterHandle,
-        read: impl AsyncFn() -> StoreResult<T> + Send + 'static,
+    pub(super) fn new(
+        actor: &mut ActorLoops,
+        read: impl AsyncFn() -> StoreResult<T> + Send + Sync + 'static,
     ) -> Recent<T> {
         let last = Arc::new(Mutex::new(None));
         let stored = Arc::clone(&last);
@@ -40,7 +39,7 @@ impl<T: Clone + Send + 'static> Recent<T> {
             *lock(&stored) = Some((Instant::now(), value.clone()));
             Ok(vec![value])
         };
-        Recent { last, refresh: Lookup::start(name, thread, Batches { at_once: 1, callers: usize::MAX }, refresh) }
+        Recent { last, refresh: Lookup::new(actor, Batches { at_once: 1, callers: usize::MAX }, refresh) }
     }
 
     pub(super) async fn get(&self, party: &str, limit: Duration) -> StoreResult<T> {
@@ -61,11 +60,11 @@ fn younger_than<T: Clone>(last: &Mutex<Option<(Instant, T)>>, age: Duration) -> 
 mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    use actix_rt::Arbiter;
     use futures_util::future::join_all;
     use tokio::time::{pause, sleep};
 
     use super::*;
+    use crate::shared::shared_reader::SharedReads;
 
     const LIMIT: Duration = Duration::from_secs(2);
     const READ_TAKES: Duration = Duration::from_millis(500);
@@ -78,7 +77,9 @@ mod tests {
             sleep(READ_TAKES).await;
             Ok(reads.fetch_add(1, Ordering::Relaxed) + 1)
         };
-        let recent = Recent::start("counting", &Arbiter::current(), count);
+        let mut actor = SharedReads::actor();
+        let recent = Recent::new(&mut actor, count);
+        actor.start_here();
         let get = async || recent.get("a", LIMIT).await.unwrap();
         assert_eq!(join_all([get(), get()]).await, [1, 1]);
         sleep(FRESH_FOR).await;

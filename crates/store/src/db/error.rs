@@ -90,7 +90,7 @@ impl StoreError {
             Refusal::Overloaded => StoreError::overloaded(),
             Refusal::Stalled => StoreError::no_answer(limit),
             Refusal::Abandoned => {
-                let message = "the task that sent the statement has crashed".to_owned();
+                let message = "the actor that sent the statement has crashed".to_owned();
                 StoreError::Unavailable { cause: HealthCause::Internal, message }
             }
         }

@@ -1,4 +1,4 @@
-//! The routes and the pages on a real server, without actors and without a judge.
+//! The routes and the pages on a real server, with only the API's own actors, and without a judge.
 
 use std::net::TcpListener;
 use std::sync::Arc;
@@ -85,6 +85,7 @@ pub fn api_options(pool: &Pool, store_limit: Duration) -> ApiOptions {
         // Port 1 is never served.
         streams: streams("redis://127.0.0.1:1", "none".to_owned(), store_limit),
         registry: Registry::new(|_, _| {}),
+        hang_after: STORE_LIMIT,
         admin_token_hashes: vec![hash_of(ADMIN), hash_of(OLD_ADMIN)],
         admin_tenant: "judge".to_owned(),
         has_backlog: Arc::default(),
@@ -108,7 +109,8 @@ fn serve(listener: TcpListener, options: ApiOptions) -> ServerHandle {
     let (sender, receiver) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
         actix_web::rt::System::new().block_on(async move {
-            let api = web::Data::new(Api::new(options, &actix::Arbiter::current()));
+            let api = web::Data::new(Api::new(options, &actix::Arbiter::current()).expect("an API"));
+            api.registry.until(|registry| registry.snapshot().iter().all(|actor| actor.turns > 0)).await;
             let panels = web::Data::new(judge_relay_dashboard::Panels::default());
             let app = move || {
                 App::new()

@@ -3,21 +3,20 @@
 //! A lone caller never waits. Callers that arrive during a statement share the next one. A further statement runs beside
 //! it if many callers wait, or one waits for long: the first is then blocked by a lock or a slow disk.
 //!
-//! The *window* bounds the rows of all statements in flight. It follows PostgreSQL's speed, so that a statement ends
-//! well within its time limit. One that times out is work without an answer, which is what makes an overload collapse.
+//! The statements in flight divide the [window](super::window) among them. A batch request is committed as a whole, so it
+//! may exceed its part, or even the window. Small requests are then stored beside it.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::shared::owner::WAKE_EVERY;
+use super::window::{WINDOW_MIN, Window};
+use crate::shared::mailbox::WAKE_EVERY;
 
 /// The most submissions that share a statement. One batch request may have more.
 const ROWS_MAX: usize = 128;
-const WINDOW_MIN: usize = 8;
-const WINDOW_AT_START: usize = 2 * ROWS_MAX;
-/// Four of the largest batch requests.
-const WINDOW_MAX: usize = 2_000;
+/// For this many time limits after a batch has timed out, others of its size are not tried.
+const REFUSE_FOR_LIMITS: u32 = 6;
 
 /// How long callers wait in order to share a statement.
 struct Batching {
@@ -58,8 +57,24 @@ pub(super) struct Next {
 /// A statement in flight.
 pub(super) struct Statement {
     rows: usize,
-    /// Of all statements when this one began, with its own.
-    rows_in_flight: usize,
+    /// It is one batch request, with more rows than a shared statement may have.
+    is_large: bool,
+    began: Instant,
+    own_time_before: Duration,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Ending {
+    Stored,
+    Failed,
+}
+
+/// The last batch that has timed out.
+struct TooLarge {
+    rows: usize,
+    /// If nothing was stored since, PostgreSQL may have stalled, and the size may not matter.
+    began: Instant,
+    until: Instant,
 }
 
 pub(super) struct Pace {
@@ -67,22 +82,31 @@ pub(super) struct Pace {
     connections: usize,
     /// The time limit of a statement.
     limit: Duration,
-    window: usize,
+    window: Window,
     statements: usize,
     rows_in_flight: usize,
+    /// A clock for one statement's part of the time. It runs at half speed while two are in flight.
+    own_time: Duration,
+    own_time_at: Instant,
     gathers_until: Option<Instant>,
+    stored_at: Option<Instant>,
+    too_large: Option<TooLarge>,
 }
 
 impl Pace {
-    pub(super) fn new(connections: usize, limit: Duration) -> Pace {
+    pub(super) fn new(connections: usize, limit: Duration, now: Instant) -> Pace {
         Pace {
             has_backlog: false,
             connections,
             limit,
-            window: WINDOW_AT_START,
+            window: Window::new(limit),
             statements: 0,
             rows_in_flight: 0,
+            own_time: Duration::ZERO,
+            own_time_at: now,
             gathers_until: None,
+            stored_at: None,
+            too_large: None,
         }
     }
 
@@ -93,11 +117,11 @@ impl Pace {
     /// When the next statement begins. `None`: not before another has ended.
     pub(super) fn begins_at(&self, next: &Next) -> Option<Instant> {
         let is_first = self.statements == 0;
-        if !is_first && (self.statements >= self.connections || self.rows_in_flight + next.rows > self.window) {
+        if !self.has_room_for(next.rows) {
             return None;
         }
         let batching = self.batching();
-        if next.rows > 1 || next.requests >= ROWS_MAX {
+        if next.rows > 1 || next.requests >= self.room() {
             return Some(next.queued_at);
         }
         let is_due = is_first || next.requests >= batching.further_requests;
@@ -105,39 +129,59 @@ impl Pace {
         Some(self.gathers_until.map_or(due_at, |until| until.max(due_at)))
     }
 
-    /// The most rows of the next statement.
-    pub(super) fn room(&self) -> usize {
-        self.window.saturating_sub(self.rows_in_flight).min(ROWS_MAX)
+    fn has_room_for(&self, rows: usize) -> bool {
+        let room = self.room();
+        let has_connection = self.statements < self.connections.min(self.window.rows / room);
+        has_connection
+            && (rows <= room || self.rows_in_flight <= room || self.rows_in_flight + rows <= self.window.rows)
     }
 
-    pub(super) fn begin(&mut self, rows: usize) -> Statement {
+    /// The most rows of a shared statement.
+    pub(super) fn room(&self) -> usize {
+        (self.window.rows / self.connections.clamp(1, WINDOW_MIN)).min(ROWS_MAX)
+    }
+
+    /// Whether a batch would probably time out, and only hold up other requests until then.
+    pub(super) fn is_too_large(&self, rows: usize, now: Instant) -> bool {
+        let is_like =
+            |batch: &TooLarge| now < batch.until && rows > batch.rows / 2 && self.stored_at > Some(batch.began);
+        rows / 2 > self.window.rows && self.too_large.as_ref().is_some_and(is_like)
+    }
+
+    pub(super) fn begin(&mut self, rows: usize, now: Instant) -> Statement {
+        self.advance_own_time(now);
         self.statements += 1;
         self.rows_in_flight += rows;
-        Statement { rows, rows_in_flight: self.rows_in_flight }
+        Statement { rows, is_large: rows > self.room(), began: now, own_time_before: self.own_time }
     }
 
-    pub(super) fn end(&mut self, statement: Statement, took: Duration, now: Instant) {
+    pub(super) fn end(&mut self, statement: Statement, ending: Ending, now: Instant) {
+        let Statement { rows, is_large, began, own_time_before } = statement;
+        self.advance_own_time(now);
         self.statements -= 1;
-        self.rows_in_flight -= statement.rows;
+        self.rows_in_flight -= rows;
+        let took = now - began;
         let batching = self.batching();
-        let is_small = (2..batching.small_statement).contains(&statement.rows);
+        let is_small = (2..batching.small_statement).contains(&rows);
         self.gathers_until = is_small.then(|| now + took.min(batching.gather_max));
-        self.window = self.window_after(statement.rows_in_flight, took).clamp(WINDOW_MIN, WINDOW_MAX);
+        match ending {
+            Ending::Stored => {
+                self.stored_at = Some(now);
+                self.window.stored(rows, took, self.own_time - own_time_before);
+            }
+            Ending::Failed if took >= self.limit => {
+                self.window.timed_out();
+                if is_large {
+                    self.too_large = Some(TooLarge { rows, began, until: now + self.limit * REFUSE_FOR_LIMITS });
+                }
+            }
+            Ending::Failed => {}
+        }
     }
 
-    /// Aims at half of the time limit, because other replicas can slow PostgreSQL as much again. Time grows at most in
-    /// proportion to the rows, so the estimate is safe. The window shrinks only beyond two thirds of the limit: fewer rows
-    /// do not help against slow round trips.
-    fn window_after(&self, rows_in_flight: usize, took: Duration) -> usize {
-        let fits_aim = (rows_in_flight as f64 * (self.limit / 2).div_duration_f64(took)) as usize;
-        if took <= self.limit * 2 / 3 {
-            fits_aim.clamp(self.window, 2 * self.window)
-        } else if took < self.limit {
-            fits_aim.min(self.window)
-        } else {
-            // A timeout does not show how long the statement would have taken.
-            (fits_aim / 2).min(self.window)
-        }
+    fn advance_own_time(&mut self, now: Instant) {
+        self.own_time += (now - self.own_time_at).checked_div(self.statements as u32).unwrap_or_default();
+        self.own_time_at = now;
     }
 }
 
@@ -165,9 +209,10 @@ mod tests {
             (true, 0, 1, Some(0)),
             (true, 1, 127, Some(100)),
         ] {
-            let mut pace = Pace { has_backlog, ..Pace::new(3, LIMIT) };
+            let mut pace = Pace { has_backlog, ..Pace::new(3, LIMIT, now) };
+            pace.window.rows = 3 * ROWS_MAX;
             for _ in 0..running {
-                pace.begin(1);
+                pace.begin(1, now);
             }
             assert_eq!(wait_ms(&pace, requests, now), expected, "{has_backlog} {running} {requests}");
         }
@@ -177,42 +222,55 @@ mod tests {
     fn only_a_small_shared_statement_gathers() {
         let now = Instant::now();
         for (has_backlog, rows, expected) in [(false, 1, 0), (false, 7, 5), (false, 8, 0), (true, 8, 20)] {
-            let mut pace = Pace { has_backlog, ..Pace::new(1, LIMIT) };
-            let statement = pace.begin(rows);
-            pace.end(statement, Duration::from_millis(50), now);
+            let mut pace = Pace { has_backlog, ..Pace::new(1, LIMIT, now) };
+            let statement = pace.begin(rows, now);
+            let now = now + Duration::from_millis(50);
+            pace.end(statement, Ending::Stored, now);
             assert_eq!(wait_ms(&pace, 1, now), Some(expected), "{has_backlog} {rows}");
         }
     }
 
     #[test]
-    fn a_request_beyond_the_window_runs_alone() {
-        let mut pace = Pace::new(4, LIMIT);
-        let large = Next { rows: WINDOW_AT_START + 1, queued_at: Instant::now(), requests: 1 };
-        assert!(pace.begins_at(&large).is_some());
-        pace.begin(large.rows);
-        assert_eq!(wait_ms(&pace, ROWS_MAX, Instant::now()), None);
+    fn only_small_requests_run_beside_a_large_batch() {
+        let now = Instant::now();
+        let mut pace = Pace::new(4, LIMIT, now);
+        assert!(pace.has_room_for(500));
+        pace.begin(500, now);
+        assert!(pace.has_room_for(pace.room()) && !pace.has_room_for(pace.room() + 1));
+    }
+
+    #[test]
+    fn a_batch_that_timed_out_is_refused_for_a_while() {
+        let began = Instant::now();
+        let mut pace = Pace::new(4, LIMIT, began);
+        let [batch, single] = [500, 1].map(|rows| pace.begin(rows, began));
+        let now = began + LIMIT;
+        pace.end(batch, Ending::Failed, now);
+        assert!(!pace.is_too_large(500, now), "it may have been a stall");
+        pace.end(single, Ending::Stored, now);
+        assert!(pace.is_too_large(251, now) && !pace.is_too_large(250, now));
+        assert!(!pace.is_too_large(500, now + LIMIT * REFUSE_FOR_LIMITS));
     }
 
     /// The rows of the last of 20 full statements, and how many have timed out.
     fn settle(pace: &mut Pace, statement_ms: u64, row_ms: u64) -> (usize, usize) {
         let mut timeouts = 0;
         for _ in 0..20 {
-            let statement = pace.begin(pace.room());
+            let now = pace.own_time_at;
+            let statement = pace.begin(pace.room(), now);
             let took = Duration::from_millis(statement_ms + row_ms * statement.rows as u64);
             timeouts += usize::from(took >= LIMIT);
-            pace.end(statement, took.min(LIMIT), Instant::now());
+            pace.end(statement, if took < LIMIT { Ending::Stored } else { Ending::Failed }, now + took.min(LIMIT));
         }
         (pace.room(), timeouts)
     }
 
     #[test]
     fn the_window_follows_the_speed() {
-        let mut pace = Pace::new(1, LIMIT);
-        assert_eq!(settle(&mut pace, 0, 25), (36, 1));
+        let mut pace = Pace::new(1, LIMIT, Instant::now());
+        assert_eq!(settle(&mut pace, 0, 26), (31, 1));
         assert_eq!(settle(&mut pace, 5_000, 0), (WINDOW_MIN, 20));
         assert_eq!(settle(&mut pace, 400, 0), (ROWS_MAX, 0));
         assert_eq!(settle(&mut pace, 1_200, 0), (ROWS_MAX, 0), "slow round trips are no reason for small statements");
-        settle(&mut pace, 1, 0);
-        assert_eq!(pace.window, WINDOW_MAX);
     }
 }

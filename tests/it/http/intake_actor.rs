@@ -1,4 +1,4 @@
-//! The owner of new submissions, on a real PostgreSQL. It runs on the test's thread, so it takes nothing from its queue
+//! The actor Intake, on a real PostgreSQL. It runs on the test's thread, so it takes nothing from its queue
 //! before the test waits.
 
 use std::sync::Arc;
@@ -11,6 +11,7 @@ use judge_relay_api::Intake;
 use judge_relay_store::db::pool::PoolOptions;
 use judge_relay_store::delivery::submissions::{NewSubmission, Submitted};
 use judge_relay_store::{Pool, StoreResult};
+use judge_relay_supervision::Registry;
 
 use super::PATIENCE;
 use crate::harness::database::TestDatabase;
@@ -31,7 +32,10 @@ fn start(database: &TestDatabase, connections: u32, limit: Duration) -> Intake {
     let options =
         PoolOptions { application_name: "intake", size: connections, connect_limit: PATIENCE, statement_limit: limit };
     let pool = Pool::new(&database.stores.database_url, &options).expect("a pool");
-    Intake::start(pool, Arc::default(), limit, &Arbiter::current())
+    let mut actor = Intake::actor();
+    let intake = Intake::new(pool, Arc::default(), limit, &mut actor);
+    actor.start(&Arbiter::current(), &Registry::new(|_, _| {}), PATIENCE).expect("a sound policy");
+    intake
 }
 
 type Call<'a> = LocalBoxFuture<'a, StoreResult<Submitted>>;
@@ -39,7 +43,7 @@ type Call<'a> = LocalBoxFuture<'a, StoreResult<Submitted>>;
 /// Queues a submission whose user has the name of its key.
 async fn queue<'a>(intake: &'a Intake, tenant: &'a str, key: &str) -> Call<'a> {
     let item = Arc::new(NewSubmission { user_id: key.to_owned(), ..new_submission(key) });
-    let mut call = async move { Ok(intake.submit(tenant, vec![item]).await?.remove(0).submitted) }.boxed_local();
+    let mut call = async move { Ok(intake.submit(tenant, &[item]).await?.remove(0).submitted) }.boxed_local();
     assert!(poll!(&mut call).is_pending());
     call
 }

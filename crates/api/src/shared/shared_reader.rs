@@ -1,9 +1,16 @@
-//! The reads that requests share, each with its owner.
+//! SharedReader: reads the submissions that many requests ask for with one statement.
+//!
+//! Boundary: a read has begun, and its requests have no response yet.
+//! Takes: requests for a submission, its live status or PostgreSQL's time, from each party in turn.
+//! Leaves: an answer for each caller, and nothing in PostgreSQL.
+//! If it dies here: the requests of its statements get 503, and it starts again with the same queues.
+//! Poison: a read that panics is divided, until only the requests for one key fail.
+//!
+//! Tokens, lanes and languages are read in the same way, but by Intake: no submission is accepted without them.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix_rt::ArbiterHandle;
 use chrono::{DateTime, Utc};
 use judge_relay_operations::delivery::languages::LanguageNames;
 use judge_relay_store::db::clock;
@@ -12,8 +19,10 @@ use judge_relay_store::delivery::live_status::{self, LiveStatus};
 use judge_relay_store::operator::tokens::{self, Token};
 use judge_relay_store::reports::journey::{self, EncodedJourney, Journey, JourneyKey};
 use judge_relay_store::{Pool, StoreResult};
+use judge_relay_supervision::{Escalation, Policy};
 use uuid::Uuid;
 
+use super::actor::ActorLoops;
 use super::lookup::{Batches, Lookup};
 use super::recent::Recent;
 use crate::limits::party;
@@ -21,6 +30,7 @@ use crate::limits::read_queue::WAIT_LIMIT;
 use crate::pools::ApiPools;
 use crate::within;
 
+const NAME: &str = "SharedReader";
 /// For rows that are found by an index, and are small.
 const SMALL_ROWS: Batches = Batches { at_once: 1, callers: 1_024 };
 /// A journey reads many tables, and can have some hundred KiB.
@@ -53,8 +63,18 @@ pub(crate) struct SharedReads {
 }
 
 impl SharedReads {
+    /// The actor, still without loops. A replica takes submissions and verdicts without it.
+    pub(crate) fn actor() -> ActorLoops {
+        ActorLoops::new(Policy::new(NAME, Escalation::BackOffToAMinute))
+    }
+
     /// `limit` bounds the wait in a queue, and then each statement.
-    pub(crate) fn start(pools: &ApiPools, limit: Duration, thread: &ArbiterHandle) -> SharedReads {
+    pub(crate) fn new(
+        pools: &ApiPools,
+        limit: Duration,
+        intake: &mut ActorLoops,
+        reader: &mut ActorLoops,
+    ) -> SharedReads {
         let pool = pools.lookups.clone();
         let tokens = async move |hashes: &[[u8; 32]]| find_tokens(&pool, hashes, limit).await;
 
@@ -80,12 +100,12 @@ impl SharedReads {
 
         SharedReads {
             limit,
-            tokens: Lookup::start("the look-up of tokens", thread, SMALL_ROWS, tokens),
-            lanes: Recent::start("the refresh of the lanes", thread, lanes),
-            languages: Recent::start("the refresh of the languages", thread, languages),
-            clock: Lookup::start("the read of PostgreSQL's clock", thread, SMALL_ROWS, clock),
-            statuses: Lookup::start("the read of live statuses", thread, SMALL_ROWS, statuses),
-            journeys: Lookup::start("the read of submissions", thread, journey_batches, journeys),
+            tokens: Lookup::new(intake, SMALL_ROWS, tokens),
+            lanes: Recent::new(intake, lanes),
+            languages: Recent::new(intake, languages),
+            clock: Lookup::new(reader, SMALL_ROWS, clock),
+            statuses: Lookup::new(reader, SMALL_ROWS, statuses),
+            journeys: Lookup::new(reader, journey_batches, journeys),
         }
     }
 
