@@ -89,7 +89,7 @@ fn a_standby_takes_over() {
 #[test]
 fn an_overloaded_service_keeps_serving() {
     let (_, faults) = clean(&["overload", "--short", "--count", "150", "--duration", "6"]);
-    assert_eq!(faults.len(), 3);
+    assert_eq!(faults.len(), 4);
 }
 
 #[test]

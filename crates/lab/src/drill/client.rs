@@ -97,18 +97,36 @@ impl Client {
 
     /// Records the answer to a submission that was sent in another way, and returns its id if it was accepted.
     pub(super) fn note_submission(&self, key: &str, answer: &Answer) -> Option<String> {
+        if answer.status != 202 {
+            self.note_refusal(key, answer);
+            return None;
+        }
+        self.note_accepted(key, &answer.json())
+    }
+
+    /// The same for a batch. Returns whether all its items were accepted.
+    pub(super) fn note_batch(&self, keys: &[String], answer: &Answer) -> bool {
+        if answer.status != 200 {
+            self.note_refusal("a batch", answer);
+            return false;
+        }
+        let items = &answer.json()["items"];
+        keys.iter().enumerate().all(|(at, key)| self.note_accepted(key, &items[at]["submission"]).is_some())
+    }
+
+    fn note_accepted(&self, key: &str, submission: &Value) -> Option<String> {
+        let id = submission["id"].as_str()?.to_owned();
+        self.heard.borrow_mut().answered.insert(id.clone(), key.to_owned());
+        Some(id)
+    }
+
+    fn note_refusal(&self, name: &str, answer: &Answer) {
         let mut heard = self.heard.borrow_mut();
         match answer.status {
-            202 => {
-                let id = answer.json()["id"].as_str()?.to_owned();
-                heard.answered.insert(id.clone(), key.to_owned());
-                return Some(id);
-            }
             503 => heard.asked_to_retry += 1,
-            _ => heard.anomalies.push(format!("{key} was answered {answer}")),
+            _ => heard.anomalies.push(format!("{name} was answered {answer}")),
         }
         heard.anomalies.truncate(ANOMALIES_MAX);
-        None
     }
 
     /// Has a submission rejudged. Repeated after no answer, it may be rejudged twice.

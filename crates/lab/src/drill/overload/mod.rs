@@ -1,4 +1,4 @@
-//! The drill `overload`: floods of reads and of submissions, and a stall after which many clients retry.
+//! The drill `overload`: floods of reads, submissions and batches, and a stall after which many clients retry.
 //!
 //! A slow network and a trigger that sleeps make PostgreSQL the limit, so the capacity is the same on every machine.
 
@@ -13,7 +13,7 @@ use futures_util::future::join_all;
 use judge_relay_protocol::callback_url::CallbackKeys;
 use tokio::time::sleep;
 
-use self::traffic::{BYSTANDER, FLOODER, RETRIER, Traffic, Try, at_rate};
+use self::traffic::{BYSTANDER, FLOODER, NEIGHBOUR, RETRIER, Traffic, Try, at_rate};
 use super::catalogue::{self, Drill, Kind, Size};
 use super::client::Client;
 use super::environment::DrillEnvironment;
@@ -30,10 +30,10 @@ use crate::variables::CALLBACK_KEYS;
 pub(super) const DRILL: Drill = Drill {
     name: "overload",
     boundary: "the queues of the API",
-    what: "One tenant floods the service with reads, and then with up to ten times the submissions that PostgreSQL \
-           can write. Then PostgreSQL stalls, and many clients retry. The service must keep four fifths of its best \
-           rate, serve another tenant and the judge, and recover within 10 s. --count is the number of clients, and \
-           --duration that of each flood.",
+    what: "One tenant floods the service with reads, one of its users with up to ten times the submissions that \
+           PostgreSQL can write, and the tenant again with batches. Then PostgreSQL stalls, and many clients retry. \
+           The service must keep four fifths of its best rate, serve other users, another tenant and the judge, and \
+           recover within 10 s. --count is the number of clients, and --duration that of each flood.",
     size: Size { count: 1_500, replicas: 1, seconds: 15.0 },
     dies_at_points: false,
     kind: Kind::Overload,
@@ -43,6 +43,8 @@ pub(super) const DRILL: Drill = Drill {
 const LOADS: [f64; 5] = [0.5, 1.0, 2.0, 5.0, 10.0];
 /// The flood of the short form.
 const SHORT_LOAD: f64 = 5.0;
+/// How long PostgreSQL takes for one batch.
+const BATCH_SECONDS: f64 = 0.75;
 /// The requests of each kind that must succeed beside a flood, per second.
 const USUAL_RATE: f64 = 2.0;
 /// A client's pause after a refusal.
@@ -114,6 +116,16 @@ impl Stages<'_> {
         self.traffic.read(BYSTANDER, &format!("/v1/submissions/{id}")).await
     }
 
+    /// Another tenant, and another user of the flooding one, must get their submissions in.
+    async fn others_must_succeed(&self, stage: &str) {
+        let of_tenant = format!("{stage}: requests of another tenant");
+        let of_user = format!("{stage}: submissions of another user");
+        tokio::join!(
+            self.must_succeed(&of_tenant, async || self.bystander_works().await),
+            self.must_succeed(&of_user, async || self.traffic.submit_new(NEIGHBOUR).await.id.is_some()),
+        );
+    }
+
     async fn flood_of_reads(&self) -> anyhow::Result<()> {
         let download = signed_download(self.database).await?;
         let polled = self.traffic.submit_until_accepted(FLOODER).await?;
@@ -165,7 +177,24 @@ impl Stages<'_> {
                 "%",
             );
         }
+        self.flood_of_batches(capacity).await?;
         self.database.ask("drop trigger slow_inserts on submissions").await.map(drop)
+    }
+
+    async fn flood_of_batches(&self, capacity: f64) -> anyhow::Result<()> {
+        let size = (capacity * BATCH_SECONDS) as usize;
+        self.record.fault(&format!("batches of {size} arrive at twice the capacity")).await?;
+        let (outcomes, ()) = tokio::join!(
+            at_rate(2.0 / BATCH_SECONDS, self.duration(), async || self.traffic.submit_batch(FLOODER, size).await),
+            self.others_must_succeed("beside batches"),
+        );
+        let stored = size * outcomes.iter().filter(|is_stored| **is_stored).count();
+        if stored == 0 {
+            self.record.violation("no batch was stored".to_owned());
+        }
+        let unused = 1.0 - stored as f64 / (capacity * self.parameters.size.seconds);
+        self.record.speed_at_most("batches: below the capacity", 100.0 * unused.max(0.0), 20.0, "%");
+        Ok(())
     }
 
     /// Returns the accepted rate in the last two thirds of the flood.
@@ -177,11 +206,11 @@ impl Stages<'_> {
         let verdicts_before = verdicts().await?;
         let accepted_before = self.traffic.accepted();
         let measured = Instant::now() + self.duration() / 3..Instant::now() + self.duration();
-        let of_bystander = format!("load {load}: requests of another tenant");
+        let stage = format!("load {load}");
         let probes = format!("load {load}: readiness probes");
         let (tries, (), ()) = tokio::join!(
             at_rate(load * capacity, self.duration(), async || self.traffic.submit_new(FLOODER).await),
-            self.must_succeed(&of_bystander, async || self.bystander_works().await),
+            self.others_must_succeed(&stage),
             self.must_succeed(&probes, async || self.traffic.read(BYSTANDER, "/readyz").await),
         );
         let begun = rows().await? - rows_before;

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use judge_relay_operations::common::api_client::{ApiClient, Request};
+use serde_json::{Value, json};
 
 use crate::drill::client::Client;
 use crate::drill::oracle::Database;
@@ -17,6 +18,8 @@ use crate::drill::waiting::until;
 pub(super) const FLOODER: &str = "flooder";
 pub(super) const BYSTANDER: &str = "bystander";
 pub(super) const RETRIER: &str = "retrier";
+/// A second user of the tenant `FLOODER`.
+pub(super) const NEIGHBOUR: &str = "flooder-neighbour";
 
 const ANSWER_LIMIT: Duration = Duration::from_secs(15);
 
@@ -32,7 +35,7 @@ pub(super) struct Traffic<'a> {
     /// Keeps the answers for the oracle.
     client: &'a Client,
     api: ApiClient,
-    body: String,
+    body: Value,
     keys: Cell<usize>,
     requests: Cell<usize>,
     accepted: Cell<usize>,
@@ -50,7 +53,7 @@ impl<'a> Traffic<'a> {
         Ok(Traffic {
             client,
             api: ApiClient::local(replicas, "", None, ANSWER_LIMIT),
-            body: body("sum", "default", "accepted").to_string(),
+            body: body("sum", "default", "accepted"),
             keys: Cell::new(0),
             requests: Cell::new(0),
             accepted: Cell::new(0),
@@ -62,9 +65,15 @@ impl<'a> Traffic<'a> {
         self.accepted.get()
     }
 
-    /// An unused idempotency key, which names its tenant.
-    pub(super) fn new_key(&self, tenant: &str) -> String {
-        format!("{tenant}-{}", self.keys.replace(self.keys.get() + 1))
+    /// An unused idempotency key. It begins with its user, whose name begins with its tenant.
+    pub(super) fn new_key(&self, user: &str) -> String {
+        format!("{user}-{}", self.keys.replace(self.keys.get() + 1))
+    }
+
+    fn body(&self, key: &str) -> Value {
+        let mut body = self.body.clone();
+        body["user_id"] = json!(key.rsplit_once('-').map(|(user, _)| user));
+        body
     }
 
     /// The URL at the next replica.
@@ -74,7 +83,8 @@ impl<'a> Traffic<'a> {
 
     pub(super) async fn submit(&self, key: &str) -> Try {
         let tenant = key.split('-').next().unwrap_or_default();
-        let request = Request::post(&self.url("/v1/submissions")).idempotency_key(key).raw_body(self.body.clone());
+        let request =
+            Request::post(&self.url("/v1/submissions")).idempotency_key(key).raw_body(self.body(key).to_string());
         let began = Instant::now();
         let answer = self.api.with_token(tenant).send(&request).await;
         let id = answer.ok().and_then(|answer| self.client.note_submission(key, &answer));
@@ -82,8 +92,21 @@ impl<'a> Traffic<'a> {
         Try { id, took: began.elapsed(), ended: Instant::now() }
     }
 
-    pub(super) async fn submit_new(&self, tenant: &str) -> Try {
-        self.submit(&self.new_key(tenant)).await
+    pub(super) async fn submit_new(&self, user: &str) -> Try {
+        self.submit(&self.new_key(user)).await
+    }
+
+    /// Submits a batch with one item for each of `size` users. Returns whether it was stored.
+    pub(super) async fn submit_batch(&self, tenant: &str, size: usize) -> bool {
+        let keys: Vec<String> = (0..size).map(|user| self.new_key(&format!("{tenant}-{user}"))).collect();
+        let item = |key: &String| {
+            let mut item = self.body(key);
+            item["idempotency_key"] = json!(key);
+            item
+        };
+        let body = json!({ "items": keys.iter().map(item).collect::<Vec<_>>() });
+        let request = Request::post(&self.url("/v1/submissions:batch")).raw_body(body.to_string());
+        self.api.with_token(tenant).send(&request).await.is_ok_and(|answer| self.client.note_batch(&keys, &answer))
     }
 
     /// Returns the submission's id.
