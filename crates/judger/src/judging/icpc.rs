@@ -21,7 +21,8 @@ const FEEDBACK_FOLDER: &str = "./";
 /// How much of a file with points [`WRAPPER`] copies.
 const NUMBER_BYTES: usize = 400;
 
-/// Runs the validator, and copies its message to descriptor 3. Descriptor 4 gets a line for each file with points.
+/// Runs the validator, and copies its message to descriptor 3. Descriptor 4 gets a line for each file with points,
+/// and for the input of a further pass.
 ///
 /// After a rejection, it writes to descriptor 4 if the user's program still runs: no sandbox tells who ended first. The shell keeps
 /// both pipes open meanwhile, so the program cannot fail because the validator has left. A program that ends within 0.1 s counts as
@@ -35,6 +36,7 @@ const WRAPPER: &str = concat!(
 for name in score.txt score_multiplier.txt; do
     [ -f $name ] && echo "$name $(head -c 400 $name | tr '\n' ' ')" >&4
 done
+[ -e nextpass.in ] && echo nextpass.in >&4
 if [ $code = 43 ]; then
     timeout 0.1 cat >/dev/null
     [ "$(dd iflag=nonblock count=1 2>/dev/null && echo end)" = end ] || echo running >&4
@@ -61,10 +63,16 @@ pub fn command<'a>(
 /// Whether an interactor's ruling comes before a failure of the user's program: it rejected first, or failed itself.
 pub fn has_ended_first(interactor: &Outcome) -> bool {
     match interactor.end {
+        _ if asks_for_next_pass(interactor) => true,
         ACCEPTED => false,
         REJECTED => notes(interactor).any(|note| note == "running"),
         _ => true,
     }
+}
+
+/// Only this shows that a problem which DOMjudge has exported has several passes.
+fn asks_for_next_pass(validator: &Outcome) -> bool {
+    notes(validator).any(|note| note == "nextpass.in")
 }
 
 /// The lines of descriptor 4.
@@ -92,6 +100,9 @@ pub fn ruling(outcome: &Outcome, scale: Scale) -> Ruling {
     let numbers: Vec<Reported> = notes(outcome).filter_map(reported).filter(|_| has_worth).collect();
     let failed = |rule| rulings::of_failed_jury(outcome.end, rule);
     match (outcome.end, &numbers[..]) {
+        _ if asks_for_next_pass(outcome) => failed(
+            "It wrote nextpass.in, but problems with several passes are not supported. Change the problem to one pass.",
+        ),
         (ACCEPTED, []) if has_worth && scale.expected == Some(CheckerPoints::IcpcLegacy) => {
             failed("It must write score.txt when it accepts.")
         }

@@ -34,7 +34,9 @@ const SIGNAL_WORDS: [&str; 11] =
 /// The beginnings of the macros by which C, C++ and Pascal learn when they are compiled. Pascal ignores their case.
 const COMPILE_TIME_MACROS: [&str; 4] = ["__DATE", "__TIME", "%DATE", "%TIME"];
 /// Every language gets these variables unless it sets them, so they also hold in an operator's own Python.
-const COMMON_ENVIRONMENT: [(&str, &str); 2] = [("PYTHONINTMAXSTRDIGITS", "0"), ("TZ", "UTC")];
+/// The seeds give sets and hashes the same order in every run. They do not affect a program's random numbers.
+const COMMON_ENVIRONMENT: [(&str, &str); 4] =
+    [("PERL_HASH_SEED", "0"), ("PYTHONHASHSEED", "0"), ("PYTHONINTMAXSTRDIGITS", "0"), ("TZ", "UTC")];
 
 /// How one program is compiled and run.
 #[derive(Clone)]

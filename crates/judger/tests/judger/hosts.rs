@@ -48,6 +48,15 @@ fn a_compilers_defaults_are_undone() {
 }
 
 #[test]
+fn hashes_are_fixed_and_random_numbers_are_not() {
+    let rig = Rig::new(Sandbox::Local, "python", &[]);
+    let values = "import random; order = ''.join(set('abcdefghijklmnop')); number = str(random.getrandbits(99))";
+    let user = program("python", &format!("{values}; print(order); print(number)"));
+    let checker = program("python", &format!("{values}; assert input() == order and input() != number; print('ok')"));
+    rig.expect(&special(sum(user), checker), "Accepted");
+}
+
+#[test]
 fn common_variables_outlast_an_own_environment() {
     let languages = languages_file("python.environment = ['TZ=EST5']");
     let rig = Rig::new(Sandbox::Local, "python", &["--languages", languages.to_str().unwrap()]);

@@ -11,12 +11,18 @@ const LANGUAGES: &str = "plaintext,shell";
 
 #[test]
 fn local() {
-    run_cases(&Rig::new(Sandbox::Local, LANGUAGES, &[]), &[&the_comparison, &validators, &interactors]);
+    run_cases(
+        &Rig::new(Sandbox::Local, LANGUAGES, &[]),
+        &[&the_comparison, &validators, &interactors, &further_passes],
+    );
 }
 
 #[test]
 fn go_judge() {
-    run_cases(&Rig::new(Sandbox::GoJudge, LANGUAGES, &[]), &[&the_comparison, &validators, &interactors]);
+    run_cases(
+        &Rig::new(Sandbox::GoJudge, LANGUAGES, &[]),
+        &[&the_comparison, &validators, &interactors, &further_passes],
+    );
 }
 
 fn icpc(program: Value, arguments: Value) -> Value {
@@ -59,6 +65,7 @@ fn validators(rig: &Rig) {
     assert!(result["cases"][2]["extraMessage"].as_str().unwrap().contains("42 or 43"), "{result}");
     // The convention is never guessed.
     rig.expect(&special(codes, obeys), "SystemRuntimeError SystemRuntimeError Accepted WrongAnswer");
+    rig.expect_message(&special(plain(), shell("exit 0")), "WrongAnswer", "the convention heng");
     rig.expect(&special(plain(), icpc(with(shell(SPIN), CPU, 200), json!([]))), "SystemTimeLimitExceed");
 }
 
@@ -85,4 +92,16 @@ fn interactors(rig: &Rig) {
     // Acceptance does not excuse a later failure, but a failure of the validator comes before all.
     rig.expect(&game(shell("echo 7; while read line; do :; done; exit 1")), "RuntimeError");
     rig.expect(&game(shell("echo bug; exit 1")), "SystemRuntimeError");
+}
+
+fn further_passes(rig: &Rig) {
+    for code in [42, 43] {
+        let validator = icpc(shell(&format!(r#": >"$3nextpass.in"; exit {code}"#)), json!([]));
+        rig.expect_message(&special(plain(), validator.clone()), "SystemRuntimeError", "several passes");
+        for user in ["exit 0", "exit 1"] {
+            let game = with(request(shell(user), &[("", "")]), "/judge/type", "interactive");
+            let game = with(game, "/judge/interactor", validator.clone());
+            rig.expect_message(&game, "SystemRuntimeError", "several passes");
+        }
+    }
 }
