@@ -37,9 +37,13 @@ pub fn read(tree: &Tree, is_meant: bool, context: Context<'_>, warnings: &mut Ve
     if !context.destination.has_pairs() {
         unread::check_interactor(tree, options)?;
     }
-    unread::report(unread::beside_pairs(tree, options), is_meant, warnings)?;
-    tree.check_links(|_| true)?;
-    let cases = find(tree)?;
+    let cases = tree.check_links(|_| true).and_then(|()| find(tree));
+    // Where options replace another judge's settings, it is the answers that the uploader must mend.
+    let lacks_answers =
+        cases.is_err() && super::states_rules(context.options) && paths(tree).any(|path| path.ends_with(".in"));
+    unread::report(unread::beside_pairs(tree, options), is_meant || lacks_answers, warnings)?;
+    let cases = cases?;
+    warnings.extend(unread::points_in_names(&cases, options));
     let used: BTreeSet<&str> =
         cases.iter().flat_map(|case| case.answer.iter().chain([&case.input])).map(String::as_str).collect();
     let has_program = options.checker.is_some() || options.interactor.is_some();

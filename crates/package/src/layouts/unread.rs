@@ -6,7 +6,8 @@ use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::{Convention, Layout, UploadOptions};
 
 use super::pairs;
-use crate::draft::Draft;
+use crate::draft::{Case, Draft};
+use crate::groups::PointsOption;
 use crate::tree::{Tree, split_extension, split_folder};
 use crate::{Context, Error, included, programs, refuse, some_of};
 
@@ -29,7 +30,7 @@ pub fn report(findings: Vec<String>, is_meant: bool, warnings: &mut Vec<String>)
 
 pub fn beside_pairs(tree: &Tree, options: &UploadOptions) -> Vec<String> {
     let advice = if options.layout.is_some() { "" } else { AS_PAIRS };
-    let settings = pairs::paths(tree).filter_map(|path| foreign_settings(tree, path));
+    let settings = pairs::paths(tree).filter_map(|path| foreign_settings(tree, path).or_else(|| named_file(path)));
     let programs = pairs::paths(tree).filter_map(|path| unused_program(path, options));
     settings.chain(programs).take(FINDINGS_MAX).map(|finding| finding + advice).collect()
 }
@@ -169,6 +170,31 @@ pub fn is_in_options(path: &str, options: &UploadOptions) -> bool {
 
 fn foreign_settings(tree: &Tree, path: &str) -> Option<String> {
     Some(format!("{path} has settings of {}, which are not read", settings_format(tree, path)?))
+}
+
+/// HUSTOJ keeps the name of a file that programs must open in a file of its own.
+fn named_file(path: &str) -> Option<String> {
+    matches!(split_folder(path).1, "input.name" | "output.name").then(|| {
+        format!(
+            "{path} is a setting of HUSTOJ that is not read, so programs must use standard input and output; for \
+             the files x.in and x.out, upload the cases with a config.yaml of Hydro that has `filename: x`"
+        )
+    })
+}
+
+/// A warning if cases have their points in their names, as in HUSTOJ's `a[70].in`, and no option gives each its own.
+pub fn points_in_names(cases: &[Case], options: &UploadOptions) -> Option<String> {
+    let given = options.points.as_deref().map(PointsOption::parse);
+    if matches!(given, Some(Ok(PointsOption::ByPattern(_) | PointsOption::None))) {
+        return None;
+    }
+    cases.iter().find_map(|Case { name, .. }| {
+        let points: u32 = name.rsplit_once('[')?.1.split_once(']')?.0.parse().ok()?;
+        Some(format!(
+            "the points in the names of cases such as {name} are not read; list each case in the option points, as \
+             in {name}={points}"
+        ))
+    })
 }
 
 /// The judge whose settings a file has.

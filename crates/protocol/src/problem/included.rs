@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 pub const DEFAULT: &str = "default";
 /// The most files for one language.
 pub const FILES_MAX: usize = 100;
-/// The most bytes of the files for one language.
-pub const BYTES_MAX: u64 = 8 << 20;
+/// The most bytes of the files for one language. JUnit with AssertJ and Byte Buddy takes 11 MiB.
+pub const BYTES_MAX: u64 = 16 << 20;
 
 pub(super) const PATH_BYTES_MAX: usize = 200;
 /// The judger uses the paths that begin with one of these.

@@ -85,7 +85,7 @@ fn refusals_name_their_cause() {
         ("@include/java/my list.java", "the name of the source my list.java"),
         ("@include/default/12:30.txt", "without `:`"),
         (&many, "may have 100 included files"),
-        (&format!("@include/default/large\n{}", "a".repeat(8 << 20)), "may have 8388608 bytes"),
+        (&format!("@include/default/large\n{}", "a".repeat(16 << 20)), "may have 16777216 bytes"),
     ] {
         assert_refused(&format!("{FILES}{more}"), json!({}), expected);
     }

@@ -159,3 +159,23 @@ fn odd_test_data_is_named_and_kept() {
     let included = "@1.in\n@1.out\n@include/default/words.txt\nversion https://git-lfs.github.com/spec/v1\n";
     assert_warns(&read(included), "without the data: include/default/words.txt");
 }
+
+#[test]
+fn rules_of_hustoj_and_qingdaou_are_named() {
+    for name in ["input.name", "output.name"] {
+        let files = format!("{}@{name}\nx.txt\n", cases("1"));
+        let finding = format!("{name} is a setting of HUSTOJ that is not read, so programs must use standard input");
+        assert_refused(&files, json!({}), &finding);
+        assert_warns(&read_with(&files, json!({"time_limit_ms": 1000})), &finding);
+        assert!(!read(&format!("{files}@config.yaml\nfilename: x\n")).definition.named_files.is_empty());
+    }
+
+    let scored = cases("a[70] b[30]");
+    assert_warns(&read(&scored), "as in a[70]=70");
+    assert_warns(&read_with(&scored, json!({"points": "100"})), "as in a[70]=70");
+    assert_no_warning(&read_with(&scored, json!({"points": "a[70]=70,b[30]=30"})), "points");
+
+    let without_answers = "@1.in\n@info\n{\"spj\": true}\n@any.py\n";
+    assert_refused(without_answers, json!({}), "QingdaoU with a checker");
+    assert_refused(without_answers, json!({"checker": "any.py"}), "the answer is missing for 1.in");
+}
