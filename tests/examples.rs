@@ -257,6 +257,12 @@ fn examples_with_real_programs_work_when_tests_fail_or_frameworks_lack() {
 }
 
 #[test]
+fn examples_with_real_programs_work_with_parameterised_tests() {
+    let page = format!("```sh\n{}```", include_str!("fixtures/frameworks-rows.sh"));
+    run(&page, "").unwrap_or_else(|problem| panic!("{problem}"));
+}
+
+#[test]
 fn every_other_example_works_against_the_demo() {
     let demo = Demo::start(&[]);
     let count = run_pages(&demo, false);

@@ -1,4 +1,4 @@
-"""The checker of both exercises. The last line of a runner's output is `passed`, `failed` or `broken`.
+"""The checker of both exercises. The last line of a runner's output is `passed`, `failed`, `missing` or `broken`.
 
 The message never quotes the output, because sites get the messages of secret cases too.
 """
@@ -7,6 +7,10 @@ import sys
 
 ACCEPTED = 42
 WRONG_ANSWER = 43
+MESSAGES = {
+    b"failed": "the test failed",
+    b"missing": "the test did not run: its parameters or conditions come from the program, and are not as expected",
+}
 
 result = sys.stdin.buffer.read().rstrip().rpartition(b"\n")[2]
 if result == b"passed":
@@ -14,5 +18,5 @@ if result == b"passed":
 if result == b"broken":
     # Any other exit code is a system error: the submission gets no verdict, and waits for the teacher.
     sys.exit("The tests cannot run. The output of the submitted program says why.")
-print("the test failed" if result == b"failed" else "the program exited before the test ended", file=sys.stderr)
+print(MESSAGES.get(result, "the program exited before the test ended"), file=sys.stderr)
 sys.exit(WRONG_ANSWER)

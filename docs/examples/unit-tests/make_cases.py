@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from collections import Counter
 from dataclasses import dataclass
 from decimal import Decimal
 from fnmatch import fnmatchcase
@@ -18,13 +19,19 @@ from importlib.util import find_spec
 from pathlib import Path
 
 MARK = "# Written by make_cases.py.\n"
+# The tests are listed this often. A set of two items has the same order in every second run.
+LISTINGS = 5
 
 
 @dataclass(frozen=True)
 class Test:
     name: str
     # By this, the runner finds the test.
-    id: str
+    line: str
+
+    def path(self) -> list[str]:
+        """Its packages or file, its classes, and its function."""
+        return re.split(r"\.py::|::|[./$]", self.name.partition("[")[0])
 
 
 @dataclass(frozen=True)
@@ -66,13 +73,14 @@ def prepare_java(exercise: Path, work: Path) -> list[str]:
     class_path = os.pathsep.join(["classes", *jars])
     sources = [str(source) for source in work.rglob("*.java")]
     run(["javac", "-encoding", "UTF-8", "-cp", class_path, "-d", "classes", *sources], work)
-    return ["java", "-cp", class_path, "Main"]
+    return ["java", "-XX:TieredStopAtLevel=1", "-cp", class_path, "Main"]
 
 
-def run(command: list[str], work: Path) -> str:
+def run(command: list[str], work: Path, hash_seed: int = 0) -> str:
     if not shutil.which(command[0]):
         sys.exit(f"error: {command[0]} is missing; install it")
-    done = subprocess.run(command, cwd=work, stdin=subprocess.DEVNULL, capture_output=True, check=False)
+    variables = {**os.environ, "PYTHONHASHSEED": str(hash_seed)}
+    done = subprocess.run(command, cwd=work, env=variables, stdin=subprocess.DEVNULL, capture_output=True, check=False)
     output = done.stdout.decode(errors="replace")
     if done.returncode != 0:
         sys.exit(f"{done.stderr.decode(errors='replace')}{output}error: the tests do not pass with the model solution")
@@ -80,14 +88,36 @@ def run(command: list[str], work: Path) -> str:
 
 
 def list_tests(exercise: Path) -> list[Test]:
+    """A runner prints a line for each test: the name, a tab and more, or else why it was skipped."""
     prepare = prepare_java if (exercise / "include/java").is_dir() else prepare_python
     with tempfile.TemporaryDirectory() as folder:
         work = Path(folder)
-        output = run([*prepare(exercise, work), "--list"], work)
-    tests = [Test(*line.split("\t", 1)) for line in output.splitlines() if "\t" in line]
+        command = [*prepare(exercise, work), "--list"]
+        outputs = [run(command, work, hash_seed).splitlines() for hash_seed in range(LISTINGS)]
+    if skipped := [line for line in outputs[0] if line and "\t" not in line]:
+        warn("skipped tests get no case; to count them, remove their marks, such as @Disabled", skipped)
+    listings = [[Test(line.partition("\t")[0], line) for line in lines if "\t" in line] for lines in outputs]
+    tests = Counter(agreed(listings))
+    if shared := [f"{test.name} ({count} tests)" for test, count in tests.items() if count > 1]:
+        warn("tests with the same name are one case, and must all pass; for separate points, name each", shared)
     if not tests:
-        sys.exit(f"error: no test was found; put your tests beside the runner in {exercise / 'include'}")
-    return tests
+        sys.exit(f"error: no test has run; put your tests beside the runner in {exercise / 'include'}")
+    return list(tests)
+
+
+def agreed(listings: list[list[Test]]) -> list[Test]:
+    """The tests of several runs, which may differ only in their order."""
+    first = listings[0]
+    if changing := {test.name for other in listings for test in set(first) ^ set(other)}:
+        sys.exit(
+            "error: these tests differ from run to run, so their points would depend on chance. Keep random values, "
+            "times, printed sets and positions in a set out of their names:\n  " + "\n  ".join(sorted(changing))
+        )
+    return first if all(other == first for other in listings) else sorted(first, key=lambda test: test.line)
+
+
+def warn(text: str, items: list[str]) -> None:
+    print(f"warning: {text}:", *items, sep="\n  ", file=sys.stderr)
 
 
 def read_rules(file: Path) -> list[Rule]:
@@ -120,6 +150,15 @@ def write(file: Path, text: str) -> None:
     file.write_bytes(text.encode())
 
 
+def short_name(test: Test, paths: list[list[str]]) -> str:
+    """What the dashboard shows: the function and its parameters, after its class or file if that is needed."""
+    own = test.path()
+    is_ambiguous = any(other[-1] == own[-1] and other != own for other in paths)
+    parts = own[-2:] if is_ambiguous else own[-1:]
+    name = re.sub(r"[^\w-]+", "-", "-".join([*parts, test.name.partition("[")[2]]))
+    return name.encode()[:80].decode(errors="ignore").strip("-")
+
+
 def write_cases(data: Path, assigned: dict[Test, Rule]) -> None:
     """A public test is both a sample and a group with points. The judge runs it once."""
     settings = data / "secret/test_group.yaml"
@@ -130,11 +169,12 @@ def write_cases(data: Path, assigned: dict[Test, Rule]) -> None:
     write(settings, f"{MARK}max_score: {sum(rule.points for rule in assigned.values())}\n")
     # Without this, feedback files would leave out the assertion, because it can quote the tests.
     write(data / "sample/test_group.yaml", "full_feedback: true\n")
+    paths = [test.path() for test in assigned]
     for number, (test, rule) in enumerate(assigned.items(), start=1):
-        name = f"{number:03}-" + re.sub(r"\W+", "-", test.name, flags=re.ASCII)[-80:].strip("-")
+        name = f"{number:03}-{short_name(test, paths)}"
         write(data / f"secret/{name}/test_group.yaml", f"max_score: {rule.points}\n")
         for case in [f"secret/{name}/test", f"sample/{name}"] if rule.is_public else [f"secret/{name}/test"]:
-            write(data / f"{case}.in", f"{test.id}\n")
+            write(data / f"{case}.in", f"{test.line}\n")
             write(data / f"{case}.ans", "passed\n")
         print(f"{rule.points:>4} {'public' if rule.is_public else 'secret'} {test.name}")
 

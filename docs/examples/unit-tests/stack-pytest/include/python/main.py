@@ -9,8 +9,10 @@ With --list, it runs all tests, and prints their names for make_cases.py.
 from __future__ import annotations
 
 import os
+import re
 import sys
 import traceback
+import zlib
 from importlib import import_module
 from typing import NoReturn
 
@@ -52,6 +54,21 @@ except Exception as error:  # noqa: BLE001
 sys.path = search_path
 
 
+def stable_name(node_id: str) -> str:
+    """An object's address differs in each process."""
+    return re.sub(r" at 0x[0-9a-fA-F]+", "", node_id)
+
+
+def file_of(name: str) -> str:
+    return name.partition("::")[0]
+
+
+def checksum(path: str) -> str:
+    """It covers only the words, because an upload can change the line ends."""
+    with open(path, "rb") as file:
+        return str(zlib.crc32(b" ".join(re.findall(rb"\w+", file.read()))))
+
+
 class Recorder:
     """A plugin of pytest that selects the wanted test, or all, and notes what happens."""
 
@@ -62,13 +79,14 @@ class Recorder:
         self.is_test_missing = False
         self.passed: list[str] = []
         self.failures: list[str] = []
+        self.skipped: list[str] = []
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_load_initial_conftests(self) -> None:
         self.has_started = True
 
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
-        items[:] = [item for item in items if self.wanted in (None, item.nodeid)]
+        items[:] = [item for item in items if self.wanted in (None, stable_name(item.nodeid))]
 
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
         self.note_failure(report)
@@ -82,18 +100,26 @@ class Recorder:
         # A test has a case only if it ran with the model solution, so a submission must not get it skipped.
         if report.failed or (report.skipped and not IS_LISTING):
             self.failures.append(report.longreprtext[-REPORT_CHARACTERS:])
+        elif report.skipped:
+            reason = report.longrepr[2] if isinstance(report.longrepr, tuple) else "it is expected to fail"
+            self.skipped.append(f"{report.nodeid} was skipped: {' '.join(reason.removeprefix('Skipped:').split())}")
+
+    def listing(self) -> list[str]:
+        """The skipped tests, and for each passed one the input of its case."""
+        return self.skipped + [f"{stable_name(name)}\t{checksum(file_of(name))}" for name in self.passed]
 
     def pytest_sessionfinish(self, exitstatus: int) -> None:
         self.is_test_missing = exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and not self.failures
 
 
 def main() -> NoReturn:
-    wanted = None if IS_LISTING else input()
-    file = wanted.partition("::")[0] if wanted else "."
+    wanted, _, listed_checksum = ("" if IS_LISTING else input()).partition("\t")
+    file = file_of(wanted) or "."
     no_such_test = f"There is no test {wanted}. Run make_cases.py again."
     if not os.path.exists(file):
         end_as_broken(no_such_test)
-    recorder = Recorder(wanted)
+    is_file_unchanged = IS_LISTING or checksum(file) == listed_checksum
+    recorder = Recorder(wanted or None)
     # Only plugins that pytest.ini names are used, so the tests behave alike on every machine.
     os.environ["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
     try:
@@ -104,9 +130,11 @@ def main() -> NoReturn:
         end_as_broken(traceback.format_exc())
     if not recorder.has_started:
         end_as_broken("pytest cannot start; check pytest.ini.")
-    if wanted is None:
-        end("\n".join(recorder.failures or [f"{name}\t{name}" for name in recorder.passed]), exit_code=status)
+    if IS_LISTING:
+        end("\n".join(recorder.failures or recorder.listing()), exit_code=status)
     if recorder.is_test_missing:
+        if is_file_unchanged:
+            end(f"With this submission, there is no test {wanted}.\nmissing")
         end_as_broken(no_such_test)
     if status == pytest.ExitCode.OK and recorder.passed and not recorder.failures:
         end("passed")
