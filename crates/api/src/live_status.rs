@@ -35,8 +35,14 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 async fn own_status(api: &Api, caller: &Caller, id: &str, purpose: ReadFor) -> Result<LiveStatus, ApiError> {
     let missing = || ApiError::NotFound("submission");
     let found = api.shared_reads.status(id.parse().map_err(|_| missing())?, purpose).await?;
-    let is_own = |tenant: &str| tenant == caller.tenant || tenant == HiddenTenant::Shadows.of(&caller.tenant);
-    found.filter(|(tenant, _)| is_own(tenant)).map(|(_, status)| status).ok_or_else(missing)
+    match found {
+        Some((tenant, status)) if tenant == caller.tenant => Ok(status),
+        Some((tenant, status)) if tenant == HiddenTenant::Shadows.of(&caller.tenant) => {
+            // Not every caller may read every shadow. Boxed, so that an open wait does not hold the memory for it.
+            Box::pin(super::reads::find(api, caller, id, purpose)).await.map(|_| status)
+        }
+        _ => Err(missing()),
+    }
 }
 
 /// Returns when the submission no longer has `version`. Without one: when it changes, or at once if it is final.

@@ -18,7 +18,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::Api;
-use super::auth::Caller;
+use super::auth::{Caller, Permission};
 use super::call::{Call, Read, Reply};
 use super::error::ApiError;
 use super::limits::read_queue::unless_shutdown;
@@ -177,8 +177,10 @@ pub async fn journey(api: &Api, caller: &Caller, id: &str) -> Result<Journey, Ap
     find(api, caller, id, ReadFor::Request).await
 }
 
-async fn find(api: &Api, caller: &Caller, id: &str, purpose: ReadFor) -> Result<Journey, ApiError> {
+/// Clients do not find what a verification or a comparison has submitted: it can quote model solutions and drafts.
+pub(super) async fn find(api: &Api, caller: &Caller, id: &str, purpose: ReadFor) -> Result<Journey, ApiError> {
     let missing = || ApiError::NotFound("submission");
     let key = JourneyKey { tenant: caller.tenant.clone(), id: Uuid::parse_str(id).map_err(|_| missing())? };
-    Ok(caller.view(api.shared_reads.journey(key, purpose).await?.ok_or_else(missing)?))
+    let is_readable = |journey: &Journey| !journey.is_internal || caller.may(Permission::ReadStatus);
+    Ok(caller.view(api.shared_reads.journey(key, purpose).await?.filter(is_readable).ok_or_else(missing)?))
 }

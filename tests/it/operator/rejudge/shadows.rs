@@ -316,3 +316,15 @@ async fn a_repeated_batch_pauses_between_runs_and_can_be_discarded_during_one() 
     run_until(relay, id, "cancelled").await;
     assert_eq!((what_stands(relay).await, relay.jobs()), (before, 2));
 }
+
+#[actix::test]
+async fn shadows_are_marked_to_be_hidden_from_clients() {
+    let relay = &TestApp::builder().by_hand().await;
+    let original = judged(relay, "p", 1).await[0].0;
+    run_until(relay, make(relay, "p").await, "compared").await;
+    let shadow: Uuid = relay.database.row("select shadow_id from rejudge_items").await.parse().unwrap();
+    for (id, is_internal) in [(original, false), (shadow, true)] {
+        let journey = judge_relay_store::reports::journey::journey(&relay.database.pool, TENANT, id).await.unwrap();
+        assert_eq!(journey.unwrap().is_internal, is_internal);
+    }
+}

@@ -34,6 +34,9 @@ select json_build_object(
         limit 1
     ),
     'is_shadow', {is_hidden},
+    -- Only what a back end has submitted has a content hash. A row in submission_keys would prove nothing, because a
+    -- client can add one for any key.
+    'is_internal', {is_hidden} and s.content_hash is null,
     'submission', (
         select row_to_json(named)
         from (

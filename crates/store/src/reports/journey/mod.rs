@@ -206,6 +206,8 @@ pub struct Journey {
     pub now: DateTime<Utc>,
     /// Is it judged only for comparison?
     pub is_shadow: bool,
+    /// Has a verification or a comparison submitted it? The shadows of a cutover come from the back end.
+    pub is_internal: bool,
     /// Is its lane paused?
     pub lane_paused: bool,
     /// When it was imported, if another system has judged it.

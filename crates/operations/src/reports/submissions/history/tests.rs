@@ -44,6 +44,7 @@ pub fn journey(state: &str) -> Journey {
     let (intents, attempts, results, dead_letters) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     Journey {
         is_shadow: false,
+        is_internal: false,
         now: later(0),
         lane_paused: false,
         checker_failure: None,
