@@ -5,7 +5,7 @@ use maud::{Markup, html};
 
 use crate::context::PageContext;
 use crate::labels::Label as L;
-use crate::parts::verbatim;
+use crate::parts::{number, verbatim};
 
 /// Points with at most two decimals. The tooltip has the exact value.
 pub(super) fn rounded(points: impl Into<f64>) -> Markup {
@@ -25,12 +25,25 @@ pub(super) fn points(context: &PageContext, score: Option<Points>, max_score: Op
     } }
 }
 
-/// The points of a submission in each group.
+/// The points of a submission in each group. The groups that have lost points come first.
 pub(super) fn groups(context: &PageContext, groups: &[GroupScore]) -> Markup {
+    let (scored, unscored): (Vec<_>, Vec<_>) = groups.iter().partition(|group| group.max_score > Points::default());
+    let (passed, failed): (Vec<_>, Vec<_>) = scored.into_iter().partition(|group| group.score >= group.max_score);
     html! { section.sheet #groups data-key="groups" {
         h2 { (context.label(L::PointsByGroup)) }
-        dl.facts { @for group in groups {
-            div { dt { (verbatim(&group.name)) } dd { (points(context, Some(group.score), Some(group.max_score))) } }
-        } }
+        (group_list(context, L::GroupsNotPassed, "bad", &failed))
+        (group_list(context, L::GroupsPassed, "good", &passed))
+        (group_list(context, L::GroupsWithoutPoints, "quiet", &unscored))
     } }
+}
+
+fn group_list(context: &PageContext, heading: L, colour: &str, groups: &[&GroupScore]) -> Markup {
+    html! { @if !groups.is_empty() { div.group-scores.(colour) {
+        h3 { (context.named(heading, &number(groups.len()))) }
+        ul { @for group in groups {
+            // An ICPC package has all its groups in this folder.
+            @let name = group.name.strip_prefix("secret/").unwrap_or(&group.name);
+            li { (verbatim(name)) (points(context, Some(group.score), Some(group.max_score))) }
+        } }
+    } } }
 }
