@@ -6,17 +6,18 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use judge_relay_base::visible;
+use judge_relay_operations::Outcome;
 use judge_relay_operations::operator::actors::{self, CrashActor, InjectedFailure, IssuedCommands, RestartActor};
+use judge_relay_store::Pool;
 use judge_relay_store::delivery::instances::actors::{self as store, ActorSnapshot, InstanceActors, IssuedCommand};
-use judge_relay_store::{Pool, StoreResult};
 use serde::Serialize;
 use uuid::Uuid;
 
 use super::operation::{self, CommandOutput, Operation, table, time};
+use super::waiting;
 
 /// How long to wait for acknowledgements. A healthy process acknowledges within a second.
 const PATIENCE: Duration = Duration::from_secs(10);
-const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -74,7 +75,7 @@ pub(super) fn actors(arguments: &Arguments) -> ExitCode {
                 actors::crash(session, name, CrashActor { how, instance: instance.clone() }.into()).await?
             }
         };
-        Ok(acknowledgements(session.pool, issued).await?)
+        acknowledgements(session.pool, issued).await
     })
 }
 
@@ -109,15 +110,15 @@ struct Line {
     obeyed: bool,
 }
 
-async fn acknowledgements(pool: &Pool, issued: IssuedCommands) -> StoreResult<CommandOutput> {
+async fn acknowledgements(pool: &Pool, issued: IssuedCommands) -> Outcome<CommandOutput> {
     let IssuedCommands { what: action, orders, .. } = issued;
     let ids: Vec<Uuid> = orders.iter().map(|order| order.id).collect();
     let began = Instant::now();
-    let mut open = store::unacknowledged(pool, &ids).await?;
-    while !open.is_empty() && began.elapsed() < PATIENCE {
-        tokio::time::sleep(LOOK_EVERY).await;
-        open = store::unacknowledged(pool, &ids).await?;
-    }
+    let poll = async || {
+        let open = store::unacknowledged(pool, &ids).await?;
+        Ok((open.is_empty() || began.elapsed() >= PATIENCE).then_some(open))
+    };
+    let open = waiting::until(poll).await?;
     let line = |order: IssuedCommand| Line {
         instance_id: order.instance_id,
         hostname: order.hostname,

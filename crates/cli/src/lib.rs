@@ -42,6 +42,7 @@ mod submit;
 mod submit_folder;
 mod tokens;
 mod values;
+mod waiting;
 mod webhooks;
 
 use std::process::ExitCode;

@@ -1,29 +1,24 @@
 //! The option `--wait` of `rejudge`: waits until only an operator can take a batch further.
 
-use std::time::Instant;
-
 use judge_relay_operations::operator::rejudge_batches;
 use judge_relay_operations::{Outcome, Session};
 use judge_relay_protocol::states::BatchState;
 use judge_relay_store::operator::rejudge_batches::{self as store, BatchRow};
 use uuid::Uuid;
 
-use super::operation::{again, operate_again};
-use super::submit::{EXPLAIN_AFTER, POLL};
+use super::waiting;
 
 /// Returns the batch once it neither runs nor is being applied.
 pub(super) async fn until_stopped(session: Session<'_>, id: Uuid) -> Outcome<BatchRow> {
-    let mut explain_at = Some(Instant::now() + EXPLAIN_AFTER);
-    while let Some(state) = again(async || store::state(session.pool, session.tenant, id).await).await?
-        && state.is_any_of(&[BatchState::Running, BatchState::Applying])
-    {
-        if explain_at.take_if(|at| *at <= Instant::now()).is_some() {
-            err!("The batch is still {state}. `judge-relay rejudge show {id}` has its progress.");
-            err!("If it makes none, see `judge-relay status`. Ctrl-C ends only the wait.");
-        }
-        tokio::time::sleep(POLL).await;
-    }
-    operate_again(async || rejudge_batches::read(session, id).await).await
+    let poll = async || match store::state(session.pool, session.tenant, id).await? {
+        Some(state) if state.is_any_of(&[BatchState::Running, BatchState::Applying]) => Ok(None),
+        _ => rejudge_batches::read(session, id).await.map(Some),
+    };
+    let text = format!(
+        "The batch has not ended yet. `judge-relay rejudge show {id}` has its progress. If it makes none, see \
+         `judge-relay status`. Ctrl-C ends only the wait."
+    );
+    waiting::until_explained(poll, async || Ok(text.clone())).await
 }
 
 /// Why a batch that has stopped is no success.

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::{Duration, Instant};
 
 use clap::Args;
 use judge_relay_grading::download::file_types::Extensions;
@@ -12,13 +11,10 @@ use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::operation::{CommandOutput, Operation, operate_again, refused};
+use super::operation::{CommandOutput, Operation, refused};
 use super::source_file::read_text;
-use super::{details, source_file};
+use super::{details, source_file, waiting};
 
-const POLL: Duration = Duration::from_millis(50);
-/// After so long, the command says once that it still waits.
-const EXPLAIN_AFTER: Duration = Duration::from_secs(15);
 const HELP: &str = "Needs a running replica with `judge-relay judger`. A run counts nowhere and has no events.\n\n\
     Exit codes: 0 any verdict, 1 the run was refused or has failed, 2 invalid command line.";
 
@@ -128,17 +124,9 @@ fn by_option(problem: InvalidField) -> InvalidField {
 }
 
 async fn wait(session: Session<'_>, id: Uuid) -> Outcome<Run> {
-    let mut explain_at = Some(Instant::now() + EXPLAIN_AFTER);
-    loop {
-        let run = operate_again(async || runs::read(session, id).await).await?;
-        if run.state.is_final() {
-            return Ok(run);
-        }
-        if explain_at.take_if(|at| *at <= Instant::now()).is_some() {
-            err!("The run has not ended yet. `judge-relay status` shows whether judging is held up.");
-        }
-        tokio::time::sleep(POLL).await;
-    }
+    let poll = async || Ok(Some(runs::read(session, id).await?).filter(|run| run.state.is_final()));
+    let text = "The run has not ended yet. `judge-relay status` shows whether judging is held up.";
+    waiting::until_explained(poll, async || Ok(text.to_owned())).await
 }
 
 fn output(run: &Run) -> CommandOutput {

@@ -1,7 +1,6 @@
 //! `submissions submit`: creates a submission from source files or a JSON body, and can wait for its verdict.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 use clap::Args;
 use clap::error::ErrorKind;
@@ -26,14 +25,10 @@ use judge_relay_store::reports::journey::{self, Journey};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::details;
 use super::operation::{CommandOutput, again, operate_again, refused};
 use super::refusal::describe;
 use super::source_file::{self, language_of, parse_option};
-
-pub(super) const POLL: Duration = Duration::from_millis(100);
-/// After so long, `--wait` says once what the submission waits for.
-pub(super) const EXPLAIN_AFTER: Duration = Duration::from_secs(15);
+use super::{details, waiting};
 
 #[derive(Args)]
 pub(super) struct Arguments {
@@ -265,21 +260,16 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
 
 /// Returns once only an operator can change the submission further.
 pub(super) async fn wait(Session { pool, tenant, .. }: Session<'_>, id: Uuid) -> Outcome<Journey> {
-    let journey = async || {
-        again(async || journey::journey(pool, tenant, id).await).await?.ok_or(OperationError::NotFound("submission"))
+    let journey = async || journey::journey(pool, tenant, id).await?.ok_or(OperationError::NotFound("submission"));
+    let poll = async || match live_status::read(pool, id).await? {
+        Some((_, status)) if !status.is_final() && status.state != State::Parked => Ok(None),
+        _ => journey().await.map(Some),
     };
-    let mut explain_at = Some(Instant::now() + EXPLAIN_AFTER);
-    while let Some((_, status)) = again(async || live_status::read(pool, id).await).await?
-        && !status.is_final()
-        && status.state != State::Parked
-    {
-        if explain_at.take_if(|at| *at <= Instant::now()).is_some() {
-            let status = current_status(&journey().await?);
-            err!("{}", visible::line(&format!("Submission {id} is held by {}. {}", status.holder, status.next)));
-        }
-        tokio::time::sleep(POLL).await;
-    }
-    journey().await
+    let explain = async || {
+        let status = current_status(&journey().await?);
+        Ok(format!("Submission {id} is held by {}. {}", status.holder, status.next))
+    };
+    waiting::until_explained(poll, explain).await
 }
 
 pub(super) async fn add_outcome(session: Session<'_>, journey: &Journey, output: &mut CommandOutput) -> Outcome<()> {

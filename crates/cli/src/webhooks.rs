@@ -195,16 +195,17 @@ async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
 async fn test(session: Session<'_>, name: &str) -> Outcome<CommandOutput> {
     webhooks::send_test(session, name).await?;
     let began = Instant::now();
-    while began.elapsed() < TEST_WAIT {
+    let poll = async || {
         let endpoint = webhooks::find(session, name).await?;
-        if let Some(result) = &endpoint.test_result {
-            return Ok(CommandOutput::of(&endpoint, describe(result), result.error.is_none()));
+        match &endpoint.test_result {
+            Some(result) => Ok(Some(CommandOutput::of(&endpoint, describe(result), result.error.is_none()))),
+            None if began.elapsed() < TEST_WAIT => Ok(None),
+            None => Err(OperationError::NotNow(format!(
+                "no result after {TEST_WAIT:?}; check that a replica runs, then see `webhooks show`"
+            ))),
         }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    Err(OperationError::NotNow(format!(
-        "no result after {TEST_WAIT:?}; check that a replica runs, then see `webhooks show`"
-    )))
+    };
+    super::waiting::until(poll).await
 }
 
 async fn repeat(session: Session<'_>, selection: &Selection, dry_run: bool) -> Outcome<CommandOutput> {

@@ -1,7 +1,5 @@
 //! Waits for the verdicts of the submitted programs.
 
-use std::time::Instant;
-
 use judge_relay_base::visible;
 use judge_relay_grading::projects::graded::Graded;
 use judge_relay_operations::{OperationError, Outcome, Session};
@@ -10,8 +8,7 @@ use judge_relay_store::delivery::live_status::{self, LiveStatus};
 use uuid::Uuid;
 
 use super::submitter::Submitted;
-use crate::operation::again;
-use crate::submit::{EXPLAIN_AFTER, POLL};
+use crate::waiting;
 
 /// Prints a line for each submission as it ends.
 pub(super) async fn wait_for_all(session: Session<'_>, submitted: Vec<Submitted>) -> Outcome<Vec<Graded>> {
@@ -39,16 +36,10 @@ pub(super) async fn wait_for_all(session: Session<'_>, submitted: Vec<Submitted>
 }
 
 async fn wait(session: Session<'_>, id: Uuid) -> Outcome<LiveStatus> {
-    let mut explain_at = Some(Instant::now() + EXPLAIN_AFTER);
-    loop {
-        let found = again(async || live_status::read(session.pool, id).await).await?;
-        let (_, status) = found.ok_or(OperationError::NotFound("submission"))?;
-        if status.is_final() || status.state == State::Parked {
-            return Ok(status);
-        }
-        if explain_at.take_if(|at| *at <= Instant::now()).is_some() {
-            err!("Submission {id} has no verdict yet. `judge-relay status` shows whether judging is held up.");
-        }
-        tokio::time::sleep(POLL).await;
-    }
+    let poll = async || {
+        let (_, status) = live_status::read(session.pool, id).await?.ok_or(OperationError::NotFound("submission"))?;
+        Ok((status.is_final() || status.state == State::Parked).then_some(status))
+    };
+    let text = format!("Submission {id} has no verdict yet. `judge-relay status` shows whether judging is held up.");
+    waiting::until_explained(poll, async || Ok(text.clone())).await
 }
