@@ -72,6 +72,7 @@ routes! {
     admin::problem_data => case,
     admin::problem_data => zip,
     admin::verifications => start_verification,
+    admin::verifications => stop_verification,
     admin::verifications => store_time_limit,
     admin::verifications => read_verification,
     admin::readers => list,

@@ -3,7 +3,7 @@
 use super::{ADMIN_TOKEN, Dashboard, json};
 use crate::harness::app::TestApp;
 use crate::harness::database::{rows, until};
-use crate::harness::problems::zip_of;
+use crate::harness::problems::{upload_zip, zip_of};
 
 const HEADER: &str = "#include <fstream>\n#include <iostream>\nconst int ACCEPTED = 42, WRONG = 43;\n";
 const CHECKER: &str = r#"#include "validate.h"
@@ -80,6 +80,12 @@ async fn a_broken_checker_is_mended_and_verified() {
     browser.press("#verification form button").await;
     confirm().await;
     browser.until_it_says("Solutions judged: 0 / 3").await;
+    browser.press("#verification form[data-url*=':stop'] button").await;
+    confirm().await;
+    browser.until_it_says("an operator stopped it").await;
+    browser.press("#verification form button").await;
+    confirm().await;
+    browser.until_it_says("Solutions judged: 0 / 3").await;
     dashboard.call("/v1/admin/lanes/rejudge:resume", &json!(null)).await;
     browser.until_it_says("Solutions with the expected verdict: 2 / 3").await;
     browser.until_it_says("NameError: name 'misspelt_name'").await;
@@ -100,6 +106,24 @@ async fn a_broken_checker_is_mended_and_verified() {
     dashboard.go(&format!("problems/{verified}")).await;
     browser.until_it_says("split · Version 2").await;
     assert_eq!(browser.run("return document.querySelector('#checker, #verification')").await, json!(null));
+}
+
+#[actix::test]
+async fn failed_tests_come_first() {
+    let dashboard = Dashboard::open(TestApp::builder().judger("python").in_process().await, ADMIN_TOKEN).await;
+    let database = &dashboard.app.database;
+    let mut files = vec![("problem.yaml".to_owned(), "problem_format_version: 2025-09\ntype: scoring\n")];
+    for (test, number) in [("1-push", "1\n"), ("2-pop", "2\n")] {
+        let texts = [("test_group.yaml", "max_score: 50\n"), ("test.in", number), ("test.ans", number)];
+        files.extend(texts.map(|(name, text)| (format!("data/secret/{test}/{name}"), text)));
+    }
+    upload_zip(&database.pool, "default", "stack", &zip_of(&files), Default::default()).await.unwrap();
+    rows(&database.client, "select enqueue_source('stack', 'ann', 'python', 'print(1)', 'key')").await;
+    until(&database.client, "select state from submissions", "judged").await;
+    dashboard.go(&format!("submissions/{}", database.row("select id from submissions").await)).await;
+    let text = dashboard.browser.until(r"document.querySelector('#groups')?.innerText.replace(/\s+/g, ' ')").await;
+    assert!(text.as_str().unwrap().contains("Not passed: 1 2-pop 0 / 50 Passed: 1 1-push 50 / 50"), "{text}");
+    dashboard.check("groups").await;
 }
 
 #[actix::test]

@@ -218,6 +218,36 @@ async fn a_trial_of_a_variant_is_no_repair() {
 }
 
 #[actix::test]
+async fn only_users_of_an_existing_problem_raise_its_notice() {
+    let relay = &TestApp::builder().variable("JUDGE_RELAY_ATTEMPTS_MAX", "1").by_hand().await;
+    let pool = &relay.database.pool;
+    let has_notice = async |code: NoticeCode| {
+        let whose = TenantScope { tenant: TENANT, include_unowned: true };
+        Facts::read(pool, whose, Some(0.0)).await.unwrap().problems().iter().any(|problem| problem.code == code)
+    };
+    let source = "// verdict: system_compile_error";
+    let zip = zip_of(&[("1.in", "1"), ("1.out", "1"), ("submissions/accepted/a.c", source)]);
+    upload_zip(pool, TENANT, "p", &zip, Default::default()).await.unwrap();
+    let session = Session { pool, tenant: TENANT, by: "the test", store_limit: PATIENCE };
+    for _ in 0..2 {
+        let id = verify::start(session, "p", StartVerification::default().into()).await.unwrap().id;
+        verify::advance(session, id).await.unwrap();
+        round_trip(relay).await;
+        assert_eq!(relay.database.row(PARKED).await, "0");
+        verify::advance(session, id).await.unwrap();
+        assert!(verify::read(session, id).await.unwrap().finished);
+    }
+    assert!(!has_notice(NoticeCode::CheckerFailing).await && !has_notice(NoticeCode::SystemErrors).await);
+
+    relay.database.execute(&format!("select enqueue_source('p', 'u', 'c', '{source}', 'k', '{TENANT}')")).await;
+    round_trip(relay).await;
+    judge_relay_store::cutover::keys::cancel(pool, TENANT, "k", "the test").await.unwrap();
+    assert!(has_notice(NoticeCode::CheckerFailing).await);
+    judge_relay_operations::problems::manage::delete(session, "p").await.unwrap();
+    assert!(!has_notice(NoticeCode::CheckerFailing).await);
+}
+
+#[actix::test]
 async fn parking_is_logged_with_the_submission_and_the_cause() {
     let service = TestApp::builder().variable("JUDGE_RELAY_ATTEMPTS_MAX", "1").serve().await;
     let id = service.submit("key", "// verdict: system_compile_error").await;

@@ -317,6 +317,7 @@ impl Route {
             "rejudge-batches/{id}:resume" => "rejudge_batches set state = 'paused'",
             "rejudge-batches/{id}:apply" => "rejudge_batches set state = 'compared', is_shadow = true",
             "rejudge-batches/{id}/items:cancel" => "rejudge_batches set is_shadow = true",
+            "verifications/{id}:stop" => "verifications set finished_at = null",
             "dead-letters:dismiss" => "dead_letters set generation = 1",
             path if path.ends_with(":exclude") => "submissions set state = 'judged', generation = 1",
             path if path.ends_with(":include") => {

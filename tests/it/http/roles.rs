@@ -55,6 +55,7 @@ const ADDRESSES: &[(&str, &str, Role, &str)] = &[
     ("GET", "/v1/admin/problems/{problem_id}/zip", Role::Operator, "problems download"),
     ("POST", "/v1/admin/problems/{problem_id}/verifications", Role::Operator, "problems verify"),
     ("GET", "/v1/admin/verifications/{id}", Role::Operator, "problems verify"),
+    ("POST", "/v1/admin/verifications/{id}:stop", Role::Operator, "problems verify"),
     ("POST", "/v1/admin/verifications/{id}:store-time-limit", Role::Operator, "problems verify"),
     ("POST", "/v1/admin/event-replays", Role::Operator, "events replay"),
     ("GET", "/v1/admin/event-replays", Role::Viewer, "events list"),

@@ -43,6 +43,19 @@ pub async fn read_verification(call: Call<Operate>, id: web::Path<String>) -> Re
     Ok(HttpResponse::Ok().json(verify::read(call.session(), parsed(&id)?).await?))
 }
 
+/// Stops a verification, and frees its slots. One that has finished stays as it is.
+#[utoipa::path(
+    post, path = "/v1/admin/verifications/{id}:stop", tag = "operators",
+    params(("id" = Uuid, Path, description = "The verification's id")),
+    responses(
+        (status = 200, description = "The verification, which has finished", body = Verification),
+        (status = 404, description = "There is no such verification"),
+    ),
+)]
+pub async fn stop_verification(call: Call<Operate>, id: web::Path<String>) -> Reply {
+    Ok(HttpResponse::Ok().json(verify::stop(call.session(), parsed(&id)?).await?))
+}
+
 /// Stores the verified version with the derived time limit as the next one.
 #[utoipa::path(
     post, path = "/v1/admin/verifications/{id}:store-time-limit", tag = "operators",

@@ -8,9 +8,9 @@ use judge_relay_operations::problems::verify::{self, CompileFailure, StartVerifi
 use judge_relay_operations::{Outcome, Session};
 use serde::Serialize;
 
-use crate::operation::CommandOutput;
+use crate::operation::{CommandOutput, operate_again};
+use crate::waiting;
 
-const POLL: Duration = Duration::from_millis(200);
 /// The longest wait of an upload for the compiler.
 const COMPILE_WAIT: Duration = Duration::from_secs(45);
 
@@ -30,6 +30,9 @@ pub(super) struct Arguments {
     /// Run all solutions in Python with PyPy, as most authors of ICPC packages do.
     #[arg(long)]
     pypy: bool,
+    /// Start none, but stop the problem's unfinished verifications.
+    #[arg(long, conflicts_with_all = ["lane", "timeout", "store_time_limit", "pypy"])]
+    stop: bool,
 }
 
 /// The JSON of the command.
@@ -42,6 +45,10 @@ struct Verified {
 }
 
 pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
+    if arguments.stop {
+        let stopped = verify::stop_all(session, &arguments.id).await?;
+        return Ok(CommandOutput::of(&stopped, format!("Verifications stopped: {}.", stopped.len()), true));
+    }
     let command = StartVerification {
         checker_only: None,
         derive_time_limit: Some(arguments.store_time_limit),
@@ -55,7 +62,9 @@ pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outco
         err!("Solutions to judge: {count}. Waiting for the verdicts, at most {} s.", arguments.timeout);
     }
     let mut verification = follow(session, started, Duration::MAX).await?;
-    let current_ms = report::find(session, &arguments.id, Some(verification.version)).await?.definition.limits.time_ms;
+    let version =
+        operate_again(async || report::find(session, &arguments.id, Some(verification.version)).await).await?;
+    let current_ms = version.definition.limits.time_ms;
     let mut stored_version = None;
     match (verification.derived_time_limit_ms, arguments.store_time_limit) {
         (Some(_), true) => {
@@ -97,16 +106,20 @@ pub(super) async fn compile_checker(session: Session<'_>, problem_id: &str) -> O
 }
 
 /// Returns the verification at its end, or after `wait`. The command takes the steps too, so it ends without a replica.
-async fn follow(session: Session<'_>, mut verification: Verification, wait: Duration) -> Outcome<Verification> {
+async fn follow(session: Session<'_>, started: Verification, wait: Duration) -> Outcome<Verification> {
     let start = Instant::now();
-    while !verification.finished && start.elapsed() < wait {
-        verify::advance(session, verification.id).await?;
-        verification = verify::read(session, verification.id).await?;
-        if !verification.finished {
-            tokio::time::sleep(POLL).await;
-        }
-    }
-    Ok(verification)
+    let poll = async || {
+        verify::advance(session, started.id).await?;
+        let verification = verify::read(session, started.id).await?;
+        Ok((verification.finished || start.elapsed() >= wait).then_some(verification))
+    };
+    let explain = async || {
+        let Verification { warnings, .. } = verify::read(session, started.id).await?;
+        let advice = "Ctrl-C ends only the wait; `problems verify --stop` ends a problem's verifications.";
+        let warnings: String = warnings.iter().flat_map(|warning| ["; ", warning.as_str()]).collect();
+        Ok(format!("The verification has not ended yet{warnings}. {advice}"))
+    };
+    waiting::until_explained(poll, explain).await
 }
 
 fn text(Verified { verification: verified, stored_version }: &Verified) -> String {
@@ -120,7 +133,7 @@ fn text(Verified { verification: verified, stored_version }: &Verified) -> Strin
     lines.extend(stored_version.map(|number| format!("It is stored as version {number}.")));
     lines.extend(verified.warnings.iter().map(|warning| format!("warning: {warning}")));
     let agreeing = solutions.iter().filter(|trial| trial.agrees).count();
-    lines.push(match solutions.len() {
+    lines.push(match solutions.len() + verified.waiting.len() {
         0 => {
             format!("Version {version} has no solution to judge; upload it with folders such as submissions/accepted.")
         }

@@ -94,8 +94,9 @@ async function act(form, button) {
   const warnings = (done.warnings ?? []).filter((/** @type {unknown} */ warning) => typeof warning === "string");
   if (done.changed === false && form.dataset.unchanged) warnings.unshift(form.dataset.unchanged);
   const paragraphs = warnings.map((text) => make("p", {}, apiText(text)));
-  // The confirmation of an upload has shown them.
-  if (warnings.length && !form.dataset.uploading) await ask(`${title}: ${words.done}`, paragraphs);
+  // The confirmation of an upload has shown them, and the section of a verification will.
+  const areShown = form.dataset.uploading || "checker_only" in done;
+  if (warnings.length && !areShown) await ask(`${title}: ${words.done}`, paragraphs);
   if (form.dataset.uploading) await compileChecker(form, done);
   if (form.dataset.then) {
     // The tenant follows the id, if another one was named.

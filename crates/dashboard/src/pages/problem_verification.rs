@@ -9,7 +9,7 @@ use maud::{Markup, html};
 use super::{problem_form, scores};
 use crate::context::PageContext;
 use crate::labels::Label as L;
-use crate::parts::{number, time, verbatim, verdict};
+use crate::parts::{Button, number, time, verbatim, verdict};
 
 pub(super) async fn section(
     context: &PageContext,
@@ -34,6 +34,7 @@ pub(super) async fn section(
             @if is_current && !is_open && shown.solution_count > 0 {
                 (start_form(context, shown, [L::VerifyButton, L::VerifyConfirm, L::VerifyEffect], &options))
             }
+            @if let Some(open) = newest.as_ref().filter(|_| is_open) { (stop_button(context, open)) }
         }
         @match &newest {
             Some(verification) => (results(context, verification, is_current)),
@@ -55,6 +56,12 @@ pub(super) fn start_form(
             data-confirm=(context.named(confirm, &shown.problem_id)) data-ask=(context.label(effect))
             data-started=(context.label(L::VerificationStarted)) { (fields) button { (context.label(button)) } }
     }
+}
+
+fn stop_button(context: &PageContext, verification: &Verification) -> Markup {
+    let route = format!("admin/verifications/{}:stop", verification.id);
+    let labels = [L::StopVerification, L::StopVerificationConfirm, L::StopVerificationEffect];
+    Button::plain(context, route, labels, &verification.problem_id).of(context)
 }
 
 pub(super) fn warnings(context: &PageContext, verification: &Verification) -> Markup {
@@ -98,6 +105,7 @@ fn store_form(context: &PageContext, verification: &Verification, time_ms: u32) 
 
 fn table(context: &PageContext, verification: &Verification) -> Markup {
     let columns = [L::ProblemSolution, L::ExpectedVerdict, L::Verdict, L::CaseTime];
+    let unjudged = if verification.finished { L::Stopped } else { L::ResultUnjudged };
     html! { div.scroll data-key="solutions" { table.cards {
         thead { tr { @for label in columns { th { (context.label(label)) } } } }
         tbody {
@@ -105,7 +113,7 @@ fn table(context: &PageContext, verification: &Verification) -> Markup {
             @for solution in &verification.waiting { tr data-key=(solution.path) {
                 td { (verbatim(&solution.path)) }
                 td { (context.label(expected(solution.expected))) }
-                td { span.badge { (context.label(L::ResultUnjudged)) } }
+                td { span.badge { (context.label(unjudged)) } }
                 td { "–" }
             } }
             @for solution in &verification.skipped { tr data-key=(solution.path) {

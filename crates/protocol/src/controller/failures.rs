@@ -99,9 +99,14 @@ impl Failures {
 
     /// Records that a checker has failed.
     pub fn checker_failed(&mut self, checker: FailedChecker) {
-        self.checkers.retain(|earlier| !earlier.is_of(&checker.tenant, &checker.problem_id));
+        self.forget_checker(&checker.tenant, &checker.problem_id);
         self.checkers.push(checker);
         self.checkers.drain(..self.checkers.len().saturating_sub(CHECKERS_MAX));
+    }
+
+    /// Ends the report of this problem's checker.
+    pub fn forget_checker(&mut self, tenant: &str, problem_id: &str) {
+        self.checkers.retain(|checker| !checker.is_of(tenant, problem_id));
     }
 
     /// Records a verdict in this problem, which may end the report of its checker.

@@ -143,8 +143,16 @@ impl SystemStatus {
 
     /// The usable slots of `judge-relay judger`. None for heng-controller, which can list dead workers.
     pub fn slots(&self) -> Option<usize> {
-        let capacities = self.judgers.iter().map(|judger| judger.capacity);
-        self.sandboxes.is_some().then(|| capacities.fold(0, usize::saturating_add))
+        self.sandboxes.is_some().then(|| self.capacity())
+    }
+
+    /// How many jobs all verifications of problems may have together. One slot stays free, unless it is the only one.
+    pub fn slots_for_verifications(&self) -> usize {
+        self.capacity().saturating_sub(1).max(1)
+    }
+
+    fn capacity(&self) -> usize {
+        self.judgers.iter().map(|judger| judger.capacity).fold(0, usize::saturating_add)
     }
 
     /// Does it still describe the judge?

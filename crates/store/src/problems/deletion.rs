@@ -9,6 +9,7 @@ use uuid::Uuid;
 use crate::audit::{self, Action, Answered, DONE};
 use crate::db::hidden_tenant::HiddenTenant;
 use crate::db::sql::{sql, sql_file};
+use crate::delivery::controller;
 use crate::problems::runs;
 use crate::{Pool, StoreResult};
 
@@ -17,7 +18,7 @@ pub const DELETED: &str = "the problem was deleted; upload it again to judge its
 
 /// Deletes all versions unless work is open on them, and writes the audit log. Returns their number.
 ///
-/// Unfinished runs of the problem fail.
+/// Unfinished runs of the problem fail, and a notice about its checker ends.
 pub async fn delete(pool: &Pool, tenant: &str, problem_id: &str, by: &str) -> StoreResult<Answered<usize>> {
     let mut connection = pool.get().await?;
     connection
@@ -44,6 +45,9 @@ pub async fn delete(pool: &Pool, tenant: &str, problem_id: &str, by: &str) -> St
                 );
                 hide.execute(connection).await?;
                 runs::fail_for_deleted_problems(connection, tenant).await?;
+                let mut model = controller::lock(connection).await?.model;
+                model.failures.forget_checker(tenant, problem_id);
+                controller::write(connection, &model).await?;
             }
             let details = json!({"tenant": tenant, "count": versions});
             let outcome = refusal.as_deref().unwrap_or(DONE);

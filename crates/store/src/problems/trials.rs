@@ -11,7 +11,8 @@ use uuid::Uuid;
 use super::Version;
 use super::upload::{self, NewVersion};
 use crate::db::hidden_tenant::HiddenTenant;
-use crate::db::sql::sql_file;
+use crate::db::sql::{row, sql, sql_file};
+use crate::delivery::controller;
 use crate::delivery::submissions::TRIAL_USER;
 use crate::{Pool, StoreError, StoreResult};
 
@@ -19,6 +20,52 @@ pub struct NewTrial {
     pub id: SubmissionId,
     pub lane: String,
     pub request: StoredRequest,
+}
+
+row! {
+    /// The version of a problem that an open trial verifies.
+    pub struct OpenTrial {
+        pub tenant: String,
+        pub problem_id: String,
+        pub version: i32,
+    }
+}
+
+/// Whether further trials may be submitted to a lane. All verifications share the judge's slots but one.
+pub enum Room {
+    Free(usize),
+    TakenBy(Vec<OpenTrial>),
+    LanePaused,
+}
+
+impl Room {
+    pub async fn read(pool: &Pool, lane: &str) -> StoreResult<Room> {
+        Room::read_in(&mut *pool.get().await?, lane).await
+    }
+
+    /// No other transaction can take the room until this one ends.
+    pub(super) async fn lock(connection: &mut AsyncPgConnection, lane: &str) -> StoreResult<Room> {
+        sql!("select pg_advisory_xact_lock(hashtextextended('judge-relay trials', 0))").execute(connection).await?;
+        Room::read_in(connection, lane).await
+    }
+
+    async fn read_in(connection: &mut AsyncPgConnection, lane: &str) -> StoreResult<Room> {
+        let statement = sql!("select exists (select from lanes where name = {lane} and paused)", lane);
+        let is_paused: bool = statement.get_result(connection).await?;
+        if is_paused {
+            return Ok(Room::LanePaused);
+        }
+        let slots = controller::report_in(connection).await?.unwrap_or_default().slots_for_verifications();
+        let open: Vec<OpenTrial> = sql_file!("open_trials.sql").load(connection).await?;
+        Ok(if open.len() < slots { Room::Free(slots - open.len()) } else { Room::TakenBy(open) })
+    }
+
+    pub fn free_slots(&self) -> usize {
+        match self {
+            Room::Free(slots) => *slots,
+            Room::TakenBy(_) | Room::LanePaused => 0,
+        }
+    }
 }
 
 pub(super) async fn submit(connection: &mut AsyncPgConnection, version: &Version, trial: &NewTrial) -> StoreResult<()> {

@@ -2,16 +2,16 @@
 
 use chrono::{DateTime, Utc};
 use diesel::OptionalExtension;
-use diesel_async::{AsyncConnection, RunQueryDsl};
+use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::SubmissionId;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::Version;
-use super::trials::{self, NewTrial};
+use super::trials::{self, NewTrial, Room};
 use crate::audit::{self, Action, DONE};
 use crate::db::hidden_tenant::HiddenTenant;
-use crate::db::sql::{row, sql};
+use crate::db::sql::{row, sql, sql_file};
 use crate::operator::cancel;
 use crate::{Pool, StoreResult};
 
@@ -110,16 +110,27 @@ pub async fn unfinished(pool: &Pool, after: Uuid, limit: i64) -> StoreResult<Vec
     Ok(statement.load(&mut pool.get().await?).await?)
 }
 
+/// The unfinished verifications of all versions of a problem.
+pub async fn unfinished_of(pool: &Pool, tenant: &str, problem_id: &str) -> StoreResult<Vec<Uuid>> {
+    let statement = sql!(
+        "select v.id from verifications v join problem_versions p on p.id = v.version_id
+         where v.finished_at is null and (p.tenant, p.problem_id) = ({tenant}, {problem_id}) order by v.id",
+        tenant,
+        problem_id
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
+}
+
 /// What one step has decided.
 pub struct Step {
     pub plan: Value,
     pub is_last: bool,
     pub submitted: Vec<NewTrial>,
-    /// Trials that ended without a verdict. They must not be retried, or leave dead letters.
+    /// Trials that get no verdict. They must not be retried, or leave dead letters.
     pub cancelled: Vec<SubmissionId>,
 }
 
-/// Does nothing if the verification has changed since `read`.
+/// Does nothing if the verification has changed since `read`, or if another one has taken the room for its trials.
 pub async fn save(pool: &Pool, read: &VerificationRow, version: &Version, step: Step) -> StoreResult<()> {
     let Step { plan, is_last, submitted, cancelled } = step;
     let statement = sql!(
@@ -134,15 +145,22 @@ pub async fn save(pool: &Pool, read: &VerificationRow, version: &Version, step: 
     let mut connection = pool.get().await?;
     connection
         .transaction(async |connection| {
+            // An overdue verification cancels its new trials at once, so they need no room.
+            if let [trial, ..] = &submitted[..]
+                && !read.is_overdue
+                && Room::lock(connection, &trial.lane).await?.free_slots() < submitted.len()
+            {
+                return Ok(());
+            }
             if statement.execute(connection).await? == 0 {
                 return Ok(());
+            }
+            for trial in &submitted {
+                trials::submit(connection, version, trial).await?;
             }
             if !cancelled.is_empty() {
                 let shadows = HiddenTenant::Shadows.of(&version.tenant);
                 cancel::withdraw(connection, &shadows, &cancelled, &read.started_by).await?;
-            }
-            for trial in &submitted {
-                trials::submit(connection, version, trial).await?;
             }
             Ok(())
         })
@@ -151,13 +169,42 @@ pub async fn save(pool: &Pool, read: &VerificationRow, version: &Version, step: 
 
 /// Ends a verification whose next step cannot be taken, unless it has changed since `read`.
 pub async fn give_up(pool: &Pool, read: &VerificationRow, failure: &str) -> StoreResult<()> {
-    let statement = sql!(
-        "update verifications set failure = {failure}, revision = revision + 1, finished_at = clock_timestamp()
-         where (id, revision) = ({id}, {revision})",
-        id = read.id,
-        revision = read.revision,
-        failure
-    );
-    statement.execute(&mut pool.get().await?).await?;
-    Ok(())
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            end_early(connection, read.id, Some(read.revision), failure, &read.started_by).await.map(drop)
+        })
+        .await
+}
+
+/// Ends a verification for an operator. One that has finished stays as it is.
+pub async fn stop(pool: &Pool, id: Uuid, version: &Version, by: &str) -> StoreResult<()> {
+    let mut connection = pool.get().await?;
+    connection
+        .transaction(async |connection| {
+            if end_early(connection, id, None, "an operator stopped it", by).await? {
+                let details = json!({"tenant": version.tenant, "version": version.number});
+                let action = "problem.stop_verification";
+                let action = Action { actor: by, action, target: &version.problem_id, outcome: DONE, details };
+                audit::record(connection, &action).await?;
+            }
+            Ok(())
+        })
+        .await
+}
+
+/// Cancels the open trials too. Returns whether the verification was unfinished, and had the revision if one is given.
+async fn end_early(
+    connection: &mut AsyncPgConnection,
+    id: Uuid,
+    revision: Option<i32>,
+    failure: &str,
+    by: &str,
+) -> StoreResult<bool> {
+    let statement = sql_file!("end_verification.sql", id, revision, failure);
+    let ended: Option<(String, Vec<Uuid>)> = statement.get_result(connection).await.optional()?;
+    let Some((tenant, open_trials)) = ended else { return Ok(false) };
+    let open_trials: Vec<SubmissionId> = open_trials.into_iter().map(SubmissionId).collect();
+    cancel::withdraw(connection, &HiddenTenant::Shadows.of(&tenant), &open_trials, by).await?;
+    Ok(true)
 }

@@ -10,6 +10,7 @@ mod steps;
 mod time_limit;
 mod trials;
 
+use judge_relay_store::problems::trials::{OpenTrial, Room};
 use judge_relay_store::problems::verifications::{self, NewVerification, OPEN_MAX, VerificationRow};
 use judge_relay_store::problems::{self, Version};
 use uuid::Uuid;
@@ -72,7 +73,44 @@ pub async fn start(session: Session<'_>, problem_id: &str, input: Input<StartVer
 
 pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Verification> {
     let (row, version) = find(session, id).await?;
-    Ok(Verification::of(&row, &Plan::of(&row)?, &version))
+    let plan = Plan::of(&row)?;
+    let mut verification = Verification::of(&row, &plan, &version);
+    if !row.is_finished && plan.entries.iter().all(|entry| entry.open_trial().is_none()) {
+        let room = session.store(Room::read(session.pool, &plan.lane)).await?;
+        verification.warnings.extend(reason_for_wait(&room, session.tenant, &plan.lane));
+    }
+    Ok(verification)
+}
+
+fn reason_for_wait(room: &Room, tenant: &str, lane: &str) -> Option<String> {
+    Some(match room {
+        Room::Free(_) => return None,
+        Room::LanePaused => format!("this verification waits until the lane {lane} is resumed"),
+        Room::TakenBy(trials) => match trials.iter().find(|trial| trial.tenant == tenant) {
+            Some(OpenTrial { problem_id, version, .. }) => format!(
+                "this verification waits for another, of version {version} of {problem_id}; stop that one if you no \
+                 longer need it"
+            ),
+            None => "this verification waits for one of another tenant".to_owned(),
+        },
+    })
+}
+
+/// Ends a verification, and cancels its open trials. One that has finished stays as it is.
+pub async fn stop(session: Session<'_>, id: Uuid) -> Outcome<Verification> {
+    let (_, version) = find(session, id).await?;
+    session.store(verifications::stop(session.pool, id, &version, session.by)).await?;
+    read(session, id).await
+}
+
+/// Stops the unfinished verifications of all versions of a problem.
+pub async fn stop_all(session: Session<'_>, problem_id: &str) -> Outcome<Vec<Verification>> {
+    super::report::find(session, problem_id, None).await?;
+    let mut stopped = Vec::new();
+    for id in session.store(verifications::unfinished_of(session.pool, session.tenant, problem_id)).await? {
+        stopped.push(stop(session, id).await?);
+    }
+    Ok(stopped)
 }
 
 /// The version's newest verification of this kind.

@@ -1,5 +1,7 @@
 //! The programs that a verification judges, and what became of each. It is stored as JSON.
 
+use std::collections::BTreeMap;
+
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
 use judge_relay_protocol::languages::BuiltInLanguage;
@@ -26,9 +28,12 @@ pub struct Plan {
     pub entries: Vec<Entry>,
     pub skipped: Vec<SkippedSolution>,
     pub warnings: Vec<String>,
+    /// For each stage that has begun, the id of the version with its rules.
+    #[serde(default)]
+    pub judged_by: BTreeMap<Stage, uuid::Uuid>,
 }
 
-/// The programs of a stage are judged together, and by the same rules, once the earlier stages have ended.
+/// The programs of a stage are judged by the same rules, once the earlier stages have ended.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
@@ -51,7 +56,7 @@ pub struct Entry {
     pub label: Label,
     pub language: String,
     pub options: LanguageOptions,
-    /// `None` until its stage begins.
+    /// `None` until it gets a slot.
     pub submission: Option<SubmissionId>,
     pub ending: Option<Ending>,
 }
@@ -68,6 +73,11 @@ impl Entry {
             submission: None,
             ending: None,
         }
+    }
+
+    /// Its trial, while the verification waits for that.
+    pub fn open_trial(&self) -> Option<uuid::Uuid> {
+        self.submission.filter(|_| self.ending.is_none()).map(|id| id.0)
     }
 
     pub fn request(&self, version: uuid::Uuid, source: String) -> StoredRequest {

@@ -26,7 +26,7 @@ pub struct Verification {
     pub finished: bool,
     /// The solutions that have been judged, or will get no verdict.
     pub solutions: Vec<Trial>,
-    /// The solutions that are still to be judged.
+    /// The solutions that are still to be judged, or were so when the verification was stopped.
     pub waiting: Vec<WaitingSolution>,
     pub skipped: Vec<SkippedSolution>,
     /// With `checker_only`: the programs that do not compile.

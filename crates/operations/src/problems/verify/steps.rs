@@ -1,4 +1,4 @@
-//! One step of a verification: it records the trials that have ended, or begins the next stage.
+//! One step of a verification: it records the trials that have ended, or submits further ones.
 
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::problem::{Definition, TIME_MS};
@@ -6,7 +6,7 @@ use judge_relay_protocol::submission::State;
 use judge_relay_store::StoreError;
 use judge_relay_store::db::hidden_tenant::HiddenTenant;
 use judge_relay_store::delivery::submissions;
-use judge_relay_store::problems::trials::{self, NewTrial};
+use judge_relay_store::problems::trials::{self, NewTrial, Room};
 use judge_relay_store::problems::verifications::{self, Step, VerificationRow};
 use judge_relay_store::problems::{Version, deletion};
 use judge_relay_supervision::catch_item;
@@ -20,6 +20,7 @@ use crate::{OperationError, Outcome, Session};
 
 /// The most trials whose result one step reads. Each may have ten megabytes.
 const ENDINGS_MAX: usize = 20;
+const HAD_NO_TURN: &str = "the time was up before its turn; raise the timeout, and check that the lane is not paused";
 
 /// Takes the next step of a verification of any tenant, if there is one. Several processes may call it at once.
 pub async fn advance(session: Session<'_>, id: Uuid) -> Outcome<()> {
@@ -43,25 +44,21 @@ async fn step(session: Session<'_>, row: &VerificationRow, version: &Version) ->
         return Err(OperationError::NotNow(deletion::DELETED.to_owned()));
     }
     let mut plan = Plan::of(row)?;
-    let mut submitted = Vec::new();
-    let mut cancelled = Vec::new();
-    if plan.entries.iter().any(|entry| open_trial(entry).is_some()) {
-        let ended = record_endings(session, row, version, &mut plan).await?;
-        if ended.is_empty() {
-            return Ok(());
-        }
-        let unjudged = ended.iter().filter(|ending| ending.trial.verdict.is_none());
-        cancelled.extend(unjudged.map(|ending| ending.trial.submission_id));
-    } else {
-        submitted = begin_stage(session, row, version, &mut plan).await?;
+    let ended = record_endings(session, row, version, &mut plan).await?;
+    let unjudged = ended.iter().filter(|ending| ending.trial.verdict.is_none());
+    let mut cancelled: Vec<SubmissionId> = unjudged.map(|ending| ending.trial.submission_id).collect();
+    // A step that frees a slot does not take it again, so that verifications take turns.
+    let submitted = if ended.is_empty() { next_trials(session, row, version, &mut plan).await? } else { Vec::new() };
+    if row.is_overdue {
+        // The report names a submission for each solution, also for one that never had its turn.
+        cancelled.extend(submitted.iter().map(|trial| trial.id));
     }
     let is_last = plan.entries.iter().all(|entry| entry.ending.is_some());
+    if ended.is_empty() && submitted.is_empty() && !is_last {
+        return Ok(());
+    }
     let step = Step { plan: serde_json::json!(plan), is_last, submitted, cancelled };
     session.store(verifications::save(session.pool, row, version, step)).await
-}
-
-fn open_trial(entry: &Entry) -> Option<Uuid> {
-    entry.submission.filter(|_| entry.ending.is_none()).map(|id| id.0)
 }
 
 /// It does not wait for the retries after a checker has failed.
@@ -71,18 +68,24 @@ async fn record_endings(
     version: &Version,
     plan: &mut Plan,
 ) -> Outcome<Vec<Ending>> {
-    let ids: Vec<Uuid> = plan.entries.iter().filter_map(open_trial).collect();
+    let ids: Vec<Uuid> = plan.entries.iter().filter_map(Entry::open_trial).collect();
+    if ids.is_empty() {
+        return Ok(Vec::new());
+    }
     let states = session.store(submissions::states(session.pool, &ids)).await?;
     let mut failures = session.store(trials::checker_failures(session.pool, &ids)).await?;
     let mut ended = Vec::new();
     for place in 0..plan.entries.len() {
         let entry = &plan.entries[place];
-        let Some(id) = open_trial(entry).filter(|_| ended.len() < ENDINGS_MAX) else { continue };
+        let Some(id) = entry.open_trial().filter(|_| ended.len() < ENDINGS_MAX) else { continue };
         let state = states.get(&id).and_then(|(_, state)| state.known());
         let failure = failures.remove(&id).map(|message| checker::with_file_name(version, &message));
         if failure.is_some() || row.is_overdue || !matches!(state, Some(State::Pending | State::Judging)) {
             let definition = rules(version, plan, entry.stage);
-            let ending = Ending::read(session, &definition, entry, SubmissionId(id), failure).await?;
+            let mut ending = Ending::read(session, &definition, entry, SubmissionId(id), failure).await?;
+            if row.is_overdue && state == Some(State::Cancelled) {
+                ending.trial.message = Some(HAD_NO_TURN.to_owned());
+            }
             ended.push(ending.clone());
             plan.entries[place].ending = Some(ending);
         }
@@ -90,13 +93,14 @@ async fn record_endings(
     Ok(ended)
 }
 
-async fn begin_stage(
+/// As many trials of the current stage as there is room for.
+async fn next_trials(
     session: Session<'_>,
     row: &VerificationRow,
     version: &Version,
     plan: &mut Plan,
 ) -> Outcome<Vec<NewTrial>> {
-    let Some(stage) = plan.entries.iter().find(|entry| entry.submission.is_none()).map(|entry| entry.stage) else {
+    let Some(stage) = plan.entries.iter().find(|entry| entry.ending.is_none()).map(|entry| entry.stage) else {
         return Ok(Vec::new());
     };
     if stage == Stage::Answer && row.is_overdue {
@@ -104,9 +108,21 @@ async fn begin_stage(
         plan.warnings.push("the checker was not tried, because the time was up; raise the timeout".to_owned());
         return Ok(Vec::new());
     }
-    let judged_by = store_rules(session, version, &rules(version, plan, stage), stage).await?;
+    let is_waiting = |entry: &Entry| entry.stage == stage && entry.submission.is_none();
+    let mut count = plan.entries.iter().filter(|entry| is_waiting(entry)).count();
+    if count > 0 && !row.is_overdue {
+        count = count.min(session.store(Room::read(session.pool, &plan.lane)).await?.free_slots());
+    }
+    if count == 0 {
+        return Ok(Vec::new());
+    }
+    let judged_by = match plan.judged_by.get(&stage) {
+        Some(stored) => *stored,
+        None => store_rules(session, version, &rules(version, plan, stage), stage).await?,
+    };
+    plan.judged_by.insert(stage, judged_by);
     let mut submitted = Vec::new();
-    for entry in plan.entries.iter_mut().filter(|entry| entry.stage == stage) {
+    for entry in plan.entries.iter_mut().filter(|entry| is_waiting(entry)).take(count) {
         let mut request = entry.request(judged_by, source(session, version, entry).await?);
         if matches!(stage, Stage::Measure | Stage::Solutions)
             && let Some(files) = version.definition.solutions.get(entry.index).and_then(|one| one.files.as_ref())

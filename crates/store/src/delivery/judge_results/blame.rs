@@ -64,6 +64,11 @@ impl Blame {
                     self.model.failures.problem_judged(tenant, &row.problem_id, checked, verdict);
                 }
             }
+            // A draft's faults are for its setter, and raise no notice. The verification cancels a trial whose checker
+            // has failed, so that one need not become a dead letter.
+            Applied::Retry(_) | Applied::Park(_) if row.is_trial() => {
+                return if is_checker { applied.uncounted() } else { applied };
+            }
             Applied::Retry(_) | Applied::Park(_) => {
                 let Earlier { since_verdict, refundable, .. } =
                     self.earlier.get(&incoming.submission.0).cloned().unwrap_or_default();
