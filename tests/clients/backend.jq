@@ -4,11 +4,15 @@ def references: [.. | ."$ref"? // empty | split("/")[-1]];
 .components.schemas as $all
 | def closure: (. + ([$all[.[]]] | references) | unique) as $more | if $more == . then . else $more | closure end;
   "/v1/admin/problems/{problem_id}" as $problem
-| .paths[$problem].put as $upload
+| (.paths | {
+    ($problem): (.[$problem] | {put}),
+    "/v1/admin/submissions/{id}:rejudge",
+    "/v1/admin/rejudge-batches": (."/v1/admin/rejudge-batches" | {post})
+  }) as $for_operators
 | (.webhooks | with_entries(select($all[.key + "Data"]) | .value = {"$ref": "#/components/schemas/\(.key)Data"})) as $payloads
 | ["Verdict", "SubmissionState"] as $names
 | .paths |= with_entries(select(.key | test("^/v1/(submissions|events|runs|languages|problems|results$)") and (endswith("/live") | not)))
-| .paths[$problem].put = $upload
+| .paths += $for_operators
 | del(.webhooks)
 | .components.schemas = ([.paths, $payloads] | references + $names | closure | map({key: ., value: $all[.]}) | from_entries)
 # The payload of each type of event.

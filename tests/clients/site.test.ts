@@ -49,6 +49,22 @@ test("verdicts are awaited and appear in the results", async () => {
   assert.deepEqual(rows, ["ann 1", "bob 1"]);
 });
 
+test("a rejudge starts once per key", { timeout: 120_000 }, async ({ signal }) => {
+  const problem_id = "typescript-edited";
+  await relay.uploadProblem(problem_id, [["14", "41"]]);
+  const { id } = await relay.submit(problem_id, { ...program, problem_id, user_id: "ann" });
+  for (let repeat = 0; repeat < 2; repeat++) {
+    assert.equal((await relay.rejudge("typescript-appeal", id, { priority: "high" })).generation, 2);
+    assert.equal((await relay.waitForVerdict(id)).verdict, "wrong_answer");
+  }
+
+  const version = await relay.uploadProblem(problem_id, [["14", "42"]], { keep_options: true });
+  const outdated = { problem_id, outdated: true };
+  const batch = await relay.rejudgeBatch(version.id, outdated);
+  while ((await relay.submission(id, { wait: 1 })).verdict !== "accepted") signal.throwIfAborted();
+  assert.equal((await relay.rejudgeBatch(version.id, outdated)).id, batch.id);
+});
+
 test("a run is cancelled", async () => {
   const source = "import time; time.sleep(99)";
   const run = await relay.startRun({ ...program, source, time_limit_ms: 10_000, user_id: "ann" });

@@ -2,6 +2,7 @@
 
 import os
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -44,6 +45,22 @@ class Site(unittest.TestCase):
             self.assertRaisesRegex(RelayError, "has a verdict", RELAY.cancel, made)
         rows = RELAY.results(problem_id="python-graded", limit=1)
         self.assertEqual([(row["user_id"], row["solved"]) for row in rows], [("ann", 1), ("bob", 1)])
+
+    def test_rejudges(self) -> None:
+        problem = "python-edited"
+        RELAY.upload_problem(problem, [("14", "41")])
+        made = RELAY.submit(problem, PROGRAM | {"problem_id": problem, "user_id": "ann"})["id"]
+        for _ in range(2):
+            self.assertEqual(RELAY.rejudge("python-appeal", made, priority="high")["generation"], 2)
+            self.assertEqual(RELAY.wait_for_verdict(made)["verdict"], "wrong_answer")
+
+        version = RELAY.upload_problem(problem, [("14", "42")], keep_options=True)
+        outdated = {"problem_id": problem, "outdated": True}
+        batch = RELAY.rejudge_batch(version["id"], outdated)
+        deadline = time.monotonic() + 120
+        while RELAY.submission(made, wait=1)["verdict"] != "accepted":
+            self.assertLess(time.monotonic(), deadline)
+        self.assertEqual(RELAY.rejudge_batch(version["id"], outdated)["id"], batch["id"])
 
     def test_open_problem(self) -> None:
         RELAY.upload_problem("python/open", [(str(n), str(3 * n)) for n in range(11)], open=True)

@@ -32,6 +32,8 @@ CALLS: dict[str, tuple[dict[str, Any], list[Any]]] = {
     ),
     "find": ({"external_id": "1"}, [{"items": [{"id": "1"}]}]),
     "cancel": ({"submission_id": "1"}, [{"id": "1"}]),
+    "rejudge": ({"key": "k", "submission_id": "1", "reason": "appeal", "priority": "high"}, [{"generation": 2}]),
+    "rejudge_batch": ({"key": "k", "selection": {"outdated": True}, "reason": "r", "priority": "low"}, [{"id": "1"}]),
     "results": ({"user_id": "ann"}, [{"items": [], "next": "n"}, {"items": [{"solved": 1}]}]),
     "live_url": ({"submission_id": "1"}, [{"url": "/"}]),
     "details": ({"event": {"aggregate_id": "1", "data": {"generation": 2}}}, [{"cases": []}]),

@@ -18,10 +18,14 @@ from .schema import (
     Language,
     LanguageList,
     LiveUrl,
+    Priority,
     PublicProblem,
+    RejudgeAnswer,
+    RejudgeBatch,
     ResultTable,
     Run,
     RunBody,
+    SelectionBody,
     SourceSubmissionBody,
     SubmissionAnswer,
     SubmissionBody,
@@ -99,6 +103,19 @@ def find(external_id: str) -> Call[SubmissionSummary | None]:
 
 def cancel(submission_id: str) -> Call[CancelAnswer]:
     return _single(Request("POST", f"/v1/submissions/{_segment(submission_id)}:cancel", {"only_unjudged": True}))
+
+
+def rejudge(key: str, submission_id: str, reason: str | None, priority: Priority | None) -> Call[RejudgeAnswer]:
+    path = f"/v1/admin/submissions/{_segment(submission_id)}:rejudge"
+    body = {"reason": reason, "priority": priority}
+    return _single(Request("POST", path, json=body, headers={"Idempotency-Key": key}))
+
+
+def rejudge_batch(
+    key: str, selection: SelectionBody, reason: str | None, priority: Priority | None
+) -> Call[RejudgeBatch]:
+    body = {"selection": selection, "reason": reason, "priority": priority}
+    return _single(Request("POST", "/v1/admin/rejudge-batches", json=body, headers={"Idempotency-Key": key}))
 
 
 def results_page(filters: Mapping[str, str | int]) -> Call[ResultTable]:

@@ -18,10 +18,14 @@ from .schema import (
     Event,
     Language,
     LiveUrl,
+    Priority,
     PublicProblem,
+    RejudgeAnswer,
+    RejudgeBatch,
     ResultRow,
     Run,
     RunBody,
+    SelectionBody,
     SourceSubmissionBody,
     SubmissionAnswer,
     SubmissionBody,
@@ -104,6 +108,18 @@ class Relay:
     def cancel(self, submission_id: str) -> CancelAnswer:
         """Withdraws a submission, but never a rejudge. The status is 409 if it has a verdict or is cancelled."""
         return self._perform(_calls.cancel(submission_id))
+
+    def rejudge(
+        self, key: str, submission_id: str, *, reason: str | None = None, priority: Priority | None = None
+    ) -> RejudgeAnswer:
+        """Starts a rejudge with the problem's current version, once per `key`. Needs an operator."""
+        return self._perform(_calls.rejudge(key, submission_id, reason, priority))
+
+    def rejudge_batch(
+        self, key: str, selection: SelectionBody, *, reason: str | None = None, priority: Priority | None = None
+    ) -> RejudgeBatch:
+        """Starts a rejudge of all matching submissions, once per `key`. Needs an operator."""
+        return self._perform(_calls.rejudge_batch(key, selection, reason, priority))
 
     def results(self, **filters: str | int) -> Iterator[ResultRow]:
         """Yields each user's results. Filters: contest_id, course_id, problem_id, user_id, to, trust_submitted_at."""

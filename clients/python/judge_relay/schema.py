@@ -19,6 +19,12 @@ class CancelAnswer(TypedDict):
     status_url: str
 
 
+class CancelledRejudges(TypedDict):
+    command: str
+    count: int
+    submissions: list[str]
+
+
 class CaseFile(TypedDict):
     bytes: int
     text: str
@@ -31,6 +37,12 @@ CasePolicy: TypeAlias = Literal["all", "fuse"]
 class CaseProgress(TypedDict):
     cases_done: int
     cases_total: int
+
+
+class ChangeAnswer(TypedDict):
+    after: str
+    before: NotRequired[str | None]
+    count: int
 
 
 CheckerPoints: TypeAlias = Literal["fraction", "percent", "points", "pc_only", "hydro", "icpc", "icpc_legacy"]
@@ -59,6 +71,11 @@ class FailedCheck(TypedDict):
     name: str
     number: int
     output: NotRequired[Excerpt | None]
+
+
+class FailureAnswer(TypedDict):
+    message: str
+    submission_id: str
 
 
 GroupRule: TypeAlias = Literal["all", "each"]
@@ -96,6 +113,18 @@ Happened: TypeAlias = Literal[
 class InvalidMember(TypedDict):
     path: str
     rule: str
+
+
+class ItemsAnswer(TypedDict):
+    applied: int
+    begun: int
+    cancelled: int
+    excluded: int
+    failed: int
+    judged: int
+    overtaken: int
+    parked: int
+    waiting: int
 
 
 class JudgeCase(TypedDict):
@@ -163,6 +192,45 @@ class OwnEventBody(TypedDict):
     event_type: str
     payload: dict[str, Any]
     schema_version: NotRequired[int | None]
+
+
+class PatchAnswer(TypedDict):
+    checked: int
+    failed: int
+    problems: list[InvalidMember]
+
+
+class Compiler(TypedDict):
+    cpuTime: NotRequired[int]
+    memory: NotRequired[int]
+    message: NotRequired[int]
+    output: NotRequired[int]
+
+
+class Runtime(TypedDict):
+    cpuTime: NotRequired[int]
+    memory: NotRequired[int]
+    output: NotRequired[int]
+
+
+class PatchLimits(TypedDict):
+    compiler: NotRequired[Compiler]
+    runtime: NotRequired[Runtime]
+
+
+class PatchProgram(TypedDict):
+    environment: NotRequired[JudgeEnvironment]
+    limit: NotRequired[PatchLimits]
+    source: NotRequired[JudgeFile]
+
+
+class PreviewGroup(TypedDict):
+    count: int
+    state: str
+    verdict: NotRequired[str | None]
+
+
+Priority: TypeAlias = Literal["low", "normal", "high"]
 
 
 class ProblemCase(TypedDict):
@@ -295,6 +363,28 @@ class PublicProblem(TypedDict):
     version: int
 
 
+class QueuedAnswer(TypedDict):
+    count: int
+    included: bool
+    is_exact: bool
+
+
+class RejudgeAnswer(TypedDict):
+    generation: int
+    id: str
+    status_url: str
+
+
+class RejudgeArrivals(TypedDict):
+    count: int
+    is_exact: bool
+
+
+class ReplacedPart(TypedDict):
+    limit: NotRequired[int | None]
+    name: str
+
+
 class ReportedCase(TypedDict):
     extraMessage: NotRequired[str | None]
     kind: NotRequired[str | None]
@@ -304,6 +394,12 @@ class ReportedCase(TypedDict):
     time: NotRequired[float | None]
     verdict: str
     wallTime: NotRequired[int]
+
+
+class Limits(TypedDict):
+    interactor: NotRequired[PatchLimits]
+    spj: NotRequired[PatchLimits]
+    user: NotRequired[PatchLimits]
 
 
 class RequestWarning(TypedDict):
@@ -385,6 +481,34 @@ RunState: TypeAlias = Literal["pending", "running", "finished", "failed"]
 class Scope(TypedDict):
     contest: NotRequired[str | None]
     course: NotRequired[str | None]
+
+
+class ScoreChanges(TypedDict):
+    higher: int
+    lower: int
+    with_same_verdict: int
+
+
+SelectionBody = TypedDict(
+    "SelectionBody",
+    {
+        "external_id": NotRequired[str | None],
+        "from": NotRequired[str | None],
+        "ids": NotRequired[list[str] | None],
+        "lane": NotRequired[str | None],
+        "language": NotRequired[str | None],
+        "outdated": NotRequired[bool | None],
+        "problem_id": NotRequired[str | None],
+        "q": NotRequired[str | None],
+        "scope": NotRequired[Scope | None],
+        "search": NotRequired[str | None],
+        "state": NotRequired[str | None],
+        "stuck_seconds": NotRequired[int | None],
+        "to": NotRequired[str | None],
+        "user_id": NotRequired[str | None],
+        "verdict": NotRequired[str | None],
+    },
+)
 
 
 Stage: TypeAlias = Literal[
@@ -522,6 +646,14 @@ class Verdict(StrEnum):
     COMPILE_FILE_LIMIT_EXCEEDED = "compile_file_limit_exceeded"
 
 
+class VersionOutline(TypedDict):
+    case_count: int
+    id: str
+    memory_limit_mib: int
+    time_limit_ms: int
+    version: int
+
+
 class WebhookTestData(TypedDict):
     endpoint: str
 
@@ -587,12 +719,38 @@ class JudgeLimits(TypedDict):
     runtime: JudgeRuntimeLimits
 
 
+class PreviewAnswer(TypedDict):
+    by: list[PreviewGroup]
+    cannot_be_rejudged: NotRequired[int | None]
+    count: int
+    dry_run: bool
+    is_exact: bool
+    patch: NotRequired[PatchAnswer | None]
+    queued: NotRequired[QueuedAnswer | None]
+
+
 class ProblemChange(TypedDict):
     after: NotRequired[str | None]
     before: NotRequired[str | None]
     kind: ProblemChangeKind
     name: NotRequired[str | None]
     subject: ProblemChangeSubject
+
+
+class ReplacedVersion(TypedDict):
+    after: VersionOutline
+    before: VersionOutline
+    changes: NotRequired[list[ProblemChange] | None]
+    problem_id: str
+
+
+class RequestPatch(TypedDict):
+    data: NotRequired[JudgeFile]
+    dynamicFiles: NotRequired[list[JudgeDynamicFile]]
+    interactor: NotRequired[PatchProgram]
+    limits: NotRequired[Limits]
+    spj: NotRequired[PatchProgram]
+    test: NotRequired[JudgeTest]
 
 
 class Run(TypedDict):
@@ -725,6 +883,31 @@ class JudgeRequest(TypedDict):
     test: JudgeTest
 
 
+class RejudgeBatchBody(TypedDict):
+    dry_run: NotRequired[bool | None]
+    include_queued: NotRequired[bool | None]
+    lane: NotRequired[str | None]
+    open_max: NotRequired[int | None]
+    patch: NotRequired[RequestPatch | None]
+    priority: NotRequired[Priority | None]
+    reason: NotRequired[str | None]
+    repeat: NotRequired[int | None]
+    selection: SelectionBody
+    shadow: NotRequired[bool | None]
+
+
+class RejudgeBody(TypedDict):
+    lane: NotRequired[str | None]
+    patch: NotRequired[RequestPatch | None]
+    priority: NotRequired[Priority | None]
+    reason: NotRequired[str | None]
+
+
+class RejudgeReplacements(TypedDict):
+    parts: list[ReplacedPart]
+    versions: list[ReplacedVersion]
+
+
 class SourceBatchItemBody(SourceSubmissionBody):
     idempotency_key: str
 
@@ -748,6 +931,34 @@ AnySubmissionBody: TypeAlias = SubmissionBody | SourceSubmissionBody
 
 class BatchItemBody(SubmissionBody):
     idempotency_key: str
+
+
+class RejudgeBatch(TypedDict):
+    arrived: NotRequired[RejudgeArrivals | None]
+    cancelled_by_client: NotRequired[CancelledRejudges | None]
+    changes: list[ChangeAnswer]
+    count: int
+    created_at: str
+    created_by: str
+    failures: list[FailureAnswer]
+    finished_at: NotRequired[str | None]
+    id: str
+    items: ItemsAnswer
+    lane: str
+    open_max: int
+    overtaken: list[str]
+    patched: bool
+    reason: NotRequired[str | None]
+    repeat: int
+    replaces: NotRequired[RejudgeReplacements | None]
+    score_changes: NotRequired[ScoreChanges | None]
+    selected: bool
+    selection: dict[str, Any]
+    shadow: bool
+    state: str
+    unchanged: list[ChangeAnswer]
+    unstable: NotRequired[int | None]
+    updated_at: str
 
 
 AnyBatchItemBody: TypeAlias = BatchItemBody | SourceBatchItemBody

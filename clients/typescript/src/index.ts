@@ -15,6 +15,7 @@ export type Event = Schemas["Event"];
 export type Payloads = Schemas["Payloads"];
 export type EventOf<Type extends keyof Payloads> = Event & { type: Type; data: Payloads[Type] };
 export type UploadOptions = paths["/v1/admin/problems/{problem_id}"]["put"]["parameters"]["query"];
+export type RejudgeOptions = Pick<Schemas["RejudgeBody"], "reason" | "priority">;
 export type ResultFilters = paths["/v1/results"]["get"]["parameters"]["query"];
 
 /** The OpenAPI document has the parameter `external_id` as a list. A single id makes the same request. */
@@ -178,6 +179,20 @@ export class Relay {
   cancel(id: string) {
     const params = { path: { id }, query: { only_unjudged: true } };
     return this.send((signal) => this.api.POST("/v1/submissions/{id}:cancel", { params, signal }));
+  }
+
+  /** Starts a rejudge with the problem's current version, once per `key`. Needs an operator. */
+  rejudge(key: string, id: string, options: RejudgeOptions = {}): Promise<Schemas["RejudgeAnswer"]> {
+    const request = { params: { path: { id }, header: { "Idempotency-Key": key } }, body: options };
+    return this.send((signal) => this.api.POST("/v1/admin/submissions/{id}:rejudge", { ...request, signal }));
+  }
+
+  /** Starts a rejudge of all matching submissions, once per `key`. Needs an operator. */
+  async rejudgeBatch(key: string, selection: Schemas["SelectionBody"], options: RejudgeOptions = {}) {
+    const request = { params: { header: { "Idempotency-Key": key } }, body: { ...options, selection } };
+    const batch = await this.send((signal) => this.api.POST("/v1/admin/rejudge-batches", { ...request, signal }));
+    // The route's other response is that of a dry run.
+    return batch as Schemas["RejudgeBatch"];
   }
 
   /** Yields each user's results, from all pages. */

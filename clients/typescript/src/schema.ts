@@ -244,6 +244,38 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/admin/submissions/{id}:rejudge": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post: operations["admin_rejudge_submission"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/rejudge-batches": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post: operations["admin_create_rejudge_batch"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
 }
 export type webhooks = Record<string, never>;
 export interface components {
@@ -291,6 +323,12 @@ export interface components {
             state: string;
             status_url: string;
         };
+        CancelledRejudges: {
+            command: string;
+            /** Format: int64 */
+            count: number;
+            submissions: string[];
+        };
         CaseFile: {
             /** Format: int64 */
             bytes: number;
@@ -304,6 +342,12 @@ export interface components {
             cases_done: number;
             /** Format: int32 */
             cases_total: number;
+        };
+        ChangeAnswer: {
+            after: string;
+            before?: string | null;
+            /** Format: int64 */
+            count: number;
         };
         CheckerFailure: {
             case?: components["schemas"]["FailedCheck"] | null;
@@ -370,6 +414,11 @@ export interface components {
             number: number;
             output?: components["schemas"]["Excerpt"] | null;
         };
+        FailureAnswer: {
+            message: string;
+            /** Format: uuid */
+            submission_id: string;
+        };
         /** @enum {string} */
         GroupRule: "all" | "each";
         GroupScore: {
@@ -384,6 +433,26 @@ export interface components {
         InvalidMember: {
             path: string;
             rule: string;
+        };
+        ItemsAnswer: {
+            /** Format: int64 */
+            applied: number;
+            /** Format: int64 */
+            begun: number;
+            /** Format: int64 */
+            cancelled: number;
+            /** Format: int64 */
+            excluded: number;
+            /** Format: int64 */
+            failed: number;
+            /** Format: int64 */
+            judged: number;
+            /** Format: int64 */
+            overtaken: number;
+            /** Format: int64 */
+            parked: number;
+            /** Format: int64 */
+            waiting: number;
         };
         JudgeCase: {
             input: string;
@@ -490,6 +559,55 @@ export interface components {
             /** Format: int32 */
             schema_version?: number | null;
         };
+        PatchAnswer: {
+            checked: number;
+            failed: number;
+            problems: components["schemas"]["InvalidMember"][];
+        };
+        PatchLimits: {
+            compiler?: {
+                /** Format: int64 */
+                cpuTime?: number;
+                /** Format: int64 */
+                memory?: number;
+                /** Format: int64 */
+                message?: number;
+                /** Format: int64 */
+                output?: number;
+            };
+            runtime?: {
+                /** Format: int64 */
+                cpuTime?: number;
+                /** Format: int64 */
+                memory?: number;
+                /** Format: int64 */
+                output?: number;
+            };
+        };
+        PatchProgram: {
+            environment?: components["schemas"]["JudgeEnvironment"];
+            limit?: components["schemas"]["PatchLimits"];
+            source?: components["schemas"]["JudgeFile"];
+        };
+        PreviewAnswer: {
+            by: components["schemas"]["PreviewGroup"][];
+            /** Format: int64 */
+            cannot_be_rejudged?: number | null;
+            /** Format: int64 */
+            count: number;
+            dry_run: boolean;
+            is_exact: boolean;
+            patch?: components["schemas"]["PatchAnswer"] | null;
+            queued?: components["schemas"]["QueuedAnswer"] | null;
+        };
+        PreviewGroup: {
+            /** Format: int64 */
+            count: number;
+            state: string;
+            verdict?: string | null;
+        };
+        /** @enum {string} */
+        Priority: "low" | "normal" | "high";
         ProblemCase: {
             answer: components["schemas"]["CaseFile"];
             input: components["schemas"]["CaseFile"];
@@ -601,6 +719,96 @@ export interface components {
             /** Format: int32 */
             version: number;
         };
+        QueuedAnswer: {
+            /** Format: int64 */
+            count: number;
+            included: boolean;
+            is_exact: boolean;
+        };
+        RejudgeAnswer: {
+            /** Format: int32 */
+            generation: number;
+            /** Format: uuid */
+            id: string;
+            status_url: string;
+        };
+        RejudgeArrivals: {
+            /** Format: int64 */
+            count: number;
+            is_exact: boolean;
+        };
+        RejudgeBatch: {
+            arrived?: components["schemas"]["RejudgeArrivals"] | null;
+            cancelled_by_client?: components["schemas"]["CancelledRejudges"] | null;
+            changes: components["schemas"]["ChangeAnswer"][];
+            /** Format: int32 */
+            count: number;
+            /** Format: date-time */
+            created_at: string;
+            created_by: string;
+            failures: components["schemas"]["FailureAnswer"][];
+            /** Format: date-time */
+            finished_at?: string | null;
+            /** Format: uuid */
+            id: string;
+            items: components["schemas"]["ItemsAnswer"];
+            lane: string;
+            /** Format: int32 */
+            open_max: number;
+            overtaken: string[];
+            patched: boolean;
+            reason?: string | null;
+            /** Format: int32 */
+            repeat: number;
+            replaces?: components["schemas"]["RejudgeReplacements"] | null;
+            score_changes?: components["schemas"]["ScoreChanges"] | null;
+            selected: boolean;
+            selection: {
+                [key: string]: unknown;
+            };
+            shadow: boolean;
+            state: string;
+            unchanged: components["schemas"]["ChangeAnswer"][];
+            /** Format: int64 */
+            unstable?: number | null;
+            /** Format: date-time */
+            updated_at: string;
+        };
+        RejudgeBatchBody: {
+            dry_run?: boolean | null;
+            include_queued?: boolean | null;
+            lane?: string | null;
+            /** Format: int32 */
+            open_max?: number | null;
+            patch?: components["schemas"]["RequestPatch"] | null;
+            priority?: components["schemas"]["Priority"] | null;
+            reason?: string | null;
+            /** Format: int32 */
+            repeat?: number | null;
+            selection: components["schemas"]["SelectionBody"];
+            shadow?: boolean | null;
+        };
+        RejudgeBody: {
+            lane?: string | null;
+            patch?: components["schemas"]["RequestPatch"] | null;
+            priority?: components["schemas"]["Priority"] | null;
+            reason?: string | null;
+        };
+        RejudgeReplacements: {
+            parts: components["schemas"]["ReplacedPart"][];
+            versions: components["schemas"]["ReplacedVersion"][];
+        };
+        ReplacedPart: {
+            /** Format: int64 */
+            limit?: number | null;
+            name: string;
+        };
+        ReplacedVersion: {
+            after: components["schemas"]["VersionOutline"];
+            before: components["schemas"]["VersionOutline"];
+            changes?: components["schemas"]["ProblemChange"][] | null;
+            problem_id: string;
+        };
         ReportedCase: {
             extraMessage?: string | null;
             kind?: string | null;
@@ -613,6 +821,18 @@ export interface components {
             verdict: string;
             /** Format: int64 */
             wallTime?: number;
+        };
+        RequestPatch: {
+            data?: components["schemas"]["JudgeFile"];
+            dynamicFiles?: components["schemas"]["JudgeDynamicFile"][];
+            interactor?: components["schemas"]["PatchProgram"];
+            limits?: {
+                interactor?: components["schemas"]["PatchLimits"];
+                spj?: components["schemas"]["PatchLimits"];
+                user?: components["schemas"]["PatchLimits"];
+            };
+            spj?: components["schemas"]["PatchProgram"];
+            test?: components["schemas"]["JudgeTest"];
         };
         RequestWarning: {
             message: string;
@@ -729,6 +949,34 @@ export interface components {
         Scope: {
             contest?: string | null;
             course?: string | null;
+        };
+        ScoreChanges: {
+            /** Format: int64 */
+            higher: number;
+            /** Format: int64 */
+            lower: number;
+            /** Format: int64 */
+            with_same_verdict: number;
+        };
+        SelectionBody: {
+            external_id?: string | null;
+            /** Format: date-time */
+            from?: string | null;
+            ids?: string[] | null;
+            lane?: string | null;
+            language?: string | null;
+            outdated?: boolean | null;
+            problem_id?: string | null;
+            q?: string | null;
+            scope?: components["schemas"]["Scope"] | null;
+            search?: string | null;
+            state?: string | null;
+            /** Format: int32 */
+            stuck_seconds?: number | null;
+            /** Format: date-time */
+            to?: string | null;
+            user_id?: string | null;
+            verdict?: string | null;
         };
         SourceBatchItemBody: components["schemas"]["SourceSubmissionBody"] & {
             idempotency_key: string;
@@ -941,6 +1189,18 @@ export interface components {
             cases: components["schemas"]["ReportedCase"][];
             compile_message?: string | null;
             explanations?: components["schemas"]["Explanation"][];
+        };
+        VersionOutline: {
+            /** Format: int64 */
+            case_count: number;
+            /** Format: uuid */
+            id: string;
+            /** Format: int64 */
+            memory_limit_mib: number;
+            /** Format: int64 */
+            time_limit_ms: number;
+            /** Format: int64 */
+            version: number;
         };
         WebhookTestData: {
             endpoint: string;
@@ -2204,6 +2464,225 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["UploadedProblem"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            408: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    admin_rejudge_submission: {
+        parameters: {
+            query?: {
+                tenant?: string;
+            };
+            header?: {
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["RejudgeBody"];
+            };
+        };
+        responses: {
+            202: {
+                headers: {
+                    "Idempotency-Replayed"?: boolean;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RejudgeAnswer"];
+                };
+            };
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            408: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
+                };
+            };
+        };
+    };
+    admin_create_rejudge_batch: {
+        parameters: {
+            query?: {
+                tenant?: string;
+            };
+            header?: {
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["RejudgeBatchBody"];
+            };
+        };
+        responses: {
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PreviewAnswer"];
+                };
+            };
+            201: {
+                headers: {
+                    "Idempotency-Replayed"?: boolean;
+                    Location?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RejudgeBatch"];
+                };
+            };
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["ProblemDetails"];
                 };
             };
             401: {
