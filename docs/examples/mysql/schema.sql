@@ -20,7 +20,7 @@ create table submissions (
     event_sequence bigint not null default 0
 ) character set utf8mb4 collate utf8mb4_bin;
 
--- What counts for ranks and grades.
+-- What counts for ranks and grades. It is computed from all rows, because verdicts arrive in any order.
 create view results as
 select user_id, problem_id, max(verdict = 'accepted') as solved, max(score) as score
 from submissions
