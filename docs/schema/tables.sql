@@ -339,6 +339,7 @@ CREATE TABLE imported_submissions (
     imported_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     run_id uuid,
     run_hash bigint,
+    score_hash bigint,
     CONSTRAINT imported_submissions_pkey PRIMARY KEY (tenant, external_id),
     CONSTRAINT imported_submissions_submission_id_key UNIQUE (submission_id)
 );
@@ -853,6 +854,7 @@ CREATE TABLE submission_keys (
     old_time_ms bigint,
     old_memory_bytes bigint,
     old_judged_at timestamp with time zone,
+    old_score numeric,
     CONSTRAINT submission_keys_pkey PRIMARY KEY (tenant, idempotency_key),
     CONSTRAINT submission_keys_mode_check CHECK (mode = ANY (ARRAY['live'::text, 'shadow'::text]))
 );

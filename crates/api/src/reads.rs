@@ -54,7 +54,7 @@ pub struct SubmissionAnswer {
     pub attempts_used: i32,
     /// When it was imported; null if it was submitted here. An imported verdict has no cases.
     pub imported_at: Option<DateTime<Utc>>,
-    /// False if it was imported without a request.
+    /// False if it was imported without a source.
     pub can_be_rejudged: bool,
     /// For an uploaded problem: the number of the version behind its verdict, or without a verdict the one that will judge it.
     #[serde(skip_serializing_if = "Option::is_none")]

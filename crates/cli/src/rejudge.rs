@@ -328,7 +328,7 @@ fn preview(BatchPreview { found, queued, patch }: BatchPreview) -> CommandOutput
     said.json["cannot_be_rejudged"] = found.without_request.into();
     if let Some(count @ 1..) = found.without_request {
         let bound = if found.total.is_exact { "" } else { "At least " };
-        said.text += &format!("\n{bound}{count} of them cannot be rejudged: they were imported without a request.");
+        said.text += &format!("\n{bound}{count} of them cannot be rejudged: they were imported without a source.");
     }
     if let Some(check) = patch {
         let problems: Vec<_> =

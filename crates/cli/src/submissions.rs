@@ -211,6 +211,8 @@ impl Story {
         let mut verdict = summary.verdict.as_ref().map_or("none", |verdict| verdict.as_str()).to_owned();
         if let Some(groups) = &summary.groups {
             verdict += &format!(", score {}", scores::by_group(groups));
+        } else if let Some((score, max_score)) = summary.score.zip(summary.max_score) {
+            verdict += &format!(", score {score} of {max_score}");
         }
         if summary.excluded_at.is_some() {
             verdict += &format!(", excluded: {}", summary.exclusion_reason.as_deref().unwrap_or("no reason given"));

@@ -92,6 +92,7 @@ pub(super) fn state_label(word: &str) -> Option<Label> {
         "compile_memory_limit_exceeded" => Label::CompileMemoryLimitExceeded,
         "compile_file_limit_exceeded" => Label::CompileFileLimitExceeded,
         "system_error" => Label::SystemError,
+        "partially_accepted" => Label::CutoverPartiallyAccepted,
         "applied" => Label::Applied,
         "duplicate" => Label::Repeated,
         "conflicting" => Label::Conflicting,

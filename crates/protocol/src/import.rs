@@ -7,18 +7,30 @@ use uuid::Uuid;
 
 use super::Verdict;
 use super::heng::request::JudgeRequest;
+use super::languages::canonical_language;
+use super::problem::scoring::Points;
+use super::problem::stored::StoredRequest;
 
 /// What another system says about a submission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ForeignStatus {
     /// It has this verdict.
     Verdict(Verdict),
+    /// It passed some cases. The other system does not say how the rest failed.
+    PartiallyAccepted,
     /// It is waiting or being judged.
     Open,
     /// The judge failed.
     SystemError,
     /// It was withdrawn.
     Cancelled,
+}
+
+/// The points that another system has given to a submission.
+#[derive(Clone, Copy, Debug)]
+pub struct OldScore {
+    pub score: Points,
+    pub max_score: Points,
 }
 
 /// A validated row of an imported file.
@@ -34,6 +46,7 @@ pub struct OldSubmission {
     pub course_id: Option<String>,
     /// `None` if it ended without one. It is then stored as cancelled.
     pub verdict: Option<Verdict>,
+    pub score: Option<OldScore>,
     /// When it was submitted.
     pub submitted_at: DateTime<Utc>,
     /// When it ended. Retention counts from here.
@@ -46,6 +59,8 @@ pub struct OldSubmission {
     pub memory_max_bytes: Option<i64>,
     /// What a rejudge starts from.
     pub request: Option<JudgeRequest>,
+    /// Instead of `request`: its language and source, for an uploaded problem.
+    pub program: Option<StoredRequest>,
     /// The display names of user, problem and contest.
     pub names: [Option<String>; 3],
 }
@@ -57,8 +72,10 @@ pub struct Hashes {
     pub identity: i64,
     /// Of verdict, time and memory.
     pub result: i64,
-    /// Of the request.
+    /// Of the request, or of language and source.
     pub request: Option<i64>,
+    /// Of the score and its maximum.
+    pub score: Option<i64>,
 }
 
 fn hash(fields: impl Serialize) -> i64 {
@@ -91,11 +108,17 @@ impl OldSubmission {
     /// Its hashes. They ignore fractions of a second, which some export tools drop.
     pub fn hashes(&self) -> Hashes {
         let scope = (&self.contest_id, &self.course_id);
+        let program = self.program.as_ref().map(|program| (canonical_language(&program.language), &program.source));
         Hashes {
             identity: hash((&self.user_id, &self.problem_id, scope, self.submitted_at.timestamp())),
             result: hash((self.verdict, self.time_max_ms, self.time_total_ms, self.memory_max_bytes)),
-            request: self.request.as_ref().map(|request| hash(&request.sorted)),
+            request: self.request.as_ref().map(|request| hash(&request.sorted)).or(program.map(hash)),
+            score: self.score.map(|old| hash((old.score.millionths, old.max_score.millionths))),
         }
+    }
+
+    pub fn can_be_rejudged(&self) -> bool {
+        self.request.is_some() || self.program.is_some()
     }
 
     /// Kind, id and name of each display name that it has.
@@ -134,7 +157,7 @@ pub enum StoredRow {
 /// The rules of one import.
 #[derive(Clone, Copy, Debug)]
 pub struct ImportPolicy {
-    /// May a row replace the result and the request of an earlier import?
+    /// May a row replace the result, score, request and source of an earlier import?
     pub update: bool,
     /// The first and last submission time of the live submissions that retention has deleted.
     pub expired_period: Option<[DateTime<Utc>; 2]>,
@@ -151,6 +174,11 @@ pub enum RowDecision {
     Update(Uuid),
     /// It was imported before.
     Unchanged,
+    /// It was imported before, and only its score or source is new. They are not stored.
+    NotUpdated {
+        /// Would `--update` store them?
+        can_change: bool,
+    },
     /// It was submitted live, which an import never changes.
     Live,
     /// It is not imported.
@@ -188,16 +216,22 @@ pub fn decide(item: &OldSubmission, stored: &StoredRow, policy: &ImportPolicy) -
     match *stored {
         StoredRow::Imported { id, hashes: before, can_change } => {
             let now = item.hashes();
+            let has_new_request = now.request.is_some() && now.request != before.request;
+            let has_new_score = now.score.is_some() && now.score != before.score;
+            // Releases up to 0.7.0 ignored scores and sources. Their files stay valid, so neither refuses a row.
+            let conflicts = now.result != before.result || has_new_request && item.request.is_some();
             if now.identity != before.identity {
                 RowDecision::Refuse(RowRefusal::OtherIdentity(id))
-            } else if now.result == before.result && now.request.or(before.request) == before.request {
+            } else if !conflicts && !has_new_request && !has_new_score {
                 RowDecision::Unchanged
-            } else if !can_change {
-                RowDecision::Refuse(RowRefusal::Final(id))
-            } else if policy.update {
+            } else if can_change && policy.update {
                 RowDecision::Update(id)
-            } else {
+            } else if !conflicts {
+                RowDecision::NotUpdated { can_change }
+            } else if can_change {
                 RowDecision::Refuse(RowRefusal::Changed(id))
+            } else {
+                RowDecision::Refuse(RowRefusal::Final(id))
             }
         }
         StoredRow::Other { id, is_same: false, .. } => RowDecision::Refuse(RowRefusal::Taken(id)),

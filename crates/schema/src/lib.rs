@@ -409,6 +409,7 @@ diesel::table! {
         old_time_ms -> Nullable<Int8>,
         old_memory_bytes -> Nullable<Int8>,
         old_judged_at -> Nullable<Timestamptz>,
+        old_score -> Nullable<Numeric>,
     }
 }
 

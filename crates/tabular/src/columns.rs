@@ -13,17 +13,32 @@ pub struct Column {
     pub aliases: &'static [&'static str],
     /// Must a header have it? A row may still lack a value.
     pub required: bool,
+    /// See [`Column::lenient`].
+    pub(super) is_lenient: bool,
+    /// See [`Column::untrimmed`].
+    pub(super) is_untrimmed: bool,
 }
 
 impl Column {
     /// A column that the file must have.
     pub const fn required(name: &'static str, aliases: &'static [&'static str]) -> Column {
-        Column { name, aliases, required: true }
+        Column { required: true, ..Column::optional(name, aliases) }
     }
 
     /// A column that the file may have.
     pub const fn optional(name: &'static str, aliases: &'static [&'static str]) -> Column {
-        Column { name, aliases, required: false }
+        Column { name, aliases, required: false, is_lenient: false, is_untrimmed: false }
+    }
+
+    /// An optional column that never makes a file or a row invalid. It is ignored if its name occurs twice, names a JSON
+    /// object, or is mapped to another column. Its values may have bytes that are invalid in the encoding.
+    pub const fn lenient(name: &'static str, aliases: &'static [&'static str]) -> Column {
+        Column { is_lenient: true, ..Column::optional(name, aliases) }
+    }
+
+    /// Keeps the white space around a value, as a program needs it. A command may have one such column.
+    pub const fn untrimmed(self) -> Column {
+        Column { is_untrimmed: true, ..self }
     }
 }
 
@@ -66,7 +81,10 @@ impl Columns {
         for (at, column) in all.iter().enumerate() {
             let names: Vec<&str> = match &mapped[at] {
                 Some(header) => vec![header],
-                None => [column.name].into_iter().chain(column.aliases.iter().copied().filter(is_free)).collect(),
+                None => {
+                    let own_name = Some(column.name).filter(|name| !column.is_lenient || is_free(name));
+                    own_name.into_iter().chain(column.aliases.iter().copied().filter(is_free)).collect()
+                }
             };
             for (rank, name) in names.into_iter().enumerate().filter(|(_, name)| !name.is_empty()) {
                 by_name.entry(folded(name)).or_default().push((at, rank));
@@ -75,8 +93,9 @@ impl Columns {
         Ok(Columns { all, verbatim_ids: options.verbatim_ids, nones, by_name, mapped })
     }
 
-    pub(super) fn knows(&self, name: &str) -> bool {
-        self.by_name.contains_key(&folded(name))
+    /// Is a JSON object of this name one value, and not a group of columns?
+    pub(super) fn takes_object(&self, name: &str) -> bool {
+        self.by_name.get(&folded(name)).into_iter().flatten().any(|(column, _)| !self.all[*column].is_lenient)
     }
 
     pub(super) fn locate(&self, names: &[String]) -> Positions {
@@ -88,6 +107,11 @@ impl Columns {
                 if rank < best[column].0 {
                     best[column] = (rank, Some(position), false);
                 }
+            }
+        }
+        for (column, (_, position, is_repeated)) in best.iter_mut().enumerate() {
+            if *is_repeated && self.all[column].is_lenient && self.mapped[column].is_none() {
+                *position = None;
             }
         }
         let duplicate = best.iter().find_map(|(_, position, is_repeated)| position.filter(|_| *is_repeated));

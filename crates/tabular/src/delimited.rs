@@ -145,9 +145,10 @@ impl Table {
                 )));
             }
             let is_cut = record.length == text.rest().len() && !text.is_complete;
-            text.advance(record.length)?;
             let has_stray_quote = self.dialect.has_stray_quote(&record);
-            let cells = self.without_annotations(record.cells);
+            let mut cells = self.without_annotations(record.cells);
+            self.restore_untrimmed(&mut cells, text.rest(), columns);
+            text.advance(record.length)?;
             let problem = if is_cut {
                 text.skip_line()?;
                 Some(TOO_LONG.to_owned())
@@ -172,6 +173,21 @@ impl Table {
             return Ok(Some(Row::new(line, columns, values, original, problem)));
         }
         Ok(None)
+    }
+
+    /// Gives the cell of an untrimmed column its white space back, unless the record pads its other cells too.
+    fn restore_untrimmed(&self, cells: &mut [String], text: &str, columns: &Columns) {
+        let column = columns.all.iter().position(|column| column.is_untrimmed);
+        let Some(position) = column.and_then(|column| self.positions[column]) else { return };
+        // A repeated header must still be recognised.
+        if cells.get(position).is_none_or(|cell| cell.is_empty() || *cell == self.header[position]) {
+            return;
+        }
+        let mut exact = self.without_annotations(self.dialect.split_exactly(text).cells);
+        let untrimmed = exact.swap_remove(position);
+        if !exact.iter().any(|cell| cell.starts_with(' ')) {
+            cells[position] = untrimmed;
+        }
     }
 
     /// Joined exports have one. The rows after it would give their values to the wrong columns.

@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 use super::columns::Columns;
 use super::row::Original;
 use super::text::{TOO_LONG, Text};
-use super::{Error, Notes, Row, folded, quoted};
+use super::{Column, Error, Notes, Row, folded, quoted};
 
 /// The fields of an object in their order, repeated ones included.
 #[derive(Default)]
@@ -146,7 +146,8 @@ fn row(line: u64, Fields(fields): Fields, columns: &Columns, notes: &mut Notes) 
     };
     for (name, raw) in &fields {
         // The fields of a nested object are columns such as `scope.contest`.
-        let nested = (raw.get().starts_with('{') && !columns.knows(name)).then(|| serde_json::from_str(raw.get()));
+        let nested =
+            (raw.get().starts_with('{') && !columns.takes_object(name)).then(|| serde_json::from_str(raw.get()));
         match nested {
             Some(Ok(Fields(nested))) => nested.iter().for_each(|(inner, raw)| add(format!("{name}.{inner}"), raw)),
             _ => add(name.clone(), raw),
@@ -156,7 +157,11 @@ fn row(line: u64, Fields(fields): Fields, columns: &Columns, notes: &mut Notes) 
     for (_, name) in names.iter().enumerate().filter(|(at, _)| !positions.of_columns.contains(&Some(*at))) {
         notes.ignore(name);
     }
-    let values = positions.of_columns.iter().map(|position| texts[(*position)?].clone()).collect();
+    let column_value = |(position, column): (&Option<usize>, &Column)| {
+        let text = texts[(*position)?].as_deref()?;
+        Some(if column.is_untrimmed { text } else { text.trim() }.to_owned())
+    };
+    let values = positions.of_columns.iter().zip(columns.all).map(column_value).collect();
     Row::new(line, columns, values, Original::Fields(fields), positions.duplicate)
 }
 
@@ -166,5 +171,5 @@ fn value(raw: &str) -> Option<String> {
     }
     // This fails for half of a surrogate pair.
     let text = serde_json::from_str(raw).unwrap_or_else(|_| super::text::INVALID.to_string());
-    Some(text.trim().to_owned()).filter(|text| !text.is_empty())
+    (!text.trim().is_empty()).then_some(text)
 }

@@ -41,8 +41,9 @@ impl Row {
             }
         }
         let problem = problem.or_else(|| {
-            let at = values.iter().position(|value| value.as_ref().is_some_and(|value| value.contains(INVALID)))?;
-            let name = columns.all[at].name;
+            let mut strict = columns.all.iter().zip(&values).filter(|(column, _)| !column.is_lenient);
+            let (column, _) = strict.find(|(_, value)| value.as_ref().is_some_and(|value| value.contains(INVALID)))?;
+            let name = column.name;
             Some(format!("{name} is not valid in the file's encoding; correct it, or pass --encoding"))
         });
         Row { line, problem, columns: columns.all, verbatim_ids: columns.verbatim_ids, values, original }
@@ -51,6 +52,11 @@ impl Row {
     /// A column's value without surrounding spaces; `None` if it is absent, empty or null.
     pub fn get(&self, column: &str) -> Option<&str> {
         self.values.get(self.columns.iter().position(|one| one.name == column)?)?.as_deref()
+    }
+
+    /// Does the value of a [lenient](Column::lenient) column have bytes that are invalid in the file's encoding?
+    pub fn has_invalid_bytes(&self, column: &str) -> bool {
+        self.get(column).is_some_and(|value| value.contains(INVALID))
     }
 
     /// Like [`Row::get`], but refuses what a spreadsheet makes of an id. The message names the column.
@@ -73,7 +79,7 @@ impl Row {
         if matches!(text, "-" | "--" | "n/a") {
             return Ok(None);
         }
-        let separator = if let Original::Cells { separator, .. } = self.original { separator } else { b',' };
+        let separator = self.separator();
         let number = match (decimal(text, '.', ','), decimal(text, ',', '.')) {
             // Where the comma is the decimal mark, spreadsheets separate cells by semicolons.
             (Some(one), Some(other))
@@ -84,6 +90,22 @@ impl Row {
             (one, other) => one.or(other).filter(|number| (0.0..1e15).contains(number)),
         };
         number.map(Some).ok_or_else(|| format!("{column} {} must be a number from 0, or empty", quoted(value)))
+    }
+
+    /// A number that often has a fraction, after a point or a comma; `None` if the value is no clear number. `3,125` is
+    /// a fraction, but it is unclear in a column whose `highest` number is 3125 or more.
+    pub fn decimal(&self, column: &str, highest: Option<f64>) -> Option<f64> {
+        let text = plain(self.get(column)?);
+        let with_point = decimal(&text, '.', ',');
+        let with_comma = decimal(&text, ',', '.');
+        let Some((one, other)) = with_point.zip(with_comma) else { return with_point.or(with_comma) };
+        let usual_mark = if self.separator() == b';' { ',' } else { '.' };
+        let is_clear = one == other || text.contains(usual_mark) || highest.is_none_or(|most| most < one.max(other));
+        is_clear.then_some(one.min(other))
+    }
+
+    fn separator(&self) -> u8 {
+        if let Original::Cells { separator, .. } = self.original { separator } else { b',' }
     }
 }
 

@@ -27,6 +27,7 @@ const NAMES: &[(Status, &str)] = &[
     (Status::Verdict(Verdict::CompileTimeLimitExceeded), "compiletimelimitexceeded 编译超时"),
     (Status::Verdict(Verdict::CompileMemoryLimitExceeded), "compilememorylimitexceeded compilememorylimitexceed"),
     (Status::Verdict(Verdict::CompileFileLimitExceeded), "compilefilelimitexceeded compilefilelimitexceed"),
+    (Status::PartiallyAccepted, "partiallyaccepted partiallycorrect partialaccepted pac 部分正确 部分通过"),
     (Status::Open, "pending open waiting queued judging compiling running rejudging 等待 等待中 评测中 编译中"),
     (Status::SystemError, "systemerror se sandboxerror internalerror judgeerror 系统错误"),
     (Status::Cancelled, "cancelled canceled 已取消"),
@@ -42,7 +43,7 @@ pub fn status_named(text: &str) -> Result<Status, String> {
     let found = NAMES.iter().find(|(_, names)| names.split(' ').any(|known| known == name));
     found.map(|(status, _)| *status).ok_or_else(|| {
         let verdicts = Verdict::ALL.map(Verdict::as_str).join(", ");
-        format!("{} must be one of {verdicts}, pending, system_error or cancelled", quoted(text))
+        format!("{} must be one of {verdicts}, partially_accepted, pending, system_error or cancelled", quoted(text))
     })
 }
 

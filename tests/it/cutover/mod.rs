@@ -5,6 +5,7 @@ pub mod import;
 mod imports;
 mod modes;
 mod rollback;
+mod scored_contest;
 mod tabular;
 mod verdict_order;
 

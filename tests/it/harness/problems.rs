@@ -7,6 +7,8 @@ use judge_relay_operations::{Outcome, Session};
 use judge_relay_protocol::problem::UploadOptions;
 use judge_relay_store::Pool;
 
+use super::command::run;
+use super::database::TestDatabase;
 use super::engine::PATIENCE;
 
 /// A zip of these names and contents, uncompressed.
@@ -48,4 +50,12 @@ pub async fn upload_zip(
 /// Uploads these inputs and answers with the default options. `current.id` and `current.version` name the version.
 pub async fn upload_pairs(pool: &Pool, tenant: &str, problem_id: &str, cases: &[(&str, &str)]) -> UploadedProblem {
     upload_zip(pool, tenant, problem_id, &zip_of_pairs(cases), UploadOptions::default()).await.unwrap()
+}
+
+/// Uploads these inputs and answers with `problems upload` and these options.
+pub fn upload_by_command(database: &TestDatabase, problem_id: &str, cases: &[(&str, &str)], options: &[&str]) {
+    let zip = tempfile::NamedTempFile::with_suffix(".zip").unwrap();
+    std::fs::write(&zip, zip_of_pairs(cases)).unwrap();
+    let output = run(database, &[&["problems", "upload", problem_id, zip.path().to_str().unwrap()], options].concat());
+    assert!(output.status.success(), "{output:?}");
 }

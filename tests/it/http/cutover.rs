@@ -55,7 +55,9 @@ async fn invalid_fields_are_named() {
     }
     let rule = json!({"live_from": "tomorrow", "contests": [""], "percent": 101, "verdict_order": ["accepted"]});
     assert_eq!(set_rule(&scene, rule).await.paths(), ["$.live_from", "$.contests", "$.percent", "$.verdict_order"]);
-    let answer = scene.post("/v1/old-verdicts", CLIENT, "", &json!({"items": [{"verdict": "7", "time_ms": -1}]})).await;
-    assert_eq!(answer.paths(), ["external_id", "verdict", "time_ms"].map(|name| format!("$.items[0].{name}")));
+    let answer = scene
+        .post("/v1/old-verdicts", CLIENT, "", &json!({"items": [{"verdict": "7", "score": -1, "time_ms": -1}]}))
+        .await;
+    assert_eq!(answer.paths(), ["score", "external_id", "verdict", "time_ms"].map(|name| format!("$.items[0].{name}")));
     assert_eq!(scene.post("/v1/keys:cancel", CLIENT, "", &json!({})).await.paths(), ["$.idempotency_key"]);
 }

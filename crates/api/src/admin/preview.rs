@@ -19,7 +19,7 @@ pub struct PreviewAnswer {
     pub is_exact: bool,
     /// Counts of the first 10,000 by state and current verdict, most frequent first.
     pub by: Vec<Group>,
-    /// Only for a rejudge batch: how many of the first 10,000 were imported without a request. Their items will fail.
+    /// Only for a rejudge batch: how many of the first 10,000 were imported without a source. Their items will fail.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cannot_be_rejudged: Option<i64>,
     /// The newest few of them.

@@ -13,7 +13,7 @@ use serde::Serialize;
 use super::files;
 use crate::operation::{CommandOutput, operate_again};
 
-/// How many lines of unknown submissions the text names.
+/// How many lines a warning names.
 const EXAMPLES: usize = 10;
 
 #[derive(Args)]
@@ -30,18 +30,30 @@ struct Summary {
     live: usize,
     without_verdict: usize,
     unknown_lines: Vec<u64>,
+    invalid_score_lines: Vec<u64>,
     #[serde(flatten)]
     notes: Notes,
 }
 
 pub(super) async fn attach(session: Session<'_>, asked: &Attach) -> Outcome<CommandOutput> {
-    let old_verdict = |row: &Row| Ok(old_verdicts::read(row, &asked.options)?.map(|verdict| (row.line, verdict)));
+    let mut invalid_score_lines = Vec::new();
+    let old_verdict = |row: &Row| {
+        let Some(verdict) = old_verdicts::read(row, &asked.options)? else { return Ok(None) };
+        if verdict.score.is_none() && row.get("score").is_some() {
+            invalid_score_lines.push(row.line);
+        }
+        Ok(Some((row.line, verdict)))
+    };
     let (rows, notes) = match files::read(&asked.file, VERDICT_COLUMNS, &asked.options, old_verdict) {
         Ok(read) => read,
         Err(why) => return Ok(files::unusable(why)),
     };
-    let mut summary =
-        Summary { without_verdict: rows.iter().filter(|row| row.is_none()).count(), notes, ..Summary::default() };
+    let mut summary = Summary {
+        without_verdict: rows.iter().filter(|row| row.is_none()).count(),
+        invalid_score_lines,
+        notes,
+        ..Summary::default()
+    };
     for rows in rows.chunks(ATTACH_MAX) {
         let (lines, verdicts): (Vec<u64>, Vec<OldVerdict>) = rows.iter().flatten().cloned().unzip();
         let command = AttachVerdicts { items: verdicts };
@@ -54,20 +66,26 @@ pub(super) async fn attach(session: Session<'_>, asked: &Attach) -> Outcome<Comm
             }
         }
     }
-    let Summary { attached, live, without_verdict, unknown_lines, notes } = &summary;
+    let Summary { attached, live, without_verdict, unknown_lines, invalid_score_lines, notes } = &summary;
     let mut text = format!(
         "{notes}\n\nAttached: {attached}\nIgnored, because they are live: {live}\nWithout a verdict: {without_verdict}"
     );
     if rows.is_empty() {
         text += "\nWarning: the file has no rows. Check the export.";
     }
+    if !invalid_score_lines.is_empty() {
+        text += &format!("\nRead without their score, which must be a number from 0: {}", counted(invalid_score_lines));
+    }
     if !unknown_lines.is_empty() {
-        let examples: Vec<String> = unknown_lines.iter().take(EXAMPLES).map(u64::to_string).collect();
         text += &format!(
-            "\nNever submitted here: {} (first lines: {}). Check --tenant, the ids and the period of the export.",
-            unknown_lines.len(),
-            examples.join(", ")
+            "\nNever submitted here: {}. Check --tenant, the ids and the period of the export.",
+            counted(unknown_lines)
         );
     }
     Ok(CommandOutput::of(&summary, text, unknown_lines.is_empty()))
+}
+
+fn counted(lines: &[u64]) -> String {
+    let examples: Vec<String> = lines.iter().take(EXAMPLES).map(u64::to_string).collect();
+    format!("{} (first lines: {})", lines.len(), examples.join(", "))
 }

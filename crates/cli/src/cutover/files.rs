@@ -17,7 +17,7 @@ pub(super) fn read<T>(
     path: &Path,
     columns: &'static [Column],
     options: &TableOptions,
-    parse: impl Fn(&Row) -> Result<T, String>,
+    mut parse: impl FnMut(&Row) -> Result<T, String>,
 ) -> Result<(Vec<T>, Notes), String> {
     let failed = |error: &dyn std::fmt::Display| format!("Nothing was changed. {}: {error}", path.display());
     let input: Box<dyn Read> = match path.to_str() {

@@ -12,6 +12,7 @@ use serde_json::json;
 
 use super::files;
 use crate::operation::{CommandOutput, table, time};
+use crate::scores::with_score;
 use crate::values::with_midnight;
 
 const CSV_FIELDS: &[&str] = &[
@@ -30,6 +31,8 @@ const CSV_FIELDS: &[&str] = &[
     "memory_max_bytes",
     "old_judged_at",
     "judged_at",
+    "old_score",
+    "score",
 ];
 
 #[derive(Args)]
@@ -69,13 +72,19 @@ pub(super) async fn report(pool: &Pool, tenant: &str, asked: &ReportOptions) -> 
         parts.extend(asked.csv.is_none().then(|| each(&differences)));
         parts.push(by_verdicts(&differences));
     }
-    let Agreement { same, different, parked, open, without_old_verdict, cancelled } = agreement;
+    let Agreement { same, different, parked, open, without_old_verdict, cancelled, without_old_score } = agreement;
     let share =
         agreement.percent().map_or_else(|| "nothing to compare yet".to_owned(), |percent| format!("{percent} %"));
     parts.push(format!(
         "Agreement: {share} ({same} same, {different} different, {parked} parked)\n\
          Not compared: {open} open, {without_old_verdict} without an old verdict, {cancelled} cancelled"
     ));
+    if without_old_score > 0 {
+        parts.push(format!(
+            "Warning: scores were not compared for {without_old_score} of the shadows. Attach their old verdicts again, \
+             with a score."
+        ));
+    }
     let json = json!({ "agreement": agreement, "differences": differences });
     Ok(CommandOutput { json, text: parts.join("\n\n"), is_done: true })
 }
@@ -91,7 +100,8 @@ fn each(differences: &[ShadowDifference]) -> String {
     let row = |one: &ShadowDifference| {
         let name = one.external_id.as_ref().unwrap_or(&one.idempotency_key).clone();
         let mut cells = vec![name, time(one.submitted_at), one.problem_id.clone(), one.user_id.clone()];
-        cells.extend(verdicts(one));
+        let [old, new] = verdicts(one);
+        cells.extend([with_score(Some(old), one.old_score), with_score(Some(new), one.score)]);
         cells.extend([one.old_time_ms, one.time_max_ms].map(|ms| ms.map(|ms| ms.to_string()).unwrap_or_default()));
         cells
     };

@@ -10,6 +10,7 @@ use judge_relay_store::cutover::{self, CutoverRule};
 use judge_relay_store::reports::names::{self, NameKind, Names};
 use maud::{Markup, html};
 
+use super::scores;
 use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
@@ -111,6 +112,9 @@ fn agreement(context: &PageContext, found: &Comparison) -> Markup {
             (tile(L::CutoverOpen, number(counts.open), None))
             (tile(L::CutoverWithoutOld, number(counts.without_old_verdict), None))
         }
+        @if counts.without_old_score > 0 {
+            p.tile.warn { (context.named(L::CutoverWithoutOldScore, &number(counts.without_old_score))) }
+        }
         @if !found.is_complete {
             p.quiet { (context.named(L::CutoverPartial, &number(SCAN_MAX))) " " code { "judge-relay cutover report" } }
         }
@@ -128,8 +132,16 @@ fn table(context: &PageContext, rows: &[ShadowDifference], names: &Names) -> Mar
                     td { a.clip href=(context.to(&format!("submissions/{}", row.id))) { (verbatim(row.external_id.as_ref().unwrap_or(&row.idempotency_key))) } }
                     td { (named(NameKind::Problem, &row.problem_id)) }
                     td { (named(NameKind::User, &row.user_id)) }
-                    td { (verdict(context, row.old_verdict.as_deref())) (run_time(row.old_time_ms)) }
-                    td { (badge(context, row.verdict.as_ref().map_or("parked", |verdict| verdict.as_str()))) (run_time(row.time_max_ms)) }
+                    td {
+                        (verdict(context, row.old_verdict.as_deref()))
+                        (scores::points(context, row.old_score, None))
+                        (run_time(row.old_time_ms))
+                    }
+                    td {
+                        (badge(context, row.verdict.as_ref().map_or("parked", |verdict| verdict.as_str())))
+                        (scores::points(context, row.score, None))
+                        (run_time(row.time_max_ms))
+                    }
                     td { (time(context, row.submitted_at)) }
                 }
             } }

@@ -26,7 +26,7 @@ wording! {
     Process "{} 上的进程"
     EndedProcess "一个已退出的进程"
 
-    NextNoRequest "无。导入时没有评测请求，无法重判。"
+    NextNoRequest "无。导入时没有源代码，无法重判。"
     NextCancelled "无。操作员仍可重判。"
     NextJudged "无。只有重判才会改变结果。"
     NextEvent "Your site is told the verdict." "结果将通知给您的网站。"

@@ -26,7 +26,7 @@ labels! {
     CurrentProblemVersion "Current" "当前版本"
 
     // One submission.
-    HasNoRequest "Cannot be rejudged: imported without a request." "无法重判：导入时没有评测请求。"
+    HasNoRequest "Cannot be rejudged: imported without a source." "无法重判：导入时没有源代码。"
     RequestWarnings "Warnings about the request" "评测请求的警告"
     VersionOfProblem "Problem version" "题目版本"
     RejudgeAndCompare "Rejudge and compare" "重判并比较"
@@ -55,7 +55,7 @@ labels! {
     PatchFits "The patch is valid for the request that was checked.|The patch is valid for all {} requests that were checked." "修改对已检查的请求有效。|修改对已检查的 {} 个请求均有效。"
     PatchFails "The patch is invalid for {} of the requests that were checked. Those rejudges will fail:" "在已检查的请求中，修改对 {} 无效，这些重判将失败："
     PatchIsNotJson "This is not JSON. Check the quotes, commas and brackets." "这不是有效的 JSON。请检查引号、逗号和括号。"
-    SomeHaveNoRequest "Imported without a request, and so not rejudged: {}." "{} 个提交导入时没有评测请求，无法重判。"
+    SomeHaveNoRequest "Imported without a source, and so not rejudged: {}." "{} 个提交导入时没有源代码，无法重判。"
     RequestWithout "Judge request as JSON, as heng-controller takes it, without" "评测请求（JSON），格式同 heng-controller，但不含"
     WithPatch "with a patch" "请求已修改"
     ConditionAndValue "{}: {}" "{}：{}"

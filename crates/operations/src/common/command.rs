@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
+use judge_relay_protocol::problem::scoring::Points;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use uuid::Uuid;
@@ -245,6 +246,7 @@ macro_rules! values {
 values! {
     bool: "must be true or false",
     i32: "must be a whole number below 2147483648",
+    Points: "must be a number from 0 to 1000000000",
     Uuid: "must be an id",
     Vec<usize>: "must be a list of positive whole numbers",
     Vec<Uuid>: "must be a list of ids",

@@ -86,7 +86,7 @@ command! {
     }
 }
 
-command!(impl OldVerdict { idempotency_key, external_id, verdict, time_ms, memory_bytes, judged_at });
+command!(impl OldVerdict { idempotency_key, external_id, verdict, score, time_ms, memory_bytes, judged_at });
 
 /// Validates each item as it is read. The limits on items and problems bound the time and the size of the response.
 impl FieldValue for Vec<OldVerdict> {

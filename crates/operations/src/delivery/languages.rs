@@ -66,6 +66,10 @@ impl LanguageNames {
         Ok(LanguageNames(languages))
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// What is wrong with this name of a language, as the rest of a sentence.
     pub fn flaw(&self, name: &str) -> Option<String> {
         let mut names = self.0.iter().flat_map(|language| language.aliases.iter().chain([&language.name]));

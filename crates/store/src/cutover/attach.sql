@@ -6,7 +6,8 @@ with item as materialized (
     select given.*, k.idempotency_key as shadow_key
     from rows from (
         jsonb_to_recordset({verdicts}) as (
-            idempotency_key text, external_id text, verdict text, time_ms bigint, memory_bytes bigint, judged_at timestamptz
+            idempotency_key text, external_id text, verdict text, score numeric, time_ms bigint, memory_bytes bigint,
+            judged_at timestamptz
         )
     ) with ordinality as given
     left join lateral (
@@ -30,14 +31,16 @@ with item as materialized (
 
 -- The key exists, so this always updates. Unlike UPDATE, it locks in the given order. The last item for a key wins.
 attached as (
-    insert into submission_keys (tenant, idempotency_key, mode, old_verdict, old_time_ms, old_memory_bytes, old_judged_at)
-    select distinct on (shadow_key) {tenant}, shadow_key, 'shadow', verdict, time_ms, memory_bytes, judged_at
+    insert into submission_keys
+        (tenant, idempotency_key, mode, old_verdict, old_score, old_time_ms, old_memory_bytes, old_judged_at)
+    select distinct on (shadow_key) {tenant}, shadow_key, 'shadow', verdict, score, time_ms, memory_bytes, judged_at
     from item
     where shadow_key is not null
     order by shadow_key, ordinality desc
     on conflict (tenant, idempotency_key) do update
     set
         old_verdict = excluded.old_verdict,
+        old_score = excluded.old_score,
         old_time_ms = excluded.old_time_ms,
         old_memory_bytes = excluded.old_memory_bytes,
         old_judged_at = excluded.old_judged_at

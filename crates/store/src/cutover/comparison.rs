@@ -4,6 +4,7 @@ use chrono::{DateTime, Utc};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::import::ForeignStatus as Status;
+use judge_relay_protocol::problem::scoring::Points;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -24,9 +25,12 @@ pub struct OldVerdict {
     pub idempotency_key: Option<String>,
     /// The shadow's external id. If several shadows have it, the newest is meant.
     pub external_id: Option<String>,
-    /// A verdict, its usual abbreviation such as `WA`, or `system_error`.
+    /// A verdict, its usual abbreviation such as `WA`, `partially_accepted`, or `system_error`.
     #[schema(example = "wrong_answer")]
     pub verdict: String,
+    /// Its points. Without them, only the verdicts are compared.
+    #[schema(value_type = Option<f64>, minimum = 0)]
+    pub score: Option<Points>,
     /// Run time in milliseconds.
     #[schema(minimum = 0)]
     pub time_ms: Option<i64>,
@@ -41,6 +45,7 @@ pub struct OldVerdict {
 pub fn old_verdict_name(status: Status) -> Option<&'static str> {
     match status {
         Status::Verdict(verdict) => Some(verdict.as_str()),
+        Status::PartiallyAccepted => Some("partially_accepted"),
         Status::SystemError => Some("system_error"),
         Status::Open | Status::Cancelled => None,
     }
@@ -70,12 +75,12 @@ pub async fn attach(pool: &Pool, tenant: &str, verdicts: &[OldVerdict]) -> Store
     decoded(&text)
 }
 
-/// Numbers of shadows. Each is in exactly one of them.
+/// Numbers of shadows. Each is in exactly one of them, apart from `without_old_score`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Agreement {
-    /// Both verdicts are the same.
+    /// The verdicts are the same, and the scores differ at most by rounding.
     pub same: i64,
-    /// The verdicts differ.
+    /// The verdicts or the scores differ.
     pub different: i64,
     /// This service could not judge it.
     pub parked: i64,
@@ -85,6 +90,8 @@ pub struct Agreement {
     pub without_old_verdict: i64,
     /// It was cancelled here.
     pub cancelled: i64,
+    /// Of `same` and `different`: it has a score here but no old score, so only the verdicts were compared.
+    pub without_old_score: i64,
 }
 
 impl Agreement {
@@ -101,11 +108,12 @@ impl Agreement {
         self.open += other.open;
         self.without_old_verdict += other.without_old_verdict;
         self.cancelled += other.cancelled;
+        self.without_old_score += other.without_old_score;
     }
 }
 
 json_row! {
-    /// A shadow whose verdicts differ, or that is parked.
+    /// A shadow whose verdicts or scores differ, or that is parked.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     pub struct ShadowDifference {
         /// The shadow's id.
@@ -122,6 +130,9 @@ json_row! {
         pub submitted_at: DateTime<Utc>,
         /// The old pipeline's verdict.
         pub old_verdict: Option<String>,
+        /// The old pipeline's score.
+        #[schema(value_type = Option<f64>)]
+        pub old_score: Option<Points>,
         /// The old pipeline's run time in milliseconds.
         pub old_time_ms: Option<i64>,
         /// The old pipeline's memory in bytes.
@@ -131,6 +142,9 @@ json_row! {
         /// The verdict here. Null: it is parked.
         #[schema(value_type = Option<String>)]
         pub verdict: Option<OrUnknown<Verdict>>,
+        /// The score here. Null for a pass-fail problem.
+        #[schema(value_type = Option<f64>)]
+        pub score: Option<Points>,
         /// Longest time of a case here, in milliseconds.
         pub time_max_ms: Option<i64>,
         /// Time of all cases here, in milliseconds.

@@ -23,7 +23,7 @@ pub const LANE: &str = "rejudge";
 
 /// Why a submission without a request is refused.
 pub const NO_REQUEST: &str =
-    "it cannot be rejudged: it has no request text; add one with `submissions import --update`";
+    "it cannot be rejudged: it has no source; add one with `submissions import --update --with-sources`";
 
 /// Why a submission that another pipeline has taken over is refused.
 const HANDED_OVER: &str = "it was handed over to the old pipeline, so a verdict here would count it twice";
@@ -153,12 +153,15 @@ async fn rejudge_in(
         return Ok(Answered::Refused(reason));
     };
     // No event has the verdict of an imported submission, so `reports::judgings` finds it here once it is replaced.
-    let verdict: Option<String> =
-        submissions::table.find(id.0).select(submissions::verdict).get_result(connection).await?;
+    let standing = sql!("select verdict, score::float8 from submissions where id = {id}", id = id.0);
+    let (verdict, score): (Option<String>, Option<f64>) = standing.get_result(connection).await?;
     let mut details = serde_json::json!({
         "tenant": command.tenant, "count": 1, "from_generation": from, "generation": generation,
         "lane": command.lane, "patched": is_patched, "verdict_before": verdict,
     });
+    if let Some(score) = score {
+        details["score_before"] = score.into();
+    }
     if let Some(reason) = command.reason {
         details["reason"] = reason.into();
     }

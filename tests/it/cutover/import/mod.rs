@@ -3,6 +3,8 @@
 mod files;
 mod rejudges;
 mod repeats;
+mod scores;
+mod sources;
 mod undo;
 
 use judge_relay_store::delivery::submissions::NewSubmission;
@@ -37,6 +39,12 @@ fn import(database: &TestDatabase, rows: &str, options: &[&str]) -> Value {
 pub fn outcome(report: &Value) -> String {
     let names = ["imported", "updated", "unchanged", "live", "refused"].into_iter().filter(|name| report[name] != 0);
     names.map(|name| format!("{} {name}", report[name])).collect::<Vec<_>>().join(", ")
+}
+
+/// Each kind of warning in a report, with its number of rows.
+fn warnings(report: &Value) -> Value {
+    let kinds = report["warnings"].as_object().unwrap();
+    kinds.iter().map(|(kind, affected)| (kind.clone(), affected["rows"].clone())).collect()
 }
 
 #[track_caller]

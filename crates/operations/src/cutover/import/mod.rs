@@ -5,11 +5,15 @@
 
 mod duplicates;
 pub mod old_verdicts;
+mod problems;
 mod refused;
 mod report;
 mod rows;
 mod scopes;
+mod scores;
+mod sources;
 mod undo;
+mod warnings;
 
 use clap::Args;
 use judge_relay_protocol::import::{ImportPolicy, OldSubmission, RowDecision};
@@ -26,7 +30,11 @@ use serde_json::json;
 pub use undo::undo;
 
 use self::duplicates::Duplicates;
+use self::problems::UploadedProblems;
 use self::report::NotRead;
+use self::sources::{SourceOptions, SourceReader};
+use self::warnings::Warning;
+use crate::delivery::languages::LanguageNames;
 
 /// The most rows of one transaction.
 pub const BATCH_ROWS: usize = 1_000;
@@ -41,9 +49,11 @@ pub struct ImportOptions {
     /// Check every row against the database and report, but change nothing.
     #[arg(long)]
     dry_run: bool,
-    /// Replace the verdict, time, memory and request of submissions that were imported before and not rejudged here.
+    /// Add or replace the verdict, score, time, memory, source and request of earlier imports, unless rejudged here.
     #[arg(long)]
     update: bool,
+    #[command(flatten)]
+    sources: SourceOptions,
     /// What your back end puts before the external id in its idempotency keys, for rows without an idempotency_key.
     #[arg(long, value_name = "TEXT")]
     key_prefix: Option<String>,
@@ -81,8 +91,15 @@ pub struct Import<'a> {
     pub progress: &'a dyn Fn(u64, u64),
 }
 
-/// A valid row, and whether it is the first with its ids.
-type Checked = Result<(OldSubmission, bool), String>;
+struct ValidRow {
+    item: OldSubmission,
+    /// Is it the first row with its ids?
+    is_first: bool,
+    warnings: Vec<Warning>,
+}
+
+/// The error says why the row is refused.
+type Checked = Result<ValidRow, String>;
 
 impl Import<'_> {
     /// Imports all rows. An error after the start is part of the report, beside what was done until then.
@@ -112,6 +129,8 @@ impl Import<'_> {
         uncounted: &mut Option<u64>,
     ) -> anyhow::Result<()> {
         let (mut duplicates, mut summed, mut analysed) = (Duplicates::default(), 0, 0);
+        let sources = SourceReader { options: &self.options.sources, offered: LanguageNames::read(self.pool).await? };
+        let mut problems = UploadedProblems::default();
         loop {
             // A plain import finds the rows of earlier batches in the database, and needs no memory for them.
             if !self.options.dry_run && !self.options.update {
@@ -120,6 +139,7 @@ impl Import<'_> {
             let mut batch = Vec::new();
             let read = self.read_batch(reader, &mut duplicates, &mut batch);
             *uncounted = batch.first().map(|(row, _)| row.line);
+            self.add_scores_and_sources(&mut batch, &mut problems, &sources).await?;
             let lines = self.store(&batch, policy, report).await?;
             *uncounted = reader.line();
             if !lines.is_empty() {
@@ -158,9 +178,28 @@ impl Import<'_> {
             && reader.bytes_read() < end
             && let Some(row) = reader.next().transpose()?
         {
-            let checked = rows::read(&row, self.options)
-                .and_then(|item| duplicates.is_first(&item).map(|is_first| (item, is_first)));
+            let checked = rows::read(&row, self.options).and_then(|item| {
+                duplicates.is_first(&item).map(|is_first| ValidRow { item, is_first, warnings: Vec::new() })
+            });
             batch.push((row, checked));
+        }
+        Ok(())
+    }
+
+    async fn add_scores_and_sources(
+        &self,
+        batch: &mut [(Row, Checked)],
+        problems: &mut UploadedProblems,
+        sources: &SourceReader<'_>,
+    ) -> StoreResult<()> {
+        let ids = batch.iter().flat_map(|(_, checked)| checked).map(|valid| &*valid.item.problem_id).collect();
+        problems.load(self.pool, self.run.tenant, ids).await?;
+        for (row, checked) in batch {
+            if let Ok(ValidRow { item, is_first: true, warnings }) = checked {
+                let problem = problems.get(&item.problem_id);
+                warnings.extend(scores::add(item, row, problem));
+                warnings.extend(sources.add(item, row, problem));
+            }
         }
         Ok(())
     }
@@ -173,7 +212,7 @@ impl Import<'_> {
         report: &mut ImportReport,
     ) -> StoreResult<String> {
         let valid = batch.iter().flat_map(|(_, checked)| checked);
-        let items: Vec<&OldSubmission> = valid.filter(|(_, is_first)| *is_first).map(|(item, _)| item).collect();
+        let items: Vec<&OldSubmission> = valid.filter(|valid| valid.is_first).map(|valid| &valid.item).collect();
         let decisions = if items.is_empty() {
             Vec::new()
         } else if self.options.dry_run {
@@ -186,8 +225,9 @@ impl Import<'_> {
         let (mut decisions, mut lines) = (decisions.into_iter(), String::new());
         for (row, checked) in batch {
             report.counts.rows += 1;
-            let counted = checked.as_ref().map_err(String::clone).and_then(|(item, is_first)| {
-                report.count(item, is_first.then(|| decisions.next()).flatten().unwrap_or(RowDecision::Unchanged))
+            let counted = checked.as_ref().map_err(String::clone).and_then(|valid| {
+                let decision = valid.is_first.then(|| decisions.next()).flatten();
+                report.count(row.line, valid, decision.unwrap_or(RowDecision::Unchanged))
             });
             if let Err(reason) = counted {
                 report.count_refused(row.line, &reason);

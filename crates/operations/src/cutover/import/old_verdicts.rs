@@ -4,8 +4,8 @@ use chrono::DateTime;
 use judge_relay_store::cutover::comparison::{OldVerdict, old_verdict_name};
 use judge_relay_tabular::{Column, Row, TableOptions};
 
-use super::COLUMNS;
 use super::rows::{VERDICT_NAMES, Values};
+use super::{COLUMNS, scores};
 
 /// The import's columns for a list of submissions: none is required.
 pub const ID_COLUMNS: &[Column] = &relaxed(Column::optional("verdict", VERDICT_NAMES));
@@ -16,7 +16,8 @@ const fn relaxed(verdict: Column) -> [Column; COLUMNS.len()] {
     let (mut columns, mut at) = ([verdict; COLUMNS.len()], 0);
     while at < columns.len() {
         if !matches!(COLUMNS[at].name.as_bytes(), b"verdict") {
-            columns[at] = Column::optional(COLUMNS[at].name, COLUMNS[at].aliases);
+            columns[at] = COLUMNS[at];
+            columns[at].required = false;
         }
         at += 1;
     }
@@ -41,7 +42,7 @@ fn read_identity(row: &Row, values: &mut Values<'_>) -> (Option<String>, Option<
     }
 }
 
-/// The result in a row; none if the old pipeline has not judged it.
+/// The result in a row; none if the old pipeline has not judged it. An unusable score is left out.
 pub fn read(row: &Row, options: &TableOptions) -> Result<Option<OldVerdict>, String> {
     let mut values = Values::of(row, options);
     let (idempotency_key, external_id) = read_identity(row, &mut values);
@@ -49,6 +50,7 @@ pub fn read(row: &Row, options: &TableOptions) -> Result<Option<OldVerdict>, Str
         idempotency_key,
         external_id,
         verdict: verdict.to_owned(),
+        score: scores::points(row, "score", None).unwrap_or_default(),
         time_ms: values.milliseconds("time_ms"),
         memory_bytes: values.memory_bytes(),
         judged_at: values.judged_at(DateTime::UNIX_EPOCH),

@@ -8,7 +8,9 @@ use judge_relay_tabular::{Notes, quoted};
 use serde::Serialize;
 use uuid::Uuid;
 
+use super::ValidRow;
 use super::scopes::Scopes;
+use super::warnings::{WarningKind, Warnings};
 
 const EXAMPLES_MAX: usize = 5;
 
@@ -27,6 +29,9 @@ pub struct ImportReport {
     courses: Scopes,
     retention: Retention,
     pub(super) live_without_external_id: bool,
+    /// The beginning of the first stored source, which shows whether its column holds programs.
+    first_source: Option<String>,
+    warnings: Warnings,
     refused_examples: Vec<RefusedRow>,
     pub(super) refused_file: Option<String>,
     #[serde(flatten)]
@@ -55,6 +60,9 @@ pub(super) struct Counts {
     /// Parts of `imported`.
     without_request: u64,
     without_verdict: u64,
+    /// Parts of `imported` and `updated`.
+    with_score: u64,
+    can_be_rejudged: u64,
 }
 
 /// The imported rows that are older than the retention of submissions.
@@ -89,22 +97,43 @@ impl ImportReport {
     }
 
     /// Counts a row, or returns why it is refused.
-    pub(super) fn count(&mut self, item: &OldSubmission, decision: RowDecision) -> Result<(), String> {
+    pub(super) fn count(&mut self, line: u64, row: &ValidRow, decision: RowDecision) -> Result<(), String> {
+        let item = &row.item;
         self.contests.count(item.contest_id.as_deref());
         self.courses.count(item.course_id.as_deref());
         match decision {
             RowDecision::Insert | RowDecision::InsertBesideCancelled => self.count_new(item),
-            RowDecision::Update(_) => self.counts.updated += 1,
+            RowDecision::Update(_) => {
+                self.counts.updated += 1;
+                self.count_stored_values(item);
+            }
             RowDecision::Unchanged => self.counts.unchanged += 1,
+            RowDecision::NotUpdated { can_change } => {
+                self.counts.unchanged += 1;
+                let kind = if can_change { WarningKind::NeedsUpdate } else { WarningKind::CannotBeUpdated };
+                self.warnings.count(line, &kind.into());
+            }
             RowDecision::Live => self.counts.live += 1,
             RowDecision::Refuse(refusal) => return Err(refusal.to_string()),
+        }
+        if decision != RowDecision::Live {
+            row.warnings.iter().for_each(|warning| self.warnings.count(line, warning));
         }
         Ok(())
     }
 
+    fn count_stored_values(&mut self, item: &OldSubmission) {
+        self.counts.with_score += u64::from(item.score.is_some());
+        self.counts.can_be_rejudged += u64::from(item.can_be_rejudged());
+        if let Some(program) = &item.program {
+            self.first_source.get_or_insert_with(|| program.source.chars().take(60).collect());
+        }
+    }
+
     fn count_new(&mut self, item: &OldSubmission) {
         self.counts.imported += 1;
-        self.counts.without_request += u64::from(item.request.is_none());
+        self.counts.without_request += u64::from(!item.can_be_rejudged());
+        self.count_stored_values(item);
         self.counts.without_verdict += u64::from(item.verdict.is_none());
         self.first_submitted_at = self.first_submitted_at.into_iter().chain([item.submitted_at]).min();
         self.last_submitted_at = self.last_submitted_at.max(Some(item.submitted_at));
@@ -138,7 +167,7 @@ impl fmt::Display for ImportReport {
         let would = if self.dry_run { "would be " } else { "" };
         writeln!(f, "\n{:>9} read\n{:>9} {would}imported", counts.rows, counts.imported)?;
         let others = [
-            (counts.without_request, "  of them cannot be rejudged: no request"),
+            (counts.without_request, "  of them cannot be rejudged: no usable source or request"),
             (counts.without_verdict, "  of them as cancelled: system error or withdrawn"),
             (counts.updated, &format!("{would}updated")),
             (counts.unchanged, "unchanged: imported before, or repeated in the file"),
@@ -151,6 +180,14 @@ impl fmt::Display for ImportReport {
         if let Some(NotRead { first_line, lines }) = self.not_read {
             writeln!(f, "{lines:>9} lines NOT READ, from line {first_line} to the end")?;
         }
+        if counts.with_score + counts.can_be_rejudged > 0 {
+            writeln!(f, "\nOf the imported or updated rows:")?;
+            writeln!(f, "{:>9} with a score\n{:>9} can be rejudged", counts.with_score, counts.can_be_rejudged)?;
+        }
+        if let Some(source) = &self.first_source {
+            writeln!(f, "The first source begins with {}. Check that this is a program.", quoted(source))?;
+        }
+        write!(f, "{}", self.warnings)?;
         if counts.rows > counts.refused {
             writeln!(f)?;
             self.contests.describe("contest", f)?;

@@ -23,7 +23,10 @@ pub const COLUMNS: &[Column] = &[
     Column::required("user_id", &["uid", "user", "team_id", "用户ID", "用户"]),
     Column::required("problem_id", &["pid", "problem", "题目ID", "题号", "题目"]),
     Column::required("verdict", VERDICT_NAMES.split_at(1).1),
-    Column::required("submitted_at", &["submit_time", "submission_time", "submitted", "created_at", "提交时间"]),
+    Column::required(
+        "submitted_at",
+        &["submit_time", "submission_time", "submitted", "created_at", "提交时间", "create_time"],
+    ),
     Column::optional("idempotency_key", &["key"]),
     Column::optional("contest_id", &["contest", "scope.contest", "比赛ID"]),
     Column::optional("course_id", &["course", "scope.course", "课程ID"]),
@@ -37,12 +40,17 @@ pub const COLUMNS: &[Column] = &[
     Column::optional("problem_name", &["problem_title"]),
     Column::optional("contest_name", &["contest_title"]),
     Column::optional("request", &[]),
+    // Releases up to 0.7.0 ignored these columns, and their files stay valid.
+    Column::lenient("score", &["statistic_info.score", "得分", "分数"]),
+    Column::lenient("max_score", &["full_score", "满分"]),
+    Column::lenient("language", &["lang", "language_id", "语言"]),
+    Column::lenient("source", &["source_code", "code", "源代码", "代码"]).untrimmed(),
 ];
 
 /// How far two machines' clocks may differ.
 const CLOCK_SKEW: TimeDelta = TimeDelta::minutes(1);
 
-/// The submission in a row, or why it is refused.
+/// The submission in a row, or why it is refused. Its score and its program are added later: they need its problem.
 pub(super) fn read(row: &Row, options: &ImportOptions) -> Result<OldSubmission, String> {
     if let Some(problem) = &row.problem {
         return Err(problem.clone());
@@ -61,12 +69,14 @@ pub(super) fn read(row: &Row, options: &ImportOptions) -> Result<OldSubmission, 
         contest_id: values.id("contest_id"),
         course_id: values.id("course_id"),
         verdict: values.verdict(),
+        score: None,
         submitted_at,
         judged_at: values.judged_at(submitted_at).unwrap_or(submitted_at),
         time_max_ms: values.milliseconds("time_ms"),
         time_total_ms: values.milliseconds("time_total_ms"),
         memory_max_bytes: values.memory_bytes(),
         request: values.request(options.drop_invalid_requests),
+        program: None,
         names: ["user_name", "problem_name", "contest_name"].map(|column| row.get(column).map(display_name::repaired)),
     };
     values.checked(submission)
@@ -118,6 +128,7 @@ impl<'a> Values<'a> {
     fn verdict(&mut self) -> Option<Verdict> {
         match self.status()? {
             Status::Verdict(verdict) => Some(verdict),
+            Status::PartiallyAccepted => Some(Verdict::WrongAnswer),
             Status::SystemError | Status::Cancelled => None,
             Status::Open => self.report("it has no verdict yet; export it again later, or submit it live".to_owned()),
         }

@@ -8,6 +8,7 @@ use chrono::{DateTime, Utc};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::import::{Hashes, ImportPolicy, OldSubmission, RowDecision, RowRefusal, StoredRow, decide};
+use judge_relay_protocol::problem::stored::StoredRequest;
 use uuid::Uuid;
 
 use crate::audit::{self, Action};
@@ -57,6 +58,7 @@ row! {
         identity_hash: i64,
         result_hash: i64,
         request_hash: Option<i64>,
+        score_hash: Option<i64>,
     }
 }
 
@@ -96,8 +98,9 @@ pub async fn plan(
     );
     let rows: Vec<Row> = statement.load(connection).await?;
     let stored = |row: &Row| match (row.earlier_import, row.other) {
-        (Some(EarlierImport { submission_id, identity_hash, result_hash, request_hash }), _) => {
-            let hashes = Hashes { identity: identity_hash, result: result_hash, request: request_hash };
+        (Some(EarlierImport { submission_id, identity_hash, result_hash, request_hash, score_hash }), _) => {
+            let hashes =
+                Hashes { identity: identity_hash, result: result_hash, request: request_hash, score: score_hash };
             StoredRow::Imported { id: submission_id, hashes, can_change: row.can_change }
         }
         (_, Some(OtherSubmission { id, is_same, is_cancelled })) => StoredRow::Other { id, is_same, is_cancelled },
@@ -149,7 +152,8 @@ pub async fn import(
 /// Renews the planner's statistics. Plans for the tables as they were before an import may scan a whole tenant.
 pub async fn analyse(pool: &Pool) -> StoreResult<()> {
     let mut connection = pool.get().await?;
-    let statement = sql!("analyze (skip_locked) submissions, imported_submissions, accepted_submissions");
+    let statement =
+        sql!("analyze (skip_locked) submissions, imported_submissions, accepted_submissions, counted_scores");
     statement.execute(&mut connection).await?;
     // Only the tables' owner can analyse them, but a new plan at least knows their size.
     sql!("discard plans").execute(&mut connection).await?;
@@ -177,7 +181,9 @@ impl<'a> Write<'a> {
             RowDecision::Insert => (item.id(tenant), key),
             RowDecision::InsertBesideCancelled => (item.id(tenant), format!("imported:{}", item.id(tenant))),
             RowDecision::Update(id) => (id, key),
-            RowDecision::Unchanged | RowDecision::Live | RowDecision::Refuse(_) => return None,
+            RowDecision::Unchanged | RowDecision::NotUpdated { .. } | RowDecision::Live | RowDecision::Refuse(_) => {
+                return None;
+            }
         };
         Some(Write {
             place,
@@ -192,6 +198,7 @@ impl<'a> Write<'a> {
 
 async fn write(connection: &mut AsyncPgConnection, run: Run<'_>, rows: &[Write<'_>]) -> StoreResult<HashSet<Uuid>> {
     let requests = column(rows, |row| row.item.request.as_ref());
+    let programs = column(rows, |row| row.item.program.as_ref().map(StoredRequest::text));
     let saturated = |number: u32| i32::try_from(number).unwrap_or(i32::MAX);
     let statement = sql_file!(
         "write.sql",
@@ -205,6 +212,8 @@ async fn write(connection: &mut AsyncPgConnection, run: Run<'_>, rows: &[Write<'
         contest_ids = column(rows, |row| row.item.contest_id.as_deref()),
         course_ids = column(rows, |row| row.item.course_id.as_deref()),
         verdicts = column(rows, |row| row.item.verdict.map(Verdict::as_str)),
+        scores = column(rows, |row| row.item.score.map(|old| f64::from(old.score))),
+        max_scores = column(rows, |row| row.item.score.map(|old| f64::from(old.max_score))),
         submitted_at = column(rows, |row| row.item.submitted_at),
         judged_at = column(rows, |row| row.item.judged_at),
         time_max_ms = column(rows, |row| row.item.time_max_ms),
@@ -213,6 +222,8 @@ async fn write(connection: &mut AsyncPgConnection, run: Run<'_>, rows: &[Write<'
         identity_hashes = column(rows, |row| row.hashes.identity),
         result_hashes = column(rows, |row| row.hashes.result),
         request_hashes = column(rows, |row| row.hashes.request),
+        score_hashes = column(rows, |row| row.hashes.score),
+        programs,
         requests = column(&requests, |one| one.map(|one| &*one.text)),
         case_counts = column(&requests, |one| one.map(|one| saturated(one.facts.cases))),
         cpu_time_ms = column(&requests, |one| one.map(|one| saturated(one.facts.cpu_time_ms))),

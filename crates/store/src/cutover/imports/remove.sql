@@ -27,6 +27,20 @@ accepts as (
     ))
 ),
 
+scores as (
+    delete from counted_scores
+    where ctid = any(array(
+        select c.ctid
+        from deleted d
+        cross join lateral (
+            select ctid
+            from counted_scores
+            where (tenant, problem_id, user_id, submission_id) = (d.tenant, d.problem_id, d.user_id, d.id)
+            offset 0
+        ) c
+    ))
+),
+
 deltas as (
     insert into counter_moves (id, tenants, user_ids, problem_ids, contest_ids, course_ids, submits, accepts, eligible)
     select

@@ -1,7 +1,8 @@
--- Inserts or updates imported submissions with their requests, accepts and counter deltas, and without outbox rows.
+-- Inserts or updates imported submissions with their requests, accepts, scores and counter deltas, but no outbox rows.
 -- Returns their ids. A row is left out if a live submission has just taken its key, or a rejudge has just started.
 --
 -- `deltas_id`: id for the counter deltas
+-- `programs`: requests in the short form; the trigger judge_requests_linked adds their version and figures
 -- `source`: name of its file
 
 with item as (
@@ -18,7 +19,9 @@ with item as (
             unnest({identity_hashes}::bigint[]) as identity_hash, unnest({result_hashes}::bigint[]) as result_hash,
             unnest({request_hashes}::bigint[]) as request_hash, unnest({requests}::text[]) as request,
             unnest({case_counts}::int[]) as case_count, unnest({cpu_time_ms}::int[]) as cpu_time_ms,
-            unnest({compile_time_ms}::int[]) as compile_time_ms, unnest({are_updates}::bool[]) as is_update
+            unnest({compile_time_ms}::int[]) as compile_time_ms, unnest({are_updates}::bool[]) as is_update,
+            unnest({scores}::float8[])::numeric as score, unnest({max_scores}::float8[])::numeric as max_score,
+            unnest({score_hashes}::bigint[]) as score_hash, unnest({programs}::text[]) as program
     ) item
 ),
 
@@ -26,7 +29,7 @@ added as (
     insert into submissions (
         id, tenant, idempotency_key, body_hash, external_id, user_id, problem_id, contest_id, course_id, lane, state,
         verdict, counted_verdict, verdict_generation, judged_at, time_max_ms, time_total_ms, memory_max_bytes,
-        last_sequence, created_at, updated_at
+        score, max_score, last_sequence, created_at, updated_at
     )
     select
         -- No body has this hash, so a live submission with the key is refused.
@@ -35,7 +38,7 @@ added as (
         state, verdict, verdict,
         case when state = 'judged' then 1 end,
         case when state = 'judged' then judged_at end,
-        time_max_ms, time_total_ms, memory_max_bytes, 0, submitted_at, judged_at
+        time_max_ms, time_total_ms, memory_max_bytes, score, max_score, 0, submitted_at, judged_at
     from item
     where not is_update
     -- The order of add_submissions, so that the two cannot deadlock.
@@ -52,6 +55,7 @@ locked as materialized (
     for update
 ),
 
+-- A row without a score keeps the stored score, unless it changes the verdict.
 updated as (
     update submissions s
     set
@@ -63,6 +67,8 @@ updated as (
         time_max_ms = item.time_max_ms,
         time_total_ms = item.time_total_ms,
         memory_max_bytes = item.memory_max_bytes,
+        score = coalesce(item.score, case when item.verdict = locked.verdict then s.score end),
+        max_score = coalesce(item.max_score, case when item.verdict = locked.verdict then s.max_score end),
         updated_at = greatest(s.updated_at, item.judged_at)
     from locked
     join item using (id)
@@ -83,14 +89,18 @@ written as not materialized (
 
 recorded as (
     insert into imported_submissions as i
-        (tenant, external_id, submission_id, identity_hash, result_hash, request_hash, run_id, run_hash)
+        (tenant, external_id, submission_id, identity_hash, result_hash, request_hash, run_id, run_hash, score_hash)
     select
         {tenant}, external_id, id, identity_hash, result_hash, request_hash, {run},
-        result_hash # coalesce(request_hash, 0)
+        result_hash # coalesce(request_hash, 0) # coalesce(score_hash, 0),
+        coalesce(score_hash, case when verdict = verdict_before then
+            (select kept.score_hash from imported_submissions kept where kept.submission_id = written.id)
+        end)
     from written
     on conflict (tenant, external_id) do update
     set
         result_hash = excluded.result_hash,
+        score_hash = excluded.score_hash,
         request_hash = coalesce(excluded.request_hash, i.request_hash)
 ),
 
@@ -102,14 +112,25 @@ run as (
     on conflict (id) do update set added = r.added + excluded.added
 ),
 
+-- An updated program keeps its version of the problem, so that it stays outdated after a newer upload.
 requests as (
-    insert into judge_requests (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
-    select id, 1, request, case_count, cpu_time_ms, compile_time_ms
+    insert into judge_requests as r (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
+    select id, 1, coalesce(request, program), case_count, cpu_time_ms, compile_time_ms
     from written
-    where request is not null
+    where request is not null or program is not null
     on conflict (submission_id, generation) do update
-    set (body, case_count, cpu_time_ms, compile_time_ms)
-        = (excluded.body, excluded.case_count, excluded.cpu_time_ms, excluded.compile_time_ms)
+    set
+        (case_count, cpu_time_ms, compile_time_ms)
+            = (excluded.case_count, excluded.cpu_time_ms, excluded.compile_time_ms),
+        body = case
+            when excluded.problem_version <> r.problem_version
+                then overlay(excluded.body placing r.problem_version::text from 24)
+            else excluded.body
+        end,
+        problem_version = case
+            when excluded.problem_version <> r.problem_version then r.problem_version
+            else excluded.problem_version
+        end
 ),
 
 -- After an update, the trigger record_accept corrects `counts` of an existing row.
@@ -120,6 +141,15 @@ accepts as (
     from written
     where verdict = 'accepted'
     on conflict do nothing
+),
+
+-- After an update, the trigger submissions_scored writes this row.
+scores as (
+    insert into counted_scores
+        (tenant, problem_id, user_id, submission_id, submitted_at, contest_id, course_id, score, max_score)
+    select {tenant}, problem_id, user_id, id, submitted_at, contest_id, course_id, score, max_score
+    from written
+    where score is not null and not is_update
 ),
 
 deltas as (

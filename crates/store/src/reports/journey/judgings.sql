@@ -1,7 +1,7 @@
 -- Returns the newest 100 generations of a submission, oldest first, as JSON for `JudgingRow`.
 --
 -- The verdict of an earlier generation is in its event. An imported verdict has no event, and retention may have
--- deleted it; the next rejudge has then noted the verdict that it found.
+-- deleted it; the next rejudge has then noted the verdict and the score that it found.
 --
 -- `tenant`: tenant; its shadows are found too
 
@@ -15,7 +15,10 @@ with judging as (
         coalesce(events.queued_at, single.at, b.created_at) as started_at,
         case when g.generation = (select min(generation) from judge_requests where submission_id = {id}) then
             lead(coalesce(single.details ->> 'verdict_before', b.verdict_before)) over (order by g.generation)
-        end as noted_verdict
+        end as noted_verdict,
+        case when g.generation = 1 then
+            lead(coalesce((single.details ->> 'score_before')::numeric, b.score_before)) over (order by g.generation)
+        end as noted_score
     from (
         select generation from judge_requests where submission_id = {id}
         union
@@ -50,7 +53,7 @@ with judging as (
     ) single on true
     -- An item also has a generation that its batch only compared, or for which it skipped the submission.
     left join lateral (
-        select b.*, i.verdict_before
+        select b.*, i.verdict_before, i.score_before
         from (select * from rejudge_items where submission_id = {id} offset 0) i
         join rejudge_batches b on b.id = i.batch_id
         where i.generation = g.generation and g.generation > 1 and single.at is null
@@ -69,7 +72,7 @@ select json_build_object(
         when not j.is_cancelled then 'overtaken'
     end,
     'verdict', case when j.generation = s.verdict_generation then s.verdict else coalesce(j.event_verdict, j.noted_verdict) end,
-    'score', case when j.generation = s.verdict_generation then s.score else j.event_score end,
+    'score', case when j.generation = s.verdict_generation then s.score else coalesce(j.event_score, j.noted_score) end,
     'is_current', j.generation is not distinct from s.verdict_generation,
     'started_at', case when j.generation = 1 then s.created_at else j.started_at end,
     'judged_at', case when j.generation = s.verdict_generation then s.judged_at else j.applied_at end,

@@ -26,7 +26,7 @@ crate::common::phrase::texts! {
     EndedProcess "a process that has ended"
 
     // What happens next.
-    NextNoRequest "Nothing. It cannot be rejudged: it was imported without a request."
+    NextNoRequest "Nothing. It cannot be rejudged: it was imported without a source."
     NextCancelled "Nothing. An operator can still rejudge it."
     NextJudged "Nothing. Only a rejudge changes the verdict."
     NextEvent "The event for your consumers is published to the stream."

@@ -1,0 +1,94 @@
+//! The program in a row, with which its uploaded problem can rejudge it. An unusable program causes a warning, and
+//! never refuses its row.
+
+use clap::Args;
+use judge_relay_protocol::import::OldSubmission;
+use judge_relay_protocol::job::SOURCE_BYTES_MAX;
+use judge_relay_protocol::languages::{BuiltInLanguage, canonical_language};
+use judge_relay_protocol::problem::stored::{LanguageOptions, StoredRequest};
+use judge_relay_store::problems::Version;
+use judge_relay_tabular::Row;
+
+use super::warnings::{Warning, WarningKind};
+use crate::delivery::languages::LanguageNames;
+use crate::delivery::submissions::short_form;
+
+#[derive(Args, Clone, Debug)]
+pub(super) struct SourceOptions {
+    /// Read the columns language and source as the program, so that the uploaded problem can rejudge it.
+    #[arg(long)]
+    with_sources: bool,
+    /// What one of your names for a language means, as in 'GNU C++17=cpp' or 6=java. Repeatable.
+    #[arg(long, value_name = "NAME=LANGUAGE", value_parser = language_mapping, requires = "with_sources")]
+    language: Vec<LanguageMapping>,
+}
+
+#[derive(Clone, Debug)]
+struct LanguageMapping {
+    site_name: String,
+    language: String,
+}
+
+/// A site's name may be `g++ -std=c++17` or `C++ (GCC 9, O2)`, so an option holds only one mapping.
+fn language_mapping(text: &str) -> Result<LanguageMapping, &'static str> {
+    let (site_name, language) = text.rsplit_once('=').ok_or("must be two values joined by =, such as 6=java")?;
+    if site_name.split_once('=').is_some_and(|(_, rest)| rest.contains(',')) {
+        return Err("must map one language; repeat the option for the others");
+    }
+    Ok(LanguageMapping { site_name: site_name.trim().to_owned(), language: short_form::language(language.trim())? })
+}
+
+pub(super) struct SourceReader<'a> {
+    pub(super) options: &'a SourceOptions,
+    pub(super) offered: LanguageNames,
+}
+
+impl SourceReader<'_> {
+    /// Gives the submission its program, unless it has a whole request. `problem` is its uploaded problem.
+    pub(super) fn add(&self, item: &mut OldSubmission, row: &Row, problem: Option<&Version>) -> Option<Warning> {
+        if item.request.is_some() {
+            return None;
+        }
+        if !self.options.with_sources {
+            return row.get("source").map(|_| WarningKind::SourceNotRead.into());
+        }
+        self.read(row, &item.problem_id, problem).map(|program| item.program = Some(program)).err()
+    }
+
+    fn read(&self, row: &Row, problem_id: &str, problem: Option<&Version>) -> Result<StoredRequest, Warning> {
+        let source = source(row)?.to_owned();
+        let language = self.language(row.get("language").ok_or(WarningKind::NoLanguage)?)?;
+        let problem = problem.ok_or_else(|| WarningKind::ProblemNotUploaded.with(problem_id))?;
+        if !problem.definition.takes(&language) {
+            return Err(WarningKind::LanguageNotAllowed.with(&format!("{language} in {problem_id}")));
+        }
+        let options = LanguageOptions::new();
+        Ok(StoredRequest { version: problem.id, language, options, source, further_files: None })
+    }
+
+    fn language(&self, site_name: &str) -> Result<String, Warning> {
+        let mapping = self.options.language.iter().rfind(|mapping| mapping.site_name.eq_ignore_ascii_case(site_name));
+        let name = mapping.map_or(site_name, |mapping| &mapping.language);
+        // Neither heng-controller nor a stopped judger lists its languages.
+        let is_known = if self.offered.is_empty() {
+            mapping.is_some() || BuiltInLanguage::named(&canonical_language(name)).is_some()
+        } else {
+            self.offered.flaw(name).is_none()
+        };
+        if is_known { Ok(name.to_ascii_lowercase()) } else { Err(WarningKind::UnknownLanguage.with(name)) }
+    }
+}
+
+fn source(row: &Row) -> Result<&str, WarningKind> {
+    let source = row.get("source").ok_or(WarningKind::NoSource)?;
+    let before_strings = source.split(['"', '\'', '`']).next().unwrap_or_default();
+    if row.has_invalid_bytes("source") {
+        Err(WarningKind::SourceEncoding)
+    } else if source.len() > SOURCE_BYTES_MAX {
+        Err(WarningKind::SourceTooLarge)
+    } else if !source.contains('\n') && before_strings.contains("\\n") {
+        Err(WarningKind::SourceEscaped)
+    } else {
+        Ok(source)
+    }
+}

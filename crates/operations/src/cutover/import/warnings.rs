@@ -1,0 +1,133 @@
+//! What the operator should know about rows that were not refused, such as a score or a source that was left out.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use judge_relay_tabular::quoted;
+use serde::Serialize;
+
+/// Enough for the languages of a site.
+const EXAMPLES_MAX: usize = 20;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum WarningKind {
+    NeedsUpdate,
+    CannotBeUpdated,
+    InvalidScore,
+    ScoreAboveMaximum,
+    NoMaxScore,
+    NoScore,
+    OtherMaxScore,
+    SourceNotRead,
+    NoSource,
+    SourceEncoding,
+    SourceEscaped,
+    SourceTooLarge,
+    NoLanguage,
+    UnknownLanguage,
+    ProblemNotUploaded,
+    LanguageNotAllowed,
+}
+
+impl WarningKind {
+    /// `example` is a value of the row that helps to find the cause.
+    pub(super) fn with(self, example: &str) -> Warning {
+        Warning { kind: self, example: Some(example.chars().take(128).collect()) }
+    }
+
+    /// What follows the number of rows.
+    fn message(self) -> &'static str {
+        match self {
+            Self::NeedsUpdate => "imported before, and now with a new score or source: pass --update to store it",
+            Self::CannotBeUpdated => {
+                "with a new score or source that is not stored: the submission was rejudged or excluded, or has expired"
+            }
+            Self::InvalidScore => {
+                "without their score: score and max_score must be numbers from 0, without thousands separators"
+            }
+            Self::ScoreAboveMaximum => {
+                "without their score: it is above max_score, which by default is the uploaded problem's points"
+            }
+            Self::NoMaxScore => {
+                "without their score: unless the problem is pass-fail, upload it with points or add a column max_score"
+            }
+            Self::NoScore => "without a score, although their problem has points: add a column score",
+            Self::OtherMaxScore => {
+                "with another full score than their uploaded problem: check its points, because scores are not rescaled"
+            }
+            Self::SourceNotRead => {
+                "with a source that is not read: if it is the program, pass --with-sources to allow rejudges"
+            }
+            Self::NoSource => "cannot be rejudged: source is missing; add it, or map it with --column source=HEADER",
+            Self::SourceEncoding => "cannot be rejudged: source is not valid in the file's encoding; check --encoding",
+            Self::SourceEscaped => {
+                "cannot be rejudged: source has \\n for its line breaks; pass --escapes backslash, or export JSON with \
+                 mysql --raw or psql -At"
+            }
+            Self::SourceTooLarge => "cannot be rejudged: source has more than 256 KiB",
+            Self::NoLanguage => {
+                "cannot be rejudged: language is missing; add it, or map it with --column language=HEADER"
+            }
+            Self::UnknownLanguage => {
+                "cannot be rejudged: the judge has no language of that name; map it with --language NAME=LANGUAGE"
+            }
+            Self::ProblemNotUploaded => {
+                "cannot be rejudged: the problem is not uploaded; upload it, and import with --update"
+            }
+            Self::LanguageNotAllowed => "cannot be rejudged: the uploaded problem does not take their language",
+        }
+    }
+}
+
+/// A warning about one row.
+#[derive(Debug)]
+pub(super) struct Warning {
+    kind: WarningKind,
+    example: Option<String>,
+}
+
+impl From<WarningKind> for Warning {
+    fn from(kind: WarningKind) -> Warning {
+        Warning { kind, example: None }
+    }
+}
+
+/// The warnings of a whole file.
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Warnings(BTreeMap<WarningKind, AffectedRows>);
+
+#[derive(Debug, Serialize)]
+struct AffectedRows {
+    rows: u64,
+    first_line: u64,
+    examples: BTreeSet<String>,
+}
+
+impl Warnings {
+    pub(super) fn count(&mut self, line: u64, warning: &Warning) {
+        let none_yet = AffectedRows { rows: 0, first_line: line, examples: BTreeSet::new() };
+        let affected = self.0.entry(warning.kind).or_insert(none_yet);
+        affected.rows += 1;
+        if affected.examples.len() < EXAMPLES_MAX {
+            affected.examples.extend(warning.example.clone());
+        }
+    }
+}
+
+impl fmt::Display for Warnings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.0.is_empty() {
+            writeln!(f, "\nWarnings about rows that are not refused:")?;
+        }
+        for (kind, AffectedRows { rows, first_line, examples }) in &self.0 {
+            write!(f, "{rows:>9} {}\n{:9} first in line {first_line}", kind.message(), "")?;
+            if !examples.is_empty() {
+                let examples: Vec<String> = examples.iter().map(|example| quoted(example)).collect();
+                write!(f, "; for example {}", examples.join(", "))?;
+            }
+            writeln!(f)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,100 @@
+//! Imported sources: which are stored, and that they are stored exactly.
+
+use judge_relay_protocol::job::SOURCE_BYTES_MAX;
+use judge_relay_protocol::problem::stored::StoredRequest;
+use serde_json::json;
+
+use super::{import_file, outcome, warnings};
+use crate::harness::database::TestDatabase;
+use crate::harness::problems::{upload_by_command, upload_pairs};
+use crate::harness::seed::TENANT;
+
+fn row(id: usize, problem: &str, language: &str, source: &str) -> String {
+    let row = json!({
+        "id": id, "user": "ann", "problem": problem, "verdict": "WA", "created_at": 1_700_000_000,
+        "language": language, "code": source,
+    });
+    format!("{row}\n")
+}
+
+async fn programs(database: &TestDatabase) -> Vec<StoredRequest> {
+    let bodies = database.rows("select body from judge_requests order by submission_id").await;
+    bodies.iter().map(|body| StoredRequest::read(body).unwrap()).collect()
+}
+
+#[tokio::test]
+async fn the_dry_run_says_why_rows_cannot_be_rejudged() {
+    let database = TestDatabase::fresh().await;
+    let url = &database.stores.database_url;
+    upload_by_command(&database, "p", &[("1", "1")], &["--languages", "cpp,python"]);
+    let rows = [
+        row(1, "p", "Python3", "print('a\\n')"),
+        row(2, "p", "G++ -std=c++17", &"x".repeat(SOURCE_BYTES_MAX)),
+        row(3, "p", "cpp", &"x".repeat(SOURCE_BYTES_MAX + 1)),
+        row(4, "p", "cpp", ""),
+        row(5, "p", "python", "a = 1\\nprint('a')"),
+        row(6, "p", "cpp", "half").replace("half", "\\ud800"),
+        row(7, "p", "", "x"),
+        row(8, "p", "Python2", "x"),
+        row(9, "p", "Java", "x"),
+        row(10, "absent", "cpp", "x"),
+    ];
+    let file = rows.concat();
+    assert_eq!(warnings(&import_file(url, &file, &[])), json!({"source_not_read": 9}));
+    let options = ["--dry-run", "--update", "--with-sources", "--language", "g++ -std=c++17=cpp"];
+    let dry = import_file(url, &file, &options);
+    let expected = json!({
+        "source_too_large": 1, "no_source": 1, "source_escaped": 1, "source_encoding": 1, "no_language": 1,
+        "unknown_language": 1, "language_not_allowed": 1, "problem_not_uploaded": 1,
+    });
+    assert_eq!((&dry["can_be_rejudged"], warnings(&dry)), (&json!(2), expected));
+    assert_eq!(dry["warnings"]["unknown_language"], json!({"rows": 1, "first_line": 8, "examples": ["Python2"]}));
+    assert_eq!(import_file(url, &file, &options[2..])["warnings"]["needs_update"]["rows"], 2);
+    assert_eq!(programs(&database).await, []);
+
+    assert_eq!(outcome(&import_file(url, &file, &options[1..])), "2 updated, 8 unchanged");
+    let languages: Vec<String> = programs(&database).await.into_iter().map(|program| program.language).collect();
+    assert_eq!(languages, ["python3", "cpp"]);
+}
+
+#[tokio::test]
+async fn a_source_keeps_its_white_space_but_not_a_tables_padding() {
+    let database = TestDatabase::fresh().await;
+    upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await;
+    let source = " print(\"a\\n\",\r\n\t1)\n";
+    let table = |id: u32, separator: &str, cell: &str| {
+        let start = format!("id,user,problem,verdict,submitted_at,language,source\n{id},ann,p,WA,1700000000,py,");
+        format!("{}{cell}\n", start.replace(',', separator))
+    };
+    let files = [
+        (row(1, "p", "py", source), "none"),
+        (table(2, ",", &format!("\"{}\"", source.replace('"', "\"\""))), "none"),
+        (table(3, "\t", r#" print("a\\n",\r\n\t1)\n"#), "backslash"),
+        (table(4, " | ", "print(1)  "), "none"),
+    ];
+    for (file, escapes) in files {
+        import_file(&database.stores.database_url, &file, &["--with-sources", "--escapes", escapes]);
+    }
+    let stored: Vec<String> = programs(&database).await.into_iter().map(|program| program.source).collect();
+    assert_eq!(stored, [source, source, source, "print(1)"]);
+}
+
+#[tokio::test]
+async fn an_update_leaves_a_submission_outdated() {
+    let database = TestDatabase::fresh().await;
+    let import = |file: &str| import_file(&database.stores.database_url, file, &["--with-sources", "--update"]);
+    let stored = "select number, score from submissions, judge_requests, problem_versions v
+                  where v.id = problem_version and strpos(body, v.id::text) > 0";
+    let file = row(1, "p", "c", "first");
+    let scored = file.replace('}', r#","score":1,"max_score":2}"#);
+    upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await;
+    import(&file);
+    upload_pairs(&database.pool, TENANT, "p", &[("1", "2")]).await;
+    assert_eq!(outcome(&import(&file)), "1 unchanged");
+    for changed in [&scored, &row(1, "p", "c", "second")] {
+        assert_eq!(outcome(&import(changed)), "1 updated");
+        assert_eq!(database.row(stored).await, "1 1");
+    }
+    assert_eq!(programs(&database).await[0].source, "second");
+    assert_eq!(outcome(&import(&scored.replace("first", "second"))), "1 unchanged");
+}
