@@ -49,7 +49,8 @@ pub(super) struct Arguments {
     user: Option<String>,
     /// The learning platform whose download FILE is, as a zip or unpacked. It may be anonymous.
     ///
-    /// The paths then tell the users. The exit code is 1 if a hand-in gets no grade, or may have got too low a grade.
+    /// The paths then tell the users, and the command prints the grade of each hand-in. The exit code is 1 if a hand-in
+    /// gets no grade, or may have got too low a grade.
     #[arg(long, value_enum, ignore_case = true, requires = "problem", conflicts_with = "user")]
     pub(super) platform: Option<Platform>,
     /// Moodle's grading worksheet, or the export of Canvas's gradebook. It is only read.
@@ -61,6 +62,12 @@ pub(super) struct Arguments {
     /// The column of --gradebook that gets the grades. For Canvas, the default is the one named like the problem.
     #[arg(long, value_name = "NAME", requires = "gradebook")]
     pub(super) column: Option<String>,
+    /// Convert the problem's points to the maximum of the assignment in --gradebook.
+    #[arg(long, requires = "gradebook")]
+    pub(super) scale: bool,
+    /// Fill only the empty cells of --gradebook, so that the grades that you have changed by hand stay.
+    #[arg(long, requires = "gradebook")]
+    pub(super) keep_grades: bool,
     /// For a folder: a regular expression that selects the programs by their whole path, and captures the user.
     ///
     /// An example is `(?<user>[^/]+)/solution\.py`. A group `name` may capture the user's display name. Each matching

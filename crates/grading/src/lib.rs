@@ -15,3 +15,6 @@ pub mod grades;
 pub mod hand_ins;
 pub mod output_file;
 pub mod projects;
+
+#[cfg(test)]
+mod tests;

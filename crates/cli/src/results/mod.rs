@@ -106,7 +106,7 @@ fn unwritable(path: &Path, error: &io::Error) -> OperationError {
 }
 
 /// What a teacher must know before relying on the grades.
-fn notes(results: &ResultTable, filter: &ResultFilter) -> Vec<String> {
+pub(super) fn notes(results: &ResultTable, filter: &ResultFilter) -> Vec<String> {
     let mut notes = Vec::new();
     if let Some(deadline) = filter.to {
         let cut = deadline.to_rfc3339_opts(SecondsFormat::AutoSi, true);

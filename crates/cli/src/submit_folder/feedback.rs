@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use judge_relay_base::visible;
 use judge_relay_grading::download::Download;
 use judge_relay_grading::feedback::{FeedbackFile, Written, name_of, path_of_feedback, text_of_grade, write};
-use judge_relay_grading::grades::{Grade, HandIns};
+use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
 use judge_relay_grading::projects::doubts::Doubt;
 use judge_relay_grading::projects::graded::Graded;
-use judge_relay_operations::reports::results::feedback::{self, Feedback};
-use judge_relay_operations::reports::results::{ResultCell, ResultTable};
+use judge_relay_operations::reports::results::feedback;
+use judge_relay_operations::reports::results::{ResultCell, ResultRow, ResultTable};
 use judge_relay_operations::{Outcome, Session};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::scoring::Points;
@@ -21,52 +21,64 @@ use crate::operation::operate_again;
 use crate::results::feedback::{text_of_points, text_of_submission};
 
 const BEST_COUNTS: &str = "The best of the files below counts.";
+/// A line shows the progress after so many files.
+const PROGRESS_STEP: usize = 200;
 
 pub(super) struct Writer<'a> {
     pub session: Session<'a>,
     pub download: &'a Download,
     /// The results of the one problem.
     pub results: &'a ResultTable,
-    /// With these, the feedback states the grade of the hand-in by itself, and not the user's result.
-    pub hand_ins: Option<HandIns>,
+    /// Empty without `--platform`. The feedback then states the user's result.
+    pub outcomes: &'a [HandInOutcome<'a>],
     pub doubts: &'a [Doubt],
 }
 
 impl Writer<'_> {
-    pub async fn write(&self, graded: &[&Graded], target: &Path) -> Outcome<Written> {
+    pub async fn write(&self, graded: &[Graded], target: &Path) -> Outcome<Written> {
         let mut by_user: BTreeMap<&str, Vec<&Graded>> = BTreeMap::new();
-        for &one in graded {
+        for one in graded {
             by_user.entry(&one.program.user).or_default().push(one);
         }
-        let without_grade = by_user.values().filter(|programs| self.lacks_grade(programs)).count();
+        let rows: BTreeMap<&str, &ResultRow> = self.results.items.iter().map(|row| (&*row.user_id, row)).collect();
+        let mut outcomes: BTreeMap<&str, &HandInOutcome<'_>> = BTreeMap::new();
+        for outcome in self.outcomes {
+            outcomes.extend(outcome.hand_in.users.iter().map(|user| (user.as_str(), outcome)));
+        }
+        by_user.retain(|user, _| outcomes.get(user).is_none_or(|outcome| outcome.gets_feedback()));
+        let without_grade = outcomes.values().filter(|one| one.gets_feedback() && one.lacks_grade()).count();
+        let total = by_user.len();
         let mut files = Vec::new();
         for (user, mut programs) in by_user {
             let Some(first) = programs.first() else { continue };
             let path = path_of_feedback(self.download, &first.program);
             programs.sort_by_key(|one| Reverse(Standing::of_file(one)));
-            files.push(FeedbackFile { user, path, text: self.text(user, &programs).await? });
+            let text = self.text(user, &programs, rows.get(user).copied(), outcomes.get(user).copied()).await?;
+            files.push(FeedbackFile { user, path, text });
+            if files.len().is_multiple_of(PROGRESS_STEP) {
+                err!("writing feedback: {} of {total}", files.len());
+            }
         }
         let written = write(&files, target);
         warn(&written);
         Ok(Written { without_grade, ..written })
     }
 
-    fn lacks_grade(&self, programs: &[&Graded]) -> bool {
-        let Some(hand_ins) = &self.hand_ins else { return false };
-        programs.iter().any(|one| hand_ins.lacks_grade(self.download, &one.program.file))
-    }
-
     /// `programs` begins with the best one.
-    async fn text(&self, user: &str, programs: &[&Graded]) -> Outcome<String> {
-        let row = self.results.items.iter().find(|row| row.user_id == user);
+    async fn text(
+        &self,
+        user: &str,
+        programs: &[&Graded],
+        row: Option<&ResultRow>,
+        outcome: Option<&HandInOutcome<'_>>,
+    ) -> Outcome<String> {
         let mut lines = vec![format!("Feedback for {}", named(user, row.and_then(|row| row.user_name.as_deref())))];
-        match row.and_then(|row| row.cells.values().next()) {
-            _ if self.lacks_grade(programs) => lines.push(text_of_grade(None)),
-            _ if self.hand_ins.is_some() => {
-                lines.push(text_of_grade(programs.iter().filter_map(|one| Grade::of(one)).max()));
-                lines.extend((programs.len() > 1).then(|| BEST_COUNTS.to_owned()));
+        match (outcome, row.and_then(|row| row.cells.values().next())) {
+            (Some(outcome), _) => {
+                lines.push(text_of_grade(outcome));
+                lines.extend((outcome.grade.is_ok() && programs.len() > 1).then(|| BEST_COUNTS.to_owned()));
             }
-            Some(cell) => {
+            (None, Some(cell)) => {
                 lines.push(text_of_points(cell));
                 if programs.iter().all(|one| Standing::of_file(one) < Standing::of_cell(cell)) {
                     lines.push("This result comes from another submission than the files below.".to_owned());
@@ -74,7 +86,7 @@ impl Writer<'_> {
                     lines.push(BEST_COUNTS.to_owned());
                 }
             }
-            None => lines.push("No submission counts.".to_owned()),
+            (None, None) => lines.push("No submission counts.".to_owned()),
         }
         let doubts = self.doubts.iter().filter(|doubt| doubt.user == user);
         lines.extend(doubts.map(|doubt| visible::line(&doubt.describe()) + "."));
@@ -85,12 +97,12 @@ impl Writer<'_> {
                 let names: Vec<String> = one.used.iter().map(name).collect();
                 lines.push(format!("judged with: {}", visible::line(&names.join(", "))));
             }
-            lines.push(self.text_of_file(one).await?);
+            lines.push(self.text_of_file(one, outcome).await?);
         }
         Ok(visible::lines(&lines.join("\n")) + "\n")
     }
 
-    async fn text_of_file(&self, one: &Graded) -> Outcome<String> {
+    async fn text_of_file(&self, one: &Graded, outcome: Option<&HandInOutcome<'_>>) -> Outcome<String> {
         if one.is_excluded {
             return Ok("This file does not count.".to_owned());
         }
@@ -98,7 +110,7 @@ impl Writer<'_> {
             return Ok("This file is not judged.".to_owned());
         }
         let feedback = operate_again(async || feedback::read(self.session, one.id).await).await?;
-        let points = feedback.as_ref().and_then(|Feedback { submission, .. }| submission.score);
+        let points = one.score.filter(|_| outcome.is_none_or(|outcome| outcome.grade.is_ok()));
         let points = points.map(|points| format!("points of this file: {points}\n")).unwrap_or_default();
         Ok(points + text_of_submission(feedback.as_ref()).as_str())
     }

@@ -1,5 +1,6 @@
 //! `submissions submit FOLDER` or `ZIP`: submits each user's program, waits for the verdicts, and prints the results.
 
+mod causes;
 mod feedback;
 mod inputs;
 mod mismatches;
@@ -40,7 +41,7 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
 
 async fn grade(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOutput> {
     let extensions = again(async || source_file::extensions(session.pool).await).await?;
-    let Inputs { ref download, found, gradebook } = Inputs::read(arguments, &extensions)?;
+    let Inputs { ref download, layout, found, gradebook } = Inputs::read(session, arguments, &extensions).await?;
     let Found { programs, skipped, hand_ins } = found;
     let namesakes = namesakes::find(session, &arguments.result_filter(), download, &programs).await?;
     let submitter = Submitter::new(session, arguments, download.folder(), extensions).await?;
@@ -78,5 +79,5 @@ async fn grade(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOu
         };
         return Ok(refused(format!("{} has no program to submit; {advice}", arguments.file.display())));
     }
-    Report { download, graded, skipped, doubts, namesakes }.output(session, arguments, gradebook.as_ref()).await
+    Report { download, layout, graded, skipped, doubts, namesakes }.output(session, arguments, gradebook.as_ref()).await
 }

@@ -1,13 +1,13 @@
-//! Moodle's users are names. Once a teacher has renamed one of two namesakes, a lone hand-in may be from either.
+//! Moodle's users are names. Without the worksheet, only earlier assignments show that a hand-in's name is shared.
 
 use std::collections::BTreeSet;
 
-use judge_relay_grading::download::{Download, paths, platforms};
+use judge_relay_grading::download::{Download, platforms};
 use judge_relay_grading::hand_ins::files::Program;
 use judge_relay_operations::reports::results::{self, PAGE_MAX, ResultFilter};
 use judge_relay_operations::{Outcome, Session};
 
-/// A user of this download, and an absent user of the course who looks like a renamed namesake.
+/// A user of this download, and an absent user of the course who looks like a numbered or renamed namesake.
 pub(super) struct Namesake {
     pub user: String,
     pub renamed: String,
@@ -19,7 +19,7 @@ impl Namesake {
         let Namesake { user, renamed } = self;
         format!(
             "{renamed} has no hand-in here, and may have the same name in Moodle. In the results, this one counts for \
-             {user}. If it is from {renamed}, rename it so, and grade again"
+             {user}. With --gradebook, students of one name get their numbers"
         )
     }
 }
@@ -32,8 +32,8 @@ pub(super) async fn find(
     programs: &[Program],
 ) -> Outcome<Vec<Namesake>> {
     let is_named_by_moodle = |program: &&Program| {
-        let name = download.relative(&program.file).and_then(platforms::recognise).and_then(|path| path.student_name);
-        name.is_some_and(|name| paths::composed(name.as_ref()) == program.user)
+        let path = download.relative(&program.file);
+        platforms::recognise(&path).and_then(|path| path.student_name) == Some(program.user.as_str())
     };
     let present: BTreeSet<&String> = programs.iter().filter(is_named_by_moodle).map(|program| &program.user).collect();
     let all_problems = ResultFilter { problem_id: None, ..filter.clone() };

@@ -3,11 +3,14 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use judge_relay_base::visible;
+use judge_relay_base::{table, visible};
 use judge_relay_grading::download::Download;
-use judge_relay_grading::download::platforms::Platform;
+use judge_relay_grading::download::platforms::{Layout, Platform};
+use judge_relay_grading::feedback::is_zipped;
 use judge_relay_grading::gradebook::Gradebook;
-use judge_relay_grading::grades::{HandIns, Run};
+use judge_relay_grading::grades::hand_in::{HandIn, Run};
+use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
+use judge_relay_grading::grades::table::{Row, Table};
 use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_grading::output_file;
 use judge_relay_grading::projects::doubts::Doubt;
@@ -16,14 +19,21 @@ use judge_relay_operations::reports::results::{self, ResultTable};
 use judge_relay_operations::{Outcome, Session};
 use serde_json::{Value, json};
 
+use super::causes;
 use super::feedback::Writer;
 use super::mismatches::Mismatches;
 use super::namesakes::Namesake;
 use crate::operation::CommandOutput;
 use crate::submit::Arguments;
 
+/// Each hand-in has one line in the table, however long its remark is, so that it can be searched for.
+const TABLE_WIDTH: usize = 1 << 20;
+const ONLY_RESULTS: &str = "Other submissions count in `judge-relay results`, but not for the grades of the hand-ins.";
+
 pub(super) struct Report<'a> {
     pub download: &'a Download,
+    /// Only with `--platform`.
+    pub layout: Option<&'static Layout>,
     pub graded: Vec<Graded>,
     pub skipped: Vec<(PathBuf, Skip)>,
     pub doubts: Vec<Doubt>,
@@ -41,61 +51,73 @@ impl Report<'_> {
         let results = results::whole(session, &filter).await?;
         let mismatches = Mismatches::read(session, &filter, &self.graded).await?;
 
+        let assignment = gradebook.map(|gradebook| &gradebook.assignment);
+        let hand_ins = self.hand_ins(session, &results).await?;
+        let outcomes = Vec::from_iter(hand_ins.into_iter().map(|one| HandInOutcome::decide(one, assignment)));
+
         let failures = self.failures();
         let mut is_done = failures.is_empty();
-        let summary = [vec![self.counts()], failures].concat().join("\n");
-        let mut paragraphs = vec![summary, crate::results::text(&results, &filter)];
-        paragraphs.extend(mismatches.paragraphs().iter().map(|paragraph| self.download.shown(paragraph)));
+        let mut paragraphs = vec![[vec![self.counts()], failures].concat().join("\n")];
         let mut json = self.json();
         json["unexplained_submissions"] = mismatches.unexplained_json();
         json["results"] = json!(results);
-
-        if let Some(target) = &arguments.feedback {
-            // The feedback must state the grade that the platform's gradebook gets.
-            let platform = arguments.platform.filter(|one| matches!(one, Platform::Moodle | Platform::Canvas));
-            let hand_ins = platform.map(|platform| self.hand_ins(platform, &results));
-            let writer = Writer { session, download: self.download, results: &results, hand_ins, doubts: &self.doubts };
-            let written = writer.write(&self.with_feedback(gradebook), target).await?;
-            is_done &= written.is_complete();
-            paragraphs.push(written.summary(target));
-            json["feedback"] =
-                written.files.iter().map(|(user, file)| (user.as_str(), file.to_string_lossy())).collect();
+        let mismatches = Vec::from_iter(mismatches.paragraphs().iter().map(|text| self.download.shown(text)));
+        if self.layout.is_some() {
+            let rows: Vec<Row> = outcomes.iter().map(Row::of).collect();
+            paragraphs.extend((!mismatches.is_empty()).then(|| ONLY_RESULTS.to_owned()));
+            paragraphs.extend(mismatches);
+            paragraphs.push(table_text(&rows));
+            paragraphs.extend(crate::results::notes(&results, &filter));
+            json["hand_ins"] = json!(rows);
+        } else {
+            paragraphs.push(crate::results::text(&results, &filter));
+            paragraphs.extend(mismatches);
         }
+
+        let mut next_steps = Vec::from_iter(missing_grades(&outcomes));
         if let Some((gradebook, target)) = gradebook.zip(arguments.grades.as_ref()) {
-            let filled = self.write_grades(gradebook, &results, target);
+            let filled = match output_file::write(target, gradebook.fill(&outcomes).as_bytes()) {
+                Ok(()) => {
+                    next_steps.push(gradebook.next_step(target));
+                    summary_of_grades(gradebook, &outcomes, target)
+                }
+                Err(error) => {
+                    let text = format!("{} cannot be written: {error}", target.display());
+                    CommandOutput { json: json!({ "error": text }), text, is_done: false }
+                }
+            };
             is_done &= filled.is_done;
             paragraphs.push(filled.text);
             json["gradebook"] = filled.json;
         }
+        if let Some(target) = &arguments.feedback {
+            let Report { download, doubts, .. } = self;
+            let writer = Writer { session, download, results: &results, outcomes: &outcomes, doubts };
+            let written = writer.write(&self.graded, target).await?;
+            is_done &= written.is_complete();
+            paragraphs.push(written.summary(target));
+            if arguments.platform == Some(Platform::Moodle) && is_zipped(target) && written.failures == 0 {
+                let target = target.display();
+                next_steps.push(format!(
+                    "After the grades, choose \"Upload multiple feedback files in a zip\" for {target}."
+                ));
+            }
+            json["feedback"] =
+                written.files.iter().map(|(user, file)| (user.as_str(), file.to_string_lossy())).collect();
+        }
+        paragraphs.extend((!next_steps.is_empty()).then(|| next_steps.join("\n")));
         Ok(CommandOutput { json, text: paragraphs.join("\n\n"), is_done })
     }
 
-    fn hand_ins(&self, platform: Platform, results: &ResultTable) -> HandIns {
-        let outdated = results.items.iter().filter(|row| row.cells.values().any(|cell| cell.outdated));
-        let run = Run { download: self.download, graded: &self.graded, skipped: &self.skipped, doubts: &self.doubts };
-        HandIns::of(run, platform, &outdated.map(|row| row.user_id.as_str()).collect())
-    }
-
-    /// Moodle hands out feedback by the number alone, so a hand-in with another student's number gets none.
-    fn with_feedback(&self, gradebook: Option<&Gradebook>) -> Vec<&Graded> {
-        let has_other_owner = |one: &Graded| {
-            let path = self.download.relative(&one.program.file);
-            gradebook.zip(path).is_some_and(|(gradebook, path)| gradebook.has_other_owner(path))
+    /// Empty without `--platform`.
+    async fn hand_ins(&self, session: Session<'_>, results: &ResultTable) -> Outcome<Vec<HandIn>> {
+        let Report { download, layout: Some(layout), graded, skipped, doubts, .. } = self else {
+            return Ok(Vec::new());
         };
-        self.graded.iter().filter(|one| !has_other_owner(one)).collect()
-    }
-
-    fn write_grades(&self, gradebook: &Gradebook, results: &ResultTable, target: &Path) -> CommandOutput {
-        let hand_ins = self.hand_ins(gradebook.layout.platform, results);
-        let (csv, summary) = gradebook.fill(hand_ins, |file| self.shown(file));
-        if let Err(error) = output_file::write(target, csv.as_bytes()) {
-            let text = format!("{} cannot be written: {error}", target.display());
-            return CommandOutput { json: json!({ "error": text }), text, is_done: false };
-        }
-        let first = format!("wrote {}; grades in {:?}: {}", target.display(), summary.column, summary.filled);
-        let lines = [vec![first], summary.lines()].concat();
-        let text = lines.iter().map(|line| visible::line(line)).collect::<Vec<_>>().join("\n");
-        CommandOutput::of(&summary, text, summary.is_complete())
+        let outdated = results.items.iter().filter(|row| row.cells.values().any(|cell| cell.outdated));
+        let outdated = outdated.map(|row| row.user_id.as_str()).collect();
+        let causes = causes::read(session, graded).await?;
+        Ok(Run { download, layout, graded, skipped, doubts, outdated, causes }.hand_ins())
     }
 
     fn shown(&self, file: &Path) -> String {
@@ -123,8 +145,7 @@ impl Report<'_> {
         let users: BTreeSet<&str> = self.doubts.iter().map(|doubt| doubt.user.as_str()).collect();
         if !users.is_empty() {
             lines.push(format!(
-                "Hand-ins whose grade may be too low: {}. The lines that begin with `check` name their files.\n\
-                 Choose the start of each with --pattern, or grade it yourself.",
+                "Hand-ins whose grade may be too low: {}. The lines that begin with `check` say why.",
                 users.len()
             ));
         }
@@ -157,4 +178,23 @@ impl Report<'_> {
             "namesakes": self.namesakes.iter().map(namesake).collect::<Value>(),
         })
     }
+}
+
+fn table_text(rows: &[Row]) -> String {
+    let Table { head, mut rows } = Table::of(rows);
+    rows.iter_mut().flatten().for_each(|cell| *cell = visible::line(cell));
+    table::within(TABLE_WIDTH, &head, &rows)
+}
+
+fn missing_grades(outcomes: &[HandInOutcome<'_>]) -> Option<String> {
+    let count = outcomes.iter().filter(|outcome| outcome.lacks_grade()).count();
+    (count > 0).then(|| format!("Hand-ins without a grade: {count}. Follow their remarks, or grade them yourself."))
+}
+
+fn summary_of_grades(gradebook: &Gradebook, outcomes: &[HandInOutcome<'_>], target: &Path) -> CommandOutput {
+    let summary = gradebook.summary(outcomes);
+    let first = format!("wrote {}; grades in {:?}: {}", target.display(), summary.column, summary.filled);
+    let lines = [vec![first], summary.lines()].concat();
+    let text = lines.iter().map(|line| visible::line(line)).collect::<Vec<_>>().join("\n");
+    CommandOutput::of(&summary, text, summary.is_complete())
 }

@@ -44,10 +44,9 @@ impl Download {
         text.replace(&*self.folder().to_string_lossy(), &self.given.to_string_lossy())
     }
 
-    /// The path below the folder, as far as it is UTF-8. Its beginning tells whose file it is.
-    pub fn relative<'a>(&self, file: &'a Path) -> Option<&'a str> {
-        let bytes = file.strip_prefix(self.folder()).ok()?.as_os_str().as_encoded_bytes();
-        Some(bytes.utf8_chunks().next()?.valid())
+    /// The path below the folder. Its beginning tells whose file it is, even if the name in it is not UTF-8.
+    pub fn relative(&self, file: &Path) -> String {
+        paths::composed(file.strip_prefix(self.folder()).unwrap_or(file))
     }
 }
 

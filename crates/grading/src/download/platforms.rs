@@ -5,6 +5,9 @@ use std::sync::LazyLock;
 use clap::ValueEnum;
 use regex::Regex;
 
+/// Canvas's mark for late work.
+const LATE: &str = "LATE_";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Platform {
     Moodle,
@@ -75,6 +78,13 @@ static BLACKBOARD: Layout = Layout {
     is_anonymous: false,
 };
 
+/// Blackboard translates the word "attempt", so only the whole time tells such a path.
+static TRANSLATED_BLACKBOARD: Layout = Layout {
+    regex: r"^(?<prefix>(?<student>[^/]+?_[^/]+?)_[^_/\d]+_)(?<attempt>\d{4}(-\d\d){5})(_(?<file_name>.+)|\.txt$)",
+    pattern: r"[^/]+?_(?<user>[^_/]+)_[^_/\d]+_\d{4}(-\d\d){5}.+",
+    ..BLACKBOARD
+};
+
 static ANONYMOUS_CANVAS: Layout = Layout {
     platform: Platform::Canvas,
     name: "Canvas with anonymous grading",
@@ -87,15 +97,15 @@ static ANONYMOUS_CANVAS: Layout = Layout {
 static CANVAS: Layout = Layout {
     platform: Platform::Canvas,
     name: "Canvas",
-    regex: r"^(?<prefix>[^/]+?_(?<student>\d+)_)\d+_(?<file_name>.+)?",
+    regex: r"^(?<prefix>[^/]+?_(?<student>\d+)_)(\d+_(?<file_name>.+)?|(text|link)\.html$)",
     pattern: r"(?<name>[^/]+?)_(LATE_)?(?<user>\d+)_\d+_.+",
     is_ambiguous: true,
     is_anonymous: false,
 };
 
-/// Canvas comes last, because its names are the least distinctive.
+/// The most distinctive names come first.
 static LAYOUTS: LazyLock<Vec<(&Layout, Regex)>> = LazyLock::new(|| {
-    let layouts = [&MOODLE, &BLACKBOARD, &ANONYMOUS_CANVAS, &CANVAS];
+    let layouts = [&MOODLE, &BLACKBOARD, &ANONYMOUS_CANVAS, &CANVAS, &TRANSLATED_BLACKBOARD];
     layouts.into_iter().filter_map(|layout| Some((layout, Regex::new(layout.regex).ok()?))).collect()
 });
 
@@ -118,11 +128,20 @@ impl PlatformPath<'_> {
     pub fn number(&self) -> Option<u64> {
         self.student.parse().ok()
     }
+
+    pub fn is_late(&self) -> bool {
+        self.layout.platform == Platform::Canvas && self.prefix.contains(LATE)
+    }
+
+    /// The student's name and number. Two owners of one number show that it is not a student's number.
+    pub fn owner(&self) -> String {
+        self.prefix.replace(LATE, "").trim_end_matches('_').to_owned()
+    }
 }
 
 /// `path` is relative to the folder of the download.
 pub fn recognise(path: &str) -> Option<PlatformPath<'_>> {
-    LAYOUTS.iter().find_map(|(layout, regex)| {
+    let mut readings = LAYOUTS.iter().filter_map(|(layout, regex)| {
         let groups = regex.captures(path)?;
         let group = |name| groups.name(name).map(|found| found.as_str());
         Some(PlatformPath {
@@ -133,7 +152,11 @@ pub fn recognise(path: &str) -> Option<PlatformPath<'_>> {
             attempt: group("attempt"),
             file_name: group("file_name"),
         })
-    })
+    });
+    let first = readings.next()?;
+    // In `Week_1_20301_poging_…`, the short number belongs to a title, and is no student of Canvas.
+    let may_be_title = first.layout.is_ambiguous && first.student.len() <= 2;
+    if may_be_title { readings.next().or(Some(first)) } else { Some(first) }
 }
 
 /// The layout of a download with these relative paths.
@@ -159,6 +182,18 @@ fn is_anonymous_moodle(paths: &[PlatformPath<'_>]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_path_tells_its_student() {
+        for (path, platform, student) in [
+            ("Week 1_alee_poging_2030-01-31-10-00-00.txt", Platform::Blackboard, "Week 1_alee"),
+            ("Week_1_20301_försök_2030-01-31-10-00-00_a.py", Platform::Blackboard, "Week_1_20301"),
+            ("leeann_101_9001_Screenshot_2030-01-31-10-00-00_1.png", Platform::Canvas, "101"),
+            ("leeann_7_text.html", Platform::Canvas, "7"),
+        ] {
+            assert_eq!(platform.recognise(path).map(|known| known.student), Some(student), "{path}");
+        }
+    }
 
     #[test]
     fn a_download_is_anonymous_if_no_student_has_a_name() {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use crate::download::{Download, platforms, zips};
-use crate::grades::Grade;
+use crate::grades::outcome::{Grade, Outcome};
 use crate::hand_ins::files::{Program, plain_files};
 use crate::output_file;
 
@@ -77,11 +77,16 @@ pub fn name_of(download: &Download, program: &Program) -> String {
     within.map(Path::as_os_str).or(program.file.file_name()).unwrap_or_default().to_string_lossy().into_owned()
 }
 
-pub fn text_of_grade(grade: Option<Grade>) -> String {
-    match grade {
-        Some(Grade { score: Some(score), max_score: Some(max_score), .. }) => format!("points: {score} of {max_score}"),
-        Some(Grade { is_solved, .. }) => format!("solved: {}", if is_solved { "yes" } else { "no" }),
-        None => "This hand-in has no automatic grade.".to_owned(),
+pub fn text_of_grade(outcome: &Outcome<'_>) -> String {
+    match outcome.grade {
+        Ok(Grade::Points { points, out_of }) => {
+            let earned = outcome.hand_in.best.and_then(|best| best.points.zip(best.max_points));
+            let scaled = earned.filter(|(_, all)| *all != out_of);
+            let origin = scaled.map(|(earned, all)| format!(", converted from {earned} of {all}")).unwrap_or_default();
+            format!("points: {points} of {out_of}{origin}")
+        }
+        Ok(Grade::Solved(is_solved)) => format!("solved: {}", if is_solved { "yes" } else { "no" }),
+        Err(_) => "This hand-in has no automatic grade.".to_owned(),
     }
 }
 

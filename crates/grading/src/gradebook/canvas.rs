@@ -3,12 +3,13 @@
 
 use judge_relay_tabular::{Sheet, SheetRow};
 
-use super::assignment::{
-    Assignment, ColumnChoice, Student, column_names, has_decimal_comma, is_same_name, parse_digits, parse_points,
+use super::cells::{
+    ColumnChoice, Columns, Contents, column_names, has_decimal_comma, is_same_name, parse_digits, parse_points,
 };
 use super::error::SheetError;
+use crate::grades::assignment::Student;
 
-pub(super) fn assignment(sheet: &Sheet, choice: ColumnChoice<'_>) -> Result<Assignment, SheetError> {
+pub(super) fn contents(sheet: &Sheet, choice: ColumnChoice<'_>) -> Result<Contents, SheetError> {
     let header: Vec<&str> = sheet.header.iter().map(|name| name.trim()).collect();
     let id_column = match header[..] {
         ["Student", "ID", ..] => 1,
@@ -21,7 +22,13 @@ pub(super) fn assignment(sheet: &Sheet, choice: ColumnChoice<'_>) -> Result<Assi
         let name = cells[..id_column].join(" ");
         let id = cells[id_column].trim();
         match (name.trim(), parse_digits(id)) {
-            (name, Some(number)) => students.push(Student { row, number, label: format!("{name} ({number})") }),
+            (name, Some(number)) => students.push(Student {
+                row,
+                number,
+                identifier: number.to_string(),
+                name: Some(name.to_owned()),
+                ..Student::default()
+            }),
             ("Points Possible", None) => maxima = Some(cells),
             // This row says which assignments are posted by hand.
             ("", None) if id.is_empty() => {}
@@ -32,7 +39,9 @@ pub(super) fn assignment(sheet: &Sheet, choice: ColumnChoice<'_>) -> Result<Assi
     let column = column_of_assignment(sheet, choice)?;
     let maximum =
         parse_points(&maxima[column]).ok_or_else(|| SheetError::NoPointsPossible(header[column].to_owned()))?;
-    Ok(Assignment { column, maximum, has_decimal_comma: has_decimal_comma(&maxima[column]), students })
+    let has_decimal_comma = has_decimal_comma(&maxima[column]);
+    let columns = Columns { grade: column, has_decimal_comma, comments: None, ignored: (0..id_column).collect() };
+    Ok(Contents { columns, maximum, students })
 }
 
 fn column_of_assignment(sheet: &Sheet, choice: ColumnChoice<'_>) -> Result<usize, SheetError> {

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_tabular::quoted;
 
 const MOODLE_ADVICE: &str = "pass the file of \"Download grading worksheet\", with its columns in their order";
@@ -14,8 +15,8 @@ pub enum GradebookError {
     Sheet { file: PathBuf, error: SheetError },
     #[error(
         "{group:?} is a group in {file}, and a group's hand-in has no participant number. Leave out --gradebook and \
-         --grades, and enter the grades in Moodle. Do not upload the files of --feedback: Moodle may give them to \
-         other students"
+         --grades, and enter the grades in Moodle. Do not upload the files of --feedback to Moodle 4.1.0 to 4.1.4, \
+         4.2.0 or 4.2.1, which may give them to other students"
     )]
     Group { file: PathBuf, group: String },
     #[error(
@@ -24,7 +25,7 @@ pub enum GradebookError {
     OtherAssignment { file: PathBuf, download: PathBuf },
 }
 
-/// A fault of the file by itself. `columns` is a list of quoted names.
+/// A fault of the file. `columns` is a list of quoted names.
 #[derive(Debug, thiserror::Error)]
 pub enum SheetError {
     #[error(transparent)]
@@ -33,6 +34,13 @@ pub enum SheetError {
     Unsupported(&'static str),
     #[error("line {line} repeats the number of {student}; keep one row")]
     RepeatedNumber { line: u64, student: String },
+    #[error("the assignment's maximum is 0; give the assignment points, and download this file again")]
+    MaximumIsZero,
+    #[error(
+        "the problem has {points} points, but the assignment's maximum is {maximum}. Pass --scale to convert the \
+         grades, or change the maximum and download this file again"
+    )]
+    MaximumTooLow { points: Points, maximum: Points },
 
     #[error("it has no students; {MOODLE_ADVICE}")]
     NoStudents,

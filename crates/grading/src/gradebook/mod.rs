@@ -1,127 +1,95 @@
-//! `--gradebook`: fills one column of the platform's own file, by the students' numbers. In doubt, a cell stays.
+//! `--gradebook`: reads the platform's own file, and writes a copy with the outcomes in one column.
 
-mod assignment;
 mod canvas;
+mod cells;
 mod error;
 mod moodle;
+mod summary;
 
-use std::collections::BTreeSet;
-use std::fmt;
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::Path;
 
 use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_tabular::{Sheet, quoted};
-use serde::Serialize;
 
-pub use self::assignment::ColumnChoice;
-use self::assignment::{Assignment, Student, is_empty_or_points, parse_points};
+pub use self::cells::ColumnChoice;
+use self::cells::{Columns, Contents, guard_formula};
 pub use self::error::{GradebookError, SheetError};
+pub use self::summary::Summary;
 use crate::download::Download;
 use crate::download::platforms::{Layout, Platform, PlatformPath};
-use crate::grades::{Grade, HandIn, HandIns, NoGrade};
+use crate::grades::assignment::{Assignment, Cell, Lock, Policy, are_alike};
+use crate::grades::outcome::Outcome;
 use crate::hand_ins::files::Found;
 
+/// A problem may have up to this percentage of the assignment's maximum, because the rest may be a bonus.
+const POINTS_PERCENT_MAX: u64 = 150;
+
 pub struct Gradebook {
+    pub assignment: Assignment,
+    platform: Platform,
+    sheet: Sheet,
+    columns: Columns,
+    problem_points: Option<Points>,
+}
+
+#[derive(Clone, Copy)]
+pub struct Options<'a> {
     /// That of the download.
     pub layout: &'static Layout,
-    sheet: Sheet,
-    assignment: Assignment,
-}
-
-/// Why a student's cell stays as it is, although the student has handed in.
-enum Kept {
-    NoGrade(NoGrade),
-    /// With the name in the download.
-    OtherName(String),
-    AboveMaximum(Points),
-    /// With the cell, such as Canvas's `EX` for an excused student.
-    NoNumber(String),
-}
-
-impl fmt::Display for Kept {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Kept::NoGrade(why) => why.fmt(f),
-            Kept::OtherName(name) => write!(f, "the hand-in with this number is from {name}, and gets no feedback"),
-            Kept::AboveMaximum(points) => write!(f, "the grade {points} exceeds the maximum"),
-            Kept::NoNumber(cell) => write!(f, "the cell has {}; empty it to get the grade", quoted(cell)),
-        }
-    }
-}
-
-/// What the teacher must know of a filled gradebook. It is the field `gradebook` of `--json`.
-#[derive(Default, Serialize)]
-pub struct Summary {
-    pub column: String,
-    pub maximum: Points,
-    /// The number of cells that have got a grade.
-    pub filled: usize,
-    /// Students who have handed in, and whose cell stays.
-    pub not_filled: Vec<Note>,
-    /// Hand-ins that match no row.
-    pub without_row: Vec<Note>,
-    /// Students whose cell had another grade.
-    pub replaced: Vec<Note>,
-    pub without_hand_in: Vec<String>,
-    pub warnings: Vec<String>,
-}
-
-#[derive(Serialize)]
-pub struct Note {
-    /// The student, or the path of a hand-in.
-    pub subject: String,
-    pub detail: String,
-}
-
-impl Summary {
-    /// Whether each hand-in has its grade in the file.
-    pub fn is_complete(&self) -> bool {
-        self.not_filled.is_empty() && self.without_row.is_empty()
-    }
-
-    pub fn lines(&self) -> Vec<String> {
-        let mut lines: Vec<String> = self.warnings.iter().map(|warning| format!("warning: {warning}")).collect();
-        lines.extend(self.without_hand_in.iter().map(|student| format!("no hand-in from {student}")));
-        for (start, notes) in
-            [("new grade for", &self.replaced), ("no grade for", &self.not_filled), ("no row for", &self.without_row)]
-        {
-            lines.extend(notes.iter().map(|Note { subject, detail }| format!("{start} {subject}: {detail}")));
-        }
-        lines
-    }
+    pub column: ColumnChoice<'a>,
+    /// `None` for a pass-fail problem.
+    pub problem_points: Option<Points>,
+    pub policy: Policy,
 }
 
 impl Gradebook {
-    pub fn read(file: &Path, layout: &'static Layout, choice: ColumnChoice<'_>) -> Result<Gradebook, GradebookError> {
+    pub fn read(file: &Path, options: Options<'_>) -> Result<Gradebook, GradebookError> {
         let sheet = File::open(file).map_err(Into::into).and_then(Sheet::read).map_err(SheetError::Unreadable);
-        let gradebook = sheet.and_then(|sheet| Gradebook::of(sheet, layout, choice));
+        let gradebook = sheet.and_then(|sheet| Gradebook::of(sheet, options));
         gradebook.map_err(|error| GradebookError::Sheet { file: file.to_owned(), error })
     }
 
-    fn of(sheet: Sheet, layout: &'static Layout, choice: ColumnChoice<'_>) -> Result<Gradebook, SheetError> {
-        let assignment = match layout.platform {
-            Platform::Moodle => moodle::assignment(&sheet, layout, choice.name)?,
-            Platform::Canvas if !layout.is_anonymous => canvas::assignment(&sheet, choice)?,
+    pub(crate) fn of(sheet: Sheet, options: Options<'_>) -> Result<Gradebook, SheetError> {
+        let Options { layout, column, problem_points, policy } = options;
+        let Contents { columns, maximum, students } = match layout.platform {
+            Platform::Moodle => moodle::contents(&sheet, layout, column.name)?,
+            Platform::Canvas if !layout.is_anonymous => canvas::contents(&sheet, column)?,
             _ => return Err(SheetError::Unsupported(layout.name)),
         };
-        let mut numbers = BTreeSet::new();
-        match assignment.students.iter().find(|student| !numbers.insert(student.number)) {
-            Some(Student { row, label, .. }) => {
-                Err(SheetError::RepeatedNumber { line: sheet.rows[*row].line, student: label.clone() })
-            }
-            None => Ok(Gradebook { layout, sheet, assignment }),
+        if maximum == Points::default() {
+            return Err(SheetError::MaximumIsZero);
         }
+        if let Some(points) = problem_points.filter(|_| !policy.scales)
+            && points.millionths * 100 > maximum.millionths * POINTS_PERCENT_MAX
+        {
+            return Err(SheetError::MaximumTooLow { points, maximum });
+        }
+        let mut assignment = Assignment { maximum, students: BTreeMap::new(), policy };
+        for mut student in students {
+            let row = &sheet.rows[student.row];
+            student.cell = cells::read_grade(&row.cells[columns.grade]);
+            if let Some(first) = assignment.students.insert(student.number, student) {
+                return Err(SheetError::RepeatedNumber { line: row.line, student: first.label() });
+            }
+        }
+        Ok(Gradebook { assignment, platform: layout.platform, sheet, columns, problem_points })
+    }
+
+    /// The students' names by their numbers.
+    pub fn names(&self) -> BTreeMap<u64, &str> {
+        self.assignment.students.values().filter_map(|one| Some((one.number, one.name.as_deref()?))).collect()
     }
 
     /// Refuses a download that does not belong to this gradebook, which is from `file`.
     pub fn check_download(&self, file: &Path, download: &Download, found: &Found) -> Result<(), GradebookError> {
-        let paths = found.files().filter_map(|file| self.layout.platform.recognise(download.relative(file)?));
-        let paths: Vec<_> = paths.collect();
+        let paths: Vec<String> = found.files().map(|file| download.relative(file)).collect();
+        let paths: Vec<_> = paths.iter().filter_map(|path| self.platform.recognise(path)).collect();
         if let Some(group) = self.find_group(&paths) {
             return Err(GradebookError::Group { file: file.to_owned(), group: group.to_owned() });
         }
-        if !paths.iter().filter_map(PlatformPath::number).any(|number| self.assignment.student(number).is_some()) {
+        if !paths.iter().filter_map(PlatformPath::number).any(|number| self.assignment.students.contains_key(&number)) {
             return Err(GradebookError::OtherAssignment { file: file.to_owned(), download: download.given.clone() });
         }
         Ok(())
@@ -129,87 +97,74 @@ impl Gradebook {
 
     /// The name of a Moodle group that has one of these paths.
     fn find_group<'a>(&self, paths: &[PlatformPath<'a>]) -> Option<&'a str> {
-        moodle::find_group(&self.sheet, &self.assignment, paths)
+        moodle::find_group(&self.sheet, self.columns.grade, &self.assignment, paths)
     }
 
-    /// Whether the number in this path of the download is that of a student with another name.
-    pub fn has_other_owner(&self, path: &str) -> bool {
-        let Some(path) = self.layout.platform.recognise(path) else { return false };
-        let student = path.number().and_then(|number| self.assignment.student(number));
-        student.zip(path.student_name).is_some_and(|(student, name)| self.has_other_name(student, name))
-    }
-
-    fn has_other_name(&self, student: &Student, name: &str) -> bool {
-        !self.layout.is_anonymous && !moodle::may_be_named(&self.sheet.rows[student.row].cells, name)
-    }
-
-    /// Returns the new file. `shown` gives the path of a hand-in for a message.
-    pub fn fill(&self, hand_ins: HandIns, shown: impl Fn(&Path) -> String) -> (String, Summary) {
-        let HandIns { mut by_number, without_number, .. } = hand_ins;
-        let Assignment { column, maximum, has_decimal_comma, ref students } = self.assignment;
+    /// The text of the new file.
+    pub fn fill(&self, outcomes: &[Outcome<'_>]) -> String {
         let mut sheet = self.sheet.clone();
-        let warnings = self.warnings(by_number.values().filter_map(|hand_in| hand_in.best).max());
-        let mut summary = Summary { column: sheet.header[column].clone(), maximum, warnings, ..Summary::default() };
-        for student in students {
-            let Some(hand_in) = by_number.remove(&student.number) else {
-                summary.without_hand_in.push(student.label.clone());
-                continue;
-            };
-            let note = |detail: String| Note { subject: student.label.clone(), detail };
-            match self.points(student, &hand_in) {
-                Ok(points) => {
-                    let cell = &mut sheet.rows[student.row].cells[column];
-                    let earlier = parse_points(cell).filter(|earlier| !are_alike(*earlier, points));
-                    summary.replaced.extend(earlier.map(|earlier| note(format!("{points} replaces {earlier}"))));
-                    *cell = points.to_string().replace('.', if has_decimal_comma { "," } else { "." });
-                    summary.filled += 1;
-                }
-                Err(why) => summary.not_filled.push(note(why.to_string())),
+        let separator = if self.columns.has_decimal_comma { "," } else { "." };
+        for (student, points) in outcomes.iter().filter_map(|outcome| outcome.student.zip(outcome.points())) {
+            if student.cell == Cell::Empty || !self.assignment.policy.keeps_grades {
+                sheet.rows[student.row].cells[self.columns.grade] = points.to_string().replace('.', separator);
             }
         }
-        for (number, HandIn { file, .. }) in by_number {
-            summary.without_row.push(Note { subject: shown(&file), detail: format!("no student is number {number}") });
+        for row in &mut sheet.rows {
+            self.columns.ignored.iter().for_each(|column| guard_formula(&mut row.cells[*column]));
+            if self.platform == Platform::Moodle {
+                row.cells.iter_mut().for_each(moodle::guard_backslashes);
+            }
         }
-        for file in without_number {
-            summary.without_row.push(Note { subject: shown(&file), detail: "its path has no number".to_owned() });
-        }
-        (sheet.to_csv(), summary)
+        sheet.to_csv()
     }
 
-    fn points(&self, student: &Student, hand_in: &HandIn) -> Result<Points, Kept> {
-        let Assignment { column, maximum, .. } = self.assignment;
-        let cells = &self.sheet.rows[student.row].cells;
-        if let Some(name) = hand_in.name.as_ref().filter(|name| self.has_other_name(student, name)) {
-            return Err(Kept::OtherName(name.clone()));
-        }
-        let Grade { score, is_solved, .. } = hand_in.grade().map_err(Kept::NoGrade)?;
-        match score.unwrap_or(if is_solved { maximum } else { Points::default() }) {
-            points if points > maximum => Err(Kept::AboveMaximum(points)),
-            _ if !is_empty_or_points(&cells[column]) => Err(Kept::NoNumber(cells[column].clone())),
-            points => Ok(points),
-        }
+    pub fn summary(&self, outcomes: &[Outcome<'_>]) -> Summary {
+        let column = self.sheet.header[self.columns.grade].clone();
+        Summary { column, warnings: self.warnings(), ..Summary::of(&self.assignment, outcomes) }
     }
 
-    /// `best` is the best grade of all hand-ins.
-    fn warnings(&self, best: Option<Grade>) -> Vec<String> {
-        let maximum = self.assignment.maximum;
-        let of_points = best.and_then(|best| match best.max_score {
-            Some(points) if are_alike(points, maximum) => None,
-            Some(points) => Some(format!(
-                "the problem has {points} points, but the assignment's maximum is {maximum}. Grades are not scaled"
-            )),
-            None => Some(format!("the problem has no points, so a solution gets {maximum}, and anything else 0")),
-        });
+    fn warnings(&self) -> Vec<String> {
+        let Assignment { maximum, policy, ref students } = self.assignment;
         let of_encoding = self.sheet.guessed_word.as_ref().map(|word| {
             format!("the gradebook is not in UTF-8. If {} looks wrong, save it as \"CSV UTF-8\"", quoted(word))
         });
-        of_points.into_iter().chain(of_encoding).collect()
+        let has_text = |column: &usize| self.sheet.rows.iter().any(|row| !row.cells[*column].trim().is_empty());
+        let of_comments = self.columns.comments.filter(has_text).map(|column| {
+            format!(
+                "Moodle's import strips the links and the layout of your comments. To keep them, delete the whole \
+                 column {} from the new file. An emptied cell would erase its comment",
+                quoted(&self.sheet.header[column])
+            )
+        });
+        let of_locks = students.values().any(|student| matches!(student.lock, Lock::Unknown(_))).then(|| {
+            "some grades are locked. Moodle ignores a row that says no under \"can be changed\" in the table".to_owned()
+        });
+        let of_points = match self.problem_points {
+            Some(points) if policy.scales || are_alike(points, maximum) => None,
+            Some(points) => Some(format!(
+                "the problem has {points} points, but the assignment's maximum is {maximum}. To convert the grades, \
+                 pass --scale"
+            )),
+            None => Some(format!("the problem has no points, so a solution gets {maximum}, and anything else 0")),
+        };
+        [of_encoding, of_comments, of_locks, of_points].into_iter().flatten().collect()
     }
-}
 
-/// The platforms export two decimal places.
-fn are_alike(one: Points, other: Points) -> bool {
-    one.millionths.abs_diff(other.millionths) <= 5_000
+    /// What to do with the new file.
+    pub fn next_step(&self, file: &Path) -> String {
+        let file = file.display();
+        match self.platform {
+            Platform::Moodle => format!(
+                "Next: in Moodle, choose \"Upload grading worksheet\" for {file}. After any earlier upload, tick\n\
+                 \"Allow updating records that have been modified more recently\", or Moodle skips the new grades.\n\
+                 That undoes what you have entered since you downloaded the worksheet, so grade with a fresh one."
+            ),
+            _ => format!(
+                "Next: in Canvas's gradebook, choose Import for {file}.\n\
+                 Canvas imports every column, so grade with a fresh export."
+            ),
+        }
+    }
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
 //! Moodle's offline grading worksheet. Its headers are in the teacher's language, so the order of its columns counts:
-//! first the identifier and, unless marking is anonymous, the name; further on the grade, the maximum and a text.
+//!
+//! identifier, (name, further fields of the user), status, (dates, group, marker), grade, maximum, (workflow state),
+//! whether the grade can be changed, time of the hand-in, (online text), time of the grade, (comments).
 
 use std::collections::BTreeSet;
 
@@ -7,25 +9,34 @@ use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_tabular::{Sheet, SheetRow};
 use unicode_normalization::UnicodeNormalization;
 
-use super::assignment::{
-    Assignment, Student, column_names, has_decimal_comma, is_empty_or_points, is_same_name, parse_digits, parse_points,
+use super::cells::{
+    Columns, Contents, column_names, has_decimal_comma, is_empty_or_points, is_same_name, parse_digits, parse_points,
 };
 use super::error::SheetError;
 use crate::download::platforms::{Layout, PlatformPath};
+use crate::grades::assignment::{Assignment, Lock, Student};
 
 const IDENTIFIER: usize = 0;
 const NAME: usize = 1;
+/// A date with its time has at least so many digits.
+const TIME_DIGITS_MIN: usize = 6;
 
-pub(super) fn assignment(sheet: &Sheet, layout: &Layout, column_name: Option<&str>) -> Result<Assignment, SheetError> {
+pub(super) fn contents(sheet: &Sheet, layout: &Layout, column_name: Option<&str>) -> Result<Contents, SheetError> {
     let students = sheet.rows.iter().enumerate().map(|(index, row)| student(index, row, layout));
-    let students = students.collect::<Result<Vec<_>, _>>()?;
+    let mut students = students.collect::<Result<Vec<_>, _>>()?;
     let first = sheet.rows.first().ok_or(SheetError::NoStudents)?;
     let column = grade_column(sheet, column_name)?;
     let maximum = maximum_after(sheet, column).ok_or_else(|| SheetError::NoMaximum(sheet.header[column].clone()))?;
     // Moodle reads a point in any language. In English it reads 7,5 as 7, and a spreadsheet may have put the comma.
     let is_english = is_same_name(&sheet.header[IDENTIFIER], "Identifier");
     let has_decimal_comma = has_decimal_comma(&first.cells[column + 1]) && !is_english;
-    Ok(Assignment { column, maximum, has_decimal_comma, students })
+    if let Some(status) = status_column(sheet, layout, column) {
+        students.iter_mut().zip(cells(sheet, status)).for_each(|(student, cell)| student.status = status_of(cell));
+    }
+    students.iter_mut().zip(locks(sheet, column)).for_each(|(student, lock)| student.lock = lock);
+    let comments = comments_column(sheet, column);
+    let ignored = (NAME..sheet.header.len()).filter(|other| *other != column && Some(*other) != comments).collect();
+    Ok(Contents { columns: Columns { grade: column, has_decimal_comma, comments, ignored }, maximum, students })
 }
 
 /// An identifier is a word and a number: `Participant 51`, `Teilnehmer/in51`.
@@ -36,8 +47,8 @@ fn student(index: usize, SheetRow { line, cells }: &SheetRow, layout: &Layout) -
     let number = parse_digits(&identifier[word.len()..])
         .filter(|_| is_word)
         .ok_or_else(|| SheetError::NoIdentifier { line: *line, cell: identifier.to_owned() })?;
-    let label = if layout.is_anonymous { identifier.to_owned() } else { format!("{} ({identifier})", cells[NAME]) };
-    Ok(Student { row: index, number, label })
+    let name = (!layout.is_anonymous).then(|| cells[NAME].clone());
+    Ok(Student { row: index, number, identifier: identifier.to_owned(), name, ..Student::default() })
 }
 
 fn grade_column(sheet: &Sheet, name: Option<&str>) -> Result<usize, SheetError> {
@@ -69,34 +80,75 @@ fn maximum_after(sheet: &Sheet, column: usize) -> Option<Points> {
     values.all(|value| value == Some(maximum)).then_some(maximum)
 }
 
+fn cells(sheet: &Sheet, column: usize) -> impl Iterator<Item = &str> {
+    sheet.rows.iter().map(move |row| row.cells.get(column).map_or("", |cell| cell.trim()))
+}
+
+/// Unlike a date, a number or an email address.
+fn is_words(cell: &str) -> bool {
+    cell.contains(char::is_alphabetic) && !cell.contains(|c: char| c.is_numeric() || c == '@')
+}
+
+/// Moodle joins the parts of a status with dashes, and Moodle 4.5 also ends it with one.
+fn status_column(sheet: &Sheet, layout: &Layout, grade: usize) -> Option<usize> {
+    let first = if layout.is_anonymous { NAME } else { NAME + 1 };
+    let filled = || (first..grade).rev().filter(|column| cells(sheet, *column).all(|cell| cell.len() > 1));
+    (first..grade)
+        .rfind(|column| is_same_name(&sheet.header[*column], "Status"))
+        .or_else(|| filled().find(|column| cells(sheet, *column).any(|cell| cell.contains(" - "))))
+        .or_else(|| filled().find(|column| cells(sheet, *column).any(is_words)))
+}
+
+fn status_of(cell: &str) -> Option<String> {
+    Some(cell.trim_end_matches([' ', '-']).replace(" -  - ", " - ")).filter(|status| !status.is_empty())
+}
+
+/// For each row, or for none.
+fn locks(sheet: &Sheet, grade: usize) -> Vec<Lock> {
+    let named = sheet.header.iter().position(|name| is_same_name(name, "Grade can be changed"));
+    let before_time = (grade + 2..=grade + 3).take_while(|column| cells(sheet, *column).all(is_words)).last();
+    let Some(column) = named.or(before_time) else { return Vec::new() };
+    let words: BTreeSet<&str> = cells(sheet, column).collect();
+    let lock = |cell: &str| match cell {
+        "No" => Lock::Locked,
+        _ if words.len() == 1 || words.contains("No") => Lock::Open,
+        _ => Lock::Unknown(cell.to_owned()),
+    };
+    cells(sheet, column).map(lock).collect()
+}
+
+/// The last column, if it follows the two times.
+fn comments_column(sheet: &Sheet, grade: usize) -> Option<usize> {
+    let is_time = |cell: &str| cell == "-" || cell.matches(char::is_numeric).count() >= TIME_DIGITS_MIN;
+    let last = sheet.header.len() - 1;
+    let named = sheet.header.iter().position(|name| is_same_name(name, "Feedback comments"));
+    named.or_else(|| (last > grade + 4 && !cells(sheet, last).all(is_time)).then_some(last))
+}
+
+/// Moodle's import takes `\"` for a quote within a cell, and then refuses the whole file. A blank keeps the two apart.
+pub(super) fn guard_backslashes(cell: &mut String) {
+    *cell = cell.replace("\\\"", "\\ \"");
+    if cell.ends_with('\\') {
+        cell.push(' ');
+    }
+}
+
 /// The name of a group that has handed in. Its path has the group's id, which can equal anybody's participant number.
 /// The worksheet of such an assignment has a column of groups between the names and the grades.
-pub(super) fn find_group<'a>(sheet: &Sheet, assignment: &Assignment, paths: &[PlatformPath<'a>]) -> Option<&'a str> {
+pub(super) fn find_group<'a>(
+    sheet: &Sheet,
+    grade_column: usize,
+    assignment: &Assignment,
+    paths: &[PlatformPath<'a>],
+) -> Option<&'a str> {
     let plain = |name: &str| name.nfkd().filter(|c| c.is_alphanumeric()).collect::<String>();
-    let cells = sheet.rows.iter().flat_map(|row| row.cells[..assignment.column].iter().skip(NAME + 1));
+    let cells = sheet.rows.iter().flat_map(|row| row.cells[..grade_column].iter().skip(NAME + 1));
     let groups: BTreeSet<String> = cells.map(|cell| plain(cell)).filter(|name| !name.is_empty()).collect();
     paths.iter().find_map(|path| {
         let name = path.student_name.filter(|name| groups.contains(&plain(name)))?;
         // Another column, such as that of the markers, may have a student's name.
-        let student = assignment.student(path.number()?);
+        let student = assignment.students.get(&path.number()?);
         let is_student = student.is_some_and(|student| plain(&sheet.rows[student.row].cells[NAME]) == plain(name));
         (!is_student).then_some(name)
     })
-}
-
-/// Whether the row may be that of a hand-in with this name.
-pub(super) fn may_be_named(cells: &[String], name: &str) -> bool {
-    let in_download = words(name);
-    let is_alike = |in_row: &Vec<String>| {
-        let shares_word = in_row.iter().any(|word| word.chars().count() > 1 && in_download.contains(word));
-        shares_word || in_download.concat().starts_with(&in_row.concat())
-    };
-    // A download with only one hand-in may be anonymous without being recognised as that.
-    [words(&cells[NAME]), words(&cells[IDENTIFIER])].iter().any(is_alike)
-}
-
-/// Only letters count, because Moodle leaves apostrophes and other signs out of a path.
-fn words(name: &str) -> Vec<String> {
-    let letters = |word: &str| word.nfkd().filter(|c| c.is_alphabetic()).flat_map(char::to_lowercase).collect();
-    name.split([' ', '-', '_']).map(letters).collect()
 }

@@ -1,16 +1,37 @@
 //! Gradebooks as texts, and what they become.
 
 use super::*;
+use crate::grades::hand_in::{Gap, HandIn, Score};
+use crate::grades::table::{Row, Table};
 
 const ENGLISH: &str = "Identifier,Full name,Status,Grade,Maximum grade,Grade can be changed,Feedback comments";
 const GERMAN: &str = "ID;Vollständiger Name;Institution;Abteilung;Status;Bewertung;Bestwertung;Änderbar";
 const CANVAS: &str = "Student,ID,Section,Median (7),\"Sort, fast (8)\",Final Score\n\
                       ,,,Manual Posting,,\n    Points Possible,,,12.00,\"1,000.00\",(read only)\n";
 
+const SCALE: Policy = Policy { scales: true, keeps_grades: false };
+
+fn options<'a>(path: &str, name: Option<&'a str>) -> Options<'a> {
+    Options {
+        layout: crate::download::platforms::of_download([path].into_iter()).unwrap(),
+        column: ColumnChoice { name, problem: "median" },
+        problem_points: Points::try_from(12.0).ok(),
+        policy: Policy::default(),
+    }
+}
+
+fn open_with(text: &str, options: Options<'_>) -> Result<Gradebook, String> {
+    Gradebook::of(Sheet::read(text.as_bytes()).unwrap(), options).map_err(|error| error.to_string())
+}
+
 fn open(path: &str, text: &str, name: Option<&str>) -> Result<Gradebook, String> {
-    let layout = crate::download::platforms::of_download([path].into_iter()).unwrap();
-    Gradebook::of(Sheet::read(text.as_bytes()).unwrap(), layout, ColumnChoice { name, problem: "median" })
-        .map_err(|error| error.to_string())
+    open_with(text, options(path, name))
+}
+
+/// A worksheet of one student. `cells` are her grade, the maximum, and whether the grade can be changed.
+fn only_ann(cells: &str, policy: Policy) -> Result<Gradebook, String> {
+    let options = Options { policy, ..options("Ann_1_assignsubmission_file/a.py", None) };
+    open_with(&format!("{ENGLISH}\nParticipant 1,Ann,-,{cells},"), options)
 }
 
 fn moodle(text: &str) -> Result<Gradebook, String> {
@@ -21,34 +42,33 @@ fn canvas(text: &str, column: Option<&str>) -> Result<Gradebook, String> {
     open("ann_1_2_a.py", text, column)
 }
 
-fn hand_in(name: Option<&str>, score: f64) -> HandIn {
-    let best = Grade { score: score.try_into().ok(), is_solved: score == 12.0, max_score: Points::try_from(12.0).ok() };
-    HandIn { name: name.map(str::to_owned), file: "a.py".into(), best: Some(best), ..HandIn::default() }
+fn hand_in(name: Option<&str>, points: f64) -> HandIn {
+    let max_points = Points::try_from(12.0).ok();
+    let best = Some(Score { points: points.try_into().ok(), is_solved: points == 12.0, max_points });
+    let student = name.unwrap_or_default().to_owned();
+    HandIn { users: [student.clone()].into(), student, name: name.map(str::to_owned), best, ..HandIn::default() }
 }
 
-/// The new grades, and the lines for the teacher. All other cells must stay.
+/// The new grades, and the lines for the teacher: those of the table, then the others. All other cells must stay.
 fn fill(gradebook: &Gradebook, hand_ins: impl IntoIterator<Item = (u64, HandIn)>) -> (Vec<String>, Vec<String>) {
-    let hand_ins = HandIns {
-        platform: gradebook.layout.platform,
-        by_number: hand_ins.into_iter().collect(),
-        without_number: Vec::new(),
-    };
-    let (text, summary) = gradebook.fill(hand_ins, |file| file.display().to_string());
-    let column = gradebook.assignment.column;
-    let mut sheet = Sheet::read(text.as_bytes()).unwrap();
+    let numbered = hand_ins.into_iter().map(|(number, one)| HandIn { number: Some(number), ..one });
+    let outcomes = Vec::from_iter(numbered.map(|one| Outcome::decide(one, Some(&gradebook.assignment))));
+    let column = gradebook.columns.grade;
+    let mut sheet = Sheet::read(gradebook.fill(&outcomes).as_bytes()).unwrap();
     let mut grades = Vec::new();
-    for Student { row, .. } in &gradebook.assignment.students {
-        let old = gradebook.sheet.rows[*row].cells[column].clone();
-        grades.push(std::mem::replace(&mut sheet.rows[*row].cells[column], old));
+    for row in gradebook.assignment.students.values().map(|student| student.row) {
+        let old = gradebook.sheet.rows[row].cells[column].clone();
+        grades.push(std::mem::replace(&mut sheet.rows[row].cells[column], old));
     }
     assert_eq!(sheet.to_csv(), gradebook.sheet.to_csv());
-    (grades, summary.lines())
+    let table = Table::of(&Vec::from_iter(outcomes.iter().map(Row::of)));
+    (grades, table.rows.iter().map(|row| row.join("|")).chain(gradebook.summary(&outcomes).lines()).collect())
 }
 
 #[test]
 fn a_row_gets_the_grade_of_its_number() {
     let rows = [(5, "Pat O'Brien", ""), (51, "Ann Lee", "3.00"), (52, "Ann Lee", "4.17"), (53, "Cy Wu", "9.00")];
-    let rows = rows.map(|(number, name, grade)| format!("\nParticipant {number},{name},-,{grade},12.00,Yes,=A1"));
+    let rows = rows.map(|(number, name, grade)| format!("\nParticipant {number},{name},-,{grade},12.00,Yes,"));
     let gradebook = moodle(&(ENGLISH.to_owned() + &rows.concat())).unwrap();
     let hand_ins = [(5, "Pat OBrien", 7.5), (51, "Ann Lee B", 0.0), (52, "Ann Lee", 4.166667), (54, "Cy Wu", 1.0)];
     let (grades, lines) = fill(&gradebook, hand_ins.map(|(number, name, score)| (number, hand_in(Some(name), score))));
@@ -56,9 +76,12 @@ fn a_row_gets_the_grade_of_its_number() {
     assert_eq!(
         lines,
         [
+            "Pat OBrien|7.5||",
+            "Ann Lee B|0|3|",
+            "Ann Lee|4.166667||",
+            "Cy Wu|none||no student is number 54",
             "no hand-in from Cy Wu (Participant 53)",
-            "new grade for Ann Lee (Participant 51): 0 replaces 3",
-            "no row for a.py: no student is number 54",
+            "warning: grades replaced: 1. To fill only empty cells, pass --keep-grades",
         ]
     );
 }
@@ -66,7 +89,7 @@ fn a_row_gets_the_grade_of_its_number() {
 #[test]
 fn a_doubtful_cell_stays() {
     let gradebook = moodle(&format!("{ENGLISH}\nParticipant 1,Ann A Lee,-,2,12,Yes,")).unwrap();
-    let with_gap = |score| HandIn { gap: Some(NoGrade::Skipped), ..hand_in(None, score) };
+    let with_gap = |score| HandIn { gap: Some(Gap::Skipped(String::new())), ..hand_in(None, score) };
     for (hand_in, why) in [
         (hand_in(Some("Team A"), 5.0), "is from Team A"),
         (hand_in(None, 12.000001), "exceeds the maximum"),
@@ -117,12 +140,12 @@ fn an_unclear_column_is_chosen_by_name() {
     let text = format!("{GERMAN}\nTeilnehmer/in1;Ann;;7;Abgegeben;;12,00;Ja");
     assert!(moodle(&text).err().unwrap().contains("\"Institution\", \"Bewertung\"; choose with --column"));
     let chosen = open("Ann_1_assignsubmission_file/a.py", &text, Some("bewertung"));
-    assert_eq!(chosen.unwrap().assignment.column, 5);
+    assert_eq!(chosen.unwrap().columns.grade, 5);
 
     let text = format!("{CANVAS}Ann,1,A,,,0");
     for (name, column, maximum) in [(None, 3, 12.0), (Some("Sort, fast"), 4, 1000.0), (Some("Median (7)"), 3, 12.0)] {
-        let assignment = canvas(&text, name).unwrap().assignment;
-        assert_eq!((assignment.column, f64::from(assignment.maximum)), (column, maximum));
+        let Gradebook { assignment, columns, .. } = canvas(&text, name).unwrap();
+        assert_eq!((columns.grade, f64::from(assignment.maximum)), (column, maximum));
     }
 }
 
@@ -131,7 +154,7 @@ fn canvas_keeps_an_excused_student() {
     let gradebook = canvas(&format!("{CANVAS}\"Lee, Ann\",101,A,,3.00,0\nBob,102,A,EX,,0"), None).unwrap();
     let (grades, lines) = fill(&gradebook, [(101, hand_in(None, 7.5)), (102, hand_in(None, 1.0))]);
     assert_eq!(grades, ["7.5", "EX"]);
-    assert_eq!(lines, ["no grade for Bob (102): the cell has \"EX\"; empty it to get the grade"]);
+    assert_eq!(lines[1], "Bob (102)|none|the cell has \"EX\"; empty it to get the grade");
 
     let german = "LastName;FirstName;ID;Section;Median (7)\n    Points Possible;;;;12,00\nLee;Ann;101;A;";
     assert_eq!(fill(&canvas(german, None).unwrap(), [(101, hand_in(None, 7.5))]).0, ["7,5"]);
@@ -141,11 +164,12 @@ fn canvas_keeps_an_excused_student() {
 fn another_maximum_is_named() {
     let gradebook = moodle(&format!("{ENGLISH}\nParticipant 1,Ann,-,,100.00,Yes,")).unwrap();
     let (grades, lines) = fill(&gradebook, [(1, hand_in(None, 12.0))]);
-    assert!(grades == ["12"] && lines[0].contains("has 12 points, but the assignment's maximum is 100"), "{lines:?}");
+    assert!(grades == ["12"] && lines[1].contains("maximum is 100. To convert the grades, pass --scale"), "{lines:?}");
+    let gradebook = Gradebook { problem_points: None, ..gradebook };
     for (is_solved, grade) in [(true, "100"), (false, "0")] {
-        let best = Some(Grade { score: None, is_solved, max_score: None });
+        let best = Some(Score { points: None, is_solved, max_points: None });
         let (grades, lines) = fill(&gradebook, [(1, HandIn { best, ..HandIn::default() })]);
-        assert!(grades == [grade] && lines[0].contains("has no points"), "{grades:?} {lines:?}");
+        assert!(grades == [grade] && lines[1].contains("has no points"), "{grades:?} {lines:?}");
     }
 }
 
@@ -171,4 +195,58 @@ fn a_wrong_file_is_refused() {
         let message = refused.err().unwrap_or_default();
         assert!(message.contains(why), "{why}: {message}");
     }
+}
+
+#[test]
+fn points_are_scaled() {
+    for (maximum, points, grade) in
+        [(100.0, 12.0, "100"), (100.0, 8.0, "66.67"), (1.0, 6.0, "0.5"), (1.0, 0.0, "0"), (0.129, 11.99, "0.129")]
+    {
+        let (grades, lines) = fill(&only_ann(&format!(",{maximum},Yes"), SCALE).unwrap(), [(1, hand_in(None, points))]);
+        assert!(grades == [grade] && lines.len() == 1, "{grades:?} {lines:?}");
+    }
+}
+
+#[test]
+fn a_low_maximum_is_refused() {
+    assert!(only_ann(",8,Yes", Policy::default()).is_ok());
+    assert!(only_ann(",7.99,Yes", Policy::default()).err().unwrap().contains("Pass --scale"));
+    assert!(only_ann("2,0,Yes", SCALE).err().unwrap().contains("maximum is 0"));
+}
+
+#[test]
+fn kept_and_locked_grades_stay() {
+    for (cells, keeps_grades, grade, line) in [
+        (",12,Yes", true, "6", "Ann|6"),
+        ("6.00,12,Yes", true, "6.00", "Ann|6"),
+        ("0.00,12,Yes", true, "0.00", "Ann|none|the grade 0 is kept; the program earns 6"),
+        ("6,12,No", false, "6", "Ann|6"),
+        (",12,No", true, "", "Ann|none|the grade is locked"),
+        ("5,12,No", false, "5", "Ann|none|the grade is locked"),
+    ] {
+        let gradebook = only_ann(cells, Policy { keeps_grades, scales: false }).unwrap();
+        let (grades, lines) = fill(&gradebook, [(1, hand_in(Some("Ann"), 6.0))]);
+        assert!(grades == [grade] && lines[0].starts_with(line), "{cells}: {grades:?} {lines:?}");
+    }
+}
+
+#[test]
+fn columns_are_found_in_any_language() {
+    let with_workflow = "Id,Nom,Ville,Statut,Évaluateur,Note,Max,Flux,Modifiable,Remis,Texte,Noté,Commentaires\n\
+                         Participant 1,Ann,Lyon,Brouillon -  - ,Eva,,12,Non évalué,Oui,4 mars 2030 09:15,a,-,- bien\n\
+                         Participant 2,Bob,Lyon,Remis -  - ,Eva,,12,Publié,Non,-,b,-,";
+    let plain = "Id,Nom,Ville,Statut,Note,Max,Modifiable,Remis,Texte,Noté\n\
+                 Participant 1,Ann,Lyon,Brouillon,,12,Oui,-,a,4 mars 2030 09:15\n\
+                 Participant 2,Bob,Lyon,Remis,,12,Oui,-,b,-";
+    let lines = |text| fill(&moodle(text).unwrap(), [(1, hand_in(Some("Ann"), 6.0)), (2, hand_in(Some("Bob"), 6.0))]).1;
+    assert_eq!(lines(plain), ["Ann|6|Brouillon", "Bob|6|Remis"]);
+    let lines = lines(with_workflow);
+    assert_eq!(lines[..2], ["Ann|6|Brouillon|Oui", "Bob|6|Remis|Non"]);
+    assert!(lines[2].contains("delete the whole column \"Commentaires\"") && lines[3].contains("locked"), "{lines:?}");
+}
+
+#[test]
+fn a_name_is_no_formula() {
+    assert!(canvas(&format!("{CANVAS}=1+1,1,A,,-2,0"), None).unwrap().fill(&[]).ends_with("\n'=1+1,1,A,,-2,0\r\n"));
+    assert!(moodle(&format!("{ENGLISH}\nParticipant 1,-A1,-,,12,Yes,")).unwrap().fill(&[]).contains(",'-A1,-,"));
 }

@@ -10,7 +10,9 @@ use crate::download::paths::{composed, stem};
 use crate::download::{platforms, zips};
 
 /// What Canvas, Blackboard and browsers add to a name that they have seen before: `util-1.h`, `util(1).h`.
-const UPLOAD_NUMBER: &str = r"(?:-\d+|-[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}| ?\(\d+\))+(\.\w+)$";
+/// Canvas puts it before all extensions: `calc-1.service.js`.
+const UPLOAD_NUMBER: &str =
+    r"(?:-\d+|-[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}| ?\(\d+\))+((?:\.[[:alpha:]]\w*)*\.\w+)$";
 
 /// The path of a file within its hand-in, without what the platform has put before it. `program` is any program of
 /// that hand-in, and `folder` has all hand-ins.
@@ -56,6 +58,9 @@ mod tests {
             ("anon_x7Kp2_9001_my_util.py", "my_util.py"),
             ("Ann Lee_51_assignsubmission_file_my_util.py", "my_util.py"),
             ("Week 1_alee_attempt_2030-01-31-10-00-00_my_util(1).py", "2030-01-31-10-00-00/my_util.py"),
+            ("leeann_101_9001_calc-1.service.js", "calc.service.js"),
+            ("leeann_101_9001_lib-1.2.js", "lib-1.2.js"),
+            ("Week 1_alee_poging_2030-01-31-10-00-00_my_util.py", "2030-01-31-10-00-00/my_util.py"),
             ("week1_ann-my_util.py", "my_util.py"),
         ] {
             let name = without_prefix(name, "ann");

@@ -7,6 +7,7 @@ use regex::Regex;
 use unicode_normalization::UnicodeNormalization;
 
 use super::files::{Found, Program, is_windows_litter, members_with_program, plain_files};
+use super::namesakes::Namesakes;
 use super::skip::Skip;
 use crate::download::file_types::{Extensions, is_archive};
 use crate::download::{paths, platforms, zips};
@@ -34,7 +35,7 @@ impl Pattern {
     }
 
     /// `path` is the text that must match for this file.
-    fn read(&self, folder: &Path, file: &Path, path: &str) -> Result<Match, Skip> {
+    fn read(&self, folder: &Path, file: &Path, path: &str, namesakes: &Namesakes) -> Result<Match, Skip> {
         if is_windows_litter(file) {
             return Err(Skip::Hidden);
         }
@@ -48,12 +49,12 @@ impl Pattern {
         let depth = own_folder(path, user).map(|own_folder| own_folder.matches('/').count());
         let parts = file.strip_prefix(folder).unwrap_or(file).iter();
         let own_folder = depth.filter(|depth| *depth < parts.clone().count()).map(|depth| parts.take(depth).collect());
-        let program = Program { user: user.as_str().to_owned(), name, file: file.to_owned(), own_folder };
+        let program = Program { user: namesakes.user(user.as_str(), path), name, file: file.to_owned(), own_folder };
         Ok(Match { program, hand_in: HandIn::of(path, user), chosen: None })
     }
 
     /// Matches the files within a zip: as if the zip were a folder, or as if each had been handed in instead of it.
-    fn read_zip(&self, folder: &Path, zip: &Path) -> Option<Match> {
+    fn read_zip(&self, folder: &Path, zip: &Path, namesakes: &Namesakes) -> Option<Match> {
         let path = relative(folder, zip);
         let own_name = platforms::recognise(&path).and_then(|known| known.file_name);
         let own_name = paths::file_name(own_name.unwrap_or(&path));
@@ -63,7 +64,7 @@ impl Pattern {
         for member in zips::members(zip).ok()? {
             let within = relative(zip, &member);
             let paths = [format!("{}/{within}", paths::stem(&path)), [before_name, paths::file_name(&within)].concat()];
-            if let Some(one) = paths.iter().find_map(|path| self.read(folder, zip, path).ok()) {
+            if let Some(one) = paths.iter().find_map(|path| self.read(folder, zip, path, namesakes).ok()) {
                 matches.push(one);
                 chosen.insert(member);
             }
@@ -95,7 +96,9 @@ impl HandIn {
         if let Some(known) = platforms::recognise(path).filter(|known| known.prefix.len() >= user.end())
             && (!known.layout.is_ambiguous || !path.contains('/') || known.student == user.as_str())
         {
-            return HandIn { origin: known.student.to_owned(), prefix: Some(known.prefix.to_owned()) };
+            let is_canvas_id = known.layout.is_ambiguous && known.student == user.as_str();
+            let origin = if is_canvas_id { known.owner() } else { known.student.to_owned() };
+            return HandIn { origin, prefix: Some(known.prefix.to_owned()) };
         }
         let own_folder = own_folder(path, user);
         let top_folder = path.split_once('/').map_or("", |(top, _)| top);
@@ -114,13 +117,21 @@ fn relative(folder: &Path, file: &Path) -> String {
 }
 
 /// If the language is given and no match has a known extension, every match but an archive counts as a program,
-/// except beside a zip that has one.
-pub fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, extensions: &Extensions) -> Found {
+/// except beside a zip that has one. `enrolled` has the names of the gradebook by their numbers.
+pub fn find(
+    folder: &Path,
+    pattern: &Pattern,
+    is_language_given: bool,
+    extensions: &Extensions,
+    enrolled: &BTreeMap<u64, &str>,
+) -> Found {
     let mut others = Vec::new();
     let files = plain_files(folder, &mut others);
     let mut by_user: BTreeMap<String, Vec<Match>> = BTreeMap::new();
-    for file in &files {
-        match pattern.read(folder, file, &relative(folder, file)) {
+    let paths: Vec<String> = files.iter().map(|file| relative(folder, file)).collect();
+    let namesakes = Namesakes::find(&paths, enrolled);
+    for (file, path) in files.iter().zip(&paths) {
+        match pattern.read(folder, file, path, &namesakes) {
             Ok(one) => by_user.entry(one.program.user.clone()).or_default().push(one),
             Err(why) => others.push((file.clone(), why)),
         }
@@ -132,7 +143,7 @@ pub fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, extension
     let with_match: BTreeSet<String> = by_user.keys().cloned().collect();
     others.retain(|(file, why)| {
         let is_unmatched_zip = matches!(why, Skip::NoMatch) && zips::is_zip(file);
-        let within = is_unmatched_zip.then(|| pattern.read_zip(folder, file)).flatten();
+        let within = is_unmatched_zip.then(|| pattern.read_zip(folder, file, &namesakes)).flatten();
         let Some(one) = within.filter(|one| !with_match.contains(&one.program.user)) else { return true };
         by_user.entry(one.program.user.clone()).or_default().push(one);
         false
@@ -146,7 +157,7 @@ pub fn find(folder: &Path, pattern: &Pattern, is_language_given: bool, extension
 
     for (file, why) in others {
         let path = relative(folder, &file);
-        let user = users_by_prefix.iter().find_map(|(prefix, user)| path.starts_with(prefix).then_some(user));
+        let user = path.match_indices(['/', '_']).find_map(|(end, _)| users_by_prefix.get(&path[..=end]));
         let is_beside_match = user.is_some();
         let why = match why {
             Skip::NoMatch if is_beside_match => Skip::BesideProgram,

@@ -86,7 +86,9 @@ impl fmt::Display for Skip {
                 write!(f, "{user} has several hand-ins, and may be two students; {advice}")
             }
             Skip::WholeHandIn(why) => write!(f, "{why}, so this hand-in gets no grade"),
-            Skip::NameIsNotUnicode => f.write_str("the user's name is not UTF-8; rename it"),
+            Skip::NameIsNotUnicode => {
+                f.write_str("the user's name is not UTF-8; rename it, or pass the download as a zip")
+            }
             Skip::Unreadable(error) => write!(f, "it cannot be read: {error}"),
             Skip::NotSearched(rule) | Skip::Refused(rule) => f.write_str(rule),
         }

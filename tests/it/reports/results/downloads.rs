@@ -67,6 +67,7 @@ async fn downloads_are_graded() {
             &hand_ins::feedback_follows_the_hand_ins,
             &gradebook::moodle_gets_its_files_back,
             &gradebook::a_row_gets_only_its_own_hand_in,
+            &gradebook::a_second_grading_keeps_her_changes,
             &gradebook::a_platform_gives_the_keys_of_its_pattern,
             &gradebook::a_mistake_submits_nothing,
         ],
@@ -132,13 +133,8 @@ async fn a_hand_in_without_a_grade_is_named(site: &TestApp<Processes>) {
         assert!(ungraded.iter().all(|file| messages.contains(&format!("skipped {file}: "))), "{messages}");
         assert!(messages.contains("ignored hidden and system files: 3 ("), "{messages}");
     };
-    let namesakes = [
-        "Bob_2_assignsubmission_file/a.py",
-        "Bob_3_assignsubmission_file/a.py",
-        "Cy_4_assignsubmission_file_a.py",
-        "Cy_5_assignsubmission_file_a.pdf",
-    ];
-    check(pattern_in_manual("Moodle"), "Ann_1_assignsubmission_file_/a.py", &namesakes);
+    check(pattern_in_manual("Moodle"), "Ann_1_assignsubmission_file_/a.py", &["Cy_5_assignsubmission_file_a.pdf"]);
+    check(pattern_in_manual("Canvas"), "ann_2_7_a.py", &["red_1_101_8_a.py", "blue_1_102_9_a.py"]);
     check(pattern_in_manual("Canvas"), "ann_1_7_a.py", &["bob_2_8_a.zip", "cy_3_text.html", "dee_4_9_a.pdf"]);
     check(r"(?<user>[a-z]+)_.+", "ann_2030_1_hw/a.py", &["lee_2030_2_hw/a.py", "lee_2030_3_hw/a.py"]);
     check(r"all/(?<user>\w+)/a\.py", "all/Jörg/a.py", &["all/Jörgen/b.py", "all/cy/.a.py"]);

@@ -104,20 +104,23 @@ pub(super) async fn moodle_gets_its_files_back(site: &TestApp<Processes>) {
     teacher.write("sheet.csv", &empty);
 
     let text = teacher.grade(1, MOODLE);
-    assert_eq!(teacher.assignment.read("grades.csv"), sheet(["5", "\"2,5\"", "", "", "", "", "1"]), "{text}");
+    assert_eq!(teacher.assignment.read("grades.csv"), sheet(["5", "\"2,5\"", "5", "0", "", "", "1"]), "{text}");
     assert_eq!(teacher.assignment.read("sheet.csv"), empty);
+    let text = Vec::from_iter(text.split(' ').filter(|word| !word.is_empty())).join(" ");
     for line in [
-        "skipped all.zip/Ann Lee_3_assignsubmission_file/a.py: Ann Lee has several hand-ins",
-        "no grade for Ann Lee (Teilnehmer/in4): ",
-        "no grade for Bob Roe (Teilnehmer/in5): a file of the hand-in was skipped",
-        "no grade for Cy Ode (Teilnehmer/in6): the hand-in with this number is from Team 1",
+        "\nAnn Lee (3) 5 Abgegeben\n",
+        "\nAnn Lee (4) 0 Abgegeben crashed in every case: ValueError",
+        "\nBob Roe none Abgegeben a file of the hand-in was skipped: it is an archive",
+        "\nCy Ode (Teilnehmer/in6) none Abgegeben the hand-in with this number is from Team 1",
+        "\nGone none no student is number 9",
         "no hand-in from Dee Ray",
-        "no row for all.zip/Gone_9_",
+        "Hand-ins without a grade: 3.",
     ] {
         assert!(text.contains(line), "{line}: {text}");
     }
     assert!(teacher.feedback("Zoë Wu_2").contains("points: 2.5 of 5\n"));
     assert!(teacher.feedback("Bob Roe_5").starts_with("Feedback for Bob Roe\nThis hand-in has no automatic grade.\n"));
+    assert!(!teacher.feedback("Bob Roe_5").contains("points") && !teacher.feedback("Gone_9").contains("points"));
     let mut zip = Archive::open(&teacher.assignment.folder.path().join("feedback.zip")).unwrap();
     assert!(zip.read(&path("Team 1_6", "feedback.txt"), 1 << 20).is_err(), "Moodle would give it to Cy Ode");
 
@@ -126,7 +129,7 @@ pub(super) async fn moodle_gets_its_files_back(site: &TestApp<Processes>) {
     }
     let report = teacher.report(0, &MOODLE.replace("all.zip", "all"));
     assert_eq!(teacher.assignment.read("grades.csv"), sheet(["5", "\"2,5\"", "5", "0", "", "", "1"]));
-    assert_eq!((&report["gradebook"]["filled"], &report["namesakes"]), (&json!(4), &json!([])));
+    assert_eq!((&report["gradebook"]["filled"], &report["hand_ins"][0]["user_id"]), (&json!(4), &json!("Ann Lee")));
     assert!(teacher.feedback("Ann Lee B_4").contains("points: 0 of 5\n"));
 
     let next_week = format!("{}-2", teacher.assignment.course);
@@ -134,6 +137,9 @@ pub(super) async fn moodle_gets_its_files_back(site: &TestApp<Processes>) {
     teacher.write("all.zip", zip_of(&[(path("Ann Lee_24", "a.py"), RIGHT), (path("Zoë Wu_22", "a.py"), RIGHT)]));
     let text = teacher.grade_problem(&next_week, 0, "all.zip --platform moodle");
     assert!(text.contains("check Ann Lee: Ann Lee_B has no hand-in") && !text.contains("check Zoë"), "{text}");
+    teacher.write("sheet.csv", worksheet(&[(22, "Zoë Wu", ""), (23, "Ann Lee", ""), (24, "Ann Lee", "")]));
+    let text = teacher.grade_problem(&next_week, 0, MOODLE);
+    assert!(text.contains("Ann Lee (24): accepted") && !text.contains("check "), "{text}");
 }
 
 pub(super) async fn a_row_gets_only_its_own_hand_in(site: &TestApp<Processes>) {
@@ -150,6 +156,7 @@ pub(super) async fn a_row_gets_only_its_own_hand_in(site: &TestApp<Processes>) {
     teacher.write("all.zip", zip_of(&[(path("Ann Lee_1", "a.py"), WRONG)]));
     let report = check(0, "0");
     assert_eq!(report["results"]["items"][0]["score"], 5.0);
+    assert_eq!(report["hand_ins"][0]["grade"], 0.0);
     assert!(teacher.feedback("Ann Lee_1").starts_with("Feedback for Ann Lee\npoints: 0 of 5\n"));
 
     let run = |line: &[&str]| assert!(site.command(line).output().unwrap().status.success(), "{line:?}");
@@ -164,6 +171,21 @@ pub(super) async fn a_row_gets_only_its_own_hand_in(site: &TestApp<Processes>) {
     assert!(text.contains("users: 1; without a grade: 1"), "{text}");
 }
 
+pub(super) async fn a_second_grading_keeps_her_changes(site: &TestApp<Processes>) {
+    let teacher = Teacher::new(site).await;
+    let sheet = |ann, bob| worksheet(&[(1, "Ann", ann), (2, "Bob", bob)]).replace("5,00", "100,00");
+    teacher.write("sheet.csv", sheet("70", ""));
+    teacher.write("all.zip", zip_of(&[(path("Ann_1", "a.py"), RIGHT), (path("Bob_2", "a.py"), "print('a a')")]));
+    let text = teacher.grade(0, MOODLE);
+    for advice in ["pass --scale", "pass --keep-grades", "Allow updating records", "multiple feedback files"] {
+        assert!(text.contains(advice), "{advice}: {text}");
+    }
+    teacher.grade(0, &format!("{MOODLE} --scale --keep-grades"));
+    assert_eq!(teacher.assignment.read("grades.csv"), sheet("70", "50"));
+    assert!(!teacher.feedback("Ann_1").contains("points"));
+    assert!(teacher.feedback("Bob_2").contains("points: 50 of 100, converted from 2.5 of 5\n"));
+}
+
 pub(super) async fn a_platform_gives_the_keys_of_its_pattern(site: &TestApp<Processes>) {
     let teacher = Teacher::new(site).await;
     for (number, (row, platform, file)) in [
@@ -172,6 +194,7 @@ pub(super) async fn a_platform_gives_the_keys_of_its_pattern(site: &TestApp<Proc
         ("Canvas", "canvas", "leeann_LATE_101_9001_"),
         ("Canvas, anonymous", "Canvas", "anon_x7Kp2_9001_"),
         ("Blackboard", "blackboard", "Week 1_alee_attempt_2030-01-31-10-00-00_"),
+        ("Blackboard, translated", "blackboard", "Week 1_broe_poging_2030-01-31-10-00-00_"),
     ]
     .into_iter()
     .enumerate()
@@ -202,6 +225,9 @@ pub(super) async fn a_mistake_submits_nothing(site: &TestApp<Processes>) {
     teacher.write("sheet.csv", worksheet(&[(1, "Ann", "")]));
     teacher.write("last-week.csv", worksheet(&[(2, "Ann", "")]));
     teacher.write("groups.csv", "Identifier,Full name,Group,Grade,Maximum grade\nParticipant 1,Ann Lee,Ann,,5");
+    teacher.write("low.csv", worksheet(&[(1, "Ann", "")]).replace("5,00", "3,00"));
+    teacher.write("quiz.zip", zip_of(&[("lee_ann101_question_555_9001_a.py", RIGHT)]));
+    teacher.write("teams.zip", zip_of(&[("red_1_101_9001_a.py", RIGHT), ("blue_1_102_9002_a.py", RIGHT)]));
     for (right, wrong, exit_code, advice) in [
         ("grades.csv", "./sheet.csv", 2, "another file than --gradebook"),
         ("grades.csv", "all.zip", 2, "beside the hand-ins"),
@@ -213,6 +239,9 @@ pub(super) async fn a_mistake_submits_nothing(site: &TestApp<Processes>) {
         ("moodle", "canvas", 1, "needs paths such as"),
         ("sheet.csv", "last-week.csv", 1, "from one assignment"),
         ("sheet.csv", "groups.csv", 1, "is a group in groups.csv"),
+        ("sheet.csv", "low.csv", 1, "Pass --scale"),
+        ("all.zip --platform moodle", "quiz.zip --platform canvas", 1, "a Canvas quiz"),
+        ("all.zip --platform moodle", "teams.zip --platform canvas", 1, "would count for one student"),
         ("sheet.csv", "cut.zip", 1, "save the sheet as"),
     ] {
         let text = teacher.grade(exit_code, &MOODLE.replace(right, wrong));

@@ -3,26 +3,22 @@
 use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_tabular::{Sheet, quoted};
 
-/// Where a sheet has the grades of one assignment.
-pub(super) struct Assignment {
-    pub column: usize,
+use crate::grades::assignment::{Cell, Student};
+
+/// What a sheet has about one assignment.
+pub(super) struct Contents {
+    pub columns: Columns,
     pub maximum: Points,
-    pub has_decimal_comma: bool,
     pub students: Vec<Student>,
 }
 
-impl Assignment {
-    pub fn student(&self, number: u64) -> Option<&Student> {
-        self.students.iter().find(|student| student.number == number)
-    }
-}
-
-pub(super) struct Student {
-    /// The index in the sheet's rows.
-    pub row: usize,
-    pub number: u64,
-    /// The name and the id, for messages.
-    pub label: String,
+pub(super) struct Columns {
+    pub grade: usize,
+    pub has_decimal_comma: bool,
+    /// The teacher's comments in Moodle.
+    pub comments: Option<usize>,
+    /// The columns whose texts the platform's import does not store. Students write some of them.
+    pub ignored: Vec<usize>,
 }
 
 /// What selects the column.
@@ -31,6 +27,21 @@ pub struct ColumnChoice<'a> {
     /// The value of `--column`.
     pub name: Option<&'a str>,
     pub problem: &'a str,
+}
+
+pub(super) fn read_grade(cell: &str) -> Cell {
+    match parse_points(cell) {
+        Some(points) => Cell::Points(points),
+        None if cell.trim().is_empty() => Cell::Empty,
+        None => Cell::Text(cell.to_owned()),
+    }
+}
+
+/// Keeps a spreadsheet from taking the cell for a formula. A lone `-` is Moodle's "never".
+pub(super) fn guard_formula(cell: &mut String) {
+    if cell.trim_start().starts_with(['=', '+', '-', '@']) && cell != "-" {
+        cell.insert(0, '\'');
+    }
 }
 
 /// Reads `12`, `12.50`, `12,50` and `1,000.00`. As in Canvas, the last separator is the decimal one.

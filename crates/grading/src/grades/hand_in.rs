@@ -1,0 +1,149 @@
+//! Sorts the results and the skipped files of a download by student. A user's other submissions play no part.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use judge_relay_protocol::Verdict;
+use judge_relay_protocol::problem::scoring::Points;
+use uuid::Uuid;
+
+use crate::download::Download;
+use crate::download::platforms::{Layout, PlatformPath};
+use crate::hand_ins::skip::Skip;
+use crate::projects::doubts::Doubt;
+use crate::projects::graded::Graded;
+
+/// The result of a program. The better one is the greater.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Score {
+    /// `None` for a pass-fail problem.
+    pub points: Option<Points>,
+    pub is_solved: bool,
+    pub max_points: Option<Points>,
+}
+
+impl Score {
+    /// `None` if the submission is excluded, or has no verdict.
+    pub fn of(one: &Graded) -> Option<Score> {
+        let is_solved = one.has_verdict(Verdict::Accepted);
+        let score = Score { points: one.score, is_solved, max_points: one.max_score };
+        (one.verdict.is_some() && !one.is_excluded).then_some(score)
+    }
+
+    pub fn is_perfect(self) -> bool {
+        self.is_solved && self.points == self.max_points
+    }
+
+    pub fn is_zero(self) -> bool {
+        !self.is_solved && self.points.unwrap_or_default() == Points::default()
+    }
+}
+
+/// Why a hand-in may deserve more than its best score.
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
+pub enum Gap {
+    #[error("a file of the hand-in was skipped: {0}")]
+    Skipped(String),
+    #[error("a submission is parked or cancelled")]
+    Unjudged,
+    #[error("the grade may be too low: {0}")]
+    Doubted(String),
+}
+
+/// What has become of one student's files.
+#[derive(Clone, Debug, Default)]
+pub struct HandIn {
+    /// What the teacher calls the student.
+    pub student: String,
+    /// The users of its submissions. Only a pattern can find more than one.
+    pub users: BTreeSet<String>,
+    /// The student's number in the gradebook.
+    pub number: Option<u64>,
+    /// The student's name in the paths, if it can be compared with that in the gradebook.
+    pub name: Option<String>,
+    /// A path of it, for messages.
+    pub file: String,
+    pub best: Option<Score>,
+    /// Why its programs have earned nothing, as far as they have.
+    pub causes: BTreeSet<String>,
+    pub gap: Option<Gap>,
+    pub is_outdated: bool,
+    /// Only Canvas marks this in a path.
+    pub is_late: bool,
+}
+
+/// What has become of the files of a download.
+pub struct Run<'a> {
+    pub download: &'a Download,
+    pub layout: &'static Layout,
+    pub graded: &'a [Graded],
+    pub skipped: &'a [(PathBuf, Skip)],
+    pub doubts: &'a [Doubt],
+    /// The users with a result from an older version of the problem.
+    pub outdated: BTreeSet<&'a str>,
+    /// For each submission that has earned nothing.
+    pub causes: BTreeMap<Uuid, String>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Owner {
+    /// With the platform's id.
+    Student(String),
+    /// A pattern has selected a path that is not the platform's.
+    User(String),
+}
+
+impl Run<'_> {
+    /// In the order of the students' names.
+    pub fn hand_ins(&self) -> Vec<HandIn> {
+        let mut all = BTreeMap::new();
+        for one in self.graded {
+            let user = &one.program.user;
+            let Some(hand_in) = self.owner(&mut all, &one.program.file, Some(user)) else { continue };
+            hand_in.student = one.program.name.as_ref().map_or_else(|| user.clone(), |name| format!("{name} ({user})"));
+            hand_in.users.insert(user.clone());
+            if !one.is_excluded {
+                hand_in.best = hand_in.best.max(Score::of(one));
+                hand_in.causes.extend(self.causes.get(&one.id).cloned());
+                hand_in.is_outdated |= self.outdated.contains(user.as_str());
+                if one.verdict.is_none() {
+                    hand_in.gap = Some(Gap::Unjudged);
+                }
+            }
+        }
+        for (file, why) in self.skipped.iter().filter(|(_, why)| why.is_failure()) {
+            if let Some(hand_in) = self.owner(&mut all, file, None) {
+                hand_in.gap.get_or_insert_with(|| Gap::Skipped(self.download.shown(&why.to_string())));
+            }
+        }
+        for doubt in self.doubts {
+            if let Some(hand_in) = self.owner(&mut all, &doubt.file, Some(&doubt.user)) {
+                hand_in.gap.get_or_insert_with(|| Gap::Doubted(doubt.describe()));
+            }
+        }
+        let mut hand_ins: Vec<HandIn> = all.into_values().collect();
+        hand_ins.sort_by(|one, other| one.student.cmp(&other.student));
+        hand_ins
+    }
+
+    fn owner<'h>(
+        &self,
+        all: &'h mut BTreeMap<Owner, HandIn>,
+        file: &Path,
+        user: Option<&str>,
+    ) -> Option<&'h mut HandIn> {
+        let relative = self.download.relative(file);
+        let new = HandIn { file: self.download.shown(&file.to_string_lossy()), ..HandIn::default() };
+        let Some(path) = self.layout.platform.recognise(&relative) else {
+            return Some(all.entry(Owner::User(user?.to_owned())).or_insert(new));
+        };
+        let PlatformPath { student, student_name, .. } = path;
+        Some(all.entry(Owner::Student(student.to_owned())).or_insert(HandIn {
+            student: student_name.map_or_else(|| student.to_owned(), |name| format!("{name} ({student})")),
+            number: path.number(),
+            name: student_name.filter(|_| !self.layout.is_anonymous).map(str::to_owned),
+            is_late: path.is_late(),
+            ..new
+        }))
+    }
+}

@@ -1,0 +1,147 @@
+//! The outcome of a hand-in: its grade, or the reason for none.
+
+use judge_relay_protocol::problem::scoring::Points;
+use judge_relay_tabular::quoted;
+
+use super::assignment::{Assignment, Cell, Lock, Student};
+use super::hand_in::{Gap, HandIn, Score};
+
+pub struct Outcome<'a> {
+    pub hand_in: HandIn,
+    /// Its row in the gradebook.
+    pub student: Option<&'a Student>,
+    pub grade: Result<Grade, NoGrade>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Grade {
+    Points {
+        points: Points,
+        out_of: Points,
+    },
+    /// For a pass-fail problem without a gradebook.
+    Solved(bool),
+}
+
+#[derive(Debug, PartialEq, thiserror::Error)]
+pub enum NoGrade {
+    #[error(transparent)]
+    Gap(Gap),
+    #[error("a result is from an older version of the problem; rejudge it")]
+    Outdated,
+    #[error("the submission is excluded")]
+    Excluded,
+    #[error("its path has no number")]
+    NoNumber,
+    #[error("no student is number {0}")]
+    NoRow(u64),
+    #[error("the hand-in with this number is from {0}, and gets no feedback")]
+    OtherName(String),
+    #[error("the grade {0} exceeds the maximum; enter it yourself, or pass --scale")]
+    AboveMaximum(Points),
+    #[error("the cell has {}; empty it to get the grade", quoted(.0))]
+    TextInCell(String),
+    #[error("the grade is locked or overridden in Moodle, which would ignore the new grade {0}")]
+    Locked(Points),
+    #[error("the grade {cell} is kept{}", earned.map(|new| format!("; the program earns {new}")).unwrap_or_default())]
+    Kept { cell: String, earned: Option<Points> },
+}
+
+impl<'a> Outcome<'a> {
+    /// `assignment` is `None` without a gradebook.
+    pub fn decide(hand_in: HandIn, assignment: Option<&'a Assignment>) -> Outcome<'a> {
+        let student = assignment.and_then(|assignment| assignment.students.get(&hand_in.number?));
+        let grade = match (assignment, student) {
+            (None, _) => reliable_score(&hand_in).map(Grade::of),
+            (Some(_), None) => Err(hand_in.number.map_or(NoGrade::NoNumber, NoGrade::NoRow)),
+            (Some(assignment), Some(student)) => grade_for_row(&hand_in, student, assignment),
+        };
+        Outcome { hand_in, student, grade }
+    }
+
+    pub fn points(&self) -> Option<Points> {
+        self.grade.as_ref().ok()?.points()
+    }
+
+    /// The other grade that the gradebook had.
+    pub fn replaced(&self) -> Option<Points> {
+        let cell = &self.student?.cell;
+        match cell {
+            Cell::Points(earlier) if !cell.has(self.points()?) => Some(*earlier),
+            _ => None,
+        }
+    }
+
+    /// Whether the teacher must still see to its grade.
+    pub fn lacks_grade(&self) -> bool {
+        !matches!(self.grade, Ok(_) | Err(NoGrade::Kept { .. }))
+    }
+
+    /// Moodle hands out feedback by the number alone, so a hand-in with another student's number gets none.
+    pub fn gets_feedback(&self) -> bool {
+        !matches!(self.grade, Err(NoGrade::OtherName(_)))
+    }
+}
+
+impl Grade {
+    fn of(score: Score) -> Grade {
+        match score.points.zip(score.max_points) {
+            Some((points, out_of)) => Grade::Points { points, out_of },
+            None => Grade::Solved(score.is_solved),
+        }
+    }
+
+    fn points(self) -> Option<Points> {
+        match self {
+            Grade::Points { points, .. } => Some(points),
+            Grade::Solved(_) => None,
+        }
+    }
+
+    /// A gradebook takes only points.
+    fn for_gradebook(score: Score, &Assignment { maximum, policy, .. }: &Assignment) -> Grade {
+        let points = match Grade::of(score) {
+            own @ Grade::Points { .. } if !policy.scales => return own,
+            Grade::Points { points, out_of } if points < out_of => {
+                share(maximum, f64::from(points) / f64::from(out_of))
+            }
+            _ if score.is_zero() => Points::default(),
+            _ => maximum,
+        };
+        Grade::Points { points, out_of: maximum }
+    }
+}
+
+/// With the two decimal places that the platforms show.
+fn share(maximum: Points, fraction: f64) -> Points {
+    let hundredths = (f64::from(maximum) * fraction * 100.0).round();
+    Points::try_from(hundredths / 100.0).unwrap_or(maximum).min(maximum)
+}
+
+fn reliable_score(hand_in: &HandIn) -> Result<Score, NoGrade> {
+    match (hand_in.best, &hand_in.gap) {
+        _ if hand_in.is_outdated => Err(NoGrade::Outdated),
+        (Some(best), _) if best.is_perfect() => Ok(best),
+        (_, Some(gap)) => Err(NoGrade::Gap(gap.clone())),
+        (best, None) => best.ok_or(NoGrade::Excluded),
+    }
+}
+
+fn grade_for_row(hand_in: &HandIn, student: &Student, assignment: &Assignment) -> Result<Grade, NoGrade> {
+    // If nothing was submitted, the reason for that says more: the name may be garbled.
+    if let Some(name) = hand_in.name.as_ref().filter(|name| !hand_in.users.is_empty() && !student.may_be_named(name)) {
+        return Err(NoGrade::OtherName(name.clone()));
+    }
+    let grade = reliable_score(hand_in).map(|score| Grade::for_gradebook(score, assignment));
+    let earned = grade.as_ref().ok().and_then(|grade| grade.points());
+    let keeps_grades = assignment.policy.keeps_grades;
+    match (&student.cell, earned) {
+        (cell, Some(points)) if cell.has(points) => grade,
+        (Cell::Points(cell), _) if keeps_grades => Err(NoGrade::Kept { cell: cell.to_string(), earned }),
+        (Cell::Text(cell), _) if keeps_grades => Err(NoGrade::Kept { cell: quoted(cell), earned }),
+        (_, Some(points)) if student.lock == Lock::Locked => Err(NoGrade::Locked(points)),
+        (_, Some(points)) if points > assignment.maximum => Err(NoGrade::AboveMaximum(points)),
+        (Cell::Text(cell), Some(_)) => Err(NoGrade::TextInCell(cell.clone())),
+        _ => grade,
+    }
+}

@@ -1,0 +1,82 @@
+//! The table of hand-ins, for the terminal and for `--json`.
+
+use judge_relay_protocol::problem::scoring::Points;
+use serde::Serialize;
+
+use super::assignment::Lock;
+use super::hand_in::Score;
+use super::outcome::{Grade, Outcome};
+
+const HEAD: [&str; 6] = ["student", "grade", "replaces", "status", "can be changed", "remark"];
+
+/// An item of the field `hand_ins` of `--json`.
+#[derive(Serialize)]
+pub struct Row {
+    pub student: String,
+    pub user_id: Option<String>,
+    pub grade: Option<Points>,
+    /// Instead of the grade, for a pass-fail problem without a gradebook.
+    pub solved: Option<bool>,
+    pub replaces: Option<Points>,
+    pub status: Option<String>,
+    pub can_be_changed: Option<String>,
+    pub remark: Option<String>,
+}
+
+impl Row {
+    pub fn of(outcome: &Outcome<'_>) -> Row {
+        let Outcome { hand_in, student, grade } = outcome;
+        let mut remarks = Vec::from_iter(grade.as_ref().err().map(ToString::to_string));
+        if hand_in.best.is_some_and(Score::is_zero) {
+            remarks.extend(hand_in.causes.iter().cloned());
+        }
+        let is_named_by_path = hand_in.name.is_some() && !hand_in.users.is_empty() && outcome.gets_feedback();
+        let status = student.and_then(|student| student.status.clone());
+        Row {
+            student: student.filter(|_| !is_named_by_path).map_or_else(|| hand_in.student.clone(), |row| row.label()),
+            user_id: hand_in.users.first().cloned(),
+            grade: outcome.points(),
+            solved: if let Ok(Grade::Solved(is_solved)) = grade { Some(*is_solved) } else { None },
+            replaces: outcome.replaced(),
+            status: status.or_else(|| hand_in.is_late.then(|| "late".to_owned())),
+            can_be_changed: match student.map(|student| &student.lock) {
+                Some(Lock::Unknown(word)) => Some(word.clone()),
+                _ => None,
+            },
+            remark: (!remarks.is_empty()).then(|| remarks.join("; ")),
+        }
+    }
+
+    fn cells(&self) -> [String; HEAD.len()] {
+        let without_points = match self.solved {
+            Some(true) => "solved",
+            Some(false) => "not solved",
+            None => "none",
+        };
+        [
+            self.student.clone(),
+            self.grade.map_or_else(|| without_points.to_owned(), |points| points.to_string()),
+            self.replaces.map(|points| points.to_string()).unwrap_or_default(),
+            self.status.clone().unwrap_or_default(),
+            self.can_be_changed.clone().unwrap_or_default(),
+            self.remark.clone().unwrap_or_default(),
+        ]
+    }
+}
+
+/// The rows as texts, without the columns that are empty.
+pub struct Table {
+    pub head: Vec<&'static str>,
+    pub rows: Vec<Vec<String>>,
+}
+
+impl Table {
+    pub fn of(rows: &[Row]) -> Table {
+        let rows: Vec<_> = rows.iter().map(Row::cells).collect();
+        let shown: Vec<usize> = (0..HEAD.len()).filter(|at| rows.iter().any(|row| !row[*at].is_empty())).collect();
+        Table {
+            head: shown.iter().map(|at| HEAD[*at]).collect(),
+            rows: rows.iter().map(|row| shown.iter().map(|at| row[*at].clone()).collect()).collect(),
+        }
+    }
+}
