@@ -315,6 +315,27 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayCallbacksBlocked"}', value: 1 }
+  - name: JudgeRelayLinkFailing
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="link_failing"}', values: '0x20 1x20' }
+      - { series: 'judge_relay_controller_problem{problem="stalled"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayLinkFailing"}', value: 1 }
+  - name: JudgeRelayJudgingStalled
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="stalled"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayJudgingStalled"}', value: 1 }
   - name: JudgeRelayLanguageMissing
     interval: 1m
     input_series:

@@ -231,6 +231,25 @@ groups:
           summary: The active judger cannot reach the service
           action: The status quotes the error. On the judger's host, check the way to BASE_URL.
 
+      - alert: JudgeRelayLinkFailing
+        expr: max(judge_relay_controller_problem{problem="link_failing"}) == 1 unless max(judge_relay_breaker_open) == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: Jobs, test data or results keep failing on their way to or from the active judger
+          action: The status names the step and quotes the error. The submissions go on by themselves after the repair.
+
+      - alert: JudgeRelayJudgingStalled
+        expr: >-
+          max(judge_relay_controller_problem{problem="stalled"}) == 1
+          unless max(judge_relay_controller_problem{problem=~"no_judger|callbacks_blocked|link_failing"}) == 1
+          unless max(judge_relay_breaker_open) == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: Submissions are due, but judging makes no progress
+          action: The status names the cause, or else the stage at which the work stands and the last error there.
+
       - alert: JudgeRelayLanguageMissing
         expr: max(judge_relay_controller_problem{problem="language_missing"}) == 1
         for: 5m

@@ -15,6 +15,7 @@ use futures_util::StreamExt;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_config::Config;
 use judge_relay_protocol::CallbackKind;
+use judge_relay_protocol::link::{NO_SUCH_CALLBACK, NOT_STORED};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -114,7 +115,7 @@ async fn receive(
         Ok(callback) => callback,
         Err(rejection) => {
             count(kind, rejection.as_str());
-            return HttpResponse::NotFound().force_close().body("no such callback");
+            return HttpResponse::NotFound().force_close().body(NO_SUCH_CALLBACK);
         }
     };
     judge_relay_api::limits::connections::authenticated(request);
@@ -148,10 +149,7 @@ fn count(kind: CallbackKind, outcome: &str) {
 /// the response says.
 fn ask_to_retry(kind: CallbackKind, why: &str) -> HttpResponse {
     count(kind, why);
-    HttpResponse::ServiceUnavailable()
-        .force_close()
-        .insert_header((header::RETRY_AFTER, "30"))
-        .body("not stored, send again")
+    HttpResponse::ServiceUnavailable().force_close().insert_header((header::RETRY_AFTER, "30")).body(NOT_STORED)
 }
 
 /// The body, truncated at the limit; `None` if it broke off or timed out.

@@ -11,6 +11,7 @@ use actix_web::{HttpResponse, HttpResponseBuilder};
 use judge_relay_operations::{InvalidField, OperationError};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::cursor::Cursor;
+use judge_relay_protocol::link::ERROR_TYPE_PREFIX;
 use judge_relay_store::problems::runs::{OPEN_MAX, OPEN_OF_USER_MAX};
 use judge_relay_store::{OwnRule, RefusedRows, StoreError};
 use judge_relay_stream::StreamError;
@@ -334,7 +335,7 @@ impl ApiError {
             _ => {}
         }
         ProblemDetails {
-            kind: format!("urn:judge-relay:{name}"),
+            kind: format!("{ERROR_TYPE_PREFIX}{name}"),
             title: title.to_owned(),
             status: self.status().as_u16(),
             detail: self.detail(),

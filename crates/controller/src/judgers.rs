@@ -11,6 +11,8 @@ use futures_util::{FutureExt, StreamExt};
 use judge_relay_base::dns::{Dns, Listing};
 use judge_relay_config::ControllerConfig;
 use judge_relay_http_client::{NoAddress, addresses_of};
+use judge_relay_protocol::controller::answer::RequestFault;
+use judge_relay_protocol::controller::failed_posts::FailedPosts;
 use judge_relay_protocol::controller::roster::{Poll, Response};
 use judge_relay_protocol::judger_status::{JudgerStatus, PollQuery};
 use tokio::time::{Instant, timeout, timeout_at};
@@ -61,8 +63,8 @@ impl Judgers {
         }
     }
 
-    /// Polls all addresses at once.
-    pub async fn poll(&mut self) -> Poll {
+    /// Polls all addresses at once. `fault` is why this replica sends no jobs.
+    pub async fn poll(&mut self, fault: Option<&RequestFault>) -> Poll {
         self.look_up().await;
         let mut results = self.request_all().await;
         let mut poll = Poll::default();
@@ -79,6 +81,7 @@ impl Judgers {
             }
         }
         self.note_needed(&poll);
+        self.add_failed_posts(&mut poll, fault);
         let responds_at = |address| self.endpoints.get(address).is_some_and(|endpoint| endpoint.polled.is_ok());
         poll.is_cut_off = self.active_at.iter().any(|address| is_listed(&self.listing, *address))
             && !self.active_at.iter().any(responds_at);
@@ -87,6 +90,19 @@ impl Judgers {
             self.several_at = Some(Instant::now());
         }
         poll
+    }
+
+    /// Adds what the active judger cannot know itself: that jobs do not reach it.
+    fn add_failed_posts(&self, poll: &mut Poll, fault: Option<&RequestFault>) {
+        let now = Instant::now().into_std();
+        let mut failed = self.controller.route.failed_posts();
+        match poll.responses.iter_mut().find(|response| Some(response.start_id()) == self.active.as_deref()) {
+            Some(active) => {
+                failed.note_fault(fault, now);
+                active.status.link_failures.extend(failed.failure(now));
+            }
+            None => *failed = FailedPosts::default(),
+        }
     }
 
     /// A judger that responds at a listed address needs no other, such as that of its former proxy.
@@ -163,6 +179,9 @@ impl Judgers {
     /// another judger, or one at all.
     pub fn follow(&mut self, active: Option<String>) -> bool {
         let is_other = active.is_some() && active != self.active;
+        if is_other {
+            *self.controller.route.failed_posts() = FailedPosts::default();
+        }
         self.active = active.or(self.active.take());
         let addresses: Vec<SocketAddr> =
             self.active.iter().flat_map(|id| self.endpoints_of(id)).map(|(at, _)| *at).collect();
@@ -177,13 +196,13 @@ impl Judgers {
             Route::AnyAddress
         };
         let is_reached = matches!(route, Route::Judger(_));
-        let before = self.controller.route.send_replace(route);
+        let before = self.controller.route.current.send_replace(route);
         is_reached && (is_other || !matches!(before, Route::Judger(_)))
     }
 
     /// Routes requests as for a judge that is no judger.
     pub fn follow_none(&mut self) {
-        self.controller.route.send_replace(Route::AnyAddress);
+        self.controller.route.current.send_replace(Route::AnyAddress);
     }
 
     fn endpoints_of(&self, start_id: &str) -> impl Iterator<Item = (&SocketAddr, &Endpoint)> {

@@ -110,12 +110,12 @@ impl Controller {
 
     /// May it send jobs?
     pub fn has_route(&self) -> bool {
-        *self.route.borrow() != Route::Undecided
+        *self.route.current.borrow() != Route::Undecided
     }
 
     /// Awaits a request of this client, unless the route leaves the judger to which it went. That one may never answer.
     pub async fn unless_abandoned<T>(&self, request: impl Future<Output = T>) -> Option<T> {
-        let mut routes = self.route.subscribe();
+        let mut routes = self.route.current.subscribe();
         let earlier = routes.borrow().clone();
         tokio::select! {
             biased;
@@ -165,13 +165,15 @@ impl Controller {
 
     /// Sends one attempt.
     pub async fn send(&self, request: &Request) -> Answer {
-        match request {
+        let (target, body) = match request {
             Request::Heng { text, callbacks, origin } => {
-                let body = with_callback_urls(text, &callbacks.update, &callbacks.finish);
-                self.create(&self.heng_target(origin), &body).await
+                (self.heng_target(origin), with_callback_urls(text, &callbacks.update, &callbacks.finish))
             }
-            Request::Job(job) => self.create(job::ROUTE, &serde_json::to_string(job).unwrap_or_default()).await,
-        }
+            Request::Job(job) => (job::ROUTE.to_owned(), serde_json::to_string(job).unwrap_or_default()),
+        };
+        let answer = self.create(&target, &body).await;
+        self.route.failed_posts().note_job(body.len(), &answer, Instant::now().into_std());
+        answer
     }
 
     fn heng_target(&self, origin: &Origin) -> String {
@@ -327,7 +329,7 @@ impl Controller {
     }
 
     fn client(&self) -> Result<HttpClient, ExchangeError> {
-        let route = self.route.borrow();
+        let route = self.route.current.borrow();
         if *route == Route::CutOff {
             return Err(ExchangeError::NoConnection("only a standby answers, not the active judger".to_owned()));
         }

@@ -1,7 +1,9 @@
 //! Where a replica's requests go.
 
 use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use judge_relay_protocol::controller::failed_posts::FailedPosts;
 use tokio::sync::watch;
 
 /// Where requests go.
@@ -30,4 +32,19 @@ impl Route {
 }
 
 /// The route of all clients of one replica. [`Judgers`](crate::Judgers) sets it.
-pub type SharedRoute = watch::Sender<Route>;
+#[derive(Clone, Default)]
+pub struct SharedRoute {
+    pub(crate) current: watch::Sender<Route>,
+    failed_posts: Arc<Mutex<FailedPosts>>,
+}
+
+impl SharedRoute {
+    pub fn new(route: Route) -> SharedRoute {
+        SharedRoute { current: watch::Sender::new(route), failed_posts: Arc::default() }
+    }
+
+    /// The POSTs that have failed on this route.
+    pub(crate) fn failed_posts(&self) -> MutexGuard<'_, FailedPosts> {
+        self.failed_posts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -124,6 +124,14 @@ impl AdmittedJob {
         })
     }
 
+    /// The hash of its test data, if that belongs to an uploaded problem.
+    pub fn uploaded_data(&self) -> Option<&str> {
+        match &self.spec.data {
+            Some(File::Uploaded { sha256, .. }) => Some(sha256),
+            _ => None,
+        }
+    }
+
     /// The user's program first.
     pub fn programs(&self) -> impl Iterator<Item = &AdmittedProgram> {
         std::iter::once(&self.user).chain(&self.interactor).chain(&self.checker)

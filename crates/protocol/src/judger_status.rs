@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::job::Features;
+use crate::link::{Link, LinkFailure};
 
 /// The route below the prefix. It takes a GET signed with `HENG_AK`; heng-controller answers 404.
 pub const ROUTE: &str = "/judger/status";
@@ -104,6 +105,15 @@ pub struct JudgerStatus {
     pub languages: Vec<KnownLanguage>,
     /// `None` from a judger of 0.6.0.
     pub service: Option<ServiceProbe>,
+    /// At most one for the files that jobs wait for, and one for results. Empty from a judger of 0.7.0.
+    pub link_failures: Vec<LinkFailure>,
+}
+
+impl JudgerStatus {
+    /// Whether a result has been failing on its way to the service for a while.
+    pub fn cannot_deliver(&self) -> bool {
+        self.link_failures.iter().any(|failure| failure.link == Link::Results && failure.is_lasting)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -119,6 +129,7 @@ pub enum JobState {
     /// It waits for its first slot.
     Queued,
     /// A sandbox works, but the job's language works in none, or in none that has a free slot while another has one.
+    /// Or the job has not started, and the judger cannot get its test data.
     Blocked,
     Running,
     /// It has started, and waits for a slot again.

@@ -35,6 +35,7 @@ pub mod health;
 pub mod job;
 pub mod judger_status;
 pub mod languages;
+pub mod link;
 pub mod named;
 mod outbox_cause;
 pub mod position;

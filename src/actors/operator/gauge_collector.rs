@@ -13,6 +13,7 @@ use judge_relay_base::telemetry::{METRICS, Metrics};
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::{Availability, elapsed};
 use judge_relay_store::Pool;
+use judge_relay_store::delivery::controller::stall;
 use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
 use judge_relay_store::recovery::reconciliation::{self, ReconciliationCounts};
 use judge_relay_store::reports::gauges;
@@ -136,6 +137,7 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let reconciliation = reconciliation::read(&engine.pool).await?;
     let counts = gauges::counts(&engine.pool).await?;
     let controller = status::read(&engine.pool).await?;
+    let stall = stall::read(&engine.pool, controller.now).await?;
     // A lane or cause that no longer exists must not keep its last value.
     clear_tables(metrics);
     for row in &backlog {
@@ -158,6 +160,7 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     metrics.submissions_open.with_label_values(&["judging"]).set(reconciliation.at_controller);
     show_reconciliation(metrics, &reconciliation);
     show_controller(metrics, &controller);
+    metrics.controller_problem.with_label_values(&["stalled"]).set(i64::from(stall.is_some()));
     reading.is_shown = true;
     Ok(())
 }
@@ -179,6 +182,7 @@ fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
         ("observer_error", controller.observer_error.is_some()),
         ("different_judgers", controller.different_judgers),
         ("callbacks_blocked", controller.service_error.is_some()),
+        ("link_failing", controller.link_failure.is_some()),
         ("language_missing", controller.has_deferred_jobs),
         ("standby_unready", !controller.unready_standbys.is_empty()),
         ("standby_lost", controller.has_lost_standby),

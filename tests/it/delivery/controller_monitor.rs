@@ -1,11 +1,13 @@
 //! ControllerMonitor: each wrong setting is named, and the controller's report is shown and used.
 
+use chrono::TimeDelta;
 use judge_relay::actors::PostTimedOut;
 use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay::actors::periodic::Periodic;
 use judge_relay_base::telemetry::{Metrics, by_label};
 use judge_relay_fake_controller::{Config as Fake, Flush, When};
-use judge_relay_operations::reports::status::Facts;
+use judge_relay_operations::reports::status::{Facts, NoticeCode};
+use judge_relay_protocol::controller::ControllerModel;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::operator::dead_letters::TenantScope;
 
@@ -84,6 +86,28 @@ async fn an_accepted_job_outweighs_a_check_request_whose_answer_a_proxy_replaces
             < (select started_at from judge_attempts order by 1 offset 1 limit 1) from controller_state";
         assert_eq!(relay.database.row(ended_before_second_job).await, "t", "{status}");
         assert_eq!((relay.database.row(STATE).await.as_str(), relay.jobs()), ("available", 6), "{status}");
+    }
+}
+
+#[actix::test]
+async fn a_return_of_the_judge_blames_no_replica() {
+    let app = TestApp::builder().variable("HENG_AK", "typo").in_process().await;
+    let whose = TenantScope { tenant: TENANT, include_unowned: true };
+    let wait = Wait::new();
+    let mut facts = loop {
+        let facts = Facts::read(&app.database.pool, whose, Some(0.0)).await.unwrap();
+        if facts.processes.iter().flat_map(|process| &process.actors).any(|actor| actor.blocked_by.is_some()) {
+            break facts;
+        }
+        wait.pause("the replica is not blocked".to_owned()).await;
+    };
+    let mut model = ControllerModel::default();
+    model.requests.changed_at = Some(facts.controller.now);
+    facts.controller.state = model.state();
+    for (seconds, is_blamed) in [(14, false), (15, true)] {
+        facts.controller.has_just_returned =
+            model.has_just_returned(facts.controller.now + TimeDelta::seconds(seconds));
+        assert_eq!(facts.problems().iter().any(|notice| notice.code == NoticeCode::ReplicaBlocked), is_blamed);
     }
 }
 

@@ -2,7 +2,9 @@
 
 use chrono::TimeDelta;
 use judge_relay_operations::reports::status::{Facts, NoticeCode};
+use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::roster::{Poll, Response};
+use judge_relay_protocol::link::FREE_ATTEMPTS;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::delivery::submissions::NewSubmission;
 use judge_relay_store::operator::dead_letters::TenantScope;
@@ -11,6 +13,7 @@ use serde_json::{Value, json};
 
 use crate::harness::app::{ByHand, TestApp};
 use crate::harness::command::run;
+use crate::harness::database::TestDatabase;
 use crate::harness::engine::with_source;
 use crate::harness::seed::TENANT;
 
@@ -91,13 +94,57 @@ async fn blocked_jobs_leave_room_for_others() {
 
 #[actix::test]
 async fn an_unanswered_post_is_settled() {
+    for (attempts, standing) in [(FREE_ATTEMPTS, "pending 0 ∅"), (FREE_ATTEMPTS + 1, "pending 1 ∅")] {
+        with_held_jobs("1", async |relay| {
+            let id = relay.send("").await;
+            let unanswered = "set state = 'ambiguous', answered_at = answered_at - interval '3 s'";
+            relay.database.execute(&format!("update judge_attempts {unanswered}")).await;
+            add_attempts(&relay.database, attempts).await;
+            report(relay, json!({"uptime_ms": 3_600_000, "running": 1})).await;
+            relay.reconcile().await;
+            assert_eq!(relay.standing(id).await, standing);
+        })
+        .await;
+    }
+}
+
+/// Gives the submission with the only live attempt so many attempts in all.
+async fn add_attempts(database: &TestDatabase, total: i64) {
+    let insert = format!(
+        "insert into judge_attempts (judge_id, submission_id, generation, state, close_reason, finished_at, deadline_at)
+         select gen_random_uuid(), submission_id, generation, 'closed', 'door', now(), now()
+         from judge_attempts, generate_series(2, {total}) where finished_at is null"
+    );
+    database.execute(&insert).await;
+}
+
+#[tokio::test]
+async fn a_failing_link_spends_no_budget() {
+    let database = TestDatabase::fresh().await;
+    for (outcome, attempts, used) in [
+        (SendOutcome::Intercepted(String::new()), FREE_ATTEMPTS, "0"),
+        (SendOutcome::Intercepted(String::new()), FREE_ATTEMPTS + 1, "1"),
+        (SendOutcome::Deferred(String::new()), FREE_ATTEMPTS + 1, "0"),
+    ] {
+        let id = database.submit_all(&[with_source("")]).await[0];
+        let attempt = database.begin(&[database.entry(id).await]).await.remove(0);
+        add_attempts(&database, attempts).await;
+        database.record(&attempt, outcome, Some(503)).await;
+        let read = format!("select attempts_used from submissions where id = '{id}' and state = 'pending'");
+        assert_eq!(database.row(&read).await, used);
+    }
+}
+
+#[actix::test]
+async fn a_blocked_result_is_not_overdue() {
     with_held_jobs("1", async |relay| {
-        let id = relay.send("").await;
-        let unanswered = "update judge_attempts set state = 'ambiguous', answered_at = answered_at - interval '3 s'";
-        relay.database.execute(unanswered).await;
-        report(relay, json!({"uptime_ms": 3_600_000, "running": 1})).await;
-        relay.reconcile().await;
-        assert_eq!(relay.standing(id).await, "pending 1 ∅");
+        relay.send("").await;
+        let id = relay.database.row("update judge_attempts set deadline_at = '2020-01-01' returning judge_id").await;
+        for (is_lasting, is_renewed) in [(false, "f"), (true, "t")] {
+            let failure = json!({"link": "results", "error": "413", "is_lasting": is_lasting});
+            report(relay, json!({"jobs": [{"id": id, "state": "undelivered"}], "link_failures": [failure]})).await;
+            assert_eq!(relay.database.row("select deadline_at > started_at from judge_attempts").await, is_renewed);
+        }
     })
     .await;
 }

@@ -1,7 +1,9 @@
 //! The status lists problems first, with or without a running service.
 
+use chrono::TimeDelta;
 use judge_relay_fake_controller::{StatusAnswer, When};
 use judge_relay_operations::reports::status::{Facts, Notice, NoticeCode};
+use judge_relay_store::delivery::controller::stall;
 use judge_relay_store::delivery::instances::heartbeat;
 use judge_relay_store::delivery::submissions::NewSubmission;
 use judge_relay_store::operator::dead_letters::TenantScope;
@@ -103,11 +105,13 @@ async fn more_judgers_are_advised_only_if_nothing_else_explains_the_wait() {
     }
 }
 
-/// The notices by the database alone, as if a replica ran.
+/// The notices by the database alone, as if a replica ran, and nothing had progressed for a minute.
 async fn problems(database: &TestDatabase) -> Vec<Notice> {
     register_replica(database, "pod-1", "test").await;
     let whose = TenantScope { tenant: TENANT, include_unowned: false };
-    Facts::read(&database.pool, whose, Some(0.0)).await.unwrap().problems()
+    let mut facts = Facts::read(&database.pool, whose, Some(0.0)).await.unwrap();
+    facts.stall = stall::read(&database.pool, facts.controller.now + TimeDelta::minutes(1)).await.unwrap();
+    facts.problems()
 }
 
 #[tokio::test]
@@ -120,11 +124,15 @@ async fn each_lane_has_its_own_backlog() {
                  set cause = 'submit', occurred_at = now() - interval '1 hour',
                      published_at = null, stream_id = null";
     for (change, expected) in [
-        ("", vec!["The judge is idle, but a submission in lane contest"]),
+        ("", vec!["the judge is idle, but submissions in lane contest"]),
         ("update outbox_events set published_at = now(), stream_id = '1-1'", vec!["idle"]),
-        ("update outbox_events set occurred_at = now()", vec![]),
+        ("update outbox_events set occurred_at = now() + interval '1 hour'", vec![]),
         ("update outbox_events set cause = 'system_error', available_at = now() + interval '1 hour'", vec![]),
-        ("update lanes set paused = false", vec!["lane contest", "lane rejudge"]),
+        ("update lanes set paused = true", vec![]),
+        (
+            "update lanes set paused = false, updated_at = now() + interval '1 hour'",
+            vec!["lane contest", "lane rejudge"],
+        ),
         ("update lanes set updated_at = now() + interval '1 hour'", vec!["The oldest submission in lane contest"]),
     ] {
         database.execute(&format!("{usual}; {change}")).await;
@@ -135,6 +143,24 @@ async fn each_lane_has_its_own_backlog() {
             assert!(problem.text.contains(words), "{change}: {problem:?}");
             assert_eq!(problem.urgent, problem.text.contains("idle"), "{change}: {problem:?}");
         }
+    }
+}
+
+#[tokio::test]
+async fn a_stall_names_its_stage_unless_the_cause_is_known() {
+    let database = TestDatabase::fresh().await;
+    database.accepted(database.submit(1).await[0]).await;
+    let outage = r#"update controller_state set model = '{"requests": {"fault": {"state": "silent", "cause": ""}}}'"#;
+    for (change, expected) in [
+        ("update judge_attempts set progress_at = now(), deadline_at = now() + interval '1 hour'", None),
+        ("update judge_attempts set deadline_at = now()", Some("reports no work on them")),
+        ("update judge_attempts set state = 'ambiguous', answer = 'reset'", Some("them. The last error: reset")),
+        (outage, None),
+    ] {
+        database.execute(change).await;
+        let notice = problems(&database).await.into_iter().find(|notice| notice.code == NoticeCode::BacklogOld);
+        assert_eq!(notice.is_some(), expected.is_some(), "{change}: {notice:?}");
+        assert!(notice.iter().all(|notice| notice.urgent && notice.text.ends_with(expected.unwrap())), "{notice:?}");
     }
 }
 

@@ -104,6 +104,10 @@ impl Judging {
         }
     }
 
+    pub fn needs_download(&self) -> bool {
+        self.job.spec.data.is_some() && self.archive.is_none()
+    }
+
     pub fn cases_done(&self) -> usize {
         self.progress.cases_done()
     }
@@ -150,7 +154,7 @@ impl Judging {
         if self.shortage.as_ref().is_some_and(|shortage| shortage.needs_emptying && shortage.sandbox == sandbox) {
             return Step::MakeRoom;
         }
-        if self.job.spec.data.is_some() && self.archive.is_none() {
+        if self.needs_download() {
             return Step::Download;
         }
         match self.job.programs().nth(self.programs.get(sandbox).map_or(0, Vec::len)) {

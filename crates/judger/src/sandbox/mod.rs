@@ -97,6 +97,9 @@ pub enum SandboxError {
     /// No connection could be made.
     #[error("{0}")]
     Unreachable(String),
+    /// It passes its check, but a file of this size does not reach it.
+    #[error("{why}")]
+    UploadFailed { bytes: u64, why: String },
     /// The command does not exist, or the sandbox is broken.
     #[error("the command cannot be started: {0}")]
     NotStarted(String),

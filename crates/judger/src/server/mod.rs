@@ -22,13 +22,14 @@ use judge_relay_protocol::job::{self, FEATURES_HEADER, Features, JOB_BYTES_MAX, 
 use judge_relay_protocol::judger_status::{
     HeldJob, ICPC_HEADER, JobState, JudgerStatus, KIND, PollQuery, ROUTE, START_ID_HEADER, SandboxStatus,
 };
+use judge_relay_protocol::link::DEFERRED;
 use judge_relay_supervision::Registry;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 use uuid::Uuid;
 
 use crate::actors::Actors;
-use crate::actors::callback_sender::{ListUndelivered, ProbeService};
+use crate::actors::callback_sender::{DropResult, ListUndelivered, ProbeService, Undelivered};
 use crate::actors::job_scheduler::{GetStatus, IsDraining, Refusal, Submit, Withdraw};
 use crate::heng_request;
 use crate::job::{AdmittedJob, InvalidJob};
@@ -98,19 +99,20 @@ impl Api {
         // In the order in which a job passes them, so that none is missed.
         let mut status = timeout(ANSWER_LIMIT, self.actors.scheduler.send(GetStatus)).await.ok()?.ok()?;
         let undelivered = self.undelivered().await?;
-        status.jobs.extend(undelivered.iter().map(|id| HeldJob { id: *id, state: JobState::Undelivered }));
+        status.link_failures.extend(undelivered.failure);
+        status.jobs.extend(undelivered.jobs.iter().map(|id| HeldJob { id: *id, state: JobState::Undelivered }));
         Some(JudgerStatus {
             kind: KIND.to_owned(),
             version: judge_relay_base::version::get().to_owned(),
             start_id: self.start_id.clone(),
             uptime_ms: self.started.elapsed().as_millis() as u64,
-            undelivered: undelivered.len(),
+            undelivered: undelivered.jobs.len(),
             features: Features::all(),
             ..status
         })
     }
 
-    async fn undelivered(&self) -> Option<Vec<Uuid>> {
+    async fn undelivered(&self) -> Option<Undelivered> {
         timeout(ANSWER_LIMIT, self.actors.sender.send(ListUndelivered)).await.ok()?.ok()
     }
 
@@ -145,11 +147,12 @@ impl Api {
     }
 
     async fn submit(&self, job: Job) -> Result<(), Rejection> {
-        let undelivered = self.undelivered().await.ok_or_else(Rejection::not_now)?.len();
+        let undelivered = self.undelivered().await.ok_or_else(Rejection::not_now)?.jobs.len();
         let job = AdmittedJob::new(job, &self.settings.languages).map_err(Rejection::invalid)?;
         match self.actors.scheduler.send(Submit { job, undelivered }).await {
             Ok(Ok(())) => Ok(()),
             Ok(Err(Refusal::Language(reason))) => Err(Rejection::invalid(reason)),
+            Ok(Err(Refusal::NoData)) => Err(Rejection::new(DEFERRED, "the judger cannot get this job's test data now")),
             Ok(Err(Refusal::NotNow)) | Err(_) => Err(Rejection::not_now()),
         }
     }
@@ -195,6 +198,7 @@ fn counted(submitted: Result<(), Rejection>) -> HttpResponse {
 async fn delete_job(api: web::Data<Api>, request: HttpRequest, id: web::Path<Uuid>) -> Result<HttpResponse, Rejection> {
     api.guard.admit(&request, &[])?;
     api.actors.scheduler.send(Withdraw(*id)).await.map_err(|_| Rejection::not_now())?;
+    api.actors.sender.send(DropResult(*id)).await.map_err(|_| Rejection::not_now())?;
     Ok(HttpResponse::NoContent().finish())
 }
 

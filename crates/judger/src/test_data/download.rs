@@ -1,12 +1,16 @@
 //! One download, by the address rules of webhooks, which hold for each redirect too. The service's own files are exempt.
 
-use anyhow::{Context, anyhow, bail, ensure};
+use std::time::Duration;
+
+use anyhow::{Context, bail, ensure};
 use bytes::Bytes;
 use http_body_util::BodyExt;
 use hyper::body::{Body, Incoming};
 use hyper::header::{DATE, ETAG, HeaderName, HeaderValue, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED, LOCATION};
 use hyper::{HeaderMap, Method, Response};
 use judge_relay_http_client::HttpClient;
+use judge_relay_protocol::link::ServiceResponse;
+use tokio::time::timeout;
 use url::{Position, Url};
 
 use crate::content::{Content, ContentWriter};
@@ -14,6 +18,10 @@ use crate::http_client::{self, HttpError};
 use crate::settings::Settings;
 
 const REDIRECTS_MAX: usize = 5;
+const ERROR_BYTES_MAX: u64 = 4 << 10;
+const ERROR_BODY_LIMIT: Duration = Duration::from_secs(3);
+const ADDRESS_REFUSED: &str = "the URL must not lead to a loopback, link-local, metadata or denied address; use \
+                               another host, or add its address to the judger's --download-allow";
 
 /// The header that asks a server whether a file has changed.
 pub type Validator = (HeaderName, HeaderValue);
@@ -21,14 +29,53 @@ pub type Validator = (HeaderName, HeaderValue);
 /// `None` if the file is still the known one.
 type Downloaded = anyhow::Result<Option<(Content, Option<Validator>)>>;
 
-/// A failure that a second try may not have.
+/// A failure on the way of a file, which a later try may not have.
 #[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-struct Transient(String);
+pub enum TransferError {
+    #[error("the server answers {status}")]
+    Status { status: u16, response: ServiceResponse },
+    #[error("{0}")]
+    Broken(String),
+    #[error("nothing has arrived for {} s", .0.as_secs())]
+    Silent(Duration),
+    #[error("it takes longer than {0:?}; raise the judger's --download-ms")]
+    TooSlow(Duration),
+    #[error("{0}")]
+    Misdirected(String),
+    #[error("its SHA-256 is {0}, which differs from hashsum; correct the one or the other")]
+    WrongHash(String),
+}
 
-/// The caller limits the time. `service` is how the URLs of the service's own files begin.
-pub async fn get(settings: &Settings, url: &Url, known: Option<&Validator>, service: Option<&str>) -> Downloaded {
-    with_retry(settings, |client| get_once(settings, client, url, known, service)).await
+impl TransferError {
+    fn is_transient(&self) -> bool {
+        matches!(self, TransferError::Broken(_) | TransferError::Status { status: 500.., .. })
+    }
+
+    async fn of_status(response: Response<Incoming>) -> TransferError {
+        let status = response.status().as_u16();
+        let body = timeout(ERROR_BODY_LIMIT, http_client::read(response, ERROR_BYTES_MAX)).await;
+        let body = body.ok().and_then(Result::ok).unwrap_or_default();
+        TransferError::Status { status, response: ServiceResponse::of(status, &body) }
+    }
+}
+
+/// Where a file comes from.
+#[derive(Clone, Copy)]
+pub struct Source<'a> {
+    pub url: &'a Url,
+    /// How the URLs of the service's own files begin.
+    pub service: Option<&'a str>,
+    /// The longest wait for the next bytes.
+    pub silence_limit: Duration,
+}
+
+/// The caller limits the total time.
+pub async fn get(settings: &Settings, source: Source<'_>, known: Option<&Validator>) -> Downloaded {
+    with_retry(settings, |client| get_once(settings, client, source, known)).await
+}
+
+async fn unless_silent<T>(limit: Duration, next: impl Future<Output = T>) -> Result<T, TransferError> {
+    timeout(limit, next).await.map_err(|_| TransferError::Silent(limit))
 }
 
 /// Repeats a request once after a transient failure. Each try gets its client for the service.
@@ -37,7 +84,9 @@ async fn with_retry<'a, T, Try: Future<Output = anyhow::Result<T>>>(
     request: impl Fn(&'a HttpClient) -> Try,
 ) -> anyhow::Result<T> {
     match request(&settings.client).await {
-        Err(error) if error.is::<Transient>() => request(&settings.patient_client).await,
+        Err(error) if error.downcast_ref().is_some_and(TransferError::is_transient) => {
+            request(&settings.patient_client).await
+        }
         result => result,
     }
 }
@@ -45,28 +94,26 @@ async fn with_retry<'a, T, Try: Future<Output = anyhow::Result<T>>>(
 async fn get_once(
     settings: &Settings,
     service_client: &HttpClient,
-    url: &Url,
+    Source { url, service, silence_limit }: Source<'_>,
     known: Option<&Validator>,
-    service: Option<&str>,
 ) -> Downloaded {
     let mut url = url.clone();
     for hop in 0..=REDIRECTS_MAX {
         let client = if is_of_service(&url, service) { service_client } else { &settings.guarded_client };
         // A redirect may lead to another file each time, and a validator holds for one file only.
-        let answer = send(client, &url, known.filter(|_| hop == 0)).await?;
+        let answer = unless_silent(silence_limit, send(client, &url, known.filter(|_| hop == 0))).await??;
         let location = answer.headers().get(LOCATION).and_then(|value| value.to_str().ok());
         match (answer.status().as_u16(), location) {
             (200, _) => {
                 let validator = validator(answer.headers()).filter(|_| hop == 0);
-                return Ok(Some((save(settings, answer.into_body()).await?, validator)));
+                return Ok(Some((save(settings, answer.into_body(), silence_limit).await?, validator)));
             }
             (304, _) => return Ok(None),
             (300..=399, Some(location)) => url = url.join(location).context("a redirect has an invalid URL")?,
-            (status @ 500.., _) => bail!(Transient(format!("the server answers {status}"))),
-            (status, _) => bail!("the server answers {status}"),
+            _ => bail!(TransferError::of_status(answer).await),
         }
     }
-    bail!("it has more than {REDIRECTS_MAX} redirects")
+    bail!(TransferError::Misdirected(format!("it has more than {REDIRECTS_MAX} redirects")))
 }
 
 /// Asks the service for one of its files, and reads only the status of the answer.
@@ -75,11 +122,8 @@ pub async fn check_ticket(settings: &Settings, url: &Url) -> anyhow::Result<()> 
 }
 
 async fn check_ticket_once(client: &HttpClient, url: &Url) -> anyhow::Result<()> {
-    match send(client, url, None).await?.status().as_u16() {
-        200 => Ok(()),
-        status @ 500.. => bail!(Transient(format!("the server answers {status}"))),
-        status => bail!("the server answers {status}"),
-    }
+    let response = send(client, url, None).await?;
+    if response.status() == 200 { Ok(()) } else { Err(TransferError::of_status(response).await.into()) }
 }
 
 /// Whether the URL names one of the service's files. A path with escapes does not: a proxy may decode them into `../`.
@@ -94,16 +138,14 @@ async fn send(client: &HttpClient, url: &Url, known: Option<&Validator>) -> anyh
     if let Some((name, value)) = known {
         request = request.header(name, value);
     }
-    http_client::send(client, request, Bytes::new()).await.map_err(|error| match error {
-        HttpError::AddressRefused => anyhow!(
-            "the URL must not lead to a loopback, link-local, metadata or denied address; use another host, or add its \
-             address to the judger's --download-allow"
-        ),
-        HttpError::NoConnection(why) | HttpError::Failed(why) => Transient(format!("no answer: {why}")).into(),
-    })
+    let response = http_client::send(client, request, Bytes::new()).await.map_err(|error| match error {
+        HttpError::AddressRefused => TransferError::Misdirected(ADDRESS_REFUSED.to_owned()),
+        HttpError::NoConnection(why) | HttpError::Failed(why) => TransferError::Broken(format!("no answer: {why}")),
+    });
+    Ok(response?)
 }
 
-async fn save(settings: &Settings, mut body: Incoming) -> anyhow::Result<Content> {
+async fn save(settings: &Settings, mut body: Incoming, silence_limit: Duration) -> anyhow::Result<Content> {
     let (announced, limit) = (body.size_hint().lower(), settings.options.download_bytes);
     let mut file = ContentWriter::new(settings.folder.path())?;
     loop {
@@ -111,8 +153,8 @@ async fn save(settings: &Settings, mut body: Incoming) -> anyhow::Result<Content
             file.size.max(announced) <= limit,
             "it has more than {limit} bytes; raise the judger's --download-bytes"
         );
-        let Some(frame) = body.frame().await else { return Ok(file.finish()) };
-        let frame = frame.map_err(|_| Transient("the connection ended before the file".to_owned()))?;
+        let Some(frame) = unless_silent(silence_limit, body.frame()).await? else { return Ok(file.finish()) };
+        let frame = frame.map_err(|_| TransferError::Broken("the connection ended before the file".to_owned()))?;
         file.append(&frame.into_data().unwrap_or_default()).context("the judger's --work-dir cannot be written")?;
     }
 }

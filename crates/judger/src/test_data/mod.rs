@@ -1,18 +1,21 @@
 //! The files of a job: downloaded, unpacked and cached.
 
 mod download;
+mod unavailable;
 mod zip;
 
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail, ensure};
-use download::Validator;
+use download::{Source, TransferError, Validator};
 use judge_relay_protocol::job::File;
 use serde::Serialize;
 use serde_json::json;
 use tokio::time::{Instant, timeout_at};
+pub use unavailable::{Unavailable, WantedFile};
 use url::{Position, Url};
 pub use zip::{Archive, normalised};
 
@@ -24,6 +27,8 @@ use crate::settings::Settings;
 
 /// A file takes at least this much of the disk.
 const BLOCK_BYTES: u64 = 4096;
+/// A job gives up its slot if the service sends nothing of a file for this long.
+pub const SILENCE_LIMIT: Duration = Duration::from_secs(10);
 
 pub struct TestData {
     settings: Arc<Settings>,
@@ -31,6 +36,7 @@ pub struct TestData {
 }
 
 /// On whose behalf a file is read.
+#[derive(Clone)]
 pub struct Reader {
     /// Empty if the service has not named it.
     pub tenant: String,
@@ -72,15 +78,49 @@ impl TestData {
     pub async fn file(&self, file: &File, reader: &Reader) -> anyhow::Result<Content> {
         match file {
             File::Text(text) => Ok(text.clone().into()),
-            _ => self.fetch(file, false, reader).await?.get("").cloned().context("the download is missing"),
+            _ => self
+                .fetch(file, false, reader, SILENCE_LIMIT)
+                .await?
+                .get("")
+                .cloned()
+                .context("the download is missing"),
         }
     }
 
     pub async fn archive(&self, file: &File, reader: &Reader) -> anyhow::Result<Rc<Archive>> {
-        self.fetch(file, true, reader).await
+        self.fetch(file, true, reader, SILENCE_LIMIT).await
     }
 
-    async fn fetch(&self, file: &File, is_zip: bool, reader: &Reader) -> anyhow::Result<Rc<Archive>> {
+    /// Tries again to get a file into the cache.
+    pub async fn retry(&self, wanted: &WantedFile, silence_limit: Duration) -> anyhow::Result<()> {
+        self.fetch(&wanted.file, wanted.is_zip, &wanted.reader, silence_limit).await.map(drop)
+    }
+
+    /// The error is an [`Unavailable`] if the job is not to blame.
+    async fn fetch(
+        &self,
+        file: &File,
+        is_zip: bool,
+        reader: &Reader,
+        silence_limit: Duration,
+    ) -> anyhow::Result<Rc<Archive>> {
+        let File::Uploaded { sha256, .. } = file else {
+            return self.through_cache(file, is_zip, reader, Duration::MAX).await;
+        };
+        self.through_cache(file, is_zip, reader, silence_limit).await.map_err(|error| {
+            let Some(failed) = unavailable::failed_try(&error) else { return error };
+            let wanted = WantedFile { hash: sha256.clone(), file: file.clone(), is_zip, reader: reader.clone() };
+            Unavailable { wanted, failed }.into()
+        })
+    }
+
+    async fn through_cache(
+        &self,
+        file: &File,
+        is_zip: bool,
+        reader: &Reader,
+        silence_limit: Duration,
+    ) -> anyhow::Result<Rc<Archive>> {
         let (url, hash) = match file {
             File::Text(_) => bail!("a zip is not text; give it as a file of type url"),
             File::Uploaded { url, sha256 } => (url, Some(sha256)),
@@ -103,12 +143,13 @@ impl TestData {
             if cached.is_some() && matches!(audience, Audience::Ticket(_)) {
                 download::check_ticket(&self.settings, &url).await?;
             }
-            let (outcome, download) = self.renew(&url, hash.as_deref(), is_zip, service, cached, deadline).await?;
+            let source = Source { url: &url, service, silence_limit };
+            let (outcome, download) = self.renew(source, hash.as_deref(), is_zip, cached, deadline).await?;
             Counter::Downloads.count(outcome);
             let bytes = download.files.values().map(|file| file.size.max(BLOCK_BYTES)).sum();
             anyhow::Ok((download, bytes))
         });
-        let too_slow = |_| Err(anyhow!("it takes longer than {limit:?}; raise the judger's --download-ms"));
+        let too_slow = |_| Err(anyhow!(TransferError::TooSlow(limit)));
         let download = timeout_at(deadline, fetching).await.unwrap_or_else(too_slow);
         // The query and the user may be secret.
         let shown = || format!("{}{}", url.origin().ascii_serialization(), url.path());
@@ -118,10 +159,9 @@ impl TestData {
     /// Returns the outcome for the metrics, too.
     async fn renew(
         &self,
-        url: &Url,
+        source: Source<'_>,
         hash: Option<&str>,
         is_zip: bool,
-        service: Option<&str>,
         cached: Option<Download>,
         deadline: Instant,
     ) -> anyhow::Result<(&'static str, Download)> {
@@ -129,14 +169,10 @@ impl TestData {
             return Ok(("cached", cached));
         }
         let known = cached.as_ref().and_then(|cached| cached.validator.as_ref());
-        let Some((content, validator)) = download::get(&self.settings, url, known, service).await? else {
+        let Some((content, validator)) = download::get(&self.settings, source, known).await? else {
             return Ok(("unchanged", cached.context("the server answers 304 to an unconditional request")?));
         };
-        ensure!(
-            hash.is_none_or(|hash| hash == content.hash),
-            "its SHA-256 is {}, which differs from hashsum; correct the one or the other",
-            content.hash
-        );
+        ensure!(hash.is_none_or(|hash| hash == content.hash), TransferError::WrongHash(content.hash.clone()));
         let hash = content.hash.clone();
         let files = match cached.filter(|cached| cached.hash == hash) {
             Some(same) => same.files,

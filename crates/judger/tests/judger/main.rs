@@ -22,6 +22,7 @@ mod jars;
 mod javascript;
 mod jobs;
 mod leftovers;
+mod links;
 mod manual;
 mod network;
 mod other_processes;

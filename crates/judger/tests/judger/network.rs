@@ -133,7 +133,8 @@ fn a_poll_probes_the_service() {
     };
     until(probe(200, "proof"), |result| *result == ServiceProbe::Reached);
     until(probe(200, "page"), |result| matches!(result, ServiceProbe::Failed { .. }));
-    until(probe(503, "busy"), |result| *result == ServiceProbe::Unknown);
+    until(probe(503, "urn:judge-relay:busy"), |result| *result == ServiceProbe::Unknown);
+    until(probe(503, "page"), |result| matches!(result, ServiceProbe::Failed { .. }));
 }
 
 #[test]

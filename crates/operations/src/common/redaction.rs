@@ -168,7 +168,8 @@ impl Redact for ControllerStatus {
             sandbox.failed_languages.iter_mut().map(|failed| &mut failed.reason).chain(&mut sandbox.fault)
         });
         let of_standbys = self.unready_standbys.iter_mut().map(|standby| &mut standby.error);
-        for text in of_sandboxes.chain(of_standbys).chain(&mut self.service_error) {
+        let of_link = self.link_failure.iter_mut().map(|failure| &mut failure.error);
+        for text in of_sandboxes.chain(of_standbys).chain(of_link).chain(&mut self.service_error) {
             clearance.replace_below(Clearance::Everything, Some(text), "the error text is in the judger's log");
         }
     }

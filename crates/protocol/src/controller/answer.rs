@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Availability;
 use super::refusal::RefusalCode;
+use crate::link::DEFERRED;
 
 /// The longest `Retry-After` that is honoured.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
@@ -132,6 +133,10 @@ pub enum SendOutcome {
     Unavailable(String),
     /// The controller is healthy and failed on this request. The attempt counts.
     Failed(String),
+    /// Something in front of the judger has failed on this request. The attempt counts only if that keeps happening.
+    Intercepted(String),
+    /// The judger cannot get the job's test data now. The attempt does not count.
+    Deferred(String),
     /// The request is invalid and would be refused again. The submission is parked.
     Refused(String),
     /// The same, because the judger does not offer its language.
@@ -146,6 +151,8 @@ impl SendOutcome {
             Self::Unknown(text)
             | Self::Unavailable(text)
             | Self::Failed(text)
+            | Self::Intercepted(text)
+            | Self::Deferred(text)
             | Self::Refused(text)
             | Self::LanguageNotOffered(text) => Some(text),
         }
@@ -170,6 +177,29 @@ impl Answer {
     /// Did we, or a gateway, stop waiting?
     pub fn timed_out(&self) -> bool {
         matches!(self, Answer::Unknown { timed_out: true, .. }) || self.status() == Some(504)
+    }
+
+    /// Why a job has not reached `judge-relay judger`. `None` if it has, or if the job itself is refused.
+    pub fn link_error(&self) -> Option<String> {
+        match self {
+            Answer::Accepted | Answer::Rejected(Response { status: 400 | 413 | DEFERRED, .. }) => None,
+            Answer::Rejected(Response { status, .. }) => Some(format!("the POST of a job gets the status {status}")),
+            Answer::NotSent(why) | Answer::Unknown { why, .. } => Some(why.clone()),
+        }
+    }
+
+    /// Like [`outcome`](Self::outcome), for a judger that lists its jobs.
+    pub fn outcome_at_judger(self, fault: Option<&RequestFault>) -> SendOutcome {
+        // The job itself may have crashed the judger. Its attempt stays live until the judger's next status shows
+        // whether it has restarted.
+        let fault = fault.filter(|_| !matches!(self, Answer::Unknown { .. }));
+        let is_deferred = self.status() == Some(DEFERRED);
+        let is_intercepted = self.link_error().is_some();
+        match self.outcome(fault) {
+            SendOutcome::Failed(why) if is_deferred => SendOutcome::Deferred(why),
+            SendOutcome::Failed(why) if is_intercepted => SendOutcome::Intercepted(why),
+            outcome => outcome,
+        }
     }
 
     /// Whether a check request is needed to assign the fault.

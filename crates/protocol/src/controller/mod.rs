@@ -3,6 +3,7 @@
 //! All replicas share one [`ControllerModel`] in PostgreSQL. Every time in here is the database's.
 
 pub mod answer;
+pub mod failed_posts;
 pub mod failures;
 pub mod limit;
 pub mod lost;
@@ -11,6 +12,7 @@ pub mod places;
 pub mod refusal;
 pub mod report;
 pub mod roster;
+pub mod stall;
 pub mod starts;
 #[cfg(test)]
 mod tests;
@@ -34,6 +36,8 @@ pub type Time = DateTime<Utc>;
 
 /// An outage that returns within this continues with the interval between probes that it had reached.
 const RELAPSE: Duration = Duration::from_secs(600);
+/// After an outage, each replica has checked the judge and stored the result within this.
+const RETURN_NOTICED_WITHIN: Duration = Duration::from_secs(15);
 /// Between two check requests.
 pub const CHECKS: Backoff = Backoff { base: Duration::from_secs(1), max: Duration::from_secs(30) };
 /// The same for `judge-relay judger`: the jobs that it lost in a restart wait for the next check.
@@ -168,6 +172,16 @@ impl ControllerModel {
     /// The overall state.
     pub fn state(&self) -> Availability {
         self.fault().map_or(Availability::Available, |fault| fault.state)
+    }
+
+    /// When an outage last began or ended.
+    pub fn changed_at(&self) -> Option<Time> {
+        self.outages().iter().filter_map(|outage| outage.changed_at).max()
+    }
+
+    /// Has the judge begun to take requests again so recently that a replica may not have noticed?
+    pub fn has_just_returned(&self, now: Time) -> bool {
+        !self.requests.is_active() && is_recent(self.requests.changed_at, RETURN_NOTICED_WITHIN, now)
     }
 
     /// Has the judge been available all the time since then?

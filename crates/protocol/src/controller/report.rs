@@ -64,6 +64,8 @@ pub struct SystemStatus {
     pub waiting: Option<WaitingJobs>,
     /// The number of jobs that wait for a sandbox with their language, by language.
     pub waiting_languages: BTreeMap<String, usize>,
+    /// The error of a step that the judger is repeating.
+    pub last_error: Option<String>,
 }
 
 impl SystemStatus {
@@ -126,6 +128,7 @@ impl SystemStatus {
             starts,
             waiting: lists_jobs.then(|| WaitingJobs::after(self.waiting.as_ref(), &status.jobs)),
             waiting_languages: status.waiting_languages,
+            last_error: status.link_failures.into_iter().next().map(|failure| failure.error),
         }
     }
 

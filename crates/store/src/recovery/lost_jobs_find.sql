@@ -7,6 +7,7 @@
 -- `has_updates`: whether the judgers send updates; if not, an overtaken job may be running and gets the time for that
 -- `sent_before`: jobs are proven lost if they were sent before this time, once their POST has ended
 -- `unanswered_before`: jobs are lost if their POST ended without an answer before this time
+-- `free_attempts`: such a loss is proven while the judging has had at most this many attempts
 
 select judge_id, submission_id, generation, started_at, is_proven
 from (
@@ -14,7 +15,12 @@ from (
         *,
         coalesce(
             state <> 'ambiguous' and answered_at < {accepted_before}
-                or state <> 'sending' and started_at < {sent_before},
+                or state <> 'sending' and started_at < {sent_before}
+                or state = 'ambiguous' and answered_at < {unanswered_before} and {free_attempts} >= (
+                    select count(*)
+                    from judge_attempts
+                    where submission_id = job.submission_id and generation = job.generation
+                ),
             false
         ) as is_proven
     from (

@@ -15,7 +15,7 @@ use super::{ControllerMonitor, NAME, in_time};
 impl ControllerMonitor {
     /// Every replica polls, because each must find its own way to the active judger.
     pub(super) async fn poll_judgers(&mut self, at: Time) -> StoreResult<()> {
-        let poll = self.judgers.poll().await;
+        let poll = self.judgers.poll(self.own_fault.as_ref()).await;
         let Choice { active, is_new } = if poll.responses.is_empty() {
             Choice::default()
         } else {
@@ -62,7 +62,8 @@ impl ControllerMonitor {
     /// remain are in the next status again.
     async fn withdraw_useless(&self, poll: &Poll, active: Option<&str>) -> StoreResult<()> {
         for Response { status, .. } in &poll.responses {
-            let unfinished = status.jobs.iter().filter(|job| job.state != JobState::Undelivered);
+            let unfinished =
+                status.jobs.iter().filter(|job| job.state != JobState::Undelivered || status.cannot_deliver());
             let unfinished: Vec<Uuid> = unfinished.map(|job| job.id).collect();
             if unfinished.is_empty() {
                 continue;

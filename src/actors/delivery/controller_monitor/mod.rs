@@ -219,6 +219,10 @@ impl ControllerMonitor {
         if self.own_fault.as_ref().is_some_and(|fault| fault.is_disproved(model.harmless_status)) {
             self.set_own_fault(None);
         }
+        if self.own_fault.is_some() && self.model.requests.is_active() && !model.requests.is_active() {
+            // Another replica has seen the judge return. This one's next check may be half a minute away.
+            self.begin_check();
+        }
         self.model = model;
         self.engine.addresses.controller_fault.tell(ControllerFault::Stored(self.model.requests.fault.clone()));
         self.waiting_since = self.request_fault().map(|_| self.waiting_since.unwrap_or_else(Instant::now));

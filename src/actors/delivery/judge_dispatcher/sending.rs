@@ -254,11 +254,12 @@ impl DispatcherState {
             let why = "the judge was replaced by one with other features".to_owned();
             return ended(SendOutcome::Unavailable(why), http_status, took);
         }
-        // The job itself may have crashed the judger. Its attempt stays live until the judger's next status shows
-        // whether it has restarted.
-        let awaits_status =
-            matches!(answer, Answer::Unknown { .. }) && features.is_some_and(|all| all.has(Feature::Jobs));
-        ended(answer.outcome(fault.as_ref().filter(|_| !awaits_status)), http_status, took)
+        let outcome = if features.is_some_and(|all| all.has(Feature::Jobs)) {
+            answer.outcome_at_judger(fault.as_ref())
+        } else {
+            answer.outcome(fault.as_ref())
+        };
+        ended(outcome, http_status, took)
     }
 
     /// Clears a fault of the judge for all replicas, because the judge has accepted a job in spite of it.
@@ -442,7 +443,7 @@ fn outcome_name(outcome: &SendOutcome) -> &'static str {
     match outcome {
         SendOutcome::Accepted => "accepted",
         SendOutcome::Unknown(_) => "ambiguous",
-        SendOutcome::Unavailable(_) => "door",
+        SendOutcome::Unavailable(_) | SendOutcome::Intercepted(_) | SendOutcome::Deferred(_) => "door",
         SendOutcome::Failed(_) | SendOutcome::Refused(_) | SendOutcome::LanguageNotOffered(_) => "refused",
     }
 }

@@ -1,8 +1,8 @@
 //! CallbackSender: delivers each job's callbacks in order, and repeats the last one until the service confirms it.
 //!
 //! Boundary: the judger to the service; the request may have arrived.
-//! Takes: `Callback` from JobScheduler, and `ProbeService` from the HTTP server.
-//! Leaves: nothing once the answer is 2xx.
+//! Takes: `Callback` from JobScheduler, and `ProbeService` and `DropResult` from the HTTP server.
+//! Leaves: nothing once the service has confirmed a callback.
 //! If it dies here: it keeps its callbacks and sends them again; the service ignores duplicates.
 //! Poison: a callback that is never confirmed delays no other job's.
 
@@ -20,6 +20,7 @@ use hyper::header::CONTENT_TYPE;
 use judge_relay_http_client::HttpClient;
 use judge_relay_protocol::job::result::{Finish, Update};
 use judge_relay_protocol::judger_status::{Challenge, ServiceProbe};
+use judge_relay_protocol::link::{FailedTries, FailedTry, Link, LinkFailure, ServiceResponse};
 use serde_json::json;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
@@ -73,8 +74,18 @@ impl Callback {
 
 /// Asks for the jobs whose finish is not confirmed.
 #[derive(Message)]
-#[rtype("Vec<Uuid>")]
+#[rtype(Undelivered)]
 pub struct ListUndelivered;
+
+pub struct Undelivered {
+    pub jobs: Vec<Uuid>,
+    pub failure: Option<LinkFailure>,
+}
+
+/// Gives up a job's finish if it has failed, because the service no longer needs it.
+#[derive(Message)]
+#[rtype("()")]
+pub struct DropResult(pub Uuid);
 
 /// Asks whether the service was reached recently, and tries the challenge if a probe is due.
 #[derive(Message)]
@@ -87,7 +98,7 @@ struct Tried {
     log_ids: LogIds,
     /// The pause before this try.
     wait: Duration,
-    result: Result<(), String>,
+    result: Result<(), FailedTry>,
 }
 
 pub struct CallbackSender {
@@ -97,6 +108,8 @@ pub struct CallbackSender {
     permits: Rc<Semaphore>,
     /// By job. The first of each is being sent.
     pending: HashMap<Uuid, VecDeque<Callback>>,
+    /// Of the pending finishes that go to the service, by job.
+    failures: HashMap<Uuid, FailedTries>,
     /// Only the first failure in a row is logged.
     is_failing: bool,
     service: ServiceAccess,
@@ -110,6 +123,7 @@ impl CallbackSender {
             patient_client: settings.patient_client.clone(),
             permits: Rc::new(Semaphore::new(CONCURRENCY)),
             pending: HashMap::new(),
+            failures: HashMap::new(),
             is_failing: false,
             service: ServiceAccess::default(),
         }
@@ -129,17 +143,22 @@ impl CallbackSender {
             let _permit = permits.acquire().await;
             let log_ids = callback.log_ids.clone();
             let answer = timeout(TIMEOUT, post(&client, callback)).await;
-            Tried { job, log_ids, wait, result: answer.unwrap_or(Err(format!("no answer within {TIMEOUT:?}"))) }
+            Tried {
+                job,
+                log_ids,
+                wait,
+                result: answer.unwrap_or_else(|_| Err(failed(format!("no answer within {TIMEOUT:?}")))),
+            }
         });
     }
 
-    fn record(&mut self, ids: &LogIds, result: &Result<(), String>) {
+    fn record(&mut self, ids: &LogIds, result: &Result<(), FailedTry>) {
         Counter::Callbacks.count(if result.is_ok() { "confirmed" } else { "failed" });
         if result.is_ok() {
             self.service.note_confirmed_callback(Instant::now());
         }
         match (result, std::mem::replace(&mut self.is_failing, result.is_err())) {
-            (Err(why), false) => {
+            (Err(FailedTry { error: why, .. }), false) => {
                 log::warn!(
                     submission_id = ids.submission, attempt_id:% = ids.attempt;
                     "a callback fails, and is repeated: {why}. Check the service's BASE_URL"
@@ -152,14 +171,30 @@ impl CallbackSender {
 }
 
 /// The error does not have the URL's path, which is secret.
-async fn post(client: &HttpClient, Callback { url, body, .. }: Callback) -> Result<(), String> {
+async fn post(client: &HttpClient, Callback { url, body, log_ids, .. }: Callback) -> Result<(), FailedTry> {
     let request = http_client::request(Method::POST, &url).header(CONTENT_TYPE, "application/json");
     let origin = || url.origin().ascii_serialization();
-    let answer = http_client::send(client, request, body).await.map_err(|error| format!("{}: {error}", origin()))?;
-    let status = answer.status();
-    // Reading the body frees the connection for the next callback.
-    drop(http_client::read(answer, ANSWER_BYTES_MAX).await);
-    if status.is_success() { Ok(()) } else { Err(format!("{} answers {status}", origin())) }
+    let broken = |error| failed(format!("{}: {error}", origin()));
+    let response = http_client::send(client, request, body).await.map_err(broken)?;
+    let status = response.status();
+    let body = http_client::read(response, ANSWER_BYTES_MAX).await;
+    // Another program than the service may confirm with any body.
+    if status.is_success() && log_ids.submission.is_none() {
+        return Ok(());
+    }
+    match ServiceResponse::of(status.as_u16(), &body.map_err(broken)?) {
+        ServiceResponse::Confirmed => Ok(()),
+        ServiceResponse::Busy | ServiceResponse::Refused => {
+            Err(FailedTry { is_by_service: true, ..failed(format!("{} answers {status}", origin())) })
+        }
+        ServiceResponse::Foreign => {
+            Err(failed(format!("{}: {status} from something that is not this service", origin())))
+        }
+    }
+}
+
+fn failed(error: String) -> FailedTry {
+    FailedTry { link: Link::Results, error, is_by_service: false }
 }
 
 impl Actor for CallbackSender {
@@ -181,6 +216,11 @@ impl StreamHandler<Tried> for CallbackSender {
     fn handle(&mut self, Tried { job, log_ids, wait, result }: Tried, _: &mut Context<Self>) {
         self.record(&log_ids, &result);
         let callbacks = self.pending.entry(job).or_default();
+        let earlier = self.failures.remove(&job);
+        let is_result = log_ids.submission.is_some() && callbacks.front().is_some_and(|first| first.is_finish);
+        if is_result && let Err(failed) = &result {
+            self.failures.insert(job, FailedTries::after(earlier.as_ref(), failed.clone(), Instant::now().into_std()));
+        }
         // A later callback makes a failed update worthless.
         if result.is_ok() || (callbacks.len() > 1 && !callbacks[0].is_finish) {
             callbacks.pop_front();
@@ -209,11 +249,22 @@ impl Handler<Callback> for CallbackSender {
 }
 
 impl Handler<ListUndelivered> for CallbackSender {
-    type Result = Vec<Uuid>;
+    type Result = MessageResult<ListUndelivered>;
 
-    fn handle(&mut self, _: ListUndelivered, _: &mut Context<Self>) -> Vec<Uuid> {
+    fn handle(&mut self, _: ListUndelivered, _: &mut Context<Self>) -> Self::Result {
         let finishes = self.pending.values().flatten().filter(|callback| callback.is_finish);
-        finishes.map(|callback| callback.job).collect()
+        let jobs = finishes.map(|callback| callback.job).collect();
+        MessageResult(Undelivered { jobs, failure: FailedTries::worst(self.failures.values()) })
+    }
+}
+
+impl Handler<DropResult> for CallbackSender {
+    type Result = ();
+
+    fn handle(&mut self, DropResult(job): DropResult, _: &mut Context<Self>) {
+        if self.failures.remove(&job).is_some() {
+            self.pending.remove(&job);
+        }
     }
 }
 

@@ -7,6 +7,7 @@ use hyper::header::CONTENT_LENGTH;
 use hyper::{Method, StatusCode};
 use judge_relay_http_client::HttpClient;
 use judge_relay_protocol::judger_status::{Challenge, ServiceProbe};
+use judge_relay_protocol::link::ServiceResponse;
 use tokio::time::{Instant, timeout};
 use url::Url;
 
@@ -70,7 +71,9 @@ pub async fn probe(client: &HttpClient, challenge: &Challenge) -> ServiceProbe {
     };
     let error = match timeout(LIMIT, exchange).await {
         Ok(Ok((StatusCode::OK, body))) if body == challenge.proof => return ServiceProbe::Reached,
-        Ok(Ok((StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE, _))) => return ServiceProbe::Unknown,
+        Ok(Ok((status, body))) if ServiceResponse::of(status.as_u16(), &body) == ServiceResponse::Busy => {
+            return ServiceProbe::Unknown;
+        }
         Ok(Ok((status, _))) => format!("{status} from something that is not this service"),
         Ok(Err(error)) => error.to_string(),
         Err(_) => format!("no response within {LIMIT:?}"),

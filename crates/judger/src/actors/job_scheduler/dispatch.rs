@@ -48,6 +48,9 @@ impl JobScheduler {
 
     /// Continues a job one of whose steps has ended.
     pub(super) fn dispatch_one(&mut self, number: JobNumber, ctx: &mut Context<Self>) {
+        if self.jobs.get(&number).is_some_and(|open| self.awaits_transfer(open)) {
+            return self.request_plan(ctx);
+        }
         let Some(open) = self.jobs.get_mut(&number) else { return };
         let demand = open.demand(&self.sandboxes, self.settings.options.parallel_cases);
         let continuation = self.schedule.continue_job(self.created.elapsed(), number, &demand);
@@ -67,6 +70,7 @@ impl JobScheduler {
         let capacity: Capacity<'_> = working.map(|state| (&*state.name, state.slots)).collect();
         let demand = |open: &OpenJob| open.demand(&self.sandboxes, self.settings.options.parallel_cases);
         let admitted = self.jobs.iter().filter(|(_, open)| !self.is_draining || open.updates.has_started());
+        let admitted = admitted.filter(|(_, open)| !self.awaits_transfer(open));
         let demands: Demands<'_> = admitted.map(|(number, open)| (*number, demand(open))).collect();
         self.schedule.plan(self.created.elapsed(), &capacity, &demands);
     }

@@ -1,8 +1,11 @@
 //! What JobScheduler does when a sandbox or one of its languages fails.
 
+use std::rc::Rc;
+
 use judge_relay_protocol::job::result::Finish;
 
 use super::JobScheduler;
+use super::transfers::Transfer;
 use crate::judging::system_error;
 use crate::metrics::Counter;
 use crate::sandbox::SandboxError;
@@ -12,15 +15,29 @@ impl JobScheduler {
     /// Repairs lost files and full stores; any other error takes the sandbox out of service. Returns the job's finish
     /// if it has no try left.
     pub(super) fn recover(&mut self, number: JobNumber, sandbox: &str, error: &SandboxError) -> Option<Finish> {
+        let job = self.jobs.get(&number)?.job();
+        let has_other_sandbox = self.sandboxes.values().any(|other| other.name != sandbox && other.can_judge(job));
         let state = self.sandboxes.get_mut(sandbox)?;
         let open = self.jobs.get_mut(&number)?;
         open.running.clear();
         let ids = open.job().log_ids.clone();
         // A request that never arrived has not harmed the sandbox. So many sandboxes may end at once, and cost one try.
         let is_unreachable = matches!(error, SandboxError::Unreachable(_));
-        let has_failed = is_unreachable || matches!(error, SandboxError::Failed(_) | SandboxError::NotStarted(_));
+        let has_failed = is_unreachable
+            || matches!(
+                error,
+                SandboxError::Failed(_) | SandboxError::NotStarted(_) | SandboxError::UploadFailed { .. }
+            );
         let is_scaled_down = has_failed && state.is_unlisted;
         let may_try_again = is_unreachable || is_scaled_down || open.judging.may_try_again();
+        if let SandboxError::UploadFailed { bytes, why } = error
+            && !(has_other_sandbox && may_try_again)
+        {
+            let transfer = Transfer::Upload { runner: Rc::clone(&state.runner), bytes: *bytes };
+            let failed = transfer.failed_upload(why);
+            self.await_transfer(number, transfer, failed);
+            return None;
+        }
         let why = if has_failed {
             state.fail(error.to_string());
             log::info!(

@@ -35,6 +35,8 @@ pub struct Submit {
 pub enum Refusal {
     /// The judger is draining or full.
     NotNow,
+    /// Too many jobs with the same test data wait for a transfer.
+    NoData,
     /// No sandbox can judge the request, for this reason.
     Language(InvalidJob),
 }
@@ -51,6 +53,9 @@ impl Handler<Submit> for JobScheduler {
         }
         if let Some(reason) = self.refusal(&job) {
             return Err(Refusal::Language(reason));
+        }
+        if self.must_defer(&job) {
+            return Err(Refusal::NoData);
         }
         self.accepted += 1;
         self.schedule.add(self.accepted, &job.spec.origin);

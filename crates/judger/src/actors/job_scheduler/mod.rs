@@ -14,6 +14,7 @@ mod open_job;
 mod probes;
 mod sandbox_state;
 mod status;
+mod transfers;
 mod updates;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -28,6 +29,7 @@ pub use messages::{Checked, Close, Drain, DueTest, Found, GetStatus, IsDraining,
 use open_job::OpenJob;
 use sandbox_state::SandboxState;
 use tokio::time::Instant;
+use transfers::{FailedTransfer, Transfer};
 use uuid::Uuid;
 
 use super::callback_sender::{Callback, CallbackSender};
@@ -37,7 +39,7 @@ use crate::metrics::Counter;
 use crate::scheduling::{JobNumber, Schedule};
 use crate::settings::Settings;
 use crate::tasks::Tasks;
-use crate::test_data::TestData;
+use crate::test_data::{TestData, Unavailable};
 
 /// How often due updates are sent, and how often a plan is made at least.
 const TICK: Duration = Duration::from_millis(200);
@@ -49,6 +51,7 @@ pub struct JobScheduler {
     settings: Arc<Settings>,
     sender: Addr<CallbackSender>,
     data: Rc<TestData>,
+    transfers: BTreeMap<String, FailedTransfer>,
     sandboxes: BTreeMap<String, SandboxState>,
     /// The sandboxes that were recently removed on purpose, and when.
     removed: BTreeMap<String, Instant>,
@@ -82,6 +85,7 @@ impl JobScheduler {
             data: Rc::new(TestData::new(&settings)),
             settings,
             sender,
+            transfers: BTreeMap::new(),
             sandboxes: BTreeMap::new(),
             removed: BTreeMap::new(),
             unresolved: Vec::new(),
@@ -108,6 +112,7 @@ impl JobScheduler {
         }
         self.sandboxes.values().for_each(|state| state.runner.forget_expired_programs());
         self.start_due_probes(ctx);
+        self.retry_due_transfers(ctx);
         self.request_plan(ctx);
     }
 
@@ -127,7 +132,13 @@ impl JobScheduler {
                 }
                 open.judging.record(step, &sandbox, Ok(output))
             }
-            Err(StepError::Job(error)) => open.judging.record(step, &sandbox, Err(error)),
+            Err(StepError::Job(error)) => match error.downcast() {
+                Ok(Unavailable { wanted, failed }) => {
+                    self.await_transfer(number, Transfer::Download(wanted), failed);
+                    None
+                }
+                Err(error) => open.judging.record(step, &sandbox, Err(error)),
+            },
             Err(StepError::Sandbox(error)) => self.recover(number, &sandbox, &error),
             Err(StepError::Language { language, reason }) => {
                 self.fail_language(number, &sandbox, &language, reason);
@@ -195,6 +206,7 @@ impl Actor for JobScheduler {
         self.steps.attach(ctx);
         self.jobs.values_mut().for_each(|open| open.running.clear());
         self.sandboxes.values_mut().for_each(|state| state.probe.is_running = false);
+        self.transfers.values_mut().for_each(|failed| failed.is_running = false);
         self.finishing.keys().for_each(|number| self.hand_over(*number, ctx));
         ctx.run_interval(TICK, Self::tick);
         self.dispatch_all();

@@ -22,6 +22,8 @@ pub struct OpenJob {
     /// When `sandbox` last changed.
     moved_at: Instant,
     pub running: BTreeMap<Step, RunningStep>,
+    /// The key of the transfer at which it has failed.
+    pub awaited_transfer: Option<String>,
 }
 
 /// Dropping this ends the step's processes, and its output never arrives.
@@ -46,11 +48,17 @@ impl OpenJob {
             sandbox: None,
             moved_at: Instant::now(),
             running: BTreeMap::new(),
+            awaited_transfer: None,
         }
     }
 
     pub fn job(&self) -> &AdmittedJob {
         &self.judging.job
+    }
+
+    /// The key of the transfer without which it cannot go on.
+    pub fn needed_transfer(&self) -> Option<&str> {
+        self.awaited_transfer.as_deref().or(self.job().uploaded_data().filter(|_| self.judging.needs_download()))
     }
 
     pub fn is_in(&self, sandbox: &str) -> bool {

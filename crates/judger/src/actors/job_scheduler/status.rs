@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use judge_relay_protocol::judger_status::{HeldJob, JobState, JudgerStatus, KnownLanguage, SandboxStatus};
+use judge_relay_protocol::link::FailedTries;
 
 use super::sandbox_state::SandboxState;
 use super::{JobScheduler, UNRESOLVED};
@@ -33,6 +34,7 @@ impl JobScheduler {
                 .chain(ended.into_iter().map(|(_, status)| status.name))
                 .collect(),
             languages: self.settings.languages.all().iter().map(|language| self.known(language)).collect(),
+            link_failures: Vec::from_iter(FailedTries::worst(self.transfers.values().map(|failed| &failed.tries))),
             ..JudgerStatus::default()
         };
         let finishing = self.finishing.values().map(|(job, _)| &**job);
@@ -52,6 +54,7 @@ impl JobScheduler {
             let state = match missing {
                 _ if open.updates.has_started() => JobState::Yielded,
                 Some(_) => JobState::Blocked,
+                None if self.awaits_transfer(open) => JobState::Blocked,
                 None => JobState::Queued,
             };
             status.jobs.push(HeldJob { id: open.job().spec.id, state });

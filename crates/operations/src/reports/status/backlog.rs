@@ -1,28 +1,29 @@
-//! The notices about each lane: its pause, or a backlog that no other notice explains.
+//! The notices about waiting work: a paused lane, and a backlog or a stall that no other notice explains.
 
 use chrono::TimeDelta;
 use judge_relay_protocol::controller::Availability;
+use judge_relay_protocol::controller::stall::{Stage, Stall};
 use judge_relay_store::delivery::lanes::LaneReport;
 
 use super::{Facts, Harm, Notice, NoticeCode as C, StatusText as T, is_unhealthy};
-use crate::common::phrase::Argument;
+use crate::common::phrase::{Argument, Phrase};
 
 /// A backlog is reported when its oldest submission has waited this long.
 const OLD_AFTER: TimeDelta = TimeDelta::minutes(2);
-/// A judge without jobs is idle once it has sent no callback for this long. A busy one can be empty between two jobs.
-const IDLE_AFTER: TimeDelta = TimeDelta::seconds(10);
 /// Every lane waits while one of these actors fails.
 const SENDERS: [&str; 3] = ["OutboxPoller", "StreamPublisher", "JudgeDispatcher"];
 
-pub(super) fn problems(facts: &Facts) -> Vec<Notice> {
-    let is_explained = has_outage(facts);
+/// `found` has the notices about the stores, the replicas and the judge.
+pub(super) fn problems(facts: &Facts, found: &[Notice]) -> Vec<Notice> {
+    let stall = facts.stall.as_ref().filter(|_| !found.iter().any(explains_stall));
+    let is_explained = has_outage(facts) || facts.stall.is_some();
     let of_lane = |lane: &LaneReport| {
         let notice = if lane.paused { paused(lane) } else { old(facts, lane).filter(|_| !is_explained)? };
         // No contestant waits for the lane of rejudges.
-        let harm = if lane.name == "rejudge" && !notice.urgent { Harm::Nobody } else { notice.harm };
+        let harm = if lane.name == "rejudge" { Harm::Nobody } else { notice.harm };
         Some(Notice { harm, ..notice.on("lanes") })
     };
-    facts.lanes.iter().filter_map(of_lane).collect()
+    facts.lanes.iter().filter_map(of_lane).chain(stall.map(|stall| stalled(facts, stall))).collect()
 }
 
 fn paused(lane: &LaneReport) -> Notice {
@@ -34,10 +35,8 @@ fn old(facts: &Facts, lane: &LaneReport) -> Option<Notice> {
     let waited = Some(facts.now - lane.waiting_since?).filter(|waited| *waited > OLD_AFTER)?;
     let values = [Argument::verbatim(&lane.name), Argument::span(waited)];
     let unchanged_for = facts.now - lane.updated_at;
-    let advice = if lane.in_flight_cap.is_some_and(|cap| lane.in_flight >= cap.into()) {
+    let advice = if lane.is_at_cap() {
         T::CapAdvice
-    } else if is_judge_idle(facts) && unchanged_for > IDLE_AFTER {
-        return Some(Notice::new(C::BacklogOld, T::BacklogIsStuck, values, T::StuckBacklogAdvice).severe_if(true));
     } else if unchanged_for < OLD_AFTER {
         T::CatchUpAdvice
     } else {
@@ -46,10 +45,26 @@ fn old(facts: &Facts, lane: &LaneReport) -> Option<Notice> {
     Some(Notice::new(C::BacklogOld, T::BacklogIsOld, values, advice))
 }
 
-fn is_judge_idle(facts: &Facts) -> bool {
-    facts.lanes.iter().all(|lane| lane.in_flight == 0)
-        && facts.controller.unstarted == 0
-        && facts.controller.last_heard_at.is_none_or(|at| facts.now - at > IDLE_AFTER)
+fn stalled(facts: &Facts, stall: &Stall) -> Notice {
+    let (stage, advice) = match &stall.stage {
+        Stage::Waiting { lane } => (Phrase::new(T::StallInLane, [Argument::verbatim(lane)]), T::StuckBacklogAdvice),
+        Stage::Sending => (Phrase::new(T::StallInSending, []), T::JobsLinkAdvice),
+        Stage::Judging => (Phrase::new(T::StallInJudging, []), T::SilentAdvice),
+        Stage::Delivering => (Phrase::new(T::StallInDelivering, []), T::ServiceLinkAdvice),
+    };
+    let error = stall.error.as_ref().map(|error| Phrase::new(T::StallError, [Argument::message(error)]));
+    let error = error.map_or(Argument::Nothing, Argument::Phrase);
+    let values = [Argument::span(facts.now - stall.since), Argument::Phrase(stage), error];
+    Notice::new(C::BacklogOld, T::JudgingStalls, values, advice).severe_if(true).on("lanes")
+}
+
+fn explains_stall(notice: &Notice) -> bool {
+    let stops_jobs =
+        [C::LinkFailing, C::LanguageWaiting, C::LanguageMissing, C::ReplicaBlocked, C::ActorFailing, C::JudgerBroken]
+            .contains(&notice.code);
+    // These wait for an operator while judging goes on.
+    let is_unrelated = [C::DataLoss, C::SeveralPrimaries].contains(&notice.code);
+    notice.urgent && (stops_jobs || notice.harm == Harm::Everyone) && !is_unrelated
 }
 
 /// Does another notice say why all lanes wait?
@@ -58,6 +73,8 @@ fn has_outage(facts: &Facts) -> bool {
     let mut actors = facts.processes.iter().flat_map(|process| &process.actors);
     controller.state != Availability::Available
         || controller.no_judger
+        || controller.service_error.is_some()
+        || controller.link_failure.is_some()
         || controller.judgers_at_fault
         || facts.stores.stops_judging()
         || facts.blocked_replicas().count() == facts.processes.len()

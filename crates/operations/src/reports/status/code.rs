@@ -52,6 +52,7 @@ named_enum! {
         StandbyUnready = "standby_unready",
         StandbyLost = "standby_lost",
         LanguageMissing = "language_missing",
+        LinkFailing = "link_failing",
         CallbacksBlocked = "callbacks_blocked",
         ResultsUndelivered = "results_undelivered",
         CallbackTestFailed = "callback_test_failed",
@@ -150,6 +151,7 @@ impl NoticeCode {
                     StandbyLost,
                     StandbyUnready,
                     JudgerBroken,
+                    LinkFailing,
                     SystemErrors,
                     LanguageWaiting,
                     ResultsUndelivered,
@@ -162,6 +164,7 @@ impl NoticeCode {
                 urgent(Everyone, &[ControllerSilent, NothingStarts, ResultsUndelivered, CallbackTestFailed])
             }
             NothingStarts => urgent(Everyone, &[ResultsUndelivered, CallbackTestFailed]),
+            LinkFailing => urgent(Many, &[ControllerSilent, ResultsUndelivered]),
             ResultsUndelivered => urgent(Many, &[CallbackTestFailed]),
             UpdatesMissing => note(Few, &[]),
             ObserverFailing | CallbackTestFailed => note(Nobody, &[]),

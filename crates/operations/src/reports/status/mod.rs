@@ -18,8 +18,10 @@ use chrono::{DateTime, Utc};
 use judge_relay_base::telemetry::{METRICS, by_label};
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::Availability;
+use judge_relay_protocol::controller::stall::Stall;
 use judge_relay_protocol::states::ActorState;
 use judge_relay_store::db::clock;
+use judge_relay_store::delivery::controller::stall;
 use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
 use judge_relay_store::delivery::instances;
 use judge_relay_store::delivery::instances::actors::{self, ActorSnapshot, InstanceActors};
@@ -77,6 +79,9 @@ pub struct Facts {
     older_replicas: Vec<String>,
     /// The controller, and the judgers behind it.
     pub controller: ControllerStatus,
+    /// Work that is due while nothing progresses.
+    #[serde(skip)]
+    pub stall: Option<Stall>,
     /// Every live process, with its actors.
     pub processes: Vec<InstanceActors>,
     /// What is wrong with the stores.
@@ -112,6 +117,7 @@ impl Facts {
             unknown_languages: dead_letters::count_unknown_languages(pool, whose.tenant).await?,
             parked_by_checkers,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
+            stall: stall::read(pool, controller.now).await?,
             controller,
             stores: StoreFacts::read(pool, whose, !processes.is_empty()).await?,
             processes,
@@ -134,7 +140,7 @@ impl Facts {
         self.processes_and_controller(&mut found);
         self.judgers(&mut found);
         self.waiting_for_people(&mut found);
-        found.extend(backlog::problems(self));
+        found.extend(backlog::problems(self, &found));
         if self.oldest_seconds.is_none() {
             found.push(Notice::new(C::GaugesMissing, T::NumbersAreMissing, [], T::NumbersAdvice).on("actors"));
         }
@@ -177,7 +183,7 @@ impl Facts {
             }
         });
         if !matches!(controller.state, Availability::Unreachable | Availability::Rejecting) {
-            for (host, why) in self.blocked_replicas() {
+            for (host, why) in self.blocked_replicas().filter(|_| !controller.has_just_returned) {
                 let values = [Argument::verbatim(host), Argument::message(why)];
                 found.push(Notice::new(C::ReplicaBlocked, T::ReplicaIsBlocked, values, T::ReplicaAdvice));
             }
@@ -302,6 +308,7 @@ impl Redact for Facts {
         self.dead_letters.redact(clearance);
         self.controller.redact(clearance);
         self.processes.redact(clearance);
+        clearance.service_text(self.stall.as_mut().and_then(|stall| stall.error.as_mut()));
         clearance.service_text(self.would_not_arrive.as_mut());
     }
 }

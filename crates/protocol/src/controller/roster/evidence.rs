@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::rank::{Capability, Rank, SandboxHealth, rank};
+use super::rank::{Capability, JobEvidence, Rank, SandboxHealth, rank};
 use super::{KNOWN_MAX, Poll, Response, STANDS_BY};
 use crate::controller::lost_judgers::REMEMBERED;
 use crate::controller::report::IDLE_KEPT;
 use crate::controller::{Time, is_recent};
 use crate::judger_status::{JudgerStatus, ServiceProbe};
+use crate::link::{Link, LinkFailure};
 
 /// A standby must be better for this long, without a pause of this length between two polls.
 const BETTER_FOR: Duration = Duration::from_secs(5);
@@ -18,6 +19,8 @@ const BETTER_FOR: Duration = Duration::from_secs(5);
 const STABLE_FOR: Duration = Duration::from_secs(10);
 /// After the missing languages are back, a request that went to the former judger ends within this.
 const REFUSALS_END_WITHIN: Duration = Duration::from_secs(15);
+/// After a takeover for failing jobs, they count against the former judger for this long, and cause no other.
+const DEMOTED_FOR: Duration = Duration::from_secs(600);
 
 /// It is stored in a column of its own, because a replica of 0.6.0 drops unknown fields of the roster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +30,7 @@ pub struct Evidence {
     pub(super) judgers: BTreeMap<String, Record>,
     pub(super) bad_addresses: BTreeMap<String, BadAddress>,
     missing: Option<MissingLanguages>,
+    demotion: Option<Demotion>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,6 +51,23 @@ pub(super) struct Record {
     better_since: Option<Time>,
     /// Since when its probes of the service have failed.
     pub no_service_since: Option<Time>,
+    pub failing: Option<FailingLink>,
+}
+
+/// A link at which a judger's jobs keep failing.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct FailingLink {
+    pub failure: LinkFailure,
+    pub since: Time,
+    reported_at: Time,
+}
+
+/// The last takeover from a judger with a failing link. A standby gets no jobs, so it cannot show a repair.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Demotion {
+    start_id: String,
+    failure: LinkFailure,
+    at: Time,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,6 +98,7 @@ impl Record {
             changed_at: now,
             better_since: None,
             no_service_since: None,
+            failing: None,
         }
     }
 
@@ -91,6 +113,7 @@ impl Record {
         // The service itself may have been down during a pause of the polls.
         if !is_recent(Some(self.polled_at), STABLE_FOR, now) {
             self.no_service_since = None;
+            self.failing = None;
         }
         self.polled_at = now;
         self.offered.extend(capability.languages.iter().cloned());
@@ -99,6 +122,21 @@ impl Record {
         self.error = error_of(&response.status, &capability).unwrap_or_default();
         self.has_faulty_sandbox = response.status.sandboxes.iter().any(|sandbox| sandbox.fault.is_some());
         self.capability = capability;
+        self.failing = self.failing_after(&response.status, now);
+    }
+
+    fn failing_after(&self, status: &JudgerStatus, now: Time) -> Option<FailingLink> {
+        // Probes that see the fault also see its end, so they decide alone.
+        if self.capability.reaches_service == Some(false) || self.capability.sandbox == SandboxHealth::Failing {
+            return None;
+        }
+        let Some(failure) = status.link_failures.iter().find(|failure| failure.is_lasting) else {
+            // Only the replica that has sent the jobs knows that they fail.
+            let of_replica = self.failing.clone().filter(|failing| failing.failure.link == Link::Jobs);
+            return of_replica.filter(|failing| is_recent(Some(failing.reported_at), BETTER_FOR, now));
+        };
+        let since = self.failing.as_ref().map_or(now, |failing| failing.since);
+        Some(FailingLink { failure: failure.clone(), since, reported_at: now })
     }
 }
 
@@ -145,8 +183,23 @@ impl Evidence {
 
     /// `None` without recent evidence of the standby.
     pub(super) fn rank(&self, standby: &str, active: &str, now: Time) -> Option<Rank> {
+        let jobs = JobEvidence {
+            standby_fails_at: self.link_failure(standby, now).map(|failure| failure.link),
+            is_against_active: self.demotion(now).is_none() && self.link_failure(active, now).is_some(),
+        };
         let active = self.current(active, now).map(|record| &record.capability);
-        Some(rank(&self.current(standby, now)?.capability, active))
+        Some(rank(&self.current(standby, now)?.capability, active, jobs))
+    }
+
+    fn demotion(&self, now: Time) -> Option<&Demotion> {
+        self.demotion.as_ref().filter(|demotion| is_recent(Some(demotion.at), DEMOTED_FOR, now))
+    }
+
+    /// What this judger's jobs keep failing at, or did when it was recently replaced.
+    pub(super) fn link_failure(&self, start_id: &str, now: Time) -> Option<&LinkFailure> {
+        let demotion = self.demotion(now).filter(|demotion| demotion.start_id == start_id);
+        let present = self.current(start_id, now)?.failing.as_ref().map(|failing| &failing.failure);
+        present.or(demotion.map(|demotion| &demotion.failure))
     }
 
     /// Has this standby been better than the active judger for long enough to replace it?
@@ -177,8 +230,11 @@ impl Evidence {
         self.judgers.values_mut().for_each(|record| record.better_since = None);
     }
 
-    /// Notes the languages that a standby lacks as it takes over.
+    /// Notes the languages that a standby lacks as it takes over, and the failing link of the former judger.
     pub(super) fn hand_over(&mut self, former: &str, successor: &Response, now: Time) {
+        if let Some(failing) = self.judgers.get_mut(former).and_then(|record| record.failing.take()) {
+            self.demotion = Some(Demotion { start_id: former.to_owned(), failure: failing.failure, at: now });
+        }
         let names = &self.wanted_languages(former, now) - &Capability::of(successor).languages;
         if !names.is_empty() {
             self.missing = Some(MissingLanguages { names, since: now, ended_at: None });

@@ -6,9 +6,10 @@ use super::rank::{Obstacle, Rank};
 use super::{Roster, STANDS_BY, Standby};
 use crate::controller::lost_judgers::REMEMBERED;
 use crate::controller::{Time, is_recent};
+use crate::link::LinkFailure;
 
-/// The active judger's probes of the service must fail for this long. A ready standby has taken over by then.
-const NO_SERVICE_FOR: Duration = Duration::from_secs(12);
+/// The active judger's probes or jobs must fail for this long. A ready standby has taken over by then.
+const FAILING_FOR: Duration = Duration::from_secs(12);
 
 /// A standby that could not do all that the active judger does.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,14 +47,25 @@ impl Roster {
         let Rank::Unready(obstacle) = self.evidence.rank(&standby.start_id, self.active()?, now)? else { return None };
         let is_new = is_recent(standby.ready_at.or(Some(record.first_polled_at)), STANDS_BY, now);
         let is_planned = matches!(obstacle, Obstacle::Starting | Obstacle::Unlisted);
-        let unready = UnreadyStandby { address: record.address.clone(), obstacle, error: record.error.clone() };
+        let error = match obstacle {
+            Obstacle::Fails(_) => &self.evidence.link_failure(&standby.start_id, now)?.error,
+            _ => &record.error,
+        };
+        let unready = UnreadyStandby { address: record.address.clone(), obstacle, error: error.clone() };
         (!is_new && !is_planned).then_some(unready)
+    }
+
+    /// The link at which the active judger's jobs keep failing.
+    pub fn link_failure(&self, now: Time) -> Option<&LinkFailure> {
+        let record = self.evidence.current(self.active()?, now)?;
+        let failing = record.failing.as_ref()?;
+        (!is_recent(Some(failing.since), FAILING_FOR, record.polled_at)).then_some(&failing.failure)
     }
 
     /// Why the active judger, which could judge otherwise, does not reach the service.
     pub fn service_error(&self, now: Time) -> Option<&str> {
         let record = self.evidence.current(self.active()?, now)?;
-        let has_lasted = !is_recent(Some(record.no_service_since?), NO_SERVICE_FOR, now);
+        let has_lasted = !is_recent(Some(record.no_service_since?), FAILING_FOR, now);
         (has_lasted && !record.capability.languages.is_empty()).then_some(&*record.error)
     }
 }

@@ -31,6 +31,8 @@
 //! * A response to any replica keeps the active judger from failing, so a replica that is cut off changes nothing.
 //! * A judger that works is left only for one that can do all the same, and more. So while the conditions stay the
 //!   same, the changes end, and then no standby is better than the active judger.
+//! * The exception is a [link](crate::link) at which the jobs of every judger fail. Only the active one can show that,
+//!   so they take turns, at most once in ten minutes.
 //! * A pause of the polls, as in an outage of PostgreSQL, counts against no judger.
 //! * A drained judger never succeeds another.
 //! * The stored fields of [`Roster`] are those that a replica of 0.6.0 reads and writes.
@@ -223,8 +225,10 @@ impl Roster {
         let candidates = || poll.responses.iter().filter(is_candidate);
         let wanted = self.evidence.wanted_languages(&active.start_id, now);
         // In a rolling upgrade, the newest is the one that stays.
-        let preference =
-            |response: &&Response| (Capability::of(response).preference(&wanted), Reverse(response.status.uptime_ms));
+        let preference = |response: &&Response| {
+            let has_working_links = self.evidence.link_failure(response.start_id(), now).is_none();
+            (Capability::of(response).preference(&wanted), has_working_links, Reverse(response.status.uptime_ms))
+        };
         let best = candidates().max_by_key(preference)?;
         let has_standby = candidates().any(|response| self.is_standby(response.start_id()));
         let has_restarted = !has_standby && (!poll.is_cut_off || best.has_address_of(&active.start_id));

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Response;
 use crate::judger_status::{SandboxStatus, ServiceProbe};
+use crate::link::Link;
 
 /// What a judger's status shows of the way that a job takes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,6 +46,8 @@ pub enum Obstacle {
     Unlisted,
     /// These languages work only on the active judger.
     Lacks(Vec<String>),
+    /// Its jobs keep failing at this link, or did when it was replaced.
+    Fails(Link),
     /// Its address gives no status.
     NoStatus,
 }
@@ -57,9 +60,17 @@ pub(super) enum Rank {
     Better,
 }
 
+/// What real jobs have shown of two judgers.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct JobEvidence {
+    pub standby_fails_at: Option<Link>,
+    /// The active judger's jobs keep failing, and that may cause a takeover now.
+    pub is_against_active: bool,
+}
+
 /// The one comparison of judgers. It decides a handover, which standbys are ready, and what the status says of the
 /// others. `active` is `None` without recent evidence. Missing evidence is neither better nor worse.
-pub(super) fn rank(standby: &Capability, active: Option<&Capability>) -> Rank {
+pub(super) fn rank(standby: &Capability, active: Option<&Capability>, jobs: JobEvidence) -> Rank {
     if let Some(obstacle) = standby.obstacle() {
         return Rank::Unready(obstacle);
     }
@@ -74,7 +85,14 @@ pub(super) fn rank(standby: &Capability, active: Option<&Capability>) -> Rank {
         return Rank::Unready(Obstacle::Lacks(lacking));
     }
     let has_more = standby.languages.difference(&active.languages).any(|name| !active.untested.contains(name));
-    if has_more || !active.is_listed { Rank::Better } else { Rank::Equal }
+    let fails_alone = jobs.is_against_active && standby.reaches_service == Some(true);
+    match jobs.standby_fails_at {
+        // A judger that fails on some problems is still better than none for a whole language.
+        _ if has_more => Rank::Better,
+        Some(link) => Rank::Unready(Obstacle::Fails(link)),
+        None if fails_alone || !active.is_listed => Rank::Better,
+        None => Rank::Equal,
+    }
 }
 
 impl Capability {

@@ -94,6 +94,9 @@ fn the_check_decides_whose_fault_an_answer_is() {
     let key = rejected(500, "").fault_of_check().unwrap();
     assert!(key.cause_after(seconds(9.0)).contains("Redis") && !key.cause_after(seconds(11.0)).contains("Redis"));
     assert!(matches!(rejected(500, "x").outcome(None), SendOutcome::Failed(_)));
+    assert!(matches!(rejected(500, "x").outcome_at_judger(None), SendOutcome::Intercepted(_)));
+    assert!(matches!(rejected(424, "x").outcome_at_judger(None), SendOutcome::Deferred(_)));
+    assert!(matches!(rejected(413, "x").outcome_at_judger(None), SendOutcome::Refused(_)));
     assert!(matches!(rejected(500, "x").outcome(Some(&key)), SendOutcome::Unavailable(_)));
     assert!(rejected(504, "x").outcome(Some(&key)).is_in_flight(), "the job may be queued");
     assert!(rejected(400, r#"{"message":["callbackUrls.update must be an URL address"]}"#).evident_fault().is_some());

@@ -6,6 +6,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::limit::Start;
 use judge_relay_protocol::controller::{Time, elapsed};
+use judge_relay_protocol::link::FREE_ATTEMPTS;
 use judge_relay_protocol::retry::{Retry, RetryPlace};
 use judge_relay_protocol::submission::AttemptState;
 use judge_relay_protocol::{Generation, JudgeId, OutboxCause, SubmissionId};
@@ -20,8 +21,10 @@ use crate::delivery::outbox::milliseconds;
 use crate::delivery::transitions::{self, BudgetChange, Park, Requeue};
 use crate::{Pool, StoreResult};
 
-/// The wait of a refused job while the active judger lacks a language.
+/// The wait of a refused job while the active judger lacks a language, or a proxy fails.
 const DEFERRAL: Retry = Retry::after(Duration::from_secs(5));
+/// The same while it cannot get the test data. The jobs that it holds notice a repair sooner.
+const DATA_DEFERRAL: Retry = Retry::after(Duration::from_secs(30));
 
 /// A POST that ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,6 +75,7 @@ row! {
     struct ClosedAttempt {
         judge_id: Uuid,
         attempts_used: i32,
+        attempts: i64,
     }
 }
 
@@ -89,8 +93,10 @@ async fn record_failed(
     };
     let defers = sent.iter().any(|sent| is_refused(sent)) && controller::awaits_languages(connection).await?;
     let is_deferred = |sent: &Sent| defers && is_refused(sent);
-    let reason = |sent: &&Sent| {
-        if is_deferred(sent) || matches!(sent.outcome, SendOutcome::Unavailable(_)) { "door" } else { "refused" }
+    let reason = |sent: &&Sent| match sent.outcome {
+        SendOutcome::Unavailable(_) | SendOutcome::Intercepted(_) | SendOutcome::Deferred(_) => "door",
+        _ if is_deferred(sent) => "door",
+        _ => "refused",
     };
     let statement = sql_file!(
         "record_failed.sql",
@@ -102,27 +108,25 @@ async fn record_failed(
     let closed: Vec<ClosedAttempt> = statement.load(connection).await?;
     let mut again = Vec::new();
     let mut parks = Vec::new();
-    for ClosedAttempt { judge_id, attempts_used } in closed {
+    for ClosedAttempt { judge_id, attempts_used, attempts } in closed {
         let Some(sent) = sent.iter().find(|sent| sent.judge_id.0 == judge_id) else { continue };
         let submission = sent.submission.0;
         let used = attempts_used.unsigned_abs();
         let most = rules.budget.attempts_max;
+        let refunded = |retry| Requeue { submission, cause: OutboxCause::NotSent, budget: BudgetChange::Refund, retry };
         match sent.outcome {
             SendOutcome::Unavailable(_) => {
                 again.extend(Requeue::at_once(&[submission], OutboxCause::NotSent, BudgetChange::Refund))
             }
-            SendOutcome::Failed(_) if used < most => {
+            SendOutcome::Deferred(_) => again.push(refunded(DATA_DEFERRAL)),
+            SendOutcome::Intercepted(_) if attempts <= FREE_ATTEMPTS => again.push(refunded(DEFERRAL)),
+            SendOutcome::Failed(_) | SendOutcome::Intercepted(_) if used < most => {
                 // The controller is healthy, so this request will probably fail again. Even its first retry queues
                 // behind the others.
                 let retry = Retry { place: RetryPlace::Behind, ..rules.retry.counted_retry(used, most, random) };
                 again.push(Requeue { submission, cause: OutboxCause::NotSent, budget: BudgetChange::Keep, retry });
             }
-            _ if is_deferred(sent) => again.push(Requeue {
-                submission,
-                cause: OutboxCause::NotSent,
-                budget: BudgetChange::Refund,
-                retry: DEFERRAL,
-            }),
+            _ if is_deferred(sent) => again.push(refunded(DEFERRAL)),
             _ => parks.push(park(sent)),
         }
     }

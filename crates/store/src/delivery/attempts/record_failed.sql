@@ -1,4 +1,5 @@
--- Closes attempts whose POST failed. Returns those whose generation is still open, with the number of attempts used.
+-- Closes attempts whose POST failed. Returns those whose generation is still open, with the numbers of counted
+-- attempts and of all attempts.
 --
 -- `messages`: answer texts
 
@@ -19,7 +20,10 @@ with closed as (
     returning a.judge_id, a.submission_id, a.generation
 )
 
-select closed.judge_id, s.attempts_used
+select
+    closed.judge_id,
+    s.attempts_used,
+    (select count(*) from judge_attempts where submission_id = s.id and generation = s.generation) as attempts
 from closed
 cross join lateral (select * from submissions where id = closed.submission_id offset 0) s
 where s.generation = closed.generation

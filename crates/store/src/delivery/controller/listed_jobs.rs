@@ -1,16 +1,20 @@
 //! What follows from the list of jobs in the status of `judge-relay judger`.
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::judger_status::{HeldJob, JobState};
+use judge_relay_protocol::judger_status::{JobState, JudgerStatus};
 use uuid::Uuid;
 
 use crate::db::sql::{sql, sql_file};
 use crate::delivery::transitions;
 use crate::{Pool, StoreResult};
 
-/// Keeps jobs that wait for a slot from being taken for lost or overdue.
-pub(super) async fn confirm_waiting(connection: &mut AsyncPgConnection, jobs: &[HeldJob]) -> StoreResult<()> {
-    let waiting = jobs.iter().filter(|job| matches!(job.state, JobState::Queued | JobState::Blocked));
+/// Keeps jobs that wait for a slot, or for the way of their result to be repaired, from counting as lost or overdue.
+pub(super) async fn confirm_waiting(connection: &mut AsyncPgConnection, status: &JudgerStatus) -> StoreResult<()> {
+    let waiting = status.jobs.iter().filter(|job| match job.state {
+        JobState::Queued | JobState::Blocked => true,
+        JobState::Undelivered => status.cannot_deliver(),
+        _ => false,
+    });
     let judge_ids: Vec<Uuid> = waiting.map(|job| job.id).collect();
     if !judge_ids.is_empty() {
         sql_file!("listed_jobs_confirm.sql", judge_ids = &judge_ids).execute(connection).await?;

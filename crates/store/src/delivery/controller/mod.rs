@@ -4,6 +4,7 @@ pub mod held;
 mod idle_report;
 pub mod in_flight;
 pub mod listed_jobs;
+pub mod stall;
 pub mod status;
 
 use diesel::QueryDsl;
@@ -228,7 +229,7 @@ pub async fn store_judgers(pool: &Pool, poll: &Poll, at: Time) -> StoreResult<Ch
             let report = before.with_poll(&mut roster, poll, at, now);
             if let Some(response) = roster.active().and_then(|active| poll.of(active)) {
                 // With the report, because that makes the unconfirmed jobs of unanswered POSTs lost.
-                listed_jobs::confirm_waiting(connection, &response.status.jobs).await?;
+                listed_jobs::confirm_waiting(connection, &response.status).await?;
             }
             let write = sql_file!(
                 "store_judgers.sql",

@@ -11,6 +11,7 @@ use judge_relay_protocol::controller::report::Judger;
 use judge_relay_protocol::controller::roster::UnreadyStandby;
 use judge_relay_protocol::controller::{Availability, elapsed};
 use judge_relay_protocol::judger_status::SandboxStatus;
+use judge_relay_protocol::link::LinkFailure;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -78,12 +79,15 @@ pub struct ControllerStatus {
     /// Callers see it as a problem of the status.
     #[serde(skip)]
     pub has_lost_standby: bool,
-    /// Callers see them as problems of the status, like the next three fields.
+    /// Callers see them as problems of the status, like the next four fields.
     #[serde(skip)]
     pub unready_standbys: Vec<UnreadyStandby>,
     /// Why the active judger does not reach `BASE_URL`.
     #[serde(skip)]
     pub service_error: Option<String>,
+    /// The link at which its jobs keep failing.
+    #[serde(skip)]
+    pub link_failure: Option<LinkFailure>,
     /// The languages that were lost when a standby took over.
     #[serde(skip)]
     pub missing_languages: Vec<String>,
@@ -94,6 +98,9 @@ pub struct ControllerStatus {
     pub different_judgers: bool,
     /// The number of jobs that wait for a sandbox with their language, by language.
     pub waiting_languages: BTreeMap<String, usize>,
+    /// An outage has just ended, and some replicas may not know yet.
+    #[serde(skip)]
+    pub has_just_returned: bool,
     /// Whether the judge is `judge-relay judger`.
     #[serde(skip)]
     pub is_judger: bool,
@@ -145,6 +152,8 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         has_lost_standby: judger_heard_at.is_some_and(|at| roster.has_lost_standby(at)),
         unready_standbys: judger_heard_at.map(|at| roster.unready_standbys(at)).unwrap_or_default(),
         service_error: judger_heard_at.and(roster.service_error(now)).map(str::to_owned),
+        link_failure: judger_heard_at.and(roster.link_failure(now)).cloned(),
+        has_just_returned: model.has_just_returned(now),
         missing_languages,
         has_deferred_jobs,
         different_judgers: report.as_ref().is_some_and(|report| report.starts.are_concurrent(now)),

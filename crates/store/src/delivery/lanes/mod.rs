@@ -96,6 +96,13 @@ row! {
     }
 }
 
+impl LaneReport {
+    /// Whether its own cap keeps it from sending another job.
+    pub fn is_at_cap(&self) -> bool {
+        self.in_flight_cap.is_some_and(|cap| self.in_flight >= cap.into())
+    }
+}
+
 pub(crate) fn open_intents() -> Sql<'static> {
     sql_file!("open_intents.sql")
 }

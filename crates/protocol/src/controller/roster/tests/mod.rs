@@ -7,6 +7,7 @@ use chrono::TimeDelta;
 use super::Succession::{Failover, Handover, Restart, SandboxFailure};
 use super::*;
 use crate::judger_status::{FailedLanguage, JudgerStatus, KnownLanguage, SandboxStatus, ServiceProbe};
+use crate::link::{Link, LinkFailure};
 
 /// A judger is a letter, later ones for newer judgers, and after colons what is special about it. By default it has
 /// C and Python, reaches the service, and has just started.
@@ -26,7 +27,10 @@ fn response(word: &str) -> Response {
     let dead = SandboxStatus { fault: Some("refused".to_owned()), ..SandboxStatus::default() };
     let probe =
         if is("no-service") { ServiceProbe::Failed { reason: "refused".to_owned() } } else { ServiceProbe::Reached };
+    let links = [("no-data", Link::Downloads), ("no-jobs", Link::Jobs)].into_iter().filter(|(name, _)| is(name));
+    let failure = |(_, link)| LinkFailure { link, error: "403".to_owned(), is_lasting: !is("briefly") };
     let status = JudgerStatus {
+        link_failures: links.map(failure).collect(),
         start_id: start_id.to_owned(),
         uptime_ms: u64::from(b'z' - start_id.as_bytes()[0]) + if is("long-up") { 3_600_000 } else { 0 },
         draining: is("draining"),
@@ -138,6 +142,41 @@ fn judgers_that_half_work() {
     }
 }
 
+#[test]
+fn judgers_whose_jobs_fail() {
+    let first = (25, 'b', Handover);
+    let cases: [(&str, &str, &[_]); 11] = [
+        ("no data", "20-25 a:no-data b, 26-700 a b", &[first]),
+        ("not for long", "20-60 a:no-data:briefly b", &[]),
+        ("repaired in time", "20-24 a:no-data b, 25-60 a b", &[]),
+        ("a shared fault", "20-25 a:no-data b, 26-630 a b:no-data", &[first, (630, 'a', Handover)]),
+        ("the successor dies", "20-25 a:no-data b, 26-40 a", &[first, (30, 'a', Failover)]),
+        ("or is cut off", "20-25 a:no-data b, 26-40 a b:no-service", &[first, (31, 'a', Handover)]),
+        ("a third judger", "20-25 a:no-data b, 26-624 a b:no-data c", &[first]),
+        ("the standby lacks a language", "20-60 a:no-data b:no-c", &[]),
+        ("the service may be down", "20-60 a:no-data b:0.6.0", &[]),
+        ("one replica sends", "20 a:no-jobs b, 21 a b, 23 a:no-jobs b, 24-25 a b", &[first]),
+        ("and succeeds", "20 a:no-jobs b, 21-60 a b", &[]),
+    ];
+    for (name, polls, expected) in cases {
+        assert_eq!(play(&mut Roster::default(), &format!("0-19 a b, {polls}")), expected, "{name}");
+    }
+}
+
+#[test]
+fn a_failing_link_is_reported() {
+    for (polls, is_reported) in [
+        ("0-11 a:no-data", false),
+        ("0-12 a:no-data", true),
+        ("0-12 a:no-data, 13 a", false),
+        ("0-3 a:no-data, 13 a:no-data", false),
+        ("0-12 a:no-data:no-service", false),
+    ] {
+        let (roster, now) = after(polls);
+        assert_eq!(roster.link_failure(now).is_some(), is_reported, "{polls}");
+    }
+}
+
 /// The roster after these polls, and the time of the last one.
 fn after(polls: &str) -> (Roster, Time) {
     let mut roster = Roster::default();
@@ -155,6 +194,8 @@ fn an_unready_standby_has_its_cause() {
         ("0-15 a b:no-sandbox", 0, Some((Obstacle::NoSandbox, "hangs"))),
         ("0-15 a b:no-c", 0, Some((Obstacle::Lacks(vec!["c".to_owned()]), ""))),
         ("0-60 a b:testing", 0, None),
+        ("0-10 a:no-data b, 11-609 a b", 0, Some((Obstacle::Fails(Link::Downloads), "403"))),
+        ("0-10 a:no-data b, 11-610 a b", 1, None),
         ("0-60 a b:0.6.0", 1, None),
         ("0-15 a b:no-c, 16 a b", 1, None),
     ] {

@@ -8,7 +8,8 @@ use proptest::test_runner::RngSeed;
 use super::{Poll, Roster, at, response};
 
 const JUDGERS: [&str; 3] = ["a", "b", "c"];
-const FAULTS: &[&str] = &["", "", "no-c", "no-python", "no-sandbox", "no-service", "0.6.0", "no-c:0.6.0"];
+const FAULTS: &[&str] =
+    &["", "", "no-c", "no-python", "no-sandbox", "no-service", "0.6.0", "no-c:0.6.0", "no-data", "no-jobs"];
 /// The changes must have ended after this many seconds of the same conditions.
 const SETTLED_AFTER: usize = 60;
 
@@ -95,5 +96,29 @@ proptest! {
         let dead = Condition { fault: "", is_reached: [false; 2] };
         let active = active.map_or(&dead, |number| &last[number]);
         prop_assert!(!last.iter().any(|other| other.is_better_than(active)), "{:?}", cluster.stored);
+    }
+
+    #[test]
+    fn failing_jobs_cause_one_takeover_in_ten_minutes(
+        faults in vec(select(&["", "no-data", "no-jobs"][..]), JUDGERS.len()),
+        first_replica in 0..2_usize,
+        is_idle in any::<bool>(),
+    ) {
+        let mut cluster = Cluster { is_idle, ..Cluster::default() };
+        let mut changed_at = Vec::new();
+        while cluster.second < 700 {
+            // Only the active judger has jobs.
+            let conditions = JUDGERS.iter().zip(&faults).map(|(name, fault)| Condition {
+                fault: if cluster.stored.active() == Some(name) { fault } else { "" },
+                is_reached: [true; 2],
+            });
+            if cluster.poll(&conditions.collect::<Vec<_>>(), first_replica) > 0 {
+                changed_at.push(cluster.second);
+            }
+            cluster.second += if (60..540).contains(&cluster.second) { 60 } else { 2 };
+        }
+        let takeovers = &changed_at[1..];
+        prop_assert_eq!(takeovers.first().is_some_and(|second| *second < 20), !faults[0].is_empty());
+        prop_assert!(takeovers.windows(2).all(|pair| pair[1] - pair[0] >= 600), "{takeovers:?}");
     }
 }

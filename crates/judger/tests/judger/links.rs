@@ -1,0 +1,61 @@
+//! Test data and results that fail on their way between the service and the judger.
+
+use judge_relay_protocol::link::Link;
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+
+use crate::downloads::zip;
+use crate::harness::{JOBS, Rig, Sandbox, job_id, kinds_of, plain, until, with};
+use crate::typed;
+use crate::web::answer;
+
+fn judger() -> Rig {
+    Rig::new(Sandbox::Local, "plaintext", &["--download-allow", "loopback", "--slots", "1", "--isolation", "none"])
+}
+
+fn job_with_data(url: &str, data: &[u8]) -> Value {
+    let file = json!({"uploaded": {"url": url, "sha256": hex::encode(Sha256::digest(data))}});
+    with(typed::job("plaintext", "3", &[("", "3")]), "/data", file)
+}
+
+fn until_failing(rig: &Rig, link: Link, error: &str) {
+    until(|| rig.status().link_failures, |all| all.iter().any(|one| one.link == link && one.error.contains(error)));
+}
+
+#[test]
+fn jobs_wait_for_their_data_without_a_slot() {
+    let rig = judger();
+    let data = zip([("a", &b"1"[..])]);
+    let job = job_with_data(&rig.web.on("/data", |_| answer(404, "", b"page")), &data);
+    let waiting = [(); 16].map(|()| rig.submit(&job));
+    until_failing(&rig, Link::Downloads, "answers 404");
+    assert_eq!(rig.post(&job).word(), "424");
+    rig.expect(&plain(), "Accepted");
+    rig.web.file("/data", "page");
+    until_failing(&rig, Link::Downloads, "page of a proxy");
+    rig.web.file("/data", data);
+    assert_eq!(waiting.map(|job| kinds_of(&rig.result(job))), ["Accepted"; 16]);
+    assert_eq!(rig.status().link_failures, []);
+}
+
+#[test]
+fn no_job_waits_for_a_deleted_or_damaged_file() {
+    let rig = judger();
+    let deleted = rig.web.on("/deleted", |_| answer(404, "", br#"{"type": "urn:judge-relay:url-invalid"}"#));
+    rig.expect_message(&job_with_data(&deleted, b""), "SystemError", "404");
+    rig.expect_message(&job_with_data(&rig.web.file("/damaged", "x"), b"x"), "SystemError", "not a zip");
+}
+
+#[test]
+fn a_page_confirms_no_result() {
+    let rig = judger();
+    let id = job_id(1).to_string();
+    let finish = rig.web.file(&format!("/heng/finish/{id}/1"), "page");
+    let job = with(typed::job("plaintext", "3", &[("", "3")]), "/id", &*id);
+    let job = with(job, "/callbacks", json!({"update": rig.web.url("/update"), "finish": finish}));
+    assert_eq!(rig.signed("POST", JOBS, &job.to_string()).word(), "201");
+    until_failing(&rig, Link::Results, "not this service");
+    assert_eq!(rig.signed("DELETE", &format!("{JOBS}/{id}"), "").word(), "204");
+    let status = rig.status();
+    assert_eq!((status.undelivered, status.link_failures), (0, Vec::new()));
+}
