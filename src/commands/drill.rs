@@ -65,7 +65,7 @@ pub(super) struct RunOptions {
 }
 
 /// The end of `--help`.
-pub(super) const HELP: &str = "Each drill of `drill run` starts a private PostgreSQL and Redis, several replicas and a fake judge (`real-programs` and `standby`: the judger, with a local sandbox). It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the judge's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
+pub(super) const HELP: &str = "Each drill of `drill run` starts a private PostgreSQL and Redis, several replicas and a fake judge (`real-programs`, `standby` and `links`: the judger, with a local sandbox). It submits continuously with idempotency keys, retrying after a 503 or a timeout, and injects faults into the real processes. When all work is finished, an oracle checks every guarantee against the tables, the streams and the judge's records. A drill needs no configuration and leaves nothing behind, even after Ctrl-C.
 
 The fake judge repeats failed callbacks after 2 to 3.5 s, not after 40 to 70 s as heng-controller does. Retry delays and deadlines are also shorter than in production, so recovery is faster here.
 

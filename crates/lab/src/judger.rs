@@ -39,6 +39,16 @@ impl PrivateJudger {
     pub fn start_with(
         program: PathBuf,
         options: &[&str],
+        variables: Vec<(String, String)>,
+        logs: Option<&Path>,
+    ) -> anyhow::Result<PrivateJudger> {
+        PrivateJudger::start_command(program, &[&["judger"], options].concat(), variables, logs)
+    }
+
+    /// Like [`start_with`](Self::start_with), for any command that becomes a judger.
+    pub(crate) fn start_command(
+        program: PathBuf,
+        arguments: &[&str],
         mut variables: Vec<(String, String)>,
         logs: Option<&Path>,
     ) -> anyhow::Result<PrivateJudger> {
@@ -57,9 +67,9 @@ impl PrivateJudger {
         }
         variables.extend(own);
         let (spawner, log) = (SpawningThread::start("judger")?, logs.unwrap_or(directory.path()).join("judger.log"));
-        let (name, arguments) = ("the judger".to_owned(), [&["judger"], options].concat());
+        let name = "the judger".to_owned();
         let mut process =
-            Replica::of_command(name, Some(program), &arguments, variables, Arc::new(spawner), log.clone());
+            Replica::of_command(name, Some(program), arguments, variables, Arc::new(spawner), log.clone());
         process.start()?;
         Ok(PrivateJudger { process, address, log, _directory: directory })
     }

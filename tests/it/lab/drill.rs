@@ -83,6 +83,12 @@ fn real_programs_get_their_verdicts_once_while_the_judger_a_sandbox_and_a_replic
 #[test]
 fn a_standby_takes_over() {
     let (_, faults) = clean(&["standby", "--short", "--count", "20", "--duration", "10"]);
+    assert_eq!(faults.len(), 5);
+}
+
+#[test]
+fn failing_links_are_named_and_avoided() {
+    let (_, faults) = clean(&["links", "--short"]);
     assert_eq!(faults.len(), 6);
 }
 

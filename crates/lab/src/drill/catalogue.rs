@@ -45,6 +45,8 @@ pub(super) enum Kind {
     RealPrograms,
     /// Two judgers, of which the active one fails.
     Standby,
+    /// Each fault on each link of a judger.
+    Links,
     /// More requests than PostgreSQL can serve.
     Overload,
     /// Load, and actors that fail one after the other.
@@ -76,6 +78,7 @@ impl Drill {
         match self.kind {
             Kind::Scenarios(variants) => variants.iter().map(|variant| variant.name).collect(),
             Kind::Failover(store) => store.variants().map(|(name, _)| name).collect(),
+            Kind::Links => super::links::variants(),
             _ => Vec::new(),
         }
     }
@@ -246,6 +249,7 @@ pub const DRILLS: &[Drill] = &[
     super::cutover::DRILL,
     super::real_programs::DRILL,
     super::standby::DRILL,
+    super::links::DRILL,
     super::overload::DRILL,
     failover::POSTGRES,
     failover::REDIS,

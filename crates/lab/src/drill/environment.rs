@@ -27,7 +27,7 @@ const CONNECTIONS_OF_REPLICA: usize = 2 * oracle::CONNECTIONS_MAX;
 /// The drill's own, and PostgreSQL's reserve.
 const CONNECTIONS_BESIDE: usize = 20;
 /// A plan's own variables override these.
-const VARIABLES: [(&str, &str); 4] = [
+pub(super) const VARIABLES: [(&str, &str); 4] = [
     ("JUDGE_RELAY_RETRY_BASE_MS", "200"),
     ("JUDGE_RELAY_RETRY_MAX_MS", "2000"),
     // A buffered finish that Redis has lost is only missed at its attempt's deadline, by default after ten minutes.

@@ -252,6 +252,10 @@ pub struct Plan {
     pub submits_to_the_end: bool,
     /// What is sampled and checked during the run.
     pub measured: Measured,
+    /// Whether the script reads the status often enough itself.
+    pub reads_status: bool,
+    /// The executable of the replicas, if it is not this one.
+    pub program: Option<std::path::PathBuf>,
 }
 
 impl Plan {

@@ -3,14 +3,12 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::watch::{Receiver, Sender};
 use tokio::task::JoinSet;
 
 use crate::replica::is_ready;
@@ -29,8 +27,6 @@ struct Backend {
 pub(super) struct LoadBalancer {
     address: SocketAddr,
     backends: Arc<[Backend]>,
-    /// The id of the process whose connections are closed.
-    blocked: Sender<Option<u32>>,
     _tasks: JoinSet<()>,
 }
 
@@ -45,14 +41,8 @@ impl LoadBalancer {
         for number in 0..backends.len() {
             tasks.spawn(watch(Arc::clone(&backends), number, probe_ready_every));
         }
-        let blocked = Sender::new(None);
-        tasks.spawn(accept(listener, Arc::clone(&backends), blocked.subscribe()));
-        Ok(LoadBalancer { address, backends, blocked, _tasks: tasks })
-    }
-
-    /// Closes the open and the new connections of one process, as a firewall on its host would. `None` ends that.
-    pub(super) fn block(&self, process_id: Option<u32>) {
-        self.blocked.send_replace(process_id);
+        tasks.spawn(accept(listener, Arc::clone(&backends)));
+        Ok(LoadBalancer { address, backends, _tasks: tasks })
     }
 
     /// The address that it listens on.
@@ -81,50 +71,24 @@ async fn watch(backends: Arc<[Backend]>, number: usize, probe_ready_every: Durat
     }
 }
 
-async fn accept(listener: TcpListener, backends: Arc<[Backend]>, blocked: Receiver<Option<u32>>) {
+async fn accept(listener: TcpListener, backends: Arc<[Backend]>) {
     let mut connections = JoinSet::new();
     let mut turn = 0;
     loop {
         tokio::select! {
             accepted = listener.accept() => {
-                let Ok((client, peer)) = accepted else { continue };
+                let Ok((client, _)) = accepted else { continue };
                 let turns = (0..backends.len()).map(|further| (turn + further) % backends.len());
                 let next = turns.into_iter().find(|number| backends[*number].is_ready.load(Ordering::Relaxed));
                 // Without a ready replica the connection is closed at once, as by a Service without endpoints.
                 if let Some(next) = next {
                     turn = next + 1;
-                    connections.spawn(carry_unless_blocked(client, peer, backends[next].address, blocked.clone()));
+                    connections.spawn(carry(client, backends[next].address));
                 }
             }
             Some(_) = connections.join_next() => {}
         }
     }
-}
-
-async fn carry_unless_blocked(client: TcpStream, peer: SocketAddr, to: SocketAddr, mut blocked: Receiver<Option<u32>>) {
-    let mut carrying = std::pin::pin!(carry(client, to));
-    loop {
-        let process_id = *blocked.borrow_and_update();
-        if let Some(process_id) = process_id
-            && tokio::task::spawn_blocking(move || has_port(process_id, peer.port())).await.unwrap_or(false)
-        {
-            return;
-        }
-        tokio::select! {
-            () = &mut carrying => return,
-            Ok(()) = blocked.changed() => {}
-        }
-    }
-}
-
-/// Whether the process has a TCP socket with this local port. See proc_net(5).
-fn has_port(process_id: u32, port: u16) -> bool {
-    let table = std::fs::read_to_string("/proc/net/tcp").unwrap_or_default();
-    let rows = table.lines().map(|row| row.split_whitespace().collect::<Vec<_>>());
-    let with_port = rows.filter(|row| row.get(1).is_some_and(|local| local.ends_with(&format!(":{port:04X}"))));
-    let sockets: Vec<PathBuf> = with_port.filter_map(|row| Some(format!("socket:[{}]", row.get(9)?).into())).collect();
-    let mut descriptors = std::fs::read_dir(format!("/proc/{process_id}/fd")).into_iter().flatten().flatten();
-    descriptors.any(|descriptor| descriptor.path().read_link().is_ok_and(|target| sockets.contains(&target)))
 }
 
 async fn carry(mut client: TcpStream, address: SocketAddr) {

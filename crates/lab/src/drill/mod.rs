@@ -15,6 +15,7 @@ mod fault;
 mod feed_reader;
 mod html;
 mod inject;
+mod links;
 pub(crate) mod load_balancer;
 mod meter;
 pub mod oracle;
@@ -143,6 +144,7 @@ fn run_kind<'a>(kind: Kind, parameters: &'a DrillParameters<'a>) -> LocalBoxFutu
         Kind::Cutover => Box::pin(cutover::run(parameters)),
         Kind::RealPrograms => Box::pin(real_programs::run(parameters)),
         Kind::Standby => Box::pin(standby::run(parameters)),
+        Kind::Links => Box::pin(links::run(parameters)),
         Kind::Overload => Box::pin(overload::run(parameters)),
         Kind::OwnEvents => Box::pin(own_events::run(parameters)),
         Kind::Scenarios(variants) => Box::pin(scenarios::run(variants, parameters)),

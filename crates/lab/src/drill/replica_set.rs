@@ -65,7 +65,15 @@ impl ReplicaSet {
         let replica = |(number, address): (usize, &SocketAddr)| {
             let Urls { database, redis, controller } = urls(number);
             let variables = variables_for(&database, &redis, &controller, address.port());
-            let mut replica = Replica::new(number, variables, Arc::clone(&spawner), logs[number].clone());
+            let name = format!("replica {}", number + 1);
+            let mut replica = Replica::of_command(
+                name,
+                plan.program.clone(),
+                &["serve"],
+                variables,
+                Arc::clone(&spawner),
+                logs[number].clone(),
+            );
             replica.set("HOSTNAME", Some(ReplicaSet::hostname(number)));
             Mutex::new(replica)
         };

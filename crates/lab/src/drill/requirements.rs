@@ -32,7 +32,7 @@ impl Drill {
                 missing.extend(missing_program("mariadbd", "mariadb-server-core"));
                 missing.extend(webhooks::python().err().map(|error| error.to_string()));
             }
-            Kind::RealPrograms | Kind::Standby => {
+            Kind::RealPrograms | Kind::Standby | Kind::Links => {
                 missing.extend(missing_program("gcc", "gcc"));
                 missing.extend(missing_program("python3", "python3"));
                 missing.extend(super::real_programs::check_sandbox().err().map(|error| error.to_string()));

@@ -23,9 +23,9 @@ use crate::tcp_proxy::TcpProxy;
 pub(super) const DRILL: Drill = Drill {
     name: "standby",
     boundary: "the change of judgers",
-    what: "Of two judgers, the active one is killed, frozen and thawed, cut off from one replica, cut off from \
-           BASE_URL, restarted beside a standby without Python, and stopped. Verdicts must pause for under 20 s \
-           (restart: 30 s, stop: 5 s), and no submission may lose an attempt.",
+    what: "Of two judgers, the active one is killed, frozen and thawed, cut off from one replica, restarted beside a \
+           standby without Python, and stopped. Verdicts must pause for under 20 s (restart: 30 s, stop: 5 s), and no \
+           submission may lose an attempt.",
     size: Size { count: 240, replicas: 2, seconds: 60.0 },
     dies_at_points: false,
     kind: Kind::Standby,
@@ -37,7 +37,8 @@ const CUT_FOR: Duration = Duration::from_secs(10);
 const LONG_CASES: usize = 500;
 const LANGUAGES: &str = "JUDGER_ONLY_LANGUAGES";
 const ALL_LANGUAGES: &str = "plaintext,python";
-const HAS_STANDBY: &str = "exists (select from controller_reports, jsonb_array_elements(roster -> 'standbys') standby
+pub(super) const HAS_STANDBY: &str =
+    "exists (select from controller_reports, jsonb_array_elements(roster -> 'standbys') standby
                            where (standby ->> 'ready_at')::timestamptz > clock_timestamp() - interval '2 s')";
 
 pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<DrillReport> {
@@ -68,16 +69,15 @@ pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<Dril
         stages.kill(&mut first).await?;
         stages.freeze(&second).await?;
         stages.cut_off(&to_first).await?;
-        stages.block_callbacks(&first).await?;
-        stages.restart_beside_lacking(&mut second, &mut first).await?;
-        stages.stop(&mut second).await?;
+        stages.restart_beside_lacking(&mut first, &mut second).await?;
+        stages.stop(&mut first).await?;
         has_ended.set(true);
         anyhow::Ok(())
     };
     let body = json!({ "problem_id": "sum", "user_id": "steady", "request": ONE_LINE.request(1) });
     let templates = [Submission { key: String::new(), body }];
     tokio::try_join!(faults, stages.client.submit_all(&templates, parameters, || !has_ended.get()))?;
-    first.check_running()?;
+    second.check_running()?;
     stages.examine().await
 }
 
@@ -154,18 +154,6 @@ impl Stages<'_> {
         let attempts = format!("{attempts} and close_reason is distinct from 'door'");
         self.record.at_most("changes of judgers while one replica was cut off", self.number(&attempts).await?, 0.0);
         to_active.restore();
-        self.end(stage, 20.0).await
-    }
-
-    async fn block_callbacks(&self, active: &PrivateJudger) -> anyhow::Result<()> {
-        let stage = self.begin("the active judger cannot reach BASE_URL").await?;
-        let load_balancer = &self.environment.replicas.load_balancer;
-        load_balancer.block(active.process_id());
-        self.until_runs(&stage.long, 2).await?;
-        if !self.parameters.is_short {
-            self.until_standby_is_unready("cannot reach the service").await?;
-        }
-        load_balancer.block(None);
         self.end(stage, 20.0).await
     }
 

@@ -36,7 +36,7 @@ impl StatusReader {
         let clients = urls.into_iter().map(|url| Client::new(vec![url])).collect();
         let shared = Rc::new(Shared { clients, broken: plan.broken_parts(), false_blame: RefCell::default() });
         let mut task = JoinSet::new();
-        if plan.measured == Measured::Nothing {
+        if plan.measured == Measured::Nothing && !plan.reads_status {
             task.spawn_local(Rc::clone(&shared).read_in_turn());
         }
         StatusReader { shared, _task: task }

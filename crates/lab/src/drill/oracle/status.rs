@@ -49,8 +49,9 @@ const BLAME: [(Part, &[&str]); 3] = [
     ),
 ];
 /// These report that something is late or restarts, as it may be in any drill on a busy machine.
-const PASSING: [&str; 13] = [
+const PASSING: [&str; 14] = [
     "callbacks_blocked",
+    "link_failing",
     "postgres_slow",
     "controller_silent",
     "nothing_starts",

@@ -1,0 +1,118 @@
+//! Situations that look like a failing link, and must cause neither an alarm about the judge nor a takeover.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use judge_relay_protocol::link::NOT_STORED;
+use serde_json::json;
+
+use super::RECOVERY_SECONDS;
+use super::installation::{CORRECT, Installation, SLOTS};
+use super::proxy::Action;
+use super::table::{Fault, Link};
+use crate::programs::ONE_LINE;
+
+/// Longer than the service needs to report a stall or to replace a judger.
+const SECONDS: usize = 40;
+const LOOK_EVERY: Duration = Duration::from_secs(2);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Harmless {
+    LongCases,
+    SlowDownload,
+    BrokenChecker,
+    PausedLane,
+    /// Large results get the service's own 503, as when it has no memory for their bodies.
+    BusyService,
+    PostgresRestart,
+}
+
+pub(super) const HARMLESS: [(&str, Harmless); 6] = [
+    ("long-cases", Harmless::LongCases),
+    ("slow-download", Harmless::SlowDownload),
+    ("broken-checker", Harmless::BrokenChecker),
+    ("paused-lane", Harmless::PausedLane),
+    ("busy-service", Harmless::BusyService),
+    ("postgres-restart", Harmless::PostgresRestart),
+];
+
+pub(super) async fn run(harmless: Harmless, installation: &mut Installation<'_>) -> anyhow::Result<()> {
+    installation.start_standby().await?;
+    let installation = &*installation;
+    let active = installation.active().await?;
+    begin(harmless, installation).await?;
+    let mut alarms = BTreeSet::new();
+    let began = Instant::now();
+    while began.elapsed() < Duration::from_secs(SECONDS as u64) {
+        if harmless == Harmless::BusyService {
+            installation.submit_small(CORRECT).await?;
+        }
+        // The status may be missing just after a restart of PostgreSQL.
+        alarms.extend(installation.urgent_notices().await.unwrap_or_default());
+        tokio::time::sleep(LOOK_EVERY).await;
+    }
+    if let Some(alarm) = alarms.iter().find(|alarm| !harmless.explains(alarm)) {
+        installation.record.violation(format!("a false alarm: {alarm}"));
+    }
+    end(installation).await?;
+    let lasting = (harmless == Harmless::BrokenChecker).then_some("checker_failing");
+    installation.within("all verdicts", RECOVERY_SECONDS, async || installation.check_settled(lasting).await).await;
+    installation.record.at_most("takeovers", f64::from(installation.active().await? != active), 0.0);
+    Ok(())
+}
+
+impl Harmless {
+    fn explains(self, alarm: &str) -> bool {
+        match self {
+            Harmless::BrokenChecker => alarm.starts_with("checker_failing"),
+            Harmless::PostgresRestart => ["postgres_", "no_replica"].iter().any(|code| alarm.starts_with(code)),
+            _ => false,
+        }
+    }
+}
+
+async fn begin(harmless: Harmless, installation: &Installation<'_>) -> anyhow::Result<()> {
+    let fill_slots = async |seconds: usize| {
+        for _ in 0..SLOTS {
+            installation.submit_small(&format!("import time; time.sleep({seconds}); {CORRECT}")).await?;
+        }
+        installation.submit_small(CORRECT).await.map(drop)
+    };
+    let submit_large = async |link, action| {
+        installation.inject(Fault { link, action, is_large_only: true })?;
+        installation.submit(installation.prepare_large().await?).await.map(drop)
+    };
+    let environment = &installation.environment;
+    match harmless {
+        Harmless::LongCases => fill_slots(SECONDS).await,
+        Harmless::SlowDownload => submit_large(Link::Data, Action::Trickle { seconds: SECONDS }).await,
+        Harmless::BusyService => submit_large(Link::Callbacks, Action::Respond { status: 503, body: NOT_STORED }).await,
+        Harmless::BrokenChecker => {
+            let mut request = ONE_LINE.request(1);
+            let judge = &mut request["judge"];
+            judge["type"] = json!("special");
+            judge["spj"] = judge["user"].clone();
+            judge["spj"]["source"]["content"] = json!("import os; os.abort()");
+            installation.submit(json!({ "problem_id": "broken", "request": request })).await.map(drop)
+        }
+        Harmless::PausedLane => {
+            environment.database.ask("update lanes set paused = true").await?;
+            fill_slots(0).await
+        }
+        Harmless::PostgresRestart => {
+            fill_slots(3).await?;
+            environment.with_postgres(|postgres| Ok(postgres.stop()?)).await?;
+            tokio::time::sleep(Duration::from_secs(SECONDS as u64)).await;
+            environment.with_postgres(|postgres| Ok(postgres.start_again()?)).await
+        }
+    }
+}
+
+async fn end(installation: &Installation<'_>) -> anyhow::Result<()> {
+    let database = &installation.environment.database;
+    database.ask("update lanes set paused = false, updated_at = clock_timestamp() where paused").await?;
+    for id in database.ask("select id from submissions where problem_id = 'broken'").await? {
+        installation.client.send(&format!("/v1/admin/submissions/{id}:cancel"), None, &json!({}), 200).await?;
+    }
+    installation.repair()
+}

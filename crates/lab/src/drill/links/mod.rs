@@ -1,0 +1,145 @@
+//! The drill `links`: each link of a judger fails in each way, first without a standby and then beside one. Every cell
+//! of that table has an installation of its own, and must meet the same rule.
+
+mod harmless;
+mod installation;
+mod proxy;
+mod table;
+
+use std::time::Duration;
+
+use anyhow::ensure;
+use futures_util::{StreamExt, stream};
+use judge_relay_fake_controller::Random;
+use tokio::sync::Mutex;
+
+use self::installation::{CORRECT, Installation};
+use self::table::{CELLS, Cell, Fault, Situation};
+use super::catalogue::{Drill, Kind, Size};
+use super::report::DrillReport;
+use super::run::DrillParameters;
+use super::speed;
+
+pub(super) const DRILL: Drill = Drill {
+    name: "links",
+    boundary: "the links between the service, the judger, its sandbox and its disk",
+    what: "Each link fails in each way. Without a standby, the status must name the link within 60 s; with one, \
+           verdicts must go on within 20 or 45 s. Within 90 s of the repair, all must be judged. With --short, the \
+           seed chooses three cells.",
+    size: Size { count: 12, replicas: 1, seconds: 60.0 },
+    dies_at_points: false,
+    kind: Kind::Links,
+};
+
+const NOTICE_SECONDS: f64 = 60.0;
+const RECOVERY_SECONDS: f64 = 90.0;
+const SHORT_CELLS: usize = 3;
+/// A cell mostly waits.
+const CELLS_AT_ONCE: usize = 8;
+/// The service lets a standby take over once it has been unchanged for this long.
+const STANDBY_SETTLES: Duration = Duration::from_secs(10);
+
+/// The names of the rows, and of the cells.
+pub(super) fn variants() -> Vec<&'static str> {
+    let mut names: Vec<&str> = CELLS.iter().map(|cell| cell.row).collect();
+    names.dedup();
+    names.extend(CELLS.iter().map(|cell| &*cell.name));
+    names
+}
+
+fn chosen(parameters: &DrillParameters<'_>) -> Vec<&'static Cell> {
+    let mut cells: Vec<&Cell> = CELLS.iter().collect();
+    if let Some(variant) = parameters.variant {
+        cells.retain(|cell| cell.row == variant || cell.name == variant);
+    } else if parameters.is_short {
+        cells.retain(|cell| matches!(cell.situation, Situation::Fault(_)));
+        Random::new(parameters.seed).shuffle(&mut cells);
+        cells.truncate(SHORT_CELLS);
+    }
+    cells
+}
+
+pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<DrillReport> {
+    // A start takes much processor time, which would distort the times of the other cells.
+    let starting = Mutex::new(());
+    let measure = async |cell: &'static Cell| {
+        let say = |text: &str| (parameters.say)(&format!("{}: {text}", cell.name));
+        let parameters = DrillParameters { logs: &parameters.logs.join(&cell.name), say: &say, ..*parameters };
+        let report =
+            speed::measure(&parameters, async |parameters| Box::pin(run_cell(cell, parameters, &starting)).await).await;
+        say(&if report.violations.is_empty() { "clean".to_owned() } else { report.violations.join("; ") });
+        (&cell.name, report)
+    };
+    let running = stream::iter(chosen(parameters)).map(measure).buffer_unordered(CELLS_AT_ONCE);
+    let mut reports: Vec<_> = running.collect().await;
+    reports.sort_by_key(|(name, _)| *name);
+    let mut total = DrillReport::default();
+    for (name, report) in reports {
+        total.add_variant(name, report);
+    }
+    Ok(total)
+}
+
+async fn run_cell(cell: &Cell, parameters: &DrillParameters<'_>, starting: &Mutex<()>) -> anyhow::Result<DrillReport> {
+    let turn = starting.lock().await;
+    let mut installation = Installation::start(parameters).await?;
+    drop(turn);
+    match cell.situation {
+        Situation::Harmless(harmless) => harmless::run(harmless, &mut installation).await?,
+        Situation::Fault(fault) => {
+            without_standby(fault, &installation).await?;
+            installation.start_standby().await?;
+            tokio::time::sleep(STANDBY_SETTLES).await;
+            with_standby(fault, &installation).await?;
+        }
+    }
+    installation.examine().await
+}
+
+async fn without_standby(fault: Fault, installation: &Installation<'_>) -> anyhow::Result<()> {
+    begin(fault, installation, "without a standby").await?;
+    let is_named = async || {
+        let urgent = installation.urgent_notices().await?;
+        let names_link = |notice: &String| fault.link.phrases().iter().any(|phrase| notice.contains(phrase));
+        ensure!(urgent.iter().any(names_link), "the urgent notices are {urgent:?}");
+        Ok(())
+    };
+    under_load(installation, installation.within("notice", NOTICE_SECONDS, is_named)).await?;
+    recover(installation, "recovery").await
+}
+
+async fn with_standby(fault: Fault, installation: &Installation<'_>) -> anyhow::Result<()> {
+    let first = installation.active().await?;
+    let large = begin(fault, installation, "beside a standby").await?;
+    let is_judged = async || {
+        ensure!(installation.active().await? != first, "the standby has not taken over");
+        ensure!(installation.count(&format!("id = '{large}' and state = 'judged'")).await? > 0.0, "no verdict");
+        Ok(())
+    };
+    under_load(installation, installation.within("takeover", fault.takeover_seconds(), is_judged)).await?;
+    recover(installation, "recovery after the takeover").await
+}
+
+/// Returns the id of a submission that meets the fault.
+async fn begin(fault: Fault, installation: &Installation<'_>, what: &str) -> anyhow::Result<String> {
+    let large = installation.prepare_large().await?;
+    installation.record.fault(what).await?;
+    installation.inject(fault)?;
+    installation.submit(large).await
+}
+
+/// Small submissions arrive meanwhile. Their verdicts must not hide a fault that spares them.
+async fn under_load(installation: &Installation<'_>, wait: impl Future<Output = ()>) -> anyhow::Result<()> {
+    let Size { count, seconds, .. } = installation.parameters.size;
+    let mut wait = std::pin::pin!(wait);
+    while tokio::time::timeout(Duration::from_secs_f64(seconds / count as f64), &mut wait).await.is_err() {
+        installation.submit_small(CORRECT).await?;
+    }
+    Ok(())
+}
+
+async fn recover(installation: &Installation<'_>, what: &str) -> anyhow::Result<()> {
+    installation.repair()?;
+    installation.within(what, RECOVERY_SECONDS, async || installation.check_settled(None).await).await;
+    Ok(())
+}
