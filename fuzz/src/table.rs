@@ -1,5 +1,7 @@
 //! The properties of the reader of exported tables.
 
+use std::collections::BTreeMap;
+
 use judge_relay_tabular::{Column, Quotes, Reader, Row, Sheet, StatusCodes, TableOptions};
 
 const COLUMNS: &[Column] = &[Column::required("id", &[]), Column::optional("name", &[]), Column::optional("at", &[])];
@@ -7,6 +9,7 @@ const COLUMNS: &[Column] = &[Column::required("id", &[]), Column::optional("name
 /// Any file ends without a panic, its lines ascend, and its rows survive a file of refused rows.
 pub fn table(data: &[u8]) {
     sheet(data);
+    untrimmed(data);
     let (time_zone, status_codes) = ("Europe/Berlin".parse().ok(), Some(StatusCodes::Leverage));
     let options = TableOptions { time_zone, status_codes, ..TableOptions::default() };
     let Ok(mut reader) = Reader::new(data, COLUMNS, &options) else { return };
@@ -17,6 +20,7 @@ pub fn table(data: &[u8]) {
         let Some(value) = row.get(column) else { continue };
         assert!(row.id(column).ok().is_none_or(|id| id == Some(value)));
         assert!(row.number(column, &["ms"]).ok().flatten().is_none_or(|number| number >= 0.0));
+        assert!(row.decimal(column, Some(1e4)).is_none_or(f64::is_finite));
         assert!(options.time(value).ok().is_none_or(|at| at.timestamp() > 0));
         assert!(options.status(value).err().is_none_or(|message| !message.contains('\n')));
     }
@@ -27,6 +31,19 @@ pub fn table(data: &[u8]) {
     // Nested JSON loses its line breaks.
     let values = |row: &Row| ["id", "name", "at"].map(|name| row.get(name).map(|text| text.replace(['\r', '\n'], " ")));
     assert_eq!(rows.iter().map(values).collect::<Vec<_>>(), again.iter().map(values).collect::<Vec<_>>(), "{file}");
+}
+
+/// An untrimmed column has at least the text that it would have if it were trimmed.
+fn untrimmed(data: &[u8]) {
+    const UNTRIMMED: &[Column] = &[COLUMNS[0], COLUMNS[1].untrimmed(), COLUMNS[2]];
+    let names = |columns: &'static [Column]| -> BTreeMap<u64, String> {
+        let Ok(reader) = Reader::new(data, columns, &TableOptions::default()) else { return BTreeMap::new() };
+        reader.flatten().map(|row| (row.line, row.get("name").unwrap_or_default().to_owned())).collect()
+    };
+    let trimmed = names(COLUMNS);
+    for (line, whole) in names(UNTRIMMED) {
+        assert!(trimmed.get(&line).is_none_or(|name| whole.contains(name.as_str())), "{whole:?}");
+    }
 }
 
 /// A sheet is a rectangle, whose lines ascend.
