@@ -20,15 +20,16 @@ pub struct Signs {
 }
 
 impl Signs {
-    pub fn search(&mut self, source: &str) {
-        let has = |text| programs::code_lines(source).any(|line| line.contains(text));
+    pub fn search(&mut self, language: &str, source: &str) {
+        let lines = programs::code_lines(language, source);
+        let has = |text| lines.iter().any(|line| line.contains(text));
         self.quitp |= has("quitp(") || has("(_points,");
         self.pc |= has("_pc(") || has("\"score(");
         // The usual validate.h defines this function, whether the validator calls it or not.
         let definition = "void accept_with_score(";
-        let is_call = |line: &str| line.contains("accept_with_score(") && !line.contains(definition);
+        let is_call = |line: &String| line.contains("accept_with_score(") && !line.contains(definition);
         let names_file = has("score_multiplier.txt") || (has("score.txt") && !has(definition));
-        self.score_file |= programs::code_lines(source).any(is_call) || names_file;
+        self.score_file |= lines.iter().any(is_call) || names_file;
     }
 }
 

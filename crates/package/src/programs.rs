@@ -7,6 +7,7 @@ use std::path::Path;
 
 use judge_relay_protocol::languages::{BUILT_IN_LANGUAGES, PackageSupport, language_of_extension, supports};
 use judge_relay_protocol::problem::{FileHash, Program};
+use judge_relay_protocol::tokenizer;
 use serde_json::Value;
 
 use crate::checker_points::Signs;
@@ -67,20 +68,21 @@ impl Source {
     }
 }
 
-/// The lines that do not look like comments.
-pub fn code_lines(source: &str) -> impl Iterator<Item = &str> {
-    source.lines().filter(|line| !line.trim_start().starts_with(['/', '*', '#']))
+/// The lines without their comments and docstrings, and without the directives of C.
+pub fn code_lines(language: &str, source: &str) -> Vec<String> {
+    let code = tokenizer::rewrite(language, source, |literal| if literal.is_text_block() { " " } else { literal.text });
+    code.lines().filter(|line| directive(line).is_empty()).map(str::to_owned).collect()
 }
 
 /// The options with which the source runs, or why it cannot. ICPC packages expect newer standards than heng's defaults.
 pub fn options_for(tree: &Tree, path: &str, language: &str, source: &str) -> Result<Options, &'static str> {
     let class = split_extension(split_folder(path).1).0;
-    let is_word = |c: char| c.is_ascii_alphanumeric() || c == '_';
-    let words = || source.split(|c| !is_word(c)).filter(|word| !word.is_empty());
+    let declares_class =
+        || class.is_ascii() && tokenizer::code(language, source).windows(2).any(|pair| pair == ["class", class]);
     let option = match language {
         _ if source.contains('\0') => return Err("it is not a text file"),
         "python" if source.lines().next().is_some_and(|line| line.contains("python2")) => return Err("it is Python 2"),
-        "java" if words().zip(words().skip(1)).any(|pair| pair == ("class", class)) => Some(("className", class)),
+        "java" if declares_class() => Some(("className", class)),
         "c" if tree.is_icpc_package() => Some(("version", "gnu17")),
         "cpp" if tree.is_icpc_package() => Some(("version", "gnu++20")),
         "rust" if tree.is_icpc_package() => Some(("edition", "2021")),
@@ -115,7 +117,7 @@ pub fn jury_program(
     let source = if matches!(language, "c" | "cpp") {
         as_stored(paster.paste(&found)?, context)
     } else {
-        paster.read(&found)?
+        paster.read(&found, language)?
     };
     let mut options = match options_for(tree, &found, language, &source) {
         Ok(options) => options,
@@ -165,7 +167,7 @@ impl Paster<'_> {
         file.to_str().filter(|_| file.is_file()).map(str::to_owned)
     }
 
-    fn read(&mut self, path: &str) -> Result<String, Error> {
+    fn read(&mut self, path: &str, language: &str) -> Result<String, Error> {
         let text = if self.is_on_disk {
             let mut bytes = Vec::new();
             let read = File::open(path).and_then(|file| file.take(SOURCE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes));
@@ -177,7 +179,7 @@ impl Paster<'_> {
             text
         };
         if split_folder(path).1 != "testlib.h" && !text.contains(TESTLIB_GUARD) {
-            self.signs.search(&text);
+            self.signs.search(language, &text);
         }
         self.seen.insert(path.to_owned());
         if self.bytes > SOURCE_BYTES_MAX || self.seen.len() > HEADERS_MAX {
@@ -192,8 +194,13 @@ impl Paster<'_> {
     fn paste(&mut self, path: &str) -> Result<String, Error> {
         let mut pasted = line_markers::marker(path, 1);
         let mut has_header = false;
-        for (number, line) in (1..).zip(text::with_line_feeds(&self.read(path)?).lines()) {
-            let directive = directive(line);
+        let source = self.read(path, "cpp")?;
+        let source = text::with_line_feeds(&source);
+        let code = tokenizer::rewrite("cpp", &source, |literal| literal.text);
+        let mut code = code.lines();
+        for (number, line) in (1..).zip(source.lines()) {
+            let is_directive = code.next().is_some_and(|code| !directive(code).is_empty());
+            let directive = if is_directive { directive(line) } else { "" };
             // The compiler skips the markers in a branch that it does not take.
             let ends_branch = directive.starts_with("el") || directive.starts_with("endif");
             let mut needs_marker = has_header && ends_branch && !line.ends_with('\\');
@@ -223,11 +230,11 @@ impl Paster<'_> {
 }
 
 /// What follows the `#` of a line in C; empty for other lines.
-pub fn directive(line: &str) -> &str {
+fn directive(line: &str) -> &str {
     line.trim_start().strip_prefix('#').unwrap_or_default().trim_start()
 }
 
-pub fn local_header(directive: &str) -> Option<&str> {
+fn local_header(directive: &str) -> Option<&str> {
     let operand = directive.strip_prefix("include")?.trim_start();
     if operand.starts_with("<testlib.h>") {
         return Some("testlib.h");

@@ -102,7 +102,7 @@ fn start(texts: &Texts) -> Option<String> {
         stem_of(path) == "__init__" || words.any(|word| word == stem_of(path))
     };
     let rules: [&dyn Fn(&str) -> bool; 4] = [
-        &|path| is_compiled(path) && defines_main(&texts[path]),
+        &|path| is_compiled(path) && defines_main(path, &texts[path]),
         &is_named_main,
         &|path| stem_of(path).eq_ignore_ascii_case(USUAL_NAME),
         &|path| !is_named_by_other(path),

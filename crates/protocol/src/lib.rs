@@ -43,6 +43,7 @@ pub mod problem;
 pub mod random;
 pub mod states;
 pub mod token;
+pub mod tokenizer;
 
 use std::fmt;
 use std::str::FromStr;

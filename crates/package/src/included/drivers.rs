@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use judge_relay_protocol::languages::{PackageSupport, extension_of, supports};
 use judge_relay_protocol::problem::included::BYTES_MAX;
 use judge_relay_protocol::problem::{Definition, Included, Label};
+use judge_relay_protocol::tokenizer;
+use judge_relay_protocol::tokenizer::imports::c_includes;
 
 use super::Files;
 use crate::tree::{Tree, split_folder, stem_of};
@@ -62,11 +64,10 @@ pub fn warning_of_untried(definition: &Definition) -> Option<String> {
 
 /// A source that another file includes is not compiled by itself.
 fn in_c(mut compiled: Vec<String>, texts: &Texts, submission: &str) -> Result<Included<String>, Error> {
-    let directives = texts.values().flat_map(|text| text.lines()).map(programs::directive);
-    let pasted: BTreeSet<&str> =
-        directives.filter_map(programs::local_header).map(|path| split_folder(path).1).collect();
+    let includes: Vec<String> = texts.values().flat_map(|text| c_includes(text)).collect();
+    let pasted: BTreeSet<&str> = includes.iter().map(|path| split_folder(path).1).collect();
     compiled.retain(|name| !pasted.contains(split_folder(name).1));
-    let driver = only(compiled.iter().filter(|name| defines_main(&texts[*name])))?.cloned();
+    let driver = only(compiled.iter().filter(|name| defines_main(name, &texts[*name])))?.cloned();
     let includes_submission = !compiled.is_empty() && pasted.contains(submission);
     Ok(Included { compiled, includes_submission, driver, ..Included::default() })
 }
@@ -78,7 +79,7 @@ fn in_java(
     submission: &str,
     warnings: &mut Vec<String>,
 ) -> Result<Included<String>, Error> {
-    let with_main = || compiled.iter().filter(|name| defines_main(&texts[*name]));
+    let with_main = || compiled.iter().filter(|name| defines_main(name, &texts[*name]));
     let file = match only(compiled.iter().filter(|name| is_named_main(name)))? {
         Some(main) => Some(main),
         None => only(with_main().filter(|name| is_named_driver(name) || texts[*name].contains(submission)))?,
@@ -86,12 +87,9 @@ fn in_java(
     if let Some(name) = with_main().next().filter(|_| file.is_none()) {
         warnings.push(format!("{name} has a method main, which is not started; to make it the driver, name it Main"));
     }
-    let driver = file.map(|name| {
-        let package = texts[name].lines().find_map(|line| line.trim().strip_prefix("package ")?.split_once(';'));
-        match package {
-            Some((package, _)) => format!("{}.{}", package.trim(), stem_of(name)),
-            None => stem_of(name).to_owned(),
-        }
+    let driver = file.map(|name| match tokenizer::code("java", &texts[name]).split(|token| *token == ";").next() {
+        Some(["package", package @ ..]) => format!("{}.{}", package.concat(), stem_of(name)),
+        _ => stem_of(name).to_owned(),
     });
     Ok(Included { compiled, driver, ..Included::default() })
 }
@@ -138,8 +136,9 @@ fn is_named_driver(path: &str) -> bool {
     matches!(stem_of(path).to_lowercase().as_str(), "driver" | "grader")
 }
 
-pub fn defines_main(text: &str) -> bool {
-    programs::code_lines(text).any(|line| {
+pub fn defines_main(path: &str, text: &str) -> bool {
+    let code = tokenizer::rewrite(programs::language_of(path).unwrap_or_default(), text, |_| " ");
+    code.lines().filter(|line| !line.trim_start().starts_with('#')).any(|line| {
         line.match_indices("main").any(|(at, word)| {
             let result_type = line[..at].split_whitespace().next_back();
             matches!(result_type, None | Some("int" | "int32_t" | "signed" | "auto" | "void"))

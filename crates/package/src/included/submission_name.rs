@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use judge_relay_protocol::languages::extension_of;
 use judge_relay_protocol::problem::included::BYTES_MAX;
+use judge_relay_protocol::tokenizer;
+use judge_relay_protocol::tokenizer::imports::python_modules;
 
 use super::{Files, drivers};
 use crate::tree::{Tree, stem_of};
-use crate::{Error, programs, refuse, solutions};
+use crate::{Error, refuse, solutions};
 
 /// The name of the jury's file that the driver loads, without extension. `None` stands for the usual name.
 pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<&'a str>, Error> {
@@ -24,11 +26,12 @@ pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<
         text += &tree.text(path, BYTES_MAX as usize)?;
         text.push('\n');
     }
-    let lines = || programs::code_lines(&text);
-    let strings = lines().flat_map(|line| quoted(line, language));
-    let mut loaded: BTreeSet<&str> = lines().flat_map(imported).chain(strings).collect();
+    let modules = if language == "javascript" { Vec::new() } else { python_modules(&text) };
+    let strings = tokenizer::strings(language, &text);
+    let mut loaded: BTreeSet<&str> = strings.iter().map(|string| stem_of(string)).collect();
+    loaded.extend(modules.iter().map(String::as_str));
     let usual_file = format!("{}{extension}", drivers::USUAL_NAME);
-    if loaded.contains(drivers::USUAL_NAME) || lines().any(|line| line.contains(&usual_file)) {
+    if loaded.contains(drivers::USUAL_NAME) || strings.iter().any(|string| string.contains(&usual_file)) {
         return Ok(None);
     }
     for (name, _) in scripts() {
@@ -48,24 +51,4 @@ pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<
         );
     }
     Ok(candidates.first().copied())
-}
-
-/// The modules that a line of Python imports.
-fn imported(line: &str) -> Vec<&str> {
-    let mut modules = Vec::new();
-    for statement in line.split([';', ':', '#']) {
-        match statement.trim_start().split_once(char::is_whitespace) {
-            Some(("from", rest)) => modules.extend(rest.split_whitespace().next()),
-            Some(("import", list)) => modules.extend(list.split(',').filter_map(|item| item.split_whitespace().next())),
-            _ => {}
-        }
-    }
-    modules
-}
-
-/// The files that the strings of a line may name, as in `require("./triple.js")`.
-fn quoted<'a>(line: &'a str, language: &str) -> impl Iterator<Item = &'a str> + use<'a> {
-    // In Python, backquotes only mark a word of a docstring.
-    let quotes: &[char] = if language == "javascript" { &['"', '\'', '`'] } else { &['"', '\''] };
-    line.split(quotes).skip(1).map(stem_of)
 }
