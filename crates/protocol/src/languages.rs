@@ -73,7 +73,7 @@ pub const BUILT_IN_LANGUAGES: &[BuiltInLanguage] = &[
         name: "javascript",
         aliases: &["js", "node", "nodejs"],
         extension: "js",
-        other_extensions: &[],
+        other_extensions: &["cjs", "mjs"],
         is_optional: true,
         in_packages: PackageSupport::Drivers,
     },

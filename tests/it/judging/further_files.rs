@@ -69,7 +69,7 @@ async fn bad_files_are_refused(site: &TestApp<Processes>) {
     let many = Value::from_iter((0..100).map(|number| (number.to_string(), "")));
     for (field, value, path, rule) in [
         ("language", json!("rust"), "$.language", ""),
-        ("source_path", json!("a b.py"), "$.source_path", "only ASCII"),
+        ("source_path", json!("-a.py"), "$.source_path", "like an option"),
         ("files", json!({"conftest.py": ""}), "$.files", "conftest.py"),
         ("files", json!({"a": "x".repeat((256 << 10) + 1 - MAIN.len())}), "$.files", "256 KiB"),
         ("files", many, "$.files", "100 files"),
@@ -89,9 +89,9 @@ async fn bad_files_are_refused(site: &TestApp<Processes>) {
 async fn the_commands_take_paths(site: &TestApp<Processes>) {
     let folder = tempfile::tempdir().unwrap();
     fs::create_dir_all(folder.path().join("task/lib")).unwrap();
-    fs::write(folder.path().join("task/main.py"), MAIN).unwrap();
+    fs::write(folder.path().join("task/Übung 1.py"), MAIN).unwrap();
     fs::write(folder.path().join("task/lib/util.py"), UTIL).unwrap();
-    let files = ["task/main.py", "./task/lib/../lib/util.py", "task/main.py", "--problem", "echo"];
+    let files = ["task/Übung 1.py", "./task/lib/../lib/util.py", "task/Übung 1.py", "--problem", "echo"];
     for command in [&["submissions", "submit", "--user", "bob", "--wait"][..], &["run"]] {
         let output = site.command(command).args(files).current_dir(&folder).output().unwrap();
         assert!(String::from_utf8_lossy(&output.stdout).contains("verdict: accepted"), "{output:?}");

@@ -4,8 +4,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
 
-use judge_relay_protocol::job;
 use judge_relay_protocol::job::result::CompilerResult;
+use judge_relay_protocol::job::{self, COMPILE_MS_MAX};
 use judge_relay_protocol::languages::language_of_extension;
 use judge_relay_protocol::problem::NamedFiles;
 use judge_relay_protocol::problem::further_files::is_compiled;
@@ -62,6 +62,8 @@ pub struct Compilation {
     pub symptom: Option<Symptom>,
     /// See [`Recipe::hints`].
     pub hints: Vec<Hint>,
+    /// The compiler's CPU time in all tries. A program that was kept from an earlier job has cost none.
+    pub cpu_ms: u64,
 }
 
 impl Compilation {
@@ -98,6 +100,9 @@ impl Compilation {
             if self.result.is_err() {
                 *message = compiler_message::with_error_in_view(message, &program.spec);
             }
+            if matches!(self.result, Err(End::CpuLimit | End::WallLimit)) {
+                message.insert_str(0, &compiler_message::timeout_note(&program.spec));
+            }
             *message = compiler_message::with_note(&format!("{}{note}", recipe.note), message, &program.spec);
         }
         self
@@ -112,7 +117,7 @@ pub struct Compiled {
     /// The same for the submission's further files.
     pub(super) further: Vec<(String, Rc<File>)>,
     /// Those of [`Recipe::run_files`].
-    run_files: Vec<(String, Rc<File>)>,
+    pub(super) run_files: Vec<(String, Rc<File>)>,
     pub(super) recipe: Recipe,
     /// Empty unless the driver is a script.
     pub(super) driver_text: String,
@@ -161,6 +166,7 @@ async fn recipe_for(
     for (path, content) in &sources.included {
         if path.rsplit('.').next().and_then(language_of_extension).is_some() {
             included_text += &String::from_utf8_lossy(&content.read().await?);
+            included_text.push('\n');
         }
     }
     let is_known = matches!(program.spec.source, job::File::Text(_)) && included_text.is_empty();
@@ -216,13 +222,19 @@ impl Runner {
             return Ok(first);
         }
         let mut first_adapted = None;
+        let mut cpu_ms = first.cpu_ms;
         for retry in std::mem::take(&mut recipe.retries) {
+            if cpu_ms >= COMPILE_MS_MAX {
+                break;
+            }
             let is_adapted = retry.text.is_some();
             let mut recipe = recipe.clone();
             recipe.compile = retry.compile;
             recipe.text = retry.text.or(recipe.text);
             recipe.further_files.extend(retry.files);
             let next = self.try_recipe(program, &recipe, sources, Purpose::Retry, extra_time).await?;
+            cpu_ms += next.cpu_ms;
+            let next = Compilation { cpu_ms, ..next };
             match next.result {
                 Ok(_) => return Ok(next.for_user(&retry.note, &recipe, program)),
                 Err(End::CpuLimit) => break,
@@ -233,7 +245,7 @@ impl Runner {
                 Err(_) => {}
             }
         }
-        Ok(first_adapted.unwrap_or(first))
+        Ok(Compilation { cpu_ms, ..first_adapted.unwrap_or(first) })
     }
 
     /// A failure with [`Recipe::warnings`] in its message does not count. A pragma may have made errors of them, a flood
@@ -252,7 +264,8 @@ impl Runner {
         }
         let mut without_warnings = recipe.clone();
         without_warnings.warnings.clear();
-        self.try_with_header(program, &without_warnings, sources, purpose, extra_time).await
+        let second = self.try_with_header(program, &without_warnings, sources, purpose, extra_time).await?;
+        Ok(Compilation { cpu_ms: compilation.cpu_ms + second.cpu_ms, ..second })
     }
 
     /// Uses the precompiled header if that is ready.
@@ -316,7 +329,13 @@ impl Runner {
         let source = recipe.text.clone().map_or_else(|| sources.own.clone(), Content::from);
         if recipe.compile.is_empty() {
             let file = Rc::new(self.sandbox.put(&source).await?);
-            return Ok(Compilation { result: Ok(compiled(file, began_at)), report: None, symptom: None, hints });
+            return Ok(Compilation {
+                result: Ok(compiled(file, began_at)),
+                report: None,
+                symptom: None,
+                hints,
+                cpu_ms: 0,
+            });
         }
         let key = Key::new(recipe, &source, sources, program.spec.compiler_limits).await?;
         let recent = key.as_ref().and_then(|key| self.recent_programs.borrow().find(key));
@@ -326,21 +345,23 @@ impl Runner {
                 report: Some(report),
                 symptom: None,
                 hints,
+                cpu_ms: 0,
             });
         }
         let limits = extra_time.widen(program.spec.compiler_limits.into());
         let mut outcome = self.run_compiler(recipe, &source, &included, precompiled, limits).await?;
-        let report = CompilerResult { time: outcome.milliseconds(), message: outcome.messages.concat() };
+        let cpu_ms = outcome.milliseconds();
+        let report = CompilerResult { time: cpu_ms, message: outcome.messages.concat() };
         let Some(file) = outcome.kept_file.take().filter(|_| outcome.end == End::Exited(0)).map(Rc::new) else {
             let symptom = Some(symptom_of_failure(&outcome, &report.message));
-            return Ok(Compilation { result: Err(outcome.end), report: Some(report), symptom, hints });
+            return Ok(Compilation { result: Err(outcome.end), report: Some(report), symptom, hints, cpu_ms });
         };
         if let Some(key) = key {
             let size = self.sandbox.get(&file, 0).await?.size;
             let recent = RecentProgram { file: Rc::clone(&file), report: report.clone(), began_at };
             self.recent_programs.borrow_mut().add(key, recent, size);
         }
-        Ok(Compilation { result: Ok(compiled(file, began_at)), report: Some(report), symptom: None, hints })
+        Ok(Compilation { result: Ok(compiled(file, began_at)), report: Some(report), symptom: None, hints, cpu_ms })
     }
 
     /// Whatever this gives the compiler must be a part of [`Key`].

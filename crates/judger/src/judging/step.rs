@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use anyhow::{Context, anyhow};
 use judge_relay_protocol::job::result::{CaseResult, CheckerFailure, CompilerResult, Explanation, Kind};
+use judge_relay_protocol::problem::request::COMPILE_MS;
 
 use super::Runner;
 use super::cases::{CaseRun, ERROR_OUTPUT_BYTES, NeedsDrainedPipes};
@@ -83,10 +84,13 @@ impl Output {
         }
     }
 
-    /// Whether the step has used up its time, or will need a whole sandbox.
+    /// Whether the step has used up its time, has compiled for unusually long, or will need a whole sandbox.
     pub fn is_slow(&self) -> bool {
         let (end, run) = match self {
             Output::RoomMade | Output::Downloaded(_) => return false,
+            Output::Compiled { role: Role::User, compilation, .. } if compilation.cpu_ms > u64::from(COMPILE_MS) => {
+                return true;
+            }
             Output::Compiled { compilation, run, .. } => (compilation.result.as_ref().err().copied(), run),
             Output::Judged { case, .. } => (case.end, &case.run),
         };
@@ -291,4 +295,29 @@ impl Task {
 /// Only `ENOEXEC` is about the file's content. A host can cause all other errors of a start.
 fn is_not_executable(error: &SandboxError) -> bool {
     matches!(error, SandboxError::NotStarted(reason) if reason.to_lowercase().contains("exec format error"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_compilation_makes_its_user_slow() {
+        for (role, cpu_ms, is_slow) in
+            [(Role::User, 30_000, false), (Role::User, 30_001, true), (Role::Checker, 30_001, false)]
+        {
+            let result = Err(End::Exited(1));
+            let compilation = Compilation { result, report: None, symptom: None, hints: Vec::new(), cpu_ms };
+            let run = Run {
+                step: Step::Compile(role),
+                sandbox: String::new(),
+                conditions: Conditions::default(),
+                symptom: None,
+                is_time_out: false,
+                needs_drained_pipes: false,
+                evidence: Evidence::default(),
+            };
+            assert_eq!(Output::Compiled { role, compilation, run }.is_slow(), is_slow);
+        }
+    }
 }

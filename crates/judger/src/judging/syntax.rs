@@ -4,7 +4,6 @@ use std::path::Path;
 
 use judge_relay_protocol::job::result::CompilerResult;
 use judge_relay_protocol::problem::further_files::is_source;
-use judge_relay_protocol::problem::included::is_source_name;
 
 use super::checker_failure::BrokenDriver;
 use super::compiler::Executable;
@@ -22,14 +21,13 @@ fn names_module(text: &str, path: &str) -> bool {
 
 /// The further scripts that are worth a check. One that the error output does not name may never have been loaded.
 fn suspects<'a, T>(language: &str, further: &'a [(String, T)], error_output: &str) -> Vec<&'a (String, T)> {
-    let is_suspect =
-        |path: &str| is_source(language, path) && is_source_name(path) && error_output.contains(&format!("/{path}"));
+    let is_suspect = |path: &str| is_source(language, path) && error_output.contains(&format!("/{path}"));
     further.iter().filter(|(path, _)| is_suspect(path)).take(FURTHER_CHECKS_MAX).collect()
 }
 
 impl Executable<'_> {
     /// The interpreter's message about the first of the submission's scripts that has a syntax error. The submitter may
-    /// see it, because the check gets no other file. A check that fails in itself costs only the message.
+    /// see it, because the check gets no secret file. A check that fails in itself costs only the message.
     pub async fn syntax_error(&self, runner: &Runner, error_output: &str) -> Option<CompilerResult> {
         let recipe = &self.compiled.recipe;
         let further = suspects(&recipe.language.name, &self.compiled.further, error_output);
@@ -74,9 +72,10 @@ impl Executable<'_> {
         let Some(arguments) = recipe.syntax_check(path) else { return Ok(None) };
         let spec = &self.program.spec;
         let message = Descriptor::Message(compiler_message::BYTES_MAX);
+        let run_files = self.compiled.run_files.iter().map(|(path, file)| (path.as_str(), &**file));
         let command = Command {
             environment: &recipe.environment,
-            files: vec![(path, file)],
+            files: run_files.chain([(path, file)]).collect(),
             ..Command::new(arguments, vec![Descriptor::Empty, message, message], spec.compiler_limits.into())
         };
         let [outcome] = runner.run([command]).await?;

@@ -2,8 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::java::Outline;
-use super::tokens::{places, tokens};
+use judge_relay_protocol::job::File;
+use judge_relay_protocol::problem::Included;
+use judge_relay_protocol::tokenizer::{self, Token};
+
+use super::java::{self, Outline};
+use super::layout::left_out_note;
 
 const MAIN_RENAMED: &str = "Note: the problem has its own main function, so yours was renamed to unused_main.\n";
 const PACKAGE_IGNORED: &str = "Note: the problem does not use your package, so that line was ignored.\n";
@@ -14,7 +18,7 @@ pub struct Adaptation {
     /// The changed ones among the submission's further files.
     pub files: BTreeMap<String, String>,
     /// Tells the author what was changed.
-    pub note: &'static str,
+    pub note: String,
 }
 
 /// The compiled sources of a submission.
@@ -30,14 +34,14 @@ impl Sources<'_> {
     }
 
     /// Moves the sources that share the start's package, unless the included sources are in that package or name one
-    /// of their classes.
-    pub fn in_package_of(&self, driver: &str, included_text: &str) -> Option<Adaptation> {
+    /// of their classes. A source is emptied if the problem has its class there, as with the `Main` of an IDE.
+    pub fn in_drivers_package(&self, included: &Included<File>, included_text: &str) -> Option<Adaptation> {
         let package = Outline::read(self.start).package;
         let is_in_package = |source: &&str| Outline::read(source).package == package;
         let moved = self.further.values().copied().chain([self.start]).filter(is_in_package);
         let outlines: Vec<Outline<'_>> = moved.map(Outline::read).collect();
         let own_package = package.as_deref()?;
-        let drivers_package = driver.rsplit_once('.').map(|(package, _)| package);
+        let drivers_package = included.driver.as_ref()?.rsplit_once('.').map(|(package, _)| package);
         let prefix: Vec<&str> = own_package.split('.').flat_map(|name| [name, "."]).collect();
         let names_own_class = |window: &[&str]| match window.strip_prefix(prefix.as_slice()) {
             Some(&[class]) => class == "*" || outlines.iter().any(|outline| outline.declares(class)),
@@ -45,29 +49,39 @@ impl Sources<'_> {
         };
         let statement = [&["package"], &prefix[..prefix.len() - 1], &[";"]].concat();
         let uses_package = |window: &[&str]| window == statement || names_own_class(window);
-        if drivers_package == Some(own_package) || tokens(included_text).windows(prefix.len() + 1).any(uses_package) {
+        let included_code = tokenizer::code("java", included_text);
+        if drivers_package == Some(own_package) || included_code.windows(prefix.len() + 1).any(uses_package) {
             return None;
         }
-        self.adapted(|source| in_package(drivers_package, source).filter(|_| is_in_package(&source)), PACKAGE_IGNORED)
+        let is_taken = |class: &str| outlines.len() > 1 && java::is_included(included, drivers_package, class);
+        let taken = outlines.iter().filter_map(Outline::public_class).filter(|class| is_taken(class));
+        let left_out: Vec<String> = taken.map(|class| format!("{class}.java")).collect();
+        let change = |source: &str| match Outline::read(source) {
+            outline if outline.package != package => None,
+            outline if outline.public_class().is_some_and(is_taken) => Some(String::new()),
+            _ => in_package(drivers_package, source),
+        };
+        self.adapted(change, &(left_out_note(&left_out) + PACKAGE_IGNORED))
     }
 
     /// `None` if `change` changes no source.
-    fn adapted(&self, change: impl Fn(&str) -> Option<String>, note: &'static str) -> Option<Adaptation> {
+    fn adapted(&self, change: impl Fn(&str) -> Option<String>, note: &str) -> Option<Adaptation> {
         let changed = self.further.iter().filter_map(|(path, text)| Some((path.to_string(), change(text)?)));
         let files: BTreeMap<String, String> = changed.collect();
         let text = change(self.start).or_else(|| (!files.is_empty()).then(|| self.start.to_owned()))?;
-        Some(Adaptation { text, files, note })
+        Some(Adaptation { text, files, note: note.to_owned() })
     }
 }
 
 /// Renames the function `main` in C or C++. A flag of the linker would allow every duplicate symbol, and would not help
 /// a driver that includes the source.
 fn without_main(source: &str) -> Option<String> {
-    let tokens = tokens(source);
+    let places: Vec<Token<'_>> = tokenizer::scan("cpp", source).into_iter().filter(Token::is_code).collect();
+    let tokens: Vec<&str> = places.iter().map(|token| token.text).collect();
     let mut text = String::new();
     let mut copied = 0;
     let mut depth = 0_usize;
-    for (index, place) in places(source).into_iter().enumerate() {
+    for (index, place) in places.iter().enumerate() {
         match tokens[index..] {
             ["{", ..] => depth += 1,
             ["}", ..] => depth = depth.saturating_sub(1),
@@ -76,7 +90,7 @@ fn without_main(source: &str) -> Option<String> {
                 let lacks_type = depth == 0 && matches!(tokens[..index], [] | [.., ";" | "}" | ">"]);
                 text += &source[copied..place.start];
                 text += if lacks_type { "int unused_main" } else { "unused_main" };
-                copied = place.end;
+                copied = place.end();
             }
             _ => {}
         }
@@ -86,9 +100,9 @@ fn without_main(source: &str) -> Option<String> {
 
 /// Replaces the first statement of a Java source, which names its package.
 fn in_package(package: Option<&str>, source: &str) -> Option<String> {
-    let places = places(source);
-    let start = places.first()?.start;
-    let end = places.into_iter().find(|place| &source[place.clone()] == ";")?.end;
+    let tokens = tokenizer::without_comments("java", source);
+    let start = tokens.first()?.start;
+    let end = tokens.iter().find(|token| token.text == ";")?.end();
     let mut statement = package.map(|package| format!("package {package};")).unwrap_or_default();
     statement.extend(source[start..end].matches(['\r', '\n']));
     Some([&source[..start], &statement, &source[end..]].concat())

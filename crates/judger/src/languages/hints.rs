@@ -1,9 +1,11 @@
 //! Finds the mistakes in a source that a verdict does not explain. Only the source is read, so the submitter may see a
 //! hint even if all cases are secret.
 
+use judge_relay_protocol::job::notes::{self, WORKS_ELSEWHERE};
 use judge_relay_protocol::job::result::Kind;
+use judge_relay_protocol::tokenizer;
 
-use super::tokens::{Syntax, is_literal, tokens_and_literals};
+use super::java_hints;
 
 /// The functions and objects with which beginners read their input.
 const READERS: &str = "cin fgets getchar getline gets input next nextDouble nextFloat nextInt nextLine nextLong \
@@ -19,6 +21,14 @@ pub enum Hint {
     Prompt,
     /// The text from the language's table.
     Toolchain(String),
+    /// In Java, more than one object buffers the standard input.
+    SeveralReaders,
+    /// A class of the submission has the name of one that the problem may take from Java's library.
+    HiddenClass { package: &'static str, class: &'static str },
+    /// Says why an `#include` finds no file here.
+    Include(String),
+    /// The same for a path that is used when the program runs.
+    Path(String),
 }
 
 impl Hint {
@@ -26,7 +36,9 @@ impl Hint {
         match self {
             Hint::MainWithoutInt => kind == Kind::RuntimeError,
             Hint::Prompt => matches!(kind, Kind::WrongAnswer | Kind::PresentationError),
-            Hint::Toolchain(_) => kind != Kind::Accepted,
+            Hint::Toolchain(_) | Hint::HiddenClass { .. } => kind != Kind::Accepted,
+            Hint::Include(_) => kind == Kind::CompileError,
+            Hint::SeveralReaders | Hint::Path(_) => !matches!(kind, Kind::Accepted | Kind::CompileError),
         }
     }
 
@@ -42,29 +54,42 @@ impl Hint {
                  which must match the expected output. Remove it, unless the task asks for it."
             }
             Hint::Toolchain(text) => text,
+            Hint::SeveralReaders => &format!(
+                "{WORKS_ELSEWHERE} it can create more than one Scanner or reader on System.in. Here the input comes \
+                 from a file, and the first one reads ahead and leaves nothing for the next. Create one, and use it \
+                 everywhere."
+            ),
+            Hint::HiddenClass { package, class } => &format!(
+                "{WORKS_ELSEWHERE} its class {class} ({class}.java) hides java.{package}.{class} from the problem's \
+                 code. Rename it, unless the task asks for a class of that name."
+            ),
+            Hint::Include(text) | Hint::Path(text) => &format!("{WORKS_ELSEWHERE} {text}"),
         };
-        format!("Note: {text}\n")
+        notes::line(text)
     }
 }
 
 /// `sources` are the submission's. `driver` is the text of the included sources, if one of them starts the program.
 pub fn find(language: &str, sources: &[&str], driver: Option<&str>) -> Vec<Hint> {
-    let syntax = match language {
-        "c" | "cpp" | "java" => Syntax::C,
-        "pypy" | "python" => Syntax::Python,
-        _ => return Vec::new(),
-    };
-    let files: Vec<Vec<&str>> = sources.iter().map(|source| tokens_and_literals(source, syntax)).collect();
+    let is_python = matches!(language, "pypy" | "python");
+    if !is_python && !matches!(language, "c" | "cpp" | "java") {
+        return Vec::new();
+    }
+    let scanned = sources.iter().map(|source| tokenizer::without_comments(language, source));
+    let files: Vec<Vec<&str>> = scanned.map(|tokens| tokens.iter().map(|token| token.text).collect()).collect();
     let mut hints = Vec::new();
     if language == "c" && driver.is_none() && files.iter().any(|tokens| has_main_without_int(tokens)) {
         hints.push(Hint::MainWithoutInt);
     }
     let is_redirected = driver.is_some_and(|text| REDIRECTIONS.iter().any(|word| text.contains(word)));
-    let asks = |tokens: &Vec<&str>| prints_prompt(tokens) || (syntax == Syntax::Python && gives_prompt(tokens));
+    let asks = |tokens: &Vec<&str>| prints_prompt(tokens) || (is_python && gives_prompt(tokens));
     // Students try their functions in a `main` of their own, which does not run beside a driver.
-    let may_run = |tokens: &&Vec<&str>| driver.is_none() || !has_own_start(tokens, syntax);
+    let may_run = |tokens: &&Vec<&str>| driver.is_none() || !has_own_start(tokens, language);
     if !is_redirected && files.iter().filter(may_run).any(asks) {
         hints.push(Hint::Prompt);
+    }
+    if language == "java" && java_hints::has_several_readers(files.iter().filter(may_run)) {
+        hints.push(Hint::SeveralReaders);
     }
     hints
 }
@@ -73,10 +98,10 @@ fn has_main_without_int(tokens: &[&str]) -> bool {
     tokens.windows(3).any(|window| matches!(window, ["void" | "char" | "float" | "double", "main", "("]))
 }
 
-fn has_own_start(tokens: &[&str], syntax: Syntax) -> bool {
-    match syntax {
-        Syntax::C => tokens.windows(2).any(|window| matches!(window, ["main", "("])),
-        Syntax::Python => tokens.contains(&"__name__"),
+fn has_own_start(tokens: &[&str], language: &str) -> bool {
+    match language {
+        "pypy" | "python" => tokens.contains(&"__name__"),
+        _ => tokens.windows(2).any(|window| matches!(window, ["main", "("])),
     }
 }
 
@@ -115,7 +140,7 @@ fn printed_literal<'a>(statement: &[&'a str]) -> Option<&'a str> {
         | [.., "cout", "<", "<", text, "<", "<", "std", ":", ":", "endl"] => text,
         _ => return None,
     };
-    is_literal(printed).then_some(printed)
+    printed.starts_with(['"', '\'']).then_some(printed)
 }
 
 fn is_question(literal: &str) -> bool {

@@ -1,6 +1,8 @@
 //! Finds the names that a Java source needs: that of its file, and that of the class to start.
 
-use super::tokens::{is_in_word, tokens};
+use judge_relay_protocol::job::File;
+use judge_relay_protocol::problem::Included;
+use judge_relay_protocol::tokenizer::{self, is_in_word};
 
 /// Leaves room for the names of inner classes within the 255 bytes of a file name.
 const NAME_BYTES_MAX: usize = 128;
@@ -31,7 +33,7 @@ struct Class<'a> {
 impl<'a> Outline<'a> {
     /// Accepts any text; the compiler reports the errors.
     pub fn read(source: &'a str) -> Outline<'a> {
-        let tokens = tokens(source);
+        let tokens = tokenizer::code("java", source);
         let mut outline = Outline { package: package(&tokens), classes: Vec::new() };
         let mut depth = 0_usize;
         let mut is_public = false;
@@ -89,6 +91,12 @@ impl<'a> Outline<'a> {
         let file = self.public_class().unwrap_or(main_class);
         Names { main, file: file.to_owned() }
     }
+}
+
+/// Whether the problem has this class in this package.
+pub fn is_included(included: &Included<File>, package: Option<&str>, class: &str) -> bool {
+    let name = package.map_or_else(|| class.to_owned(), |package| format!("{package}.{class}"));
+    included.files.contains_key(&(name.replace('.', "/") + ".java")) || included.driver == Some(name)
 }
 
 /// Whether the parameters at the start of these tokens are one array of strings.

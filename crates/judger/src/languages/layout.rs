@@ -4,20 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use judge_relay_protocol::job::File;
+use judge_relay_protocol::job::notes::{self, LEFT_OUT};
 use judge_relay_protocol::languages::extension_of;
 use judge_relay_protocol::problem::further_files::{folders_of, is_compiled, is_source};
-use judge_relay_protocol::problem::included::is_source_name;
 use judge_relay_protocol::problem::{FurtherFiles, Included};
+use judge_relay_protocol::tokenizer;
+use judge_relay_protocol::tokenizer::imports::{c_includes, python_modules};
+use serde_json::Value;
 
-use super::java::Outline;
-use super::tokens::is_in_word;
+use super::java::{self, Outline};
+use super::{javascript, python};
 
-/// The modules that come with Python, and the packages that drivers commonly use.
-const PYTHON_LIBRARY: &str = include_str!("python_library.txt");
-/// The modules of the library that load no others than these. Any other may load any module: `unittest` loads `token`.
-const PYTHON_BASICS: &str = "abc bisect codecs collections contextlib copy copyreg enum functools genericpath heapq io \
-    itertools json keyword locale math operator os posix posixpath re reprlib sre_compile sre_constants sre_parse stat \
-    sys time types typing warnings weakref";
 /// The headers of C, and the most common ones of POSIX, without `.h`.
 const STANDARD_HEADERS: &str = "assert complex ctype errno fcntl features fenv float inttypes iso646 limits locale \
     malloc math memory pthread setjmp signal stdalign stdarg stdatomic stdbool stddef stdint stdio stdlib stdnoreturn \
@@ -52,10 +49,38 @@ pub struct Layout {
     pub files: BTreeMap<String, String>,
     /// Those of them that the compiler gets as arguments.
     pub compiled: Vec<String>,
+    /// The sources that it does not get, because another file includes them.
+    pub pasted: Vec<String>,
+    /// The folder in which the program runs: empty, or with `/` at its end.
+    pub working_folder: String,
     /// The folders in which C and C++ look for headers.
     pub header_folders: BTreeSet<String>,
     /// Names the files that were left out. May be empty.
     pub note: String,
+}
+
+impl Layout {
+    /// The way from the working folder to a folder that is empty or ends with `/`.
+    fn way_to(&self, folder: &str) -> String {
+        format!("{}{folder}.", "../".repeat(self.working_folder.matches('/').count()))
+    }
+
+    /// The top, and each folder above the start from which the start imports its own package.
+    pub fn python_path(&self, start_text: &str) -> String {
+        let modules = python_modules(start_text);
+        let imported: BTreeSet<&str> = modules.iter().map(|module| python::package_of(module)).collect();
+        let roots = folders_of(&self.source).skip(1).filter(|package| imported.contains(name(package))).map(folder);
+        [""].into_iter().chain(roots).map(|root| self.way_to(root)).collect::<Vec<_>>().join(":")
+    }
+
+    /// The folders in which Java may find resources, each after a colon. Maven's and the start's come first.
+    pub fn resource_path(&self) -> String {
+        let data = self.files.keys().filter(|path| !is_source("java", path));
+        let above = data.flat_map(|path| folders_of(path).chain([path.as_str()])).map(folder);
+        let mut folders = Vec::from_iter(above.collect::<BTreeSet<_>>());
+        folders.sort_by_key(|folder| (!folder.ends_with("main/resources/"), !self.source.starts_with(folder)));
+        folders.into_iter().flat_map(|folder| [":".to_owned(), self.way_to(folder)]).collect()
+    }
 }
 
 impl Surroundings<'_> {
@@ -71,9 +96,12 @@ impl Surroundings<'_> {
         let mut submission = Submission { path: files.source_path.as_deref(), text: source, further };
         let asked = self.included.filter(|included| included.driver.is_some()).and_then(|one| one.submission.as_ref());
         let path = submission.path.unwrap_or(spare_name);
-        if let Some(asked) = asked
-            && let Some((asked, text)) = submission.further.remove_entry(format!("{}{asked}", folder(path)).as_str())
-        {
+        let by_name = asked.and_then(|asked| submission.further.remove_entry(&*format!("{}{asked}", folder(path))));
+        let instead_of_main = || {
+            let other = self.instead_of_own_main(source, spare_name, &submission.further)?;
+            submission.further.remove_entry(other)
+        };
+        if let Some((asked, text)) = by_name.or_else(instead_of_main) {
             // Nothing can import a script that has no name.
             if submission.path.is_some() || is_compiled(self.language, path) {
                 submission.further.entry(path).or_insert(source);
@@ -82,6 +110,14 @@ impl Surroundings<'_> {
             submission.text = text;
         }
         submission
+    }
+
+    /// In Java, a start with a class of the problem must go. A source that the problem names takes its place.
+    fn instead_of_own_main<'a>(&self, start: &str, file: &str, further: &BTreeMap<&'a str, &str>) -> Option<&'a str> {
+        self.included?.driver.as_ref().filter(|_| self.has_class(file, start))?;
+        let named = BTreeSet::from_iter(tokenizer::code(self.language, self.included_text));
+        let is_named = |path: &str| name(path).strip_suffix(".java").is_some_and(|class| named.contains(class));
+        further.iter().find(|(path, text)| is_named(path) && !self.has_class(path, text)).map(|(path, _)| *path)
     }
 
     /// `usual` is the name that the start would have without further files.
@@ -103,25 +139,31 @@ impl Surroundings<'_> {
                 }
             }
         }
-        let imported = self.python_imports(submission.further.values().copied().chain([submission.text]));
-        let replaced = self.replaced_by_library(&imported);
+        let all = submission.further.iter().filter(|(path, _)| is_source(self.language, path)).map(|(_, text)| *text);
+        let library = self.is_python().then(|| python::library_wins(self.included_text, all.chain([submission.text])));
+        let library = library.unwrap_or_default();
+        let replaced = |path: &str| self.module(path).is_some_and(|module| library.contains(module));
         let mut left_out = Vec::new();
         files.retain(|path, text| {
             let is_taken = collide(path, &source)
                 || self.names_in_search(path, &source).any(|name| self.has(name) || replaced(name))
                 || self.has_class(path, text)
                 || self.hides_standard_header(path);
-            left_out.extend(is_taken.then_some(*path));
+            left_out.extend(is_taken.then(|| path.to_string()));
             !is_taken
         });
         let texts = files.values().copied().chain([submission.text, self.included_text]);
-        let pasted: BTreeSet<&str> = texts.flat_map(str::lines).filter_map(included_name).collect();
-        let compiled = files.keys().filter(|path| is_compiled(self.language, path) && !pasted.contains(name(path)));
+        let includes: Vec<String> = texts.filter(|_| self.is_c()).flat_map(c_includes).collect();
+        let included_names: BTreeSet<&str> = includes.iter().map(|path| name(path)).collect();
+        let sources = files.keys().filter(|path| is_compiled(self.language, path)).map(ToString::to_string);
+        let (pasted, compiled) = sources.partition(|path| included_names.contains(name(path)));
         let folders = files.keys().copied().chain(submission.path).flat_map(folders_of);
         Layout {
-            compiled: compiled.map(ToString::to_string).collect(),
-            header_folders: folders.filter(|folder| is_source_name(folder)).map(str::to_owned).collect(),
-            note: note(&left_out),
+            compiled,
+            pasted,
+            working_folder: String::new(),
+            header_folders: folders.map(str::to_owned).collect(),
+            note: left_out_note(&left_out),
             files: files.iter().map(|(path, text)| (path.to_string(), text.to_string())).collect(),
             source,
             forwarder,
@@ -136,22 +178,23 @@ impl Surroundings<'_> {
         if collide(path, source) || self.names_in_search(path, source).any(|name| self.has(name)) {
             return None;
         }
-        let has_line = |beginning: &str| {
-            submission.text.trim_start_matches('\u{feff}').lines().any(|line| line.trim_start().starts_with(beginning))
-        };
         let mut texts = submission.further.values().chain([&submission.text]);
-        if self.is_python() && has_line("from .") {
-            let module = self.module(path)?.replace('/', ".");
-            Some(format!("import sys\n__import__('{module}')\nsys.modules[__name__] = sys.modules['{module}']\n"))
-        } else if self.language != "javascript" || !texts.any(|text| text.contains("../")) {
-            None
-        } else if has_line("export default") {
-            Some(format!("export * from './{path}'\nexport {{ default }} from './{path}'\n"))
-        } else if has_line("export ") {
-            Some(format!("export * from './{path}'\n"))
-        } else {
-            Some(format!("module.exports = require('./{path}')\n"))
+        if self.is_python() && python::has_relative_import(submission.text) {
+            let module = Value::from(self.module(path)?.replace('/', "."));
+            return Some(format!("import sys\n__import__({module})\nsys.modules[__name__] = sys.modules[{module}]\n"));
         }
+        if self.language != "javascript" || !texts.any(|text| text.contains("../")) {
+            return None;
+        }
+        let code = tokenizer::code(self.language, submission.text);
+        let url = Value::from(format!("./{path}").replace('%', "%25").replace('#', "%23").replace('?', "%3F"));
+        Some(if code.windows(2).any(|pair| pair == ["export", "default"]) {
+            format!("export * from {url}\nexport {{ default }} from {url}\n")
+        } else if javascript::has_module_syntax(submission.text) {
+            format!("export * from {url}\n")
+        } else {
+            format!("module.exports = require({})\n", Value::from(format!("./{path}")))
+        })
     }
 
     /// Whether the start can stay at its own path.
@@ -216,44 +259,17 @@ impl Surroundings<'_> {
     /// With `#include "assert.h"`, an included source would find the submission's header in any folder first.
     fn hides_standard_header(&self, path: &str) -> bool {
         let name = name(path);
-        let is_standard = name.strip_suffix(".h").is_some_and(|stem| lists(STANDARD_HEADERS, stem));
+        let is_standard =
+            name.strip_suffix(".h").is_some_and(|stem| STANDARD_HEADERS.split(' ').any(|one| one == stem));
         self.is_c() && is_standard && self.included_text.contains(&format!("\"{name}\""))
     }
 
     /// Whether a source in Java is a copy of a problem's class in another folder.
     fn has_class(&self, path: &str, text: &str) -> bool {
-        if self.language != "java" || !is_source(self.language, path) {
-            return false;
-        }
-        let package = Outline::read(text).package.map(|package| package.replace('.', "/") + "/").unwrap_or_default();
-        self.included_paths().any(|included| included.strip_prefix(&package) == Some(name(path)))
+        let class = name(path).strip_suffix(".java").filter(|_| self.language == "java");
+        let Some((class, included)) = class.zip(self.included) else { return false };
+        java::is_included(included, Outline::read(text).package.as_deref(), class)
     }
-
-    /// Tells whether the library's module counts instead of a file. A student's own `queue.py` stays if the
-    /// submission imports it, and the problem's sources cannot load it, not even through another module.
-    fn replaced_by_library<'s>(&'s self, imported: &'s BTreeSet<&str>) -> impl Fn(&str) -> bool + 's {
-        let of_problem = self.python_imports([self.included_text].into_iter());
-        move |path| {
-            let is_in_library = |module: &str| lists(PYTHON_LIBRARY, module);
-            let is_basic = |module: &str| module.starts_with('_') || lists(PYTHON_BASICS, module);
-            let is_needed = |module: &str| {
-                let mut loaded = of_problem.iter().copied().filter(|word| is_in_library(word));
-                !imported.contains(module) || loaded.any(|loaded| is_basic(module) || !is_basic(loaded))
-            };
-            !of_problem.is_empty() && self.module(path).is_some_and(|module| is_in_library(module) && is_needed(module))
-        }
-    }
-
-    /// The words that may be the names of imported modules.
-    fn python_imports<'t>(&self, texts: impl Iterator<Item = &'t str>) -> BTreeSet<&'t str> {
-        let without_comments = texts.flat_map(str::lines).filter_map(|line| line.split('#').next());
-        let lines = without_comments.filter(|line| self.is_python() && line.contains("import"));
-        lines.flat_map(|line| line.split(|character| !is_in_word(character))).collect()
-    }
-}
-
-fn lists(words: &str, word: &str) -> bool {
-    words.split_whitespace().any(|listed| listed == word)
 }
 
 /// Whether both cannot be files in one working folder.
@@ -262,30 +278,26 @@ fn collide(one: &str, other: &str) -> bool {
 }
 
 /// Empty, or with `/` at its end.
-fn folder(path: &str) -> &str {
+pub fn folder(path: &str) -> &str {
     &path[..path.rfind('/').map_or(0, |at| at + 1)]
 }
 
-fn name(path: &str) -> &str {
+pub fn name(path: &str) -> &str {
     &path[folder(path).len()..]
 }
 
-/// The name of the file in a line with `#include`.
-fn included_name(line: &str) -> Option<&str> {
-    let directive = line.trim_start_matches('\u{feff}').trim_start().strip_prefix('#')?.trim_start();
-    directive.strip_prefix("include")?.split(['"', '<', '>']).nth(1).map(name)
-}
-
-fn note(left_out: &[&str]) -> String {
-    let shown = left_out[..left_out.len().min(NOTED_MAX)].join(", ");
-    match left_out.len() {
+pub fn left_out_note(paths: &[String]) -> String {
+    let shown = paths[..paths.len().min(NOTED_MAX)].join(", ");
+    match paths.len() {
         0 => String::new(),
-        1 => format!("Note: your {shown} was left out, because the problem's file or module of that name counts.\n"),
-        count => format!(
-            "Note: {count} of your files were left out, because the problem's files or modules of those names count: \
-             {shown}{}\n",
+        1 => notes::line(&format!(
+            "your {shown} was {LEFT_OUT} uses a file or module of that name. If your program needs it, rename it."
+        )),
+        count => notes::line(&format!(
+            "{count} of your files were {LEFT_OUT} uses files or modules of those names. Rename those that your \
+             program needs: {shown}{}",
             if count > NOTED_MAX { ", ..." } else { "." }
-        ),
+        )),
     }
 }
 
@@ -358,6 +370,10 @@ mod tests {
         for (language, included_text, path, stays) in [
             ("python", "import unittest, solution", "token.py", false),
             ("python", "import json, solution", "token.py", true),
+            ("python", "import random, unittest, solution", "queue.py", true),
+            ("python", "'''\nimport queue\n'''\nimport solution", "queue.py", true),
+            ("python", "from unittest import mock", "queue.py", false),
+            ("python", "import multiprocessing", "queue.py", false),
             ("python", "import solution # their code", "keyword.py", true),
             ("c", "#include \"assert.h\"", "lib/assert.h", false),
             ("c", "#include <assert.h>", "assert.h", true),
@@ -387,7 +403,7 @@ mod tests {
 
     #[test]
     fn a_long_note_is_cut() {
-        assert!(note(&["a", "b", "c"]).ends_with(": a, b, c.\n"));
-        assert!(note(&["a", "b", "c", "d"]).ends_with(": a, b, c, ...\n"));
+        assert!(left_out_note(&["a", "b", "c"].map(String::from)).ends_with(": a, b, c.\n"));
+        assert!(left_out_note(&["a", "b", "c", "d"].map(String::from)).ends_with(": a, b, c, ...\n"));
     }
 }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use judge_relay_protocol::tokenizer;
+
 use super::java::Outline;
-use super::tokens::tokens;
 
 const VARIABLE: &str = "CLASSPATH=";
 const FLAGS: [&str; 3] = ["-cp", "-classpath", "--class-path"];
@@ -22,8 +23,13 @@ pub fn add_to_class_path<'a>(jars: impl Iterator<Item = &'a str>, environment: &
         Some(pair) => *pair += &further,
         None => environment.push(format!("{VARIABLE}.{further}")),
     }
+    extend_class_path(run, &further);
+}
+
+/// Each entry of `further` begins with a colon.
+pub fn extend_class_path(run: &mut [String], further: &str) {
     if let Some(class_path) = run.iter_mut().skip_while(|argument| !FLAGS.contains(&argument.as_str())).nth(1) {
-        *class_path += &further;
+        *class_path += further;
     }
 }
 
@@ -35,12 +41,14 @@ pub fn framework_imports(sources: &[String]) -> String {
     let needed: Vec<&str> = FRAMEWORKS.into_iter().filter(|framework| !is_included(framework)).collect();
     let mut names = BTreeSet::new();
     for text in sources {
-        names.extend(tokens(text).split(|token| *token == ";").filter_map(|statement| match statement {
-            ["import", "static", name @ .., ".", _] | ["import", name @ .., ".", "*"] | ["import", name @ ..] => {
-                Some(name.concat() + ".")
-            }
-            _ => None,
-        }));
+        names.extend(tokenizer::code("java", text).split(|token| *token == ";").filter_map(
+            |statement| match statement {
+                ["import", "static", name @ .., ".", _] | ["import", name @ .., ".", "*"] | ["import", name @ ..] => {
+                    Some(name.concat() + ".")
+                }
+                _ => None,
+            },
+        ));
     }
     names.retain(|name| needed.iter().any(|framework| name.starts_with(framework)));
     names.iter().map(|name| format!("import {name}*;\n")).collect()

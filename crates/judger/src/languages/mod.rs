@@ -4,12 +4,18 @@ mod adaptation;
 pub mod header;
 mod hints;
 mod java;
+mod java_hints;
+mod javascript;
 mod layout;
 pub mod libraries;
+mod named_paths;
+mod placeholders;
+mod python;
 mod recipe;
 mod retry;
 mod table;
-mod tokens;
+#[cfg(test)]
+mod tests;
 
 use std::path::PathBuf;
 use std::sync::Arc;

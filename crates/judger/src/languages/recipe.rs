@@ -4,16 +4,18 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use judge_relay_protocol::job::{Defaults, File, Program};
-use judge_relay_protocol::problem::further_files::is_source;
+use judge_relay_protocol::problem::further_files::{is_source, looks_like_option};
 use judge_relay_protocol::problem::stored::LanguageOptions;
 use judge_relay_protocol::problem::{FurtherFiles, Included, NamedFiles};
 use serde_json::Value;
 
 use super::adaptation::{self, Adaptation};
 use super::layout::{Layout, Surroundings};
+use super::named_paths::NamedPaths;
+use super::placeholders::{Placeholders, SOURCE, with_sources};
 use super::retry::{Commands, ONLINE_JUDGE, OWN_HEADERS_LAST, Retry};
 use super::table::Table;
-use super::{Hint, Language, header, hints, java, libraries};
+use super::{Hint, Language, header, hints, java, java_hints, javascript, libraries, python};
 use crate::content::Content;
 use crate::sandbox::PROGRAM;
 
@@ -21,8 +23,8 @@ const MIB: u64 = 1 << 20;
 const LONG_FORM_STACK_BYTES: u64 = 64 * MIB;
 /// The least memory that a Java virtual machine needs beside its heap.
 const JVM_BYTES: u64 = 16 * MIB;
-const SOURCE: &str = "{source}";
 const CLASS_OPTION: &str = "className";
+const IN_FOLDER: &str = r#"cd "./$0" && exec "$@""#;
 const OWN_PIPES: &str = include_str!("own_pipes.bash");
 /// A source with one of these texts runs under [`OWN_PIPES`].
 const STREAM_PATHS: [&str; 3] = ["/dev/std", "/dev/fd/", "/proc/self/fd/"];
@@ -106,7 +108,7 @@ impl Recipe {
     /// The command that checks the syntax of a script, if the language has one.
     pub fn syntax_check(&self, path: &str) -> Option<Vec<String>> {
         let has_check = !self.syntax_check.is_empty() && self.compile.is_empty();
-        has_check.then(|| self.syntax_check.iter().map(|argument| argument.replace(SOURCE, path)).collect())
+        has_check.then(|| with_sources(&self.syntax_check, &[as_argument(path)]))
     }
 }
 
@@ -162,9 +164,14 @@ impl<'a> Request<'a> {
         let started = self.script_driver().or(self.layout.map(|layout| &layout.source));
         if started.is_some_and(|script| script.ends_with(".py")) {
             // A script in a subfolder must find the modules at the top too.
-            environment.insert(0, "PYTHONPATH=.".to_owned());
+            let path = self.layout.map_or_else(|| ".".to_owned(), |layout| layout.python_path(self.text));
+            environment.insert(0, format!("PYTHONPATH={path}"));
         }
         let mut run = Vec::new();
+        let folder = self.working_folder();
+        if !folder.is_empty() {
+            run.extend(["sh", "-c", IN_FOLDER, folder].map(str::to_owned));
+        }
         let is_named = |text: &&str| self.mentions(text);
         if STREAM_PATHS.iter().any(is_named) {
             run.extend(["bash", "-c", OWN_PIPES, "bash"].map(str::to_owned));
@@ -173,6 +180,9 @@ impl<'a> Request<'a> {
         run.extend(placeholders.fill_all(&table.run));
         if let Some(included) = self.included.filter(|_| table.source.ends_with(".java")) {
             libraries::add_to_class_path(included.jars(), &mut environment, &mut run);
+        }
+        if let Some(layout) = self.layout.filter(|_| table.source.ends_with(".java")) {
+            libraries::extend_class_path(&mut run, &layout.resource_path());
         }
         // In the long form, a byte order mark in plain text is a part of the output.
         let drops_mark = self.defaults != Defaults::Heng || !table.compile.is_empty();
@@ -183,11 +193,12 @@ impl<'a> Request<'a> {
             // If a system header hides the problem's, C would take each of its functions to return an int.
             compile.push("-Werror=implicit-function-declaration".to_owned());
         }
-        let run_name = if compile.is_empty() { source.clone() } else { format!("{PROGRAM}{}", table.program_suffix) };
-        let run_files = table.run_files.iter().map(|(name, text)| (placeholders.fill(name), text.clone().into()));
-        let run_files = run_files.collect();
+        let run_name =
+            if compile.is_empty() { source.clone() } else { format!("{folder}{PROGRAM}{}", table.program_suffix) };
         Ok(Recipe {
             language: Arc::clone(self.language),
+            run_files: self.run_files(&placeholders, &source),
+            hints: self.hints(&source),
             source,
             // With further files, the start may be another file than the job's source.
             text: without_mark.or(self.layout.map(|_| self.text)).map(str::to_owned),
@@ -206,10 +217,8 @@ impl<'a> Request<'a> {
             may_use_signals: self.may_use_signals(&run),
             run,
             run_name,
-            run_files,
             environment,
-            syntax_check: placeholders.with_sources(vec![SOURCE.to_owned()]).fill_all(&table.syntax_check),
-            hints: self.hints(),
+            syntax_check: placeholders.fill_all_but_sources(&table.syntax_check),
             unbuffered: table.unbuffered.clone(),
             testlib: self.testlib.cloned(),
             stack_bytes: self.stack_bytes(),
@@ -233,9 +242,48 @@ impl<'a> Request<'a> {
         let spare_name = surroundings.spare_name(self.text);
         let submission = surroundings.choose_start(self.text, &spare_name, files);
         let alone = Request { text: submission.text, further_files: None, ..*self };
-        let layout = surroundings.place(&submission, &alone.source_name(&alone.placeholders(alone.table())?));
+        let mut layout = surroundings.place(&submission, &alone.source_name(&alone.placeholders(alone.table())?));
+        let placed = Request { layout: Some(&layout), ..alone };
+        if placed.may_leave_top() {
+            let folder = placed.named_paths(&layout.source).working_folder(&layout.source);
+            layout.working_folder = folder;
+        }
         let text = layout.forwarder.as_deref().unwrap_or(submission.text);
         Request { text, layout: Some(&layout), ..alone }.recipe()
+    }
+
+    /// The problem's files are at the top. Python looks for a started module in the working folder first.
+    fn may_leave_top(&self) -> bool {
+        self.included.is_none() && self.named_files.is_some_and(NamedFiles::is_empty) && self.started_module().is_none()
+    }
+
+    fn working_folder(&self) -> &'a str {
+        self.layout.map_or("", |layout| &layout.working_folder)
+    }
+
+    fn named_paths(&self, source: &'a str) -> NamedPaths<'a> {
+        let mut files = vec![(source, self.text)];
+        files.extend(self.further_files());
+        let included = self.included.into_iter().flat_map(|included| included.files.keys());
+        let named = self.named_files.into_iter().flat_map(|named| named.input.iter().chain(&named.output));
+        files.extend(included.chain(named).map(|path| (path.as_str(), "")));
+        NamedPaths::find(&self.language.name, &files)
+    }
+
+    fn run_files(&self, placeholders: &Placeholders<'_>, source: &str) -> Vec<(String, Content)> {
+        let mut files = BTreeMap::new();
+        if self.language.name == "javascript" {
+            let further = self.further_files().filter(|(path, _)| path.ends_with(".js")).map(|(_, text)| text);
+            let start = source.ends_with(".js").then_some(self.text);
+            if javascript::are_modules(&Vec::from_iter(further.chain(start).chain([self.included_text]))) {
+                files.insert(javascript::PACKAGE_PATH.to_owned(), javascript::PACKAGE_OF_MODULES);
+            }
+        }
+        for (name, text) in &self.table().run_files {
+            let name = placeholders.fill(name).replace(SOURCE, source);
+            files.insert(format!("{}{name}", self.working_folder()), text);
+        }
+        files.into_iter().map(|(path, text)| (path, text.to_owned().into())).collect()
     }
 
     /// The path and the text of each further file. Only a data file keeps its byte order mark.
@@ -246,12 +294,18 @@ impl<'a> Request<'a> {
         })
     }
 
-    fn hints(&self) -> Vec<Hint> {
+    fn hints(&self, source: &str) -> Vec<Hint> {
         let language = self.language.name.as_str();
         let further = self.further_files().filter(|(path, _)| is_source(language, path)).map(|(_, text)| text);
         let sources: Vec<&str> = further.chain([self.text]).collect();
         let has_driver = self.included.is_some_and(|included| included.driver.is_some());
         let mut found = hints::find(language, &sources, has_driver.then_some(self.included_text));
+        if language == "java" && has_driver {
+            found.extend(java_hints::hidden_class(self.text, &sources, self.included_text));
+        }
+        if self.layout.is_some() || self.included.is_some() {
+            found.extend(self.named_paths(source).hints(self.working_folder()));
+        }
         found.extend(self.language.toolchain_hint(self.text));
         found
     }
@@ -313,6 +367,9 @@ impl<'a> Request<'a> {
         if let Some(module) = self.started_module() {
             return vec!["-m".to_owned(), module];
         }
+        if self.table().compile.is_empty() && !self.working_folder().is_empty() {
+            return vec![as_argument(submission.strip_prefix(self.working_folder()).unwrap_or(&submission))];
+        }
         let mut arguments = Vec::new();
         if matches!(self.language.name.as_str(), "c" | "cpp") {
             arguments.extend(self.defines_eval.then(|| "-DEVAL".to_owned()));
@@ -334,7 +391,7 @@ impl<'a> Request<'a> {
     /// Python allows a relative import only in a script that is started as a module of its package.
     fn started_module(&self) -> Option<String> {
         let path = self.layout?.source.strip_suffix(".py").filter(|path| path.contains('/'))?;
-        self.text.lines().any(|line| line.starts_with("from .")).then(|| path.replace('/', "."))
+        python::needs_package(self.text).then(|| path.replace('/', "."))
     }
 
     fn retries(&self, first: &[String]) -> Result<Vec<Retry>, String> {
@@ -352,7 +409,14 @@ impl<'a> Request<'a> {
             names_own_header: self.names_own_header() && !hides_header,
         };
         let texts: Vec<&str> = self.further_files().map(|(_, text)| text).chain([self.text]).collect();
-        Ok(commands.retries(&texts.join("\n"), self.adaptation().as_ref()))
+        let mut retries = commands.retries(&texts.join("\n"), self.adaptation().as_ref());
+        if let Some(layout) = self.layout.filter(|layout| !layout.pasted.is_empty()) {
+            // An `#if` may have turned the includes of these sources off.
+            let mut placeholders = self.placeholders(self.table())?;
+            placeholders.sources.extend_from_slice(&layout.pasted);
+            retries.push(Retry::new(placeholders.fill_all(template), ""));
+        }
+        Ok(retries)
     }
 
     fn names_own_header(&self) -> bool {
@@ -361,7 +425,7 @@ impl<'a> Request<'a> {
     }
 
     fn adaptation(&self) -> Option<Adaptation> {
-        let driver = self.included?.driver.as_ref()?;
+        let included = self.included.filter(|included| included.driver.is_some())?;
         let language = self.language.name.as_str();
         let sources = adaptation::Sources {
             start: self.text.trim_start_matches('\u{feff}'),
@@ -369,7 +433,7 @@ impl<'a> Request<'a> {
         };
         match language {
             "c" | "cpp" => sources.without_main(),
-            "java" => sources.in_package_of(driver, self.included_text),
+            "java" => sources.in_drivers_package(included, self.included_text),
             _ => None,
         }
     }
@@ -416,7 +480,7 @@ impl<'a> Request<'a> {
         }
         let placeholders = Placeholders { values, sources: Vec::new() };
         let sources = self.sources(self.source_name(&placeholders));
-        Ok(placeholders.with_sources(sources))
+        Ok(Placeholders { sources, ..placeholders })
     }
 
     /// `class` is the value of the option, or its default.
@@ -454,6 +518,10 @@ pub fn names_compile_time(text: &str) -> bool {
     COMPILE_TIME_MACROS.iter().any(|name| text.contains(name))
 }
 
+fn as_argument(path: &str) -> String {
+    if looks_like_option(path) { format!("./{path}") } else { path.to_owned() }
+}
+
 fn with_common_variables(mut environment: Vec<String>) -> Vec<String> {
     for (name, value) in COMMON_ENVIRONMENT {
         if !environment.iter().any(|pair| pair.split('=').next() == Some(name)) {
@@ -461,29 +529,4 @@ fn with_common_variables(mut environment: Vec<String>) -> Vec<String> {
         }
     }
     environment
-}
-
-struct Placeholders<'a> {
-    values: BTreeMap<&'a str, String>,
-    /// They replace an argument that is exactly [`SOURCE`].
-    sources: Vec<String>,
-}
-
-impl Placeholders<'_> {
-    fn with_sources(mut self, sources: Vec<String>) -> Self {
-        self.values.insert("source", sources.join(" "));
-        Placeholders { sources, ..self }
-    }
-
-    fn fill(&self, template: &str) -> String {
-        self.values.iter().fold(template.to_owned(), |text, (name, value)| text.replace(&format!("{{{name}}}"), value))
-    }
-
-    /// An argument is left out if it becomes empty, or names `{online_judge}` where that has no value.
-    fn fill_all(&self, templates: &[String]) -> Vec<String> {
-        let expand =
-            |template: &String| if template == SOURCE { self.sources.clone() } else { vec![self.fill(template)] };
-        let filled = templates.iter().flat_map(expand);
-        filled.filter(|argument| !argument.is_empty() && !argument.contains("{online_judge}")).collect()
-    }
 }

@@ -29,7 +29,7 @@ pub struct Retry {
 }
 
 impl Retry {
-    fn new(compile: Vec<String>, note: &str) -> Retry {
+    pub fn new(compile: Vec<String>, note: &str) -> Retry {
         Retry { compile, text: None, files: BTreeMap::new(), note: note.to_owned() }
     }
 

@@ -99,8 +99,8 @@ impl OptionDefault {
             (_, Value::Number(number)) => number.to_string(),
             _ => String::new(),
         };
-        let is_word = text.starts_with(|first: char| first.is_ascii_alphanumeric() || first == '_')
-            && text.chars().all(|character| character.is_ascii_alphanumeric() || "_+.:-".contains(character));
+        let is_word = text.starts_with(|first: char| first.is_alphanumeric() || first == '_')
+            && text.chars().all(|character| character.is_alphanumeric() || "_+.:-".contains(character));
         if is_word && text.len() <= OPTION_BYTES_MAX {
             Ok(text)
         } else {

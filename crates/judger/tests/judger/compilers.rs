@@ -34,7 +34,9 @@ fn a_time_out_gets_no_other_flags() {
     let languages = languages_file(&format!("c.compile = ['sh', '-c', '{compiler}']"));
     let sandbox = GoJudge::start();
     let rig = judger(&[&sandbox], "c", &["--languages", languages.to_str().unwrap()]).ready();
-    rig.expect(&with(unoptimised("c", "endless"), "/program/compiler_limits/cpu_ms", 200), "CompileTimeLimitExceeded");
+    let endless = with(unoptimised("c", "endless"), "/program/compiler_limits/cpu_ms", 200);
+    let result = rig.expect(&endless, "CompileTimeLimitExceeded");
+    assert!(result["extra"].to_string().contains("did not finish within its limit of 0.2 s"), "{result}");
     assert_eq!(sandbox.server.runs_of("c99 -O0"), 0);
 }
 

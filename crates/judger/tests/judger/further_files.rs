@@ -1,5 +1,6 @@
 //! Submissions of several files.
 
+use judge_relay_protocol::job::notes;
 use judge_relay_protocol::problem::further_files::FOLDERS_MAX;
 use judge_relay_protocol::problem::included::FILES_MAX;
 use serde_json::{Value, json};
@@ -10,6 +11,7 @@ use crate::typed::job;
 
 type Files<'a> = &'a [(&'a str, &'a str)];
 
+const ODD_FOLDER: &str = "Ann's \"größe\" $HOME {program} (#2); *";
 const UTIL_PY: (&str, &str) = ("util.py", "def triple(n):\n    return 3 * n");
 const MAIN_C: &str = "#include <stdio.h>\nint triple(int);\nint main(void) { printf(\"%d\", triple(2)); }";
 const TRIPLE_C: &str = "int triple(int n) { return 3 * n; }";
@@ -31,6 +33,11 @@ fn check(sandbox: Sandbox) {
             &scripts,
             &relative_imports,
             &compiled,
+            &only_loaded_modules_must_go,
+            &names_stay_text,
+            &data_stays_in_place,
+            &modules_of_javascript,
+            &other_systems_are_explained,
             &the_problems_file_counts,
             &a_mistake_is_the_submitters,
             &the_most_files,
@@ -61,6 +68,74 @@ fn beside(job: Value, submission: &str, files: Files<'_>) -> Value {
 fn expect_compiler(rig: &Rig, job: &Value, kind: &str, part: &str) {
     let result = rig.expect(job, kind);
     assert!(result["extra"]["user"]["compileMessage"].as_str().unwrap_or_default().contains(part), "{result}");
+}
+
+#[track_caller]
+fn expect_for_teacher(rig: &Rig, job: &Value, kind: &str, part: &str) {
+    let result = rig.expect(job, kind);
+    let notes = notes::for_teacher(result["extra"]["user"]["compileMessage"].as_str().unwrap_or_default());
+    assert!(notes.concat().contains(part), "{result}");
+}
+
+fn names_stay_text(rig: &Rig) {
+    let source = format!("{ODD_FOLDER}/my list.c");
+    let header = format!("{ODD_FOLDER}/my list.h");
+    let main = format!("#include \"my list.h\"\n{MAIN_C}");
+    rig.expect(&program("c", &[("Übung 1.c", &main), (&source, TRIPLE_C), (&header, "")]), "Accepted");
+
+    let start = format!("{ODD_FOLDER}/-lab 1.py");
+    let util = format!("{ODD_FOLDER}/util.py");
+    let reading = "import util\nprint(util.triple(int(open('../zwei ü.txt').read())))";
+    rig.expect(&program("python", &[(&start, reading), (&util, UTIL_PY.1), ("zwei ü.txt", "2")]), "Accepted");
+    let broken = program("python", &[(&start, reading), (&util, "def (")]);
+    expect_compiler(rig, &broken, "RuntimeError", "util.py\", line 1");
+    let function = program("python", &[(&start, "from .util import triple"), (&util, UTIL_PY.1)]);
+    let driver = ("main.py", "import solution\nprint(solution.triple(2))");
+    rig.expect(&beside(function, "solution.py", &[driver]), "Accepted");
+}
+
+fn data_stays_in_place(rig: &Rig) {
+    let data = ("data/six.txt", "6");
+    let main = "#include <stdio.h>\nint main(void) { putchar(getc(fopen(\"../data/six.txt\", \"r\"))); }";
+    rig.expect(&program("c", &[("src/main.c", main), data]), "Accepted");
+    rig.expect(&program("c", &[("main.c", main), data]), "Accepted");
+    let main = "console.log(require('fs').readFileSync('../data/six.txt', 'utf8'))";
+    rig.expect(&program("javascript", &[("src/main.js", main), data]), "Accepted");
+    let main = "import top, app.util\nprint(open('../../data/six.txt').read())";
+    let project = [("src/app/main.py", main), ("src/app/util.py", ""), ("top.py", ""), data];
+    rig.expect(&program("python", &project), "Accepted");
+}
+
+fn modules_of_javascript(rig: &Rig) {
+    let module = "export default 6";
+    for (start, other, text) in [("a.js", "b.js", module), ("a.mjs", "b.js", "module.exports = 6")] {
+        let main = format!("import six from './{other}'\nconsole.log(six)");
+        rig.expect(&program("javascript", &[(start, &main), (other, text)]), "Accepted");
+    }
+    // A newer Node would run this without the file that an older one needs.
+    let main = "import fs from 'fs'\nconsole.log(JSON.parse(fs.readFileSync('package.json')).type)";
+    rig.expect(&job("javascript", main, &[("", "module")]), "Accepted");
+}
+
+/// Each file has the name of a module of the library, and ends the program if the driver loads it instead of that.
+fn only_loaded_modules_must_go(rig: &Rig) {
+    let names = "array ast bisect calendar code copy dis enum heapq keyword locale numbers operator random select \
+                 signal stat statistics string struct token types";
+    let paths: Vec<String> = names.split(' ').map(|name| format!("{name}.py")).collect();
+    let solution = format!("from queue import SIX\ndef later(): import {}", names.replace(' ', ","));
+    let mut files = vec![("solution.py", solution.as_str()), ("queue.py", "SIX = 6")];
+    files.extend(paths.iter().map(|path| (path.as_str(), "raise SystemExit")));
+    for module in ["fractions", "json", "random", "unittest"] {
+        let driver = format!("import {module}, solution\nprint(solution.SIX)");
+        rig.expect(&beside(program("python", &files), "solution.py", &[("main.py", &driver)]), "Accepted");
+    }
+}
+
+fn other_systems_are_explained(rig: &Rig) {
+    let job = program("c", &[("main.c", "#include \"Util.h\""), ("util.h", "")]);
+    expect_for_teacher(rig, &job, "CompileError", "main.c names \"Util.h\" instead of util.h");
+    let job = program("python", &[("a.py", r"open(r'data\six.txt')"), ("data/six.txt", "6")]);
+    expect_for_teacher(rig, &job, "RuntimeError", "only / separates folders");
 }
 
 fn scripts(rig: &Rig) {
@@ -106,6 +181,10 @@ fn compiled(rig: &Rig) {
         ("src/box.cpp", "#include \"box.h\"\nint Box::six() { return 6; }"),
     ];
     rig.expect(&program("cpp", &project), "Accepted");
+
+    for inactive in ["/*\n#include \"util.c\"\n*/", "#ifdef ALONE\n#include \"util.c\"\n#endif"] {
+        rig.expect(&program("c", &[("main.c", &format!("{inactive}\n{MAIN_C}")), ("util.c", TRIPLE_C)]), "Accepted");
+    }
 
     // Only the further file differs, so a kept program would be accepted again.
     rig.expect(&program("c", &[("main.c", MAIN_C), ("util.c", TRIPLE_C)]), "Accepted");
@@ -204,6 +283,47 @@ fn java_with_packages() {
         let job = beside(program("java", &function), "Solution.java", &[("Main.java", driver)]);
         expect_compiler(&rig, &job, "Accepted", "your Main.java was left out");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn java_as_an_ide_saves_it() {
+    let main = |class: &str, value: &str| {
+        format!("public class {class} {{ public static void main(String[] a) {{ System.out.println({value}); }} }}")
+    };
+    let resource = r#"new java.util.Scanner(Calc.class.getResourceAsStream("/three.txt")).nextInt()"#;
+    let product = format!(r#"{resource} * new java.io.File("../data/two.txt").length()"#);
+    let start = format!("import model.*; {}", main("Zähler", &product));
+    let project = [
+        (&*format!("{ODD_FOLDER}/Zähler.java"), &*start),
+        ("Calc.java", "package model; public class Calc extends classes.Base {}"),
+        ("classes/Base.java", "package classes; public class Base {}"),
+        ("src/main/resources/three.txt", "3"),
+        ("data/two.txt", "ab"),
+    ];
+    let driver = main("Main", "Math.abs(Six.VALUE)");
+    let six = "public class Six { static int VALUE = 6; }";
+    let driven = |files: Files<'_>| beside(program("java", files), "Solution.java", &[("Main.java", &driver)]);
+    for sandbox in [Sandbox::Local, Sandbox::GoJudge] {
+        let rig = Rig::new(sandbox, "java", &[]);
+        rig.expect(&with(program("java", &project), "/program/options", json!({"className": "Zähler"})), "Accepted");
+        for package in ["", "package hw;"] {
+            let own_main = format!("{package}{}", main("Main", "0"));
+            let job = driven(&[("hw/Main.java", &own_main), ("hw/Six.java", &format!("{package}{six}"))]);
+            expect_for_teacher(&rig, &job, "Accepted", "Main.java was left out");
+        }
+        let hiding = driven(&[("Six.java", six), ("Math.java", "class Math {}")]);
+        expect_for_teacher(&rig, &hiding, "CompileError", "Math.java");
+        let twice = main("Main", &["new java.util.Scanner(System.in).nextInt()"; 2].join("*"));
+        expect_for_teacher(&rig, &job("java", &twice, &[("2\n3", "6")]), "RuntimeError", "more than one Scanner");
+    }
+}
+
+#[test]
+fn a_shell_gets_names_as_text() {
+    let languages = languages_file(r#"c.compile = ['sh', '-c', 'gcc -c {source} && gcc -o {program} "{source}"']"#);
+    let rig = Rig::new(Sandbox::Local, "c", &["--languages", languages.to_str().unwrap()]);
+    rig.expect(&program("c", &[("main.c", MAIN_C), (&format!("{ODD_FOLDER}/a.c"), TRIPLE_C)]), "Accepted");
 }
 
 #[test]

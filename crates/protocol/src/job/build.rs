@@ -5,11 +5,17 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use super::{Callbacks, Case, Check, Defaults, Explain, File, Job, JuryProgram, Limits, Origin, Program};
+use crate::languages::canonical_language;
+use crate::problem::further_files::is_compiled;
 use crate::problem::request::{COMPILE_MS, JURY_MS, MIB};
 use crate::problem::stored::StoredRequest;
-use crate::problem::{self, AfterInteractor, Definition, Details, FileHash, Judging, case_files};
+use crate::problem::{self, AfterInteractor, Definition, Details, FileHash, FurtherFiles, Judging, case_files};
 
 const COMPILER_LIMITS: Limits = Limits { cpu_ms: COMPILE_MS as u64, memory_bytes: 2048 * MIB, output_bytes: 128 * MIB };
+/// A source of C++ needs about this long for its headers alone, however short it is.
+const COMPILE_MS_PER_FURTHER_SOURCE: u64 = 3_000;
+/// The judger's updates renew a job's deadline meanwhile.
+pub const COMPILE_MS_MAX: u64 = 90_000;
 const COMPILER_MESSAGE_BYTES: usize = 10 << 10;
 
 /// The parts of a job that belong to its attempt.
@@ -89,9 +95,16 @@ pub fn submitted_program(submission: &StoredRequest, limits: problem::Limits, on
             memory_bytes: u64::from(limits.memory_mib) * MIB,
             output_bytes: u64::from(limits.output_mib) * MIB,
         },
-        compiler_limits: COMPILER_LIMITS,
+        compiler_limits: compiler_limits(&submission.language, submission.further_files.as_ref()),
         message_bytes: COMPILER_MESSAGE_BYTES,
     }
+}
+
+fn compiler_limits(language: &str, further_files: Option<&FurtherFiles>) -> Limits {
+    let paths = further_files.iter().flat_map(|files| files.texts.keys());
+    let sources = paths.filter(|path| is_compiled(&canonical_language(language), path)).count() as u64;
+    let cpu_ms = COMPILER_LIMITS.cpu_ms + sources * COMPILE_MS_PER_FURTHER_SOURCE;
+    Limits { cpu_ms: cpu_ms.min(COMPILE_MS_MAX), ..COMPILER_LIMITS }
 }
 
 fn jury_program(jury: &problem::JuryProgram, source: File, cpu_ms: u32) -> JuryProgram {
@@ -108,4 +121,18 @@ fn jury_program(jury: &problem::JuryProgram, source: File, cpu_ms: u32) -> JuryP
         message_bytes: COMPILER_MESSAGE_BYTES,
     };
     JuryProgram { convention: jury.convention, program, arguments: jury.arguments.clone() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_compilers_time_grows_with_the_sources() {
+        for (count, extension, seconds) in [(0, "cpp", 30), (1, "cpp", 33), (20, "cc", 90), (21, "c", 90), (9, "h", 30)]
+        {
+            let texts = (0..count).map(|number| (format!("{number}.{extension}"), String::new())).collect();
+            assert_eq!(compiler_limits("C++", FurtherFiles::new(None, texts).as_ref()).cpu_ms, seconds * 1000);
+        }
+    }
 }

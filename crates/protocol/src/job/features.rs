@@ -32,6 +32,8 @@ named_enum! {
         FurtherFiles = "further_files",
         /// Included jars are on Java's class path.
         Jars = "jars",
+        /// A submission's sources may have any names, and Java's files may be in `classes/`.
+        AnyPaths = "any_paths",
     }
 }
 
@@ -50,6 +52,7 @@ impl Feature {
             Feature::Cms => "the rules of CMS",
             Feature::FurtherFiles => "programs of several files",
             Feature::Jars => "jars on the class path",
+            Feature::AnyPaths => "paths with blanks, accents or signs, or Java files in classes/",
         }
     }
 
@@ -57,7 +60,7 @@ impl Feature {
         let convention = definition.judging.convention();
         match self {
             Feature::Icpc => convention == Convention::Icpc,
-            Feature::Jobs | Feature::FurtherFiles => false,
+            Feature::Jobs | Feature::FurtherFiles | Feature::AnyPaths => false,
             Feature::Testlib => convention == Convention::Testlib || definition.after_interactor.is_some(),
             Feature::NamedFiles => !definition.named_files.is_empty(),
             Feature::Scores => !definition.groups.is_empty(),

@@ -5,6 +5,7 @@
 
 mod build;
 mod features;
+pub mod notes;
 pub mod result;
 pub mod run;
 
@@ -13,7 +14,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-pub use self::build::{Envelope, build, submitted_program};
+pub use self::build::{COMPILE_MS_MAX, Envelope, build, submitted_program};
 pub use self::features::{FEATURES_HEADER, Feature, Features};
 use crate::problem::scoring::Group;
 use crate::problem::stored::LanguageOptions;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::included::{FILES_MAX, PATH_BYTES_MAX, RESERVED, RESERVED_IN_JAVA, is_relative, is_source_name};
-use crate::job::SOURCE_BYTES_MAX;
+use crate::job::{Feature, SOURCE_BYTES_MAX};
 use crate::languages::{BUILT_IN_LANGUAGES, PackageSupport, canonical_language, language_of_extension, supports};
 
 /// Each folder costs the sandbox as much as a file.
@@ -66,7 +66,7 @@ pub enum InvalidPath {
          a name that begins with a dot; rename it"
     )]
     NotRelative,
-    #[error("may have only ASCII letters, digits and ._-+/ in its path, and no - at its beginning; rename it")]
+    #[error("begins with - or @, like an option of a command; rename it")]
     SourceName,
     #[error("has a name that the judger needs; rename it")]
     Reserved,
@@ -93,7 +93,6 @@ pub fn is_source(language: &str, path: &str) -> bool {
     let extension = path.rsplit_once('.').map_or("", |(_, extension)| extension);
     match (language, language_of_extension(extension)) {
         ("cpp", Some("c")) | ("pypy", Some("python")) => true,
-        ("javascript", None) => matches!(extension, "cjs" | "mjs"),
         (_, own) => own == Some(language),
     }
 }
@@ -118,13 +117,12 @@ pub fn is_loaded_unasked(path: &str) -> bool {
 
 /// Checks the path of a further file by itself.
 pub fn check_path(language: &str, path: &str) -> Result<(), InvalidPath> {
-    let as_folder = format!("{path}/");
-    let is_reserved = |start: &&str| as_folder.starts_with(start) && (*start != RESERVED_IN_JAVA || language == "java");
+    let is_reserved = |start: &&str| *start != RESERVED_IN_JAVA && path.starts_with(start);
     if !is_relative(path) {
         Err(InvalidPath::NotRelative)
     } else if is_loaded_unasked(path) {
         Err(InvalidPath::LoadedUnasked)
-    } else if is_compiled(language, path) && !is_source_name(path) {
+    } else if is_compiled(language, path) && looks_like_option(path) {
         Err(InvalidPath::SourceName)
     } else if RESERVED.iter().any(is_reserved) {
         Err(InvalidPath::Reserved)
@@ -136,16 +134,35 @@ pub fn check_path(language: &str, path: &str) -> Result<(), InvalidPath> {
 /// Checks the path of the source by itself. In every language, it is a part of a command.
 pub fn check_source_path(language: &str, path: &str) -> Result<(), InvalidPath> {
     check_path(language, path)?;
-    if !is_source_name(path) {
+    if looks_like_option(path) {
         return Err(InvalidPath::SourceName);
     }
     if is_source(language, path) { Ok(()) } else { Err(InvalidPath::Extension) }
+}
+
+/// With `@name`, compilers read their options from a file.
+pub fn looks_like_option(path: &str) -> bool {
+    path.starts_with(['-', '@'])
+}
+
+/// Whether a judger without [`Feature::AnyPaths`] takes this valid path.
+pub fn is_plain_path(language: &str, path: &str, is_start: bool) -> bool {
+    let is_argument = is_start || is_compiled(language, path);
+    let is_reserved = language == "java" && format!("{path}/").starts_with(RESERVED_IN_JAVA);
+    !is_reserved && (!is_argument || is_source_name(path))
 }
 
 impl FurtherFiles {
     /// `None` without further files.
     pub fn new(source_path: Option<String>, texts: BTreeMap<String, String>) -> Option<FurtherFiles> {
         (!texts.is_empty()).then_some(FurtherFiles { source_path, texts })
+    }
+
+    /// What a judge needs for these files. `language` may be any name of the language.
+    pub fn needed_feature(&self, language: &str) -> Feature {
+        let language = canonical_language(language);
+        let is_plain = |path: &String| is_plain_path(&language, path, self.source_path.as_ref() == Some(path));
+        if self.texts.keys().chain(&self.source_path).all(is_plain) { Feature::FurtherFiles } else { Feature::AnyPaths }
     }
 
     /// All that is wrong with the files beside this source. `language` may be any name of the language.
@@ -223,12 +240,8 @@ mod tests {
     fn each_path_is_checked() {
         let refused: [(&str, &[&str], InvalidPath); 6] = [
             ("c", &["", "/a", "../a", "a//b", "a/", ".a", "a\\b", "c:a", "a\0"], InvalidPath::NotRelative),
-            (
-                "java",
-                &["A B.java", "$(id).java", "a;b/A.java", "@A.java", "-J.java", "*.java"],
-                InvalidPath::SourceName,
-            ),
-            ("java", &["classes/A.java", "classes", "src.c", "judge-relay-program"], InvalidPath::Reserved),
+            ("java", &["@A.java", "-J.java"], InvalidPath::SourceName),
+            ("java", &["src.c", "judge-relay-program"], InvalidPath::Reserved),
             ("python", &["sitecustomize.py", "usercustomize/__init__.py", "a/conftest.py"], InvalidPath::LoadedUnasked),
             ("python", &["encodings/__init__.py", "a.dist-info/entry_points.txt", "a.so"], InvalidPath::LoadedUnasked),
             ("javascript", &["package.json", "a/package.json", "node_modules/a.js"], InvalidPath::LoadedUnasked),
@@ -241,7 +254,7 @@ mod tests {
         for path in ["classes/dog.py", "größe.py", "my words.txt", "src/a.py"] {
             assert_eq!(check_path("python", path), Ok(()), "{path}");
         }
-        assert_eq!(check_source_path("python", "a b.py"), Err(InvalidPath::SourceName));
+        assert_eq!(check_source_path("python", "-a.py"), Err(InvalidPath::SourceName));
         assert_eq!(check_source_path("c", "a.h"), Err(InvalidPath::Extension));
     }
 
@@ -253,5 +266,20 @@ mod tests {
         assert_eq!(with_source("a/b.c").problems("c", ""), taken("a/b.c"));
         assert_eq!(with_source("a").problems("c", ""), taken("a"));
         assert_eq!(with_source("a/b.c/d").problems("c", ""), [InvalidFiles::SourcePath(InvalidPath::Taken)]);
+    }
+
+    #[test]
+    fn an_older_judger_gets_only_plain_paths() {
+        for (language, start, path, needed) in [
+            ("python", "a.py", "classes/my größe.py", Feature::FurtherFiles),
+            ("python", "lab 1.py", "b.py", Feature::AnyPaths),
+            ("C++", "a.cpp", "my list.h", Feature::FurtherFiles),
+            ("C++", "a.cpp", "Ann's list (2).cpp", Feature::AnyPaths),
+            ("java", "A.java", "Zähler.java", Feature::AnyPaths),
+            ("java", "A.java", "classes/B.java", Feature::AnyPaths),
+        ] {
+            let files = FurtherFiles { source_path: Some(start.to_owned()), ..files([path]) };
+            assert_eq!((files.problems(language, ""), files.needed_feature(language)), (Vec::new(), needed), "{path}");
+        }
     }
 }

@@ -9,7 +9,7 @@ use crate::heng::request::{JudgeRequest, JudgeType, REQUEST_BYTES_MAX, RequestFa
 
 pub(crate) const MIB: u64 = 1 << 20;
 /// For each compiler, of the user's program and of the checker or interactor.
-pub(crate) const COMPILE_MS: u32 = 30_000;
+pub const COMPILE_MS: u32 = 30_000;
 /// For a checker or interactor in one case.
 pub(crate) const JURY_MS: u32 = 20_000;
 

@@ -52,7 +52,7 @@ fn imported_by(statement: &[&str]) -> Vec<String> {
         [] | ["*"] => None,
         [name @ .., "as", _] | name => Some(name.concat()),
     });
-    match statement[..at].strip_prefix(&["from"]).map(<[&str]>::concat) {
+    match statement[..at].strip_prefix(&["from"]).map(|package| package.concat()) {
         None => names.collect(),
         Some(package) if package.len() > PACKAGE_BYTES_MAX => Vec::new(),
         Some(package) => {

@@ -3,7 +3,6 @@
 mod defaults;
 mod listing;
 mod operators_file;
-mod sources;
 mod table;
 
 use std::fs;

@@ -165,7 +165,7 @@ fn a_solution_may_be_a_folder() {
         (&["a.py", "b.py"], "name that file main"),
         (&["main.go", "b.go"], "its language"),
         (&["main.c", "build"], "script"),
-        (&["Main.java", "A B.java"], "A B.java"),
+        (&["Main.java", "-A.java"], "-A.java"),
     ];
     for (files, reason) in skipped {
         assert!(read(&folder(files)).definition.skipped_solutions[0].reason.contains(reason), "{reason}");

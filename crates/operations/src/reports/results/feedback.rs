@@ -1,5 +1,6 @@
 //! What a student may read of a submission.
 
+use judge_relay_protocol::job::notes;
 use judge_relay_protocol::job::result::{Excerpt, is_error_line};
 use judge_relay_store::problems::{self, Version};
 use judge_relay_store::reports::journey::{self, SubmissionRow};
@@ -106,16 +107,20 @@ fn without_quotes(message: String, secret_files: &[&str], errors: Errors) -> Str
     if !names_secret(&message) {
         return message;
     }
-    let is_place = |text: &str| !text.contains(char::is_whitespace) && text.ends_with(char::is_numeric);
+    let is_quoted = |text: &str| text.starts_with(char::is_whitespace) || text.contains(['"', ';', '|']);
+    let is_place = |text: &str| !is_quoted(text) && text.ends_with(char::is_numeric);
     let is_error_at_place = |line: &str| line.split_once(": error: ").is_some_and(|(place, _)| is_place(place));
     // javac quotes a line as it stands, and a test may have an error's text in a string.
     let begins_with_path = |line: &str| line.split_once(": ").is_some_and(|(path, _)| !path.contains([' ', '"']));
-    let mut kept: Vec<&str> = message.lines().take_while(|line| !names_secret(line)).collect();
+    let mut kept: Vec<&str> = message.lines().take_while(|line| line.starts_with(notes::PREFIX)).collect();
+    kept.extend(message.lines().skip(kept.len()).take_while(|line| !names_secret(line)));
     let rest = message.lines().skip(kept.len());
     kept.extend(rest.filter(|line| match errors {
         Errors::InOwnFiles => is_error_at_place(line) && !names_secret(line),
         // javac names what it cannot find in a line of its own.
-        Errors::InAllFiles => (is_error_line(line) && begins_with_path(line)) || line.starts_with("  symbol: "),
+        Errors::InAllFiles => {
+            is_error_at_place(line) || (is_error_line(line) && begins_with_path(line)) || line.starts_with("  symbol: ")
+        }
     }));
     kept.join("\n")
 }
@@ -126,9 +131,9 @@ mod tests {
 
     #[test]
     fn notes_stay_and_quotes_go() {
-        let message = "Note: a hint\nmain.c:1:2: error: one\n 1 | password\nNote: password\nown.c:3:4: error: two\n";
+        let message = "Note: main.c\nmain.c:1:2: error: one\n 1 | password\nNote: password\nmy own.c:3:4: error: two\n";
         let kept = without_quotes(message.to_owned(), &["main.c"], Errors::InOwnFiles);
-        assert_eq!(kept, "Note: a hint\nown.c:3:4: error: two");
+        assert_eq!(kept, "Note: main.c\nmy own.c:3:4: error: two");
     }
 
     #[test]

@@ -1,17 +1,10 @@
 //! The names that the judger finds in a source, and its changes for a driver.
 
-#[path = "../../../../crates/judger/src/languages/adaptation.rs"]
-mod adaptation;
-#[path = "../../../../crates/judger/src/languages/java.rs"]
-mod java;
-#[path = "../../../../crates/judger/src/languages/tokens.rs"]
-#[expect(dead_code, reason = "the hints have their tests in the judger")]
-mod tokens;
+use judge_relay_protocol::job::File;
+use judge_relay_protocol::problem::{FileHash, Included};
 
-use judge_relay_protocol::problem::FileHash;
-
-use self::adaptation::{Adaptation, Sources};
-use self::java::Outline;
+use super::adaptation::{Adaptation, Sources};
+use super::java::Outline;
 
 /// The class to start, and the name of the file. `MAIN` stands for the method.
 fn names(source: &str) -> [String; 2] {
@@ -27,17 +20,21 @@ fn without_main(start: &str) -> Option<Adaptation> {
     Sources { start, further: Default::default() }.without_main()
 }
 
+fn with_driver(class: &str) -> Included<File> {
+    Included::<()> { driver: Some(class.to_owned()), ..Included::default() }.map(|_, ()| File::Text(String::new()))
+}
+
 fn in_package_of(driver: &str, included_text: &str, start: &str) -> Option<Adaptation> {
-    Sources { start, further: Default::default() }.in_package_of(driver, included_text)
+    Sources { start, further: Default::default() }.in_drivers_package(&with_driver(driver), included_text)
 }
 
 #[test]
 fn only_the_starts_package_moves() {
     let further = [("B.java", "package a; class B {}"), ("C.java", "package c; class C {}")].into();
     let sources = Sources { start: "package a; class A {}", further };
-    let adapted = sources.in_package_of("Main", "").unwrap();
+    let adapted = sources.in_drivers_package(&with_driver("Main"), "").unwrap();
     assert_eq!(Vec::from_iter(adapted.files), [("B.java".to_owned(), " class B {}".to_owned())]);
-    assert!(sources.in_package_of("Main", "import a.B;").is_none());
+    assert!(sources.in_drivers_package(&with_driver("Main"), "import a.B;").is_none());
 }
 
 #[test]
