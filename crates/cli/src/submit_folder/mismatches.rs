@@ -29,7 +29,9 @@ pub(super) struct Mismatches<'a> {
 impl<'a> Mismatches<'a> {
     pub async fn read(session: Session<'a>, filter: &ResultFilter, graded: &'a [Graded]) -> Outcome<Mismatches<'a>> {
         let counted = again(async || result_table::counted_submissions(session.pool, session.tenant, filter).await);
-        let explained: HashSet<Uuid> = graded.iter().map(|one| one.id).collect();
+        // If the best try of a program is excluded, its other tries must not go on counting unnoticed.
+        let other_tries = graded.iter().filter(|one| !one.is_excluded).flat_map(|one| one.other_tries.iter().copied());
+        let explained: HashSet<Uuid> = graded.iter().map(|one| one.id).chain(other_tries).collect();
         let unexplained = counted.await?.into_iter().filter(|one| !explained.contains(&one.id));
         // A table without a scope counts all contests and courses, whose grades are not this folder's to change.
         let has_scope = filter.contest_id.is_some() || filter.course_id.is_some();

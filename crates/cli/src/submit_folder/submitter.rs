@@ -1,48 +1,35 @@
-//! Submits the programs of one hand-in, under keys that follow from their content.
+//! Plans the programs of a hand-in, and submits them under keys that follow from their content.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use judge_relay_grading::download::file_types::{self, Extensions};
 use judge_relay_grading::download::zips::{self, Reader};
 use judge_relay_grading::hand_ins::files::Program;
 use judge_relay_grading::hand_ins::skip::Skip;
-use judge_relay_grading::projects::doubts::Doubt;
-use judge_relay_grading::projects::plan::{Plan, Planned};
+use judge_relay_grading::projects::plan::{Counting, Plan};
 use judge_relay_grading::projects::problem_files::ProblemFiles;
 use judge_relay_grading::projects::search::Search;
+use judge_relay_grading::projects::tries::{Project, Try};
 use judge_relay_operations::delivery::lanes;
 use judge_relay_operations::delivery::languages::LanguageNames;
 use judge_relay_operations::delivery::submissions::body::read_submission;
 use judge_relay_operations::delivery::submissions::submit::{self, Receipt};
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
-use judge_relay_protocol::Verdict;
+use judge_relay_protocol::languages::canonical_language;
 use judge_relay_protocol::problem::FurtherFiles;
-use judge_relay_store::delivery::submissions::verdicts_by_key;
+use judge_relay_store::delivery::controller;
 use serde_json::Value;
 use uuid::{Uuid, Version};
 
+use super::earlier::Earlier;
 use super::problem_files;
 use crate::operation::{again, operate_again};
 use crate::submit::Arguments;
 
-const KEY_PREFIX: &str = "folder-";
-
-pub(super) struct Submitted {
-    pub program: Program,
-    /// The other files of the hand-in that the program uses.
-    pub used: Vec<PathBuf>,
-    pub receipt: Receipt,
-}
-
-pub(super) struct SubmittedHandIn {
-    pub submitted: Vec<Submitted>,
-    pub skipped: BTreeMap<PathBuf, Skip>,
-    pub doubts: Vec<Doubt>,
-}
+pub(super) const KEY_PREFIX: &str = "folder-";
 
 pub(super) struct Submitter<'a> {
-    session: Session<'a>,
+    pub session: Session<'a>,
     arguments: &'a Arguments,
     /// The folder of all hand-ins.
     folder: &'a Path,
@@ -71,46 +58,22 @@ impl<'a> Submitter<'a> {
         })
     }
 
-    /// `programs` are those of the hand-in's `files` that may be a start; there is at least one. Fails with invalid
-    /// fields only if an option is at fault.
-    pub async fn submit_hand_in(&self, programs: &[Program], files: &[PathBuf]) -> Outcome<SubmittedHandIn> {
-        let mut reader = Reader::default();
-        let mut plan = self.plan(programs, files, &mut reader);
-        let is_each_alone = plan.submissions.iter().filter(|one| one.further_files.is_none()).count() == programs.len();
-        if !is_each_alone && let Some(earlier) = self.accepted_alone(programs, &mut reader).await? {
-            plan.keep(earlier);
-        }
-        let Plan { submissions, mut skipped, doubts } = plan;
-        let mut submitted = Vec::new();
-        for Planned { start, further_files, used } in submissions {
-            let Some(program) = programs.iter().find(|program| program.file == start) else { continue };
-            let why = match self.submit(program, further_files.as_ref(), &mut reader).await {
-                Ok(receipt) => {
-                    submitted.push(Submitted { program: program.clone(), used, receipt });
-                    continue;
-                }
-                Err(OperationError::NotNow(why)) => Skip::Refused(why),
-                Err(OperationError::Invalid(fields)) => Skip::Refused(fault_of_file(&fields).ok_or(fields)?),
-                Err(error) => return Err(error),
-            };
-            skipped.extend(used.into_iter().map(|file| (file, Skip::BesideProgram)));
-            skipped.insert(start, why);
-        }
-        Ok(SubmittedHandIn { submitted, skipped, doubts })
-    }
-
-    fn plan(&self, programs: &[Program], paths: &[PathBuf], reader: &mut Reader) -> Plan {
+    /// `programs` are those of the hand-in's `paths` that may be a start; there is at least one.
+    pub async fn plan(&self, programs: &[Program], paths: &[PathBuf]) -> Outcome<Plan> {
         let folder = self.folder;
         let first = &programs[0];
         let mut plan = Plan::default();
         if paths.len() == 1 {
-            plan.submissions.push(Planned::alone(first.file.clone()));
-            return plan;
+            plan.projects.push(Project::of(Try { start: first.file.clone(), ..Try::default() }));
+            return Ok(plan);
         }
+        let mut reader = Reader::default();
+        let counting = if self.arguments.has_pattern() { Counting::EachProgram } else { Counting::OneProgram };
         let search = Search { folder, extensions: &self.extensions, language: self.arguments.language.as_deref() };
-        match search.read(programs, paths, reader) {
+        let files = search.read(programs, paths, &mut reader);
+        match &files {
             Ok(files) => {
-                plan = Plan::of(&first.user, &files, &self.problem, &mut |path| reader.read(path));
+                plan = Plan::of(&first.user, files, &self.problem, counting, &mut |path| reader.read(path));
                 if files.iter().all(|file| file.start_language.is_none()) {
                     plan.skipped.insert(first.file.clone(), Skip::WholeHandIn(Box::new(Skip::Hidden)));
                 }
@@ -122,30 +85,43 @@ impl<'a> Submitter<'a> {
                 }
             }
         }
-        // Only a pattern or a platform says that each program of a user is meant for this problem.
-        if !self.arguments.has_pattern() && plan.submissions.len() > 1 {
-            plan.refuse(|| Skip::SeveralPrograms);
-        }
         let is_loose_zip = zips::split(&first.file).is_some_and(|(zip, _)| zip.parent() == Some(folder));
         if is_loose_zip && !self.arguments.has_pattern() && self.arguments.language.is_none() {
             plan.excuse();
         }
         plan.skip_the_rest(programs.iter().map(|program| &program.file));
-        plan
+        let files = &files.unwrap_or_default();
+        let earlier = Earlier { submitter: self, programs, files, reader: Reader::default() };
+        earlier.add_to(&mut plan, self.arguments.result_filter()).await?;
+        Ok(plan)
     }
 
-    /// The files that an earlier run has submitted alone, if one of them is accepted. The hand-in then needs no other
-    /// files, whatever the search guesses, and keeps its submissions.
-    async fn accepted_alone(&self, programs: &[Program], reader: &mut Reader) -> Outcome<Option<Vec<PathBuf>>> {
-        let key_alone =
-            |program: &Program| Some((program.file.clone(), key_of(&self.body(program, None, reader).ok()?)));
-        let on_disk = programs.iter().filter(|program| zips::split(&program.file).is_none());
-        let (files, keys): (Vec<PathBuf>, Vec<String>) = on_disk.filter_map(key_alone).unzip();
-        let Session { pool, tenant, .. } = self.session;
-        let verdicts = again(async || verdicts_by_key(pool, tenant, &keys).await).await?;
-        let is_accepted = verdicts.values().flatten().any(|verdict| *verdict == Verdict::Accepted);
-        let earlier = files.into_iter().zip(&keys).filter(|(_, key)| verdicts.contains_key(*key));
-        Ok(is_accepted.then(|| earlier.map(|(file, _)| file).collect()))
+    /// Whether the judge takes these files. Otherwise their submission would be parked.
+    pub async fn is_supported(&self, program: &Program, further: Option<&FurtherFiles>) -> Outcome<bool> {
+        let Some(further) = further else { return Ok(true) };
+        let language = self.arguments.language.as_deref().or(self.extensions.language_of(&program.file));
+        let needed = further.needed_feature(&canonical_language(language.unwrap_or_default()));
+        let features = again(async || controller::features(self.session.pool).await).await?;
+        Ok(features.is_some_and(|features| features.has(needed)))
+    }
+
+    /// The inner error says why the files are refused. Fails with invalid fields only if an option is at fault.
+    pub async fn submit(
+        &self,
+        program: &Program,
+        further: Option<&FurtherFiles>,
+        reader: &mut Reader,
+    ) -> Outcome<Result<Receipt, Skip>> {
+        match self.store(program, further, reader).await {
+            Err(OperationError::NotNow(why)) => Ok(Err(Skip::Refused(why))),
+            Err(OperationError::Invalid(fields)) => Ok(Err(Skip::Refused(fault_of_file(&fields).ok_or(fields)?))),
+            other => other.map(Ok),
+        }
+    }
+
+    /// `None` if the program cannot be submitted.
+    pub fn key(&self, program: &Program, further: Option<&FurtherFiles>, reader: &mut Reader) -> Option<String> {
+        Some(key_of(&self.body(program, further, reader).ok()?))
     }
 
     fn body(&self, program: &Program, further: Option<&FurtherFiles>, reader: &mut Reader) -> Result<String, String> {
@@ -153,7 +129,7 @@ impl<'a> Submitter<'a> {
         self.arguments.body(&program.file, &source, further, Some(&program.user), &self.extensions)
     }
 
-    async fn submit(&self, program: &Program, further: Option<&FurtherFiles>, reader: &mut Reader) -> Outcome<Receipt> {
+    async fn store(&self, program: &Program, further: Option<&FurtherFiles>, reader: &mut Reader) -> Outcome<Receipt> {
         let body = self.body(program, further, reader).map_err(OperationError::NotNow)?;
         let key = key_of(&body);
         let new = read_submission(&with_name(body, program.name.as_deref()), &key, &self.lanes)?;

@@ -3,11 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use judge_relay_protocol::Verdict;
+use judge_relay_protocol::job::SOURCE_BYTES_MAX;
+use judge_relay_protocol::problem::included::FILES_MAX;
 
 use super::graded::Graded;
+use crate::hand_ins::files::Program;
 
 /// The most doubts of one hand-in that are reported, and the most files that each names.
-const REPORTED_MAX: usize = 10;
+pub const REPORTED_MAX: usize = 10;
 
 pub struct Doubt {
     pub user: String,
@@ -16,7 +19,7 @@ pub struct Doubt {
     pub kind: Kind,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum Kind {
     /// The file imports the others, but its language takes only one file.
     ImportsOthers,
@@ -26,19 +29,47 @@ pub enum Kind {
     UnclearStart,
     /// The others are sources that no program seems to use. A file that compiles does not need them.
     LeftOut,
+    /// The same, but the program was also tried with them.
+    TriedWith,
+    /// The program may need the others, but no submission can have them.
+    Unfit(Unfit),
+    /// A whole sentence, such as the judger's note on a name in another letter case.
+    Note(String),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+pub enum Unfit {
+    #[error("a submission may have at most {FILES_MAX} files with {} KiB in all", SOURCE_BYTES_MAX >> 10)]
+    OverLimit,
+    #[error("a file must be readable, and have at most {} KiB", SOURCE_BYTES_MAX >> 10)]
+    Unreadable,
+    #[error("a submission may have only text files")]
+    NoText,
+    #[error("a path may have no `:` or `\\`, and be neither very long nor a name that the judger needs")]
+    Path,
+    #[error("test data is never submitted; if it is other data, give it another name")]
+    TestData,
 }
 
 impl Doubt {
+    pub fn note(program: &Program, sentence: &str) -> Doubt {
+        let kind = Kind::Note(sentence.to_owned());
+        Doubt { user: program.user.clone(), file: program.file.clone(), others: Vec::new(), kind }
+    }
+
     /// The rest of a line for the teacher or the student.
     pub fn describe(&self) -> String {
         let file = name_of(&self.file);
         let others = list(&self.others);
-        match self.kind {
+        match &self.kind {
             Kind::ImportsOthers | Kind::UsesDeclarations => {
                 format!("{file} uses {others}, but in this language each file is judged alone")
             }
             Kind::UnclearStart => format!("{file} was judged, but the program may start at {others}"),
             Kind::LeftOut => format!("{file} does not compile, and was judged without {others}"),
+            Kind::TriedWith => format!("{file} compiles neither with nor without {others}; remove any stray source"),
+            Kind::Unfit(why) => format!("{file} was judged without {others}, because {why}"),
+            Kind::Note(sentence) => sentence.trim_end_matches('.').to_owned(),
         }
     }
 }
@@ -53,16 +84,28 @@ pub fn list(files: &[PathBuf]) -> String {
     names.join(", ") + if files.len() > REPORTED_MAX { ", ..." } else { "" }
 }
 
-/// The doubts about one hand-in that its verdicts do not settle. An accepted submission settles all.
-pub fn unsettled(doubts: Vec<Doubt>, graded: &[Graded]) -> Vec<Doubt> {
-    let remains = |doubt: &Doubt| {
-        let of_user = || graded.iter().filter(|one| one.program.user == doubt.user);
-        let Some(own) = of_user().find(|one| one.program.file == doubt.file) else { return false };
-        let needs_compile_error = matches!(doubt.kind, Kind::UsesDeclarations | Kind::LeftOut);
-        !of_user().any(|one| one.has_verdict(Verdict::Accepted))
-            && (!needs_compile_error || own.has_verdict(Verdict::CompileError))
-    };
-    doubts.into_iter().filter(remains).take(REPORTED_MAX).collect()
+/// The doubts about one program that its tries do not settle, in a hand-in without an accepted submission. If the
+/// program runs to its end or has points, the mere explanations become notes of its `best` result.
+pub fn unsettled(doubts: Vec<Doubt>, tried_starts: &[PathBuf], best: &mut Graded) -> Vec<Doubt> {
+    let has_crashed = best.has_verdict(Verdict::RuntimeError) && !best.has_points();
+    let mut unsettled = Vec::new();
+    for mut doubt in doubts {
+        match doubt.kind {
+            Kind::UsesDeclarations | Kind::LeftOut if !best.has_verdict(Verdict::CompileError) => continue,
+            Kind::LeftOut if doubt.others.iter().all(|file| best.used.contains(file)) => doubt.kind = Kind::TriedWith,
+            Kind::LeftOut => doubt.others.retain(|file| !best.used.contains(file)),
+            Kind::UnclearStart if doubt.others.iter().all(|file| tried_starts.contains(file)) => continue,
+            Kind::Unfit(Unfit::TestData | Unfit::NoText) if !best.has_compiled() => continue,
+            Kind::Note(_) if !best.has_compiled() => {}
+            Kind::Unfit(_) | Kind::Note(_) if !has_crashed => {
+                best.notes.push(doubt.describe());
+                continue;
+            }
+            _ => {}
+        }
+        unsettled.push(doubt);
+    }
+    unsettled
 }
 
 #[cfg(test)]

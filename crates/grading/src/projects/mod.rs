@@ -8,4 +8,6 @@ pub mod problem_files;
 mod references;
 pub mod search;
 mod starts;
+pub mod tries;
 mod uses;
+mod whole;

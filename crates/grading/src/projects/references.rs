@@ -4,13 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use regex::{Captures, Regex};
+use judge_relay_protocol::tokenizer;
+use regex::Regex;
 
 /// How the files of a language use each other.
 struct Rules {
     /// Languages whose files can use each other.
     languages: &'static [&'static str],
-    comment: &'static str,
     /// Captures the `path` of a file, or a list of `modules` with commas and their `package`. It reads lower case.
     import: Option<&'static str>,
     /// Captures a name that other files can use without an import, or a `local` name that they cannot use.
@@ -29,11 +29,6 @@ const TEST_FRAMEWORK: &str = r"(?mx) ^\s* (?:import|from) \s+ (?:unittest|pytest
 const DYNAMIC_IMPORTS: [&str; 3] = ["import_module", "__import__", "__all__"];
 const JAVA_STATEMENT: &str = r"\bpackage\s+(?<own>[\w.]+)|\bimport\s+(?<package>[\w.]+)\.(?<class>\w+)\s*;";
 
-// A comment or a string may lack its end. Otherwise the search for that end would repeat at each later beginning.
-const SLASH_COMMENT: &str = r#"(?s)/\*.*?(?:\*/|\z)|//[^\n]*|""".*?(?:"""|\z)"#;
-const HASH_COMMENT: &str = r#"(?s)#[^\n]*|""".*?(?:"""|\z)|'''.*?(?:'''|\z)"#;
-const STRING: &str = r#""(?:\\.|[^"\\\n])*"?|'(?:\\.|[^'\\\n])*'?"#;
-
 // A variable may have the name of another program's class, such as `int[] A` beside `A.java`. Other files reach a
 // nested class only through the name of its outer class.
 const JAVA_DECLARATION: &str = r"(?x) \b(?:class|interface|enum)\s+(\w+) | \brecord\s+(\p{Lu}\w*)
@@ -46,36 +41,26 @@ const KEYWORDS: [&str; 4] = ["if", "for", "while", "switch"];
 static RULES: [Rules; 11] = [
     Rules {
         languages: &["c", "cpp"],
-        comment: SLASH_COMMENT,
         // Without the extension, `<stack>` would name a student's `stack.cpp`.
         import: Some(r#"(?m)^\s*#\s*include\s*[<"](?<path>[^>"\n]+\.\w+)[>"]"#),
         declaration: Some(r"[\w>][\s*&]+(\w+)\s*\([^;{}()]*\)\s*\{"),
         program: Some(r"\bmain\s*\("),
     },
-    Rules {
-        languages: &["csharp"],
-        comment: SLASH_COMMENT,
-        import: None,
-        declaration: Some(CSHARP_DECLARATION),
-        program: None,
-    },
+    Rules { languages: &["csharp"], import: None, declaration: Some(CSHARP_DECLARATION), program: None },
     Rules {
         languages: &["go"],
-        comment: SLASH_COMMENT,
         import: None,
         declaration: Some(r"(?m)^(?:func|type|var|const)\s+(\w+)"),
         program: None,
     },
     Rules {
         languages: &["java"],
-        comment: SLASH_COMMENT,
         import: None,
         declaration: Some(JAVA_DECLARATION),
         program: Some(r"\bvoid\s+main\s*\("),
     },
     Rules {
         languages: &["javascript"],
-        comment: SLASH_COMMENT,
         import: Some(r#"\b(?:require|import|from)[\s(]*["'`](?<path>\.[^"'`\n]+)"#),
         declaration: Some(r"(?m)^(?:export\s+)?(?:async\s+)?(?:function|class)\s+(\w+)|\bexports\.(\w+)\s*="),
         program: Some(
@@ -84,28 +69,24 @@ static RULES: [Rules; 11] = [
     },
     Rules {
         languages: &["kotlin"],
-        comment: SLASH_COMMENT,
         import: None,
         declaration: Some(r"\b(?:class|interface|object|fun)\s+(?:<[\w\s,:]+>\s*)?(?:\w+\.)?(\w+)"),
         program: None,
     },
     Rules {
         languages: &["pascal"],
-        comment: r"(?s)\{.*?(?:\}|\z)|\(\*.*?(?:\*\)|\z)|//[^\n]*",
         import: Some(r"(?:^|;|\binterface|\bimplementation)\s*uses\s+(?<modules>[^;]+)"),
         declaration: None,
         program: None,
     },
     Rules {
         languages: &["php"],
-        comment: r"(?s)/\*.*?(?:\*/|\z)|(?://|#)[^\n]*",
         import: Some(r#"\b(?:require|include)(?:_once)?\b[^;"']*["'](?<path>[^"'\n]+)"#),
         declaration: None,
         program: None,
     },
     Rules {
         languages: &["python", "pypy"],
-        comment: HASH_COMMENT,
         import: Some(
             r"(?mx) (?:^|[;:]) \s* (?: from\s+(?<package>[\w.]+)\s* )? import\b [\s(\\]*
               (?<modules> (?:[\w.]+ (?:\s+as\s+\w+)? \s*,[\s\\]*)* [\w.*]+)",
@@ -115,14 +96,12 @@ static RULES: [Rules; 11] = [
     },
     Rules {
         languages: &["ruby"],
-        comment: HASH_COMMENT,
         import: Some(r#"\b(?:(?:require_relative|load)[\s(]*["']|require[\s(]*["']\.+/)(?<path>[^"'\n]+)"#),
         declaration: None,
         program: None,
     },
     Rules {
         languages: &["rust"],
-        comment: SLASH_COMMENT,
         import: Some(r#"\bmod\s+(?<modules>\w+)\s*;|(?:\binclude!\s*\(|#\[path\s*=)\s*"(?<path>[^"\n]+)"#),
         declaration: None,
         program: None,
@@ -132,7 +111,6 @@ static RULES: [Rules; 11] = [
 /// [`Rules`] with compiled expressions.
 struct Syntax {
     languages: &'static [&'static str],
-    comment_or_string: Regex,
     import: Option<Regex>,
     declaration: Option<Regex>,
     program: Option<Regex>,
@@ -148,7 +126,6 @@ impl Syntax {
     fn compile(rules: &Rules) -> Result<Syntax, regex::Error> {
         Ok(Syntax {
             languages: rules.languages,
-            comment_or_string: Regex::new(&format!("(?<comment>{})|{STRING}", rules.comment))?,
             import: rules.import.map(Regex::new).transpose()?,
             declaration: rules.declaration.map(Regex::new).transpose()?,
             program: rules.program.map(Regex::new).transpose()?,
@@ -158,26 +135,11 @@ impl Syntax {
         })
     }
 
-    /// The text without comments, and with the part of each string that `kept` returns.
-    fn code(&self, text: &str, kept: fn(&str) -> &str) -> String {
-        let replacement = |found: &Captures<'_>| match found.name("comment") {
-            Some(_) => " ".to_owned(),
-            None => kept(&found[0]).to_owned(),
-        };
-        self.comment_or_string.replace_all(text, replacement).into_owned()
-    }
-
-    /// The text of each string, without its quotes.
-    fn strings<'a>(&self, text: &'a str) -> impl Iterator<Item = &'a str> {
-        let strings = self.comment_or_string.captures_iter(text).filter(|found| found.name("comment").is_none());
-        strings.filter_map(|found| Some(found.get(0)?.as_str().trim_matches(['"', '\''])))
-    }
-
-    fn add_imports(&self, text: &str, references: &mut References) {
+    fn add_imports(&self, language: &str, text: &str, references: &mut References) {
         let Some(import) = &self.import else { return };
         // Only a path is written as a string. Elsewhere a string such as "unit: from celsius" imports nothing.
         let has_paths = import.capture_names().any(|name| name == Some("path"));
-        let code = if has_paths { self.code(text, |string| string) } else { self.code(text, |_| " ") };
+        let code = tokenizer::rewrite(language, text, |string| if has_paths { string.text } else { " " });
         for found in import.captures_iter(&code.to_lowercase()) {
             let group = |name| found.name(name).map_or("", |group| group.as_str());
             let package = group("package");
@@ -190,7 +152,8 @@ impl Syntax {
             references.imports.extend(as_path(group("path")));
         }
         if references.imports_modules() && DYNAMIC_IMPORTS.iter().any(|word| code.contains(word)) {
-            references.imports.extend(self.strings(text).filter_map(|module| as_path(&module.replace('.', "/"))));
+            let strings = tokenizer::strings(language, text);
+            references.imports.extend(strings.iter().filter_map(|module| as_path(&module.replace('.', "/"))));
         }
     }
 
@@ -243,6 +206,8 @@ pub(super) struct References {
     pub imports: BTreeSet<String>,
     /// Its strings in the same form, because each may name a file.
     pub strings: BTreeSet<String>,
+    /// The folders with which its strings begin.
+    pub named_folders: BTreeSet<String>,
     /// The most dots before a relative import of Python.
     pub relative_levels: usize,
     /// The words of its code that it does not declare itself.
@@ -273,17 +238,25 @@ impl References {
             return References::default();
         };
         let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
-        let code = syntax.code(&text, interpolated);
+        let code =
+            tokenizer::rewrite(
+                language,
+                &text,
+                |string| if string.is_text_block() { " " } else { interpolated(string.text) },
+            );
+        let strings = tokenizer::strings(language, &text);
+        let first_folder = |string: &&str| Some(string.trim_start_matches(['.', '/']).split_once('/')?.0.to_owned());
         let mut references = References {
             languages: syntax.languages,
-            strings: syntax.strings(&text).filter(|string| string.contains('.')).filter_map(as_path).collect(),
+            named_folders: strings.iter().filter_map(first_folder).collect(),
+            strings: strings.into_iter().filter(|string| string.contains('.')).filter_map(as_path).collect(),
             java_packages: (language == "java").then(|| syntax.java_packages(&code)),
             is_program: syntax.program.as_ref().is_some_and(|program| program.is_match(&code)),
             reads_input: syntax.reads_input.is_match(&code),
             uses_test_framework: syntax.test_framework.is_match(&text),
             ..References::default()
         };
-        syntax.add_imports(&text, &mut references);
+        syntax.add_imports(language, &text, &mut references);
         syntax.add_declarations(&code, &mut references);
         references
     }

@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use judge_relay_protocol::languages::canonical_language;
+use judge_relay_protocol::problem::further_files::folders_of;
 
 use super::names;
 use super::references::References;
+use super::uses::nearness;
 use crate::download::file_types::{self, Extensions};
-use crate::download::paths::{file_name, stem};
+use crate::download::paths::{file_name, folder, stem};
 use crate::download::zips::{self, Reader};
 use crate::hand_ins::files::Program;
 use crate::hand_ins::original_names;
@@ -54,11 +56,15 @@ impl Search<'_> {
         let mut files = Vec::new();
         let mut sources = 0;
         let mut bytes = 0;
-        for path in paths {
-            let name = original_names::within_hand_in(self.folder, &programs[0], path);
+        let name_of = |path: &PathBuf| original_names::within_hand_in(self.folder, &programs[0], path);
+        let all_names: Vec<String> = paths.iter().map(name_of).collect();
+        let marks = all_names.iter().filter(|name| names::marks_web_report(name));
+        let reports: BTreeSet<String> = marks.map(|name| folder(name).trim_end_matches('/').to_owned()).collect();
+        for (path, name) in paths.iter().zip(all_names) {
+            let is_of_report = name.ends_with(".js") && folders_of(&name).chain([""]).any(|one| reports.contains(one));
             let is_start = starts.contains(path);
             let is_only_start = is_start && programs.len() == 1;
-            if names::is_of_tool(&name) && !is_only_start {
+            if (is_of_report || names::is_of_tool(&name)) && !is_only_start {
                 continue;
             }
             let may_start = is_only_start || (is_start && !names::may_be_of_tool(&name));
@@ -84,11 +90,17 @@ impl Search<'_> {
     }
 }
 
+/// The file that an earlier submission from this start had under `path`. 0.7.0 put `src/` before some paths.
+pub fn submitted_as<'a>(files: &'a [File], start: &Path, path: &str) -> Option<&'a Path> {
+    let start = files.iter().find(|file| file.path == start)?;
+    let fitting = files.iter().filter(|file| Path::new(&file.name).ends_with(path.trim_start_matches("src/")));
+    Some(&fitting.max_by_key(|file| nearness(&start.name, &file.name))?.path)
+}
+
 /// The language of a file that is a part of a program, but has no extension of a program.
 pub fn language_of_part(name: &str) -> Option<&'static str> {
     match name.rsplit_once('.')?.1 {
         "h" | "hh" | "hpp" | "hxx" | "h++" | "inc" | "inl" | "ipp" | "tpp" => Some("cpp"),
-        "cjs" | "mjs" => Some("javascript"),
         _ => None,
     }
 }

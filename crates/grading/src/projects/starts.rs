@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use judge_relay_protocol::problem::further_files::{is_source, work_in};
+use judge_relay_protocol::problem::further_files::{is_compiled, is_source, work_in};
 
 use super::names;
 use super::problem_files::{Given, ProblemFiles};
@@ -21,7 +21,7 @@ pub(super) enum Choice<'a> {
     /// `rivals` are the other candidates, as far as the program does not use them.
     Start {
         chosen: Candidate<'a>,
-        rivals: Vec<usize>,
+        rivals: Vec<Candidate<'a>>,
     },
     Unclear(Vec<Candidate<'a>>),
 }
@@ -49,7 +49,9 @@ pub(super) struct Starts<'a> {
 impl<'a> Starts<'a> {
     pub fn choose(&self) -> Vec<Choice<'a>> {
         let users = (0..self.files.len()).filter(|file| {
-            !self.is_test(*file) && !self.has_problems_name(*file) && !names::may_be_of_tool(&self.files[*file].name)
+            !self.is_test(*file)
+                && !self.has_problems_name(*file, *file)
+                && !names::may_be_of_tool(&self.files[*file].name)
         });
         let used: BTreeSet<usize> = users.flat_map(|file| self.uses.direct[file].sources.iter().copied()).collect();
         let possible = (0..self.files.len()).filter(|file| self.files[*file].start_language.is_some());
@@ -65,6 +67,21 @@ impl<'a> Starts<'a> {
             groups = others;
         }
         groups.into_iter().map(|group| self.choose_among(group)).collect()
+    }
+
+    /// The scripts that import this candidate, but do not look like programs. A line such as `game = Game()` may
+    /// still make one of them the start.
+    pub fn callers(&self, candidate: &Candidate<'_>) -> impl Iterator<Item = Candidate<'a>> {
+        let is_caller = move |file: &usize| {
+            let File { name, start_language, references, .. } = &self.files[*file];
+            self.uses.direct[*file].sources.contains(&candidate.start)
+                && start_language.as_ref().is_some_and(|language| work_in(language) && !is_compiled(language, name))
+                && self.given(*file).is_none_or(|given| given.driver.is_none())
+                && !references.is_program
+                && !self.is_test(*file)
+                && !candidate.program.sources.contains(file)
+        };
+        (0..self.files.len()).filter(is_caller).map(|file| self.candidate(file))
     }
 
     /// What the problem puts beside this start.
@@ -84,8 +101,9 @@ impl<'a> Starts<'a> {
         looks_like_test && !is_named_main(name) && !self.uses.direct[file].sources.is_empty()
     }
 
-    fn has_problems_name(&self, file: usize) -> bool {
-        let mut paths = self.given(file).into_iter().flat_map(|given| given.included.files.keys());
+    /// Whether the problem puts a file of the same name beside this start.
+    pub fn has_problems_name(&self, start: usize, file: usize) -> bool {
+        let mut paths = self.given(start).into_iter().flat_map(|given| given.included.files.keys());
         paths.any(|path| file_name(path) == file_name(&self.files[file].name))
     }
 
@@ -103,7 +121,7 @@ impl<'a> Starts<'a> {
             Reason::Program
         } else if is_program && !references.uses_test_framework {
             Reason::NamedLikeTest
-        } else if !is_test && !used.contains(&file) && !self.has_problems_name(file) {
+        } else if !is_test && !used.contains(&file) && !self.has_problems_name(file, file) {
             Reason::Unused
         } else {
             Reason::LastResort
@@ -144,9 +162,8 @@ impl<'a> Starts<'a> {
         };
         let Some(at) = chosen else { return Choice::Unclear(group) };
         let chosen = group.remove(at);
-        let rivals =
-            group.iter().map(|one| one.start).filter(|start| !chosen.program.sources.contains(start)).collect();
-        Choice::Start { chosen, rivals }
+        group.retain(|one| !chosen.program.sources.contains(&one.start));
+        Choice::Start { chosen, rivals: group }
     }
 }
 

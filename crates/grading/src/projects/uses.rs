@@ -23,6 +23,13 @@ pub(super) struct Used<'a> {
     pub roots: BTreeSet<&'a str>,
 }
 
+impl Used<'_> {
+    pub fn only(&self, is_kept: impl Fn(&usize) -> bool) -> Self {
+        let kept = |files: &BTreeSet<usize>| files.iter().copied().filter(&is_kept).collect();
+        Used { sources: kept(&self.sources), data: kept(&self.data), roots: self.roots.clone() }
+    }
+}
+
 /// A path by which a file can be named, in lower case.
 struct Spelling {
     file: usize,
@@ -82,7 +89,8 @@ impl<'a> Uses<'a> {
         program
     }
 
-    fn add(&self, program: &mut Used<'a>, file: usize) {
+    /// Adds a source with all that it uses.
+    pub fn add(&self, program: &mut Used<'a>, file: usize) {
         let mut open = vec![file];
         while let Some(file) = open.pop() {
             if program.sources.insert(file) {
@@ -206,7 +214,7 @@ impl<'a> Uses<'a> {
 }
 
 /// Greater for a file that is closer to the other: first by their common folder, then by its own depth.
-fn nearness(from: &str, path: &str) -> (usize, usize) {
+pub(super) fn nearness(from: &str, path: &str) -> (usize, usize) {
     (common_folder(from, path).len(), usize::MAX - path.matches('/').count())
 }
 

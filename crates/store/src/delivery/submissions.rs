@@ -10,7 +10,7 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::heng::request::{JudgeRequest, Warning};
 use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::submission::State;
-use judge_relay_protocol::{Generation, SubmissionId, Verdict, named_enum};
+use judge_relay_protocol::{Generation, SubmissionId, named_enum};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -302,21 +302,6 @@ async fn store(connection: &mut AsyncPgConnection, items: &[(&str, &NewSubmissio
         },
     });
     Ok(outcomes.collect())
-}
-
-/// Those of these idempotency keys that have a submission, each with its verdict.
-pub async fn verdicts_by_key(
-    pool: &Pool,
-    tenant: &str,
-    keys: &[String],
-) -> StoreResult<HashMap<String, Option<OrUnknown<Verdict>>>> {
-    let rows: Vec<(String, Option<OrUnknown<Verdict>>)> = submissions::table
-        .filter(submissions::tenant.eq(tenant))
-        .filter(submissions::idempotency_key.eq_any(keys))
-        .select((submissions::idempotency_key, submissions::verdict))
-        .load(&mut pool.get().await?)
-        .await?;
-    Ok(rows.into_iter().collect())
 }
 
 /// The current generation and state of each of these submissions.

@@ -80,20 +80,24 @@ pub(super) async fn files_that_use_each_other_are_one_program(site: &TestApp<Pro
     let all_files = ["--pattern", pattern_in_manual("Canvas")];
     let one_name = ["--pattern", r"[a-z]+_(?<user>\d+)_\d+_echo\.py"];
     let text = assignment.grade_with_exit_code(0, &all_files);
-    assert!(
-        text.contains("4 submitted") && text.contains("bob_2_22_util.py: the submitted program does not"),
-        "{text}"
-    );
+    assert!(text.contains("4 submitted") && text.contains("ann_1_12_test.py: it tests other files"), "{text}");
     assert!(assignment.grade_with_exit_code(0, &one_name).contains("0 submitted, 4 unchanged"));
     let report = assignment.report(&all_files);
     assert_eq!(solved(&report), json!([["1", 1], ["2", 0], ["3", 1], ["4", 1]]));
     assert_eq!(report["submissions"][2]["uses"], json!(["download/cy_3_32_util-1.py"]));
 
     assignment.write("bob_2_23_demo.py", "import echo\nprint(input())");
-    assignment.write("cy_3_33_other.py", MAIN);
+    assignment.grade_with_exit_code(0, &all_files);
+    for name in ["bob_2_24_a.py", "bob_2_25_b.py"] {
+        assignment.write(name, "import echo\nprint(input())");
+    }
+    for name in ["eve_5_51_a.py", "eve_5_52_b.py", "eve_5_53_c.py", "eve_5_54_echo.py"] {
+        assignment.write(name, MAIN);
+    }
+    assignment.write("eve_5_55_util.py", UTIL);
     let text = assignment.grade_with_exit_code(1, &all_files);
     assert!(text.contains("check 2: bob_2_21_echo.py was judged, but the program may start at bob_2_23_"), "{text}");
-    assert!(text.contains("may start at any of cy_3_31_echo.py, cy_3_33_other.py"), "{text}");
+    assert!(text.contains("may start at any of eve_5_51_a.py, eve_5_52_b.py"), "{text}");
     assert_eq!(column(&assignment.report(&all_files)["dependencies"], "user_id"), json!(["2"]));
     assignment.grade_with_exit_code(0, &one_name);
 }
@@ -104,6 +108,8 @@ pub(super) async fn a_zip_is_read_like_a_folder(site: &TestApp<Processes>) {
         ("My Work/main.py", MAIN),
         ("My Work/util.py", UTIL),
         ("My Work/venv/bin/activate_this.py", RIGHT),
+        ("My Work/html/doxygen.css", ""),
+        ("My Work/html/search/search.js", "init();"),
         ("My Work/.idea/a.py", RIGHT),
         ("__MACOSX/My Work/._main.py", RIGHT),
     ]);
@@ -168,6 +174,64 @@ pub(super) async fn an_accepted_file_keeps_its_key(site: &TestApp<Processes>) {
     assignment.write("ann/debug.py", "print('debugging')");
     assignment.grade_with_exit_code(0, &[]);
     assert_eq!(column(&assignment.report(&[])["submissions"], "id"), json!([id]));
+}
+
+pub(super) async fn an_accepted_project_keeps_its_key(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    let main = format!("\u{feff}{MAIN}");
+    assignment.write("ann/lab 1.py", &main);
+    assignment.write("ann/util.py", UTIL);
+    assignment.write("ann/old/util.py", UTIL);
+    // 0.7.0 sent no path for a start with a blank.
+    let body = json!({
+        "problem_id": "echo", "user_id": "ann", "language": "python", "source": main,
+        "options": {}, "scope": {"contest": null, "course": assignment.course},
+        "source_path": null, "files": {"util.py": UTIL},
+    });
+    let key = format!("folder-{}", Uuid::new_v5(&Uuid::nil(), body.to_string().as_bytes()));
+    fs::write(assignment.folder.path().join("body.json"), body.to_string()).unwrap();
+    let mut submit = site.command(&["submissions", "submit", "body.json", "--key", &key, "--wait"]);
+    assert!(submit.current_dir(&assignment.folder).output().unwrap().status.success());
+    let text = assignment.grade_with_exit_code(0, &[]);
+    assert!(text.contains("[1/1] ann: accepted (unchanged)") && !text.contains("earlier runs"), "{text}");
+
+    assignment.write("ann/util.py", "def echo(): pass");
+    assert!(assignment.grade_with_exit_code(0, &[]).contains("[1/1] ann: wrong_answer"));
+}
+
+pub(super) async fn several_tries_give_one_result(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    assignment.write("ann/echo.py", "print(*[input()] * int(open(f'level{1}.txt').read()))");
+    assignment.write("ann/level1.txt", "2");
+    assignment.write("bob/demo.py", "import util\nprint('demo')");
+    assignment.write("bob/echo.py", MAIN);
+    assignment.write("bob/util.py", UTIL);
+    let options = ["--pattern", "(?<user>[^/]+)/.+", "--feedback", "feedback"];
+    for counts in ["2 submitted, 0 unchanged, 1 skipped", "0 submitted, 2 unchanged, 1 skipped"] {
+        let text = assignment.grade_with_exit_code(0, &options);
+        assert!(text.contains(counts) && text.contains("[2/2]") && !text.contains("earlier runs"), "{text}");
+        for user in ["ann", "bob"] {
+            let text = assignment.read(&format!("feedback/{user}/feedback.txt"));
+            assert!(text.matches("verdict: ").count() == 1 && text.contains("verdict: accepted"), "{text}");
+        }
+    }
+    let report = assignment.report(&options);
+    assert_eq!(solved(&report), json!([["ann", 1], ["bob", 1]]));
+
+    let best = report["submissions"][0]["id"].as_str().unwrap();
+    assert!(site.command(&["exclude", best]).output().unwrap().status.success());
+    assert_eq!(column(&assignment.report(&options)["unexplained_submissions"], "user_id"), json!(["ann"]));
+}
+
+pub(super) async fn an_unfair_zero_is_explained(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    assignment.write("ann/echo.py", MAIN);
+    assignment.write("ann/Util.py", UTIL);
+    assignment.write("bob/echo.py", format!("open(f'level{{1}}.txt')\n{RIGHT}"));
+    assignment.write("bob/level1.txt", "x".repeat(256 << 10));
+    let text = assignment.grade_with_exit_code(1, &[]);
+    assert!(text.lines().any(|line| line.starts_with("check ann: ") && line.contains("Util.py")), "{text}");
+    assert!(text.contains("check bob: echo.py was judged without level1.txt, because"), "{text}");
 }
 
 pub(super) async fn a_driver_gets_the_file_that_it_asks_for(site: &TestApp<Processes>) {

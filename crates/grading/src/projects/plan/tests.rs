@@ -1,11 +1,17 @@
 //! Hand-ins as tables of names and texts, and the submissions that they give.
 
+use judge_relay_protocol::job::SOURCE_BYTES_MAX;
 use judge_relay_protocol::languages::{extension_of, language_of_extension};
+use judge_relay_protocol::problem::included::FILES_MAX;
 use judge_relay_protocol::problem::{FileHash, Included};
 
+use super::super::doubts::{self, Kind};
+use super::super::graded::Graded;
+use super::super::names::may_be_of_tool;
 use super::super::problem_files::Given;
 use super::super::references::References;
 use super::super::search::language_of_part;
+use super::planner::PROGRAMS_MAX;
 use super::*;
 
 type Files<'a> = &'a [(&'a str, &'a str)];
@@ -13,32 +19,46 @@ type Files<'a> = &'a [(&'a str, &'a str)];
 const JAVA_MAIN: &str = "public static void main(String[] arguments) {}";
 
 fn plan_beside(problem: &ProblemFiles, texts: Files<'_>) -> Plan {
-    plan_with_starts(problem, texts, |name| !may_be_of_tool(name))
+    plan_with_starts(problem, texts, Counting::EachProgram, |name| !may_be_of_tool(name))
 }
 
-fn plan_with_starts(problem: &ProblemFiles, texts: Files<'_>, may_start: fn(&str) -> bool) -> Plan {
+fn plan_with_starts(problem: &ProblemFiles, texts: Files<'_>, counting: Counting, may_start: fn(&str) -> bool) -> Plan {
     let file = |(name, text): &(&str, &str)| {
-        let language = language_of_extension(name.rsplit_once('.').unwrap().1);
+        let language = language_of_extension(name.rsplit_once('.').unwrap_or_default().1);
         let references = References::of(language.or(language_of_part(name)).unwrap_or_default(), text);
         let start_language = language.filter(|_| may_start(name)).map(str::to_owned);
         File { path: name.into(), name: name.to_string(), start_language, references }
     };
     let files: Vec<File> = texts.iter().map(file).collect();
     let mut read = |path: &Path| Ok(texts.iter().find(|(name, _)| path == Path::new(name)).unwrap().1.into());
-    Plan::of("ann", &files, problem, &mut read)
+    Plan::of("ann", &files, problem, counting, &mut read)
 }
 
 fn plan(texts: Files<'_>) -> Plan {
     plan_beside(&ProblemFiles::default(), texts)
 }
 
-/// Each submission as its paths, the start first.
-fn submitted(plan: &Plan) -> String {
-    let describe = |planned: &Planned| match &planned.further_files {
-        None => planned.start.display().to_string(),
+/// Each try as its paths, the start first.
+fn describe<'a>(tries: impl Iterator<Item = &'a Try>) -> String {
+    let paths = |one: &Try| match &one.further_files {
+        None => one.start.display().to_string(),
         Some(files) => files.source_path.iter().chain(files.texts.keys()).cloned().collect::<Vec<_>>().join(" "),
     };
-    plan.submissions.iter().map(describe).collect::<Vec<_>>().join(" | ")
+    tries.map(paths).collect::<Vec<_>>().join(" | ")
+}
+
+/// The first try of each program.
+fn submitted(plan: &Plan) -> String {
+    describe(plan.projects.iter().map(|project| &project.tries[0]))
+}
+
+/// All tries of the first program.
+fn tries(texts: Files<'_>) -> String {
+    describe(plan(texts).projects[0].tries.iter())
+}
+
+fn doubts_of(plan: &Plan) -> Vec<&doubts::Doubt> {
+    plan.projects.iter().flat_map(|project| &project.doubts).collect()
 }
 
 fn check(cases: &[(Files<'_>, &str)]) {
@@ -70,7 +90,7 @@ fn python_takes_what_it_imports() {
         (&[("hw/p/a.py", "from . import b\nf()"), ("hw/p/b.py", "")], "p/a.py p/b.py"),
         (&[("a.py", "import b\nf()"), ("b.py", ""), ("old/b.py", "")], "a.py b.py"),
         (&[("a.py", "importlib.import_module('p.b')"), ("p/b.py", "")], "a.py p/b.py"),
-        (&[("a b.py", "import b\nf()"), ("b.py", "")], "b.py"),
+        (&[("a b.py", "import b\nf()"), ("b.py", "")], "a b.py b.py"),
     ]);
 }
 
@@ -112,7 +132,7 @@ fn java_and_javascript_follow_their_packages() {
                 ("src/classes/Dog.java", "package classes; public class Dog {}"),
                 ("src/other/Dog.java", "package other; public class Dog {}"),
             ],
-            "app/Main.java app/Cat.java src/classes/Dog.java",
+            "app/Main.java app/Cat.java classes/Dog.java",
         ),
         (
             &[("a.js", "const b = require('./lib')\nb.f()"), ("lib/index.js", "require('../c')"), ("c.json", "{}")],
@@ -141,7 +161,7 @@ fn unrelated_programs_stay_apart() {
     ] {
         let plan = plan(&texts);
         assert_eq!(submitted(&plan), format!("{} | {}", texts[0].0, texts[1].0));
-        assert!(plan.doubts.is_empty(), "{texts:?}");
+        assert!(doubts_of(&plan).is_empty(), "{texts:?}");
     }
 }
 
@@ -160,7 +180,8 @@ fn a_test_is_neither_start_nor_part() {
 
 #[test]
 fn an_unclear_start_is_named() {
-    let shared = plan(&[("a.py", "import c\nf()"), ("b.py", "import c\nf()"), ("c.py", "")]);
+    let texts = [("a.py", "import c\nf()"), ("b.py", "import c\nf()"), ("c.py", "")];
+    let shared = plan_with_starts(&ProblemFiles::default(), &texts, Counting::OneProgram, |_| true);
     assert_eq!(submitted(&shared), "");
     let why = &shared.skipped[Path::new("a.py")];
     assert!(why.is_failure() && why.to_string().contains("a.py, b.py"), "{why}");
@@ -172,16 +193,16 @@ fn an_unclear_start_is_named() {
 
     let tried = plan(&[("a.py", "print(input())"), ("demo.py", "import a\nf()")]);
     assert_eq!(submitted(&tried), "a.py");
-    assert_eq!(tried.doubts[0].describe(), "a.py was judged, but the program may start at demo.py");
+    assert_eq!(doubts_of(&tried)[0].describe(), "a.py was judged, but the program may start at demo.py");
 }
 
 #[test]
 fn no_file_is_dropped_in_silence() {
     let texts = [("a.c", "int main() { F(1); }"), ("b.c", "DEFINE(F)")];
-    let with_pattern = plan_with_starts(&ProblemFiles::default(), &texts, |name| name == "a.c");
+    let with_pattern = plan_with_starts(&ProblemFiles::default(), &texts, Counting::EachProgram, |name| name == "a.c");
     for plan in [plan(&texts), with_pattern] {
         assert!(matches!(plan.skipped[Path::new("b.c")], Skip::Unused));
-        assert_eq!(plan.doubts[0].describe(), "a.c does not compile, and was judged without b.c");
+        assert_eq!(doubts_of(&plan)[0].describe(), "a.c does not compile, and was judged without b.c");
     }
 }
 
@@ -192,7 +213,7 @@ fn a_tools_name_counts_only_if_unused() {
         (&[("a.js", "require('./game.config')"), ("game.config.js", "")], "a.js game.config.js"),
     ]);
     let plan = plan(&[("a.py", "f()"), ("setup.py", "import a\nsetup()")]);
-    assert!(matches!(plan.skipped[Path::new("setup.py")], Skip::Hidden) && plan.doubts.is_empty());
+    assert!(matches!(plan.skipped[Path::new("setup.py")], Skip::Hidden) && doubts_of(&plan).is_empty());
 }
 
 #[test]
@@ -233,7 +254,7 @@ fn other_languages_get_a_doubt() {
     ] {
         let plan = plan(&texts);
         assert_eq!(submitted(&plan), format!("{} | {}", texts[0].0, texts[1].0));
-        assert_eq!(Vec::from_iter(plan.doubts.iter().map(|doubt| doubt.kind)), [kind], "{texts:?}");
+        assert_eq!(Vec::from_iter(doubts_of(&plan).iter().map(|doubt| doubt.kind.clone())), [kind], "{texts:?}");
     }
 }
 
@@ -267,4 +288,95 @@ fn a_driver_chooses_the_start() {
     assert_eq!(beside("java", "class Main { Stack s; Queue q; }", &classes), "Queue.java Stack.java");
     let versions = [("a.c", "int twice() {}"), ("b.c", "int twice() {}")];
     assert_eq!(beside("c", "int main() { twice(); }", &versions), "a.c | b.c");
+}
+
+#[test]
+fn a_digit_separator_begins_no_string() {
+    check(&[(&[("a.cpp", "int main() { return 1'000 + f(); }"), ("b.cpp", "int f() {}")], "a.cpp b.cpp")]);
+}
+
+#[test]
+fn up_to_three_starts_are_tried() {
+    let start = "import m\nf()";
+    let texts = [("m.py", ""), ("a.py", start), ("b.py", start), ("c.py", start), ("d.py", start)];
+    assert_eq!(tries(&texts[..4]), "a.py m.py | b.py m.py | c.py m.py");
+    assert_eq!(submitted(&plan(&texts)), "");
+    let with_main = |count| tries(&[&texts[..count], &[("main.py", start)]].concat());
+    assert_eq!(with_main(3), "main.py m.py | a.py m.py | b.py m.py");
+    assert_eq!(with_main(4), "main.py m.py");
+    assert_eq!(tries(&[("a.py", "import b\ngame = b.Game()"), ("b.py", "f()")]), "b.py | a.py b.py");
+}
+
+#[test]
+fn the_whole_project_is_tried_next() {
+    let main = ("hw/a.c", "int main() {}");
+    let never = [
+        ("hw/other.c", "int main() {}"),
+        ("hw/old/a.c", "int main() {}"),
+        ("hw/old/b.c", ""),
+        ("hw/check.cpp", "#include <gtest.h>"),
+        ("hw/tests/1.txt", ""),
+        ("hw/input.txt", ""),
+        ("hw/Makefile", ""),
+        ("hw/build/log.txt", ""),
+        ("hw/a", "\0"),
+        ("README.txt", ""),
+        ("report.pdf", ""),
+    ];
+    let with = |more: Files<'_>| tries(&[&[main], &never[..], more].concat());
+    assert_eq!(with(&[]), "hw/a.c");
+    assert_eq!(with(&[("hw/b.c", "")]), "hw/a.c | a.c b.c");
+    assert_eq!(with(&[("data/1.txt", "")]), "hw/a.c | hw/a.c data/1.txt");
+    assert_eq!(with(&[("hw/b.c", ""), ("hw/words", "")]), "hw/a.c | a.c b.c words | a.c words");
+    assert_eq!(with(&[("hw/1.txt", ""), ("notes.txt", "")]), "hw/a.c | hw/a.c hw/1.txt notes.txt | a.c 1.txt");
+    assert_eq!(with(&[("hw/1.txt", ""), ("photo.bmp", "\0")]), "hw/a.c | a.c 1.txt");
+    let named_folder = [("hw/src/a.py", "open('src/' + name)"), ("hw/src/1.txt", "")];
+    assert_eq!(tries(&named_folder), "hw/src/a.py | src/a.py src/1.txt");
+    assert_eq!(tries(&[("a.py", "system('python3 b.py')"), ("b.py", "f()"), ("c.py", "f()")]), "a.py | a.py b.py");
+    assert_eq!(tries(&[("a.rs", ""), ("1.txt", "")]), "a.rs");
+}
+
+/// Plans `other` beside so many numbered files.
+fn with_many(count: usize, (extension, text): (&str, &str), other: (&str, &str)) -> Plan {
+    let names: Vec<String> = (1..=count).map(|number| format!("{number}.{extension}")).collect();
+    plan(&Vec::from_iter(names.iter().map(|name| (name.as_str(), text)).chain([other])))
+}
+
+#[test]
+fn what_no_try_has_is_named() {
+    let main = ("a.py", "f('input.txt', 'output.txt')");
+    assert!(doubts_of(&with_many(FILES_MAX - 1, ("txt", ""), main)).is_empty());
+    for (plan, expected) in [
+        (with_many(FILES_MAX, ("txt", ""), main), "100.txt, because a submission may have at most 100 files"),
+        (with_many(2, ("txt", &"x".repeat(SOURCE_BYTES_MAX / 2)), main), "2.txt, because a submission may have at"),
+        (with_many(2, ("dat", "\0"), main), "1.dat, 2.dat, because a submission may have only text"),
+        (plan(&[main, ("a:b.txt", "")]), "a:b.txt, because"),
+        (plan(&[main, ("input.txt", ""), ("output.txt", ""), ("1.in", "")]), "input.txt, because test data"),
+    ] {
+        let line = doubts_of(&plan)[0].describe();
+        assert!(line.starts_with(&format!("a.py was judged without {expected}")), "{line}");
+    }
+}
+
+#[test]
+fn many_programs_get_one_try_each() {
+    let with = |count| with_many(count, ("py", "f()"), ("a.txt", "")).projects.remove(0);
+    assert_eq!(with(PROGRAMS_MAX).tries.len(), 2);
+    assert_eq!(with(PROGRAMS_MAX + 1).tries.len(), 1);
+}
+
+#[test]
+fn results_settle_doubts() {
+    let lines = |verdict: &str, score: f64| {
+        let project = plan(&[("a.c", "int main() {}"), ("b.c", ""), ("c.dat", "\0")]).projects.remove(0);
+        let verdict = Some(verdict.to_owned());
+        let mut best = Graded { verdict, score: score.try_into().ok(), used: vec!["b.c".into()], ..Graded::default() };
+        let unsettled = doubts::unsettled(project.doubts, &[], &mut best);
+        (Vec::from_iter(unsettled.into_iter().map(|doubt| doubt.kind)), best.notes.len())
+    };
+    let binary = Kind::Unfit(doubts::Unfit::NoText);
+    assert_eq!(lines("compile_error", 0.0), (vec![Kind::TriedWith], 0));
+    assert_eq!(lines("runtime_error", 0.0), (vec![binary], 0));
+    assert_eq!(lines("wrong_answer", 0.0), (vec![], 1));
+    assert_eq!(lines("runtime_error", 5.0), (vec![], 1));
 }

@@ -10,7 +10,7 @@ use chrono::{DateTime, Utc};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
 use uuid::Uuid;
 
-pub use self::submissions::{CountedSubmission, counted_submissions};
+pub use self::submissions::{CountedSubmission, KeyedSubmission, counted_submissions, with_key_prefix};
 use crate::db::sql::{Sql, row, sql_file};
 use crate::{Pool, StoreResult};
 

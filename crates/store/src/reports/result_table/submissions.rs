@@ -43,3 +43,37 @@ pub async fn counted_submissions(
     );
     Ok(statement.load(&mut pool.get().await?).await?)
 }
+
+row! {
+    pub struct KeyedSubmission {
+        /// The idempotency key.
+        pub key: String,
+        pub is_accepted: bool,
+        /// The current request.
+        pub request: String,
+    }
+}
+
+/// The submissions of the filter's user, problem and scope whose idempotency key has this prefix, the oldest first.
+/// Excluded and cancelled ones are among them.
+pub async fn with_key_prefix(
+    pool: &Pool,
+    tenant: &str,
+    filter: &ResultFilter,
+    prefix: &str,
+) -> StoreResult<Vec<KeyedSubmission>> {
+    let all_pages = PageQuery { tenant, filter, after: "", limit: 0 };
+    let statement = sql!(
+        "select s.idempotency_key as key, s.verdict is not distinct from 'accepted' as is_accepted, r.body as request
+         from submissions s
+         join judge_requests r on r.submission_id = s.id and r.generation = s.generation
+         where user_id = {user_id} and problem_id = {problem_id} and starts_with(s.idempotency_key, {prefix})
+             and {in_scope}
+         order by s.created_at",
+        user_id = &filter.user_id,
+        problem_id = &filter.problem_id,
+        prefix,
+        in_scope = all_pages.in_scope()
+    );
+    Ok(statement.load(&mut pool.get().await?).await?)
+}

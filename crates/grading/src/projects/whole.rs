@@ -1,0 +1,85 @@
+//! The rest of a project: what a program may need although the search has not found that it does.
+
+use std::collections::BTreeSet;
+
+use judge_relay_protocol::problem::further_files::{folders_of, is_compiled, is_source};
+
+use super::names;
+use super::search::language_of_part;
+use super::starts::{Candidate, Starts};
+use super::tries::Extent;
+use super::uses::Used;
+use crate::download::paths::{common_folder, file_name, folder};
+
+/// What each further try adds to the candidate's files. `all_starts` are the candidates of the whole hand-in.
+pub(super) fn additions<'a>(
+    starts: &Starts<'a>,
+    candidate: &Candidate<'a>,
+    all_starts: &BTreeSet<usize>,
+) -> Vec<(Extent, Used<'a>)> {
+    let files = starts.files;
+    let start = &files[candidate.start];
+    let rest = rest(starts, candidate, all_starts);
+    let names = candidate.program.sources.iter().map(|file| files[*file].name.as_str());
+    let own_folder = names.fold(folder(&start.name), common_folder);
+    let within = rest.only(|file| files[*file].name.starts_with(own_folder));
+    let data = rest.only(|file| rest.data.contains(file));
+    let mut additions = vec![(Extent::Whole, rest)];
+    if !within.data.is_empty() {
+        additions.push((Extent::OwnFolder, within));
+    }
+    if start.start_language.as_ref().is_some_and(|language| is_compiled(language, &start.name)) {
+        additions.push((Extent::AllData, data));
+    }
+    additions
+}
+
+/// All further files but other starts, tests, test data, documents and what tools add.
+fn rest<'a>(starts: &Starts<'a>, candidate: &Candidate<'a>, all_starts: &BTreeSet<usize>) -> Used<'a> {
+    let files = starts.files;
+    let start = &files[candidate.start];
+    let language = start.start_language.as_deref().unwrap_or_default();
+    let found = &candidate.program;
+    let is_start = |file: &usize| all_starts.contains(file) || files[*file].references.is_program;
+    let compiled_starts: BTreeSet<usize> =
+        (0..files.len()).filter(|file| is_start(file) && is_compiled(language, &files[*file].name)).collect();
+    // The sources in the folder of another exercise, or of a backup, would define everything twice.
+    let is_of_other_program = |name: &str| {
+        let shared =
+            |others: &BTreeSet<usize>| others.iter().map(|other| common_folder(name, &files[*other].name).len()).max();
+        shared(&compiled_starts) > shared(&found.sources)
+    };
+
+    // A script may run another one by its name.
+    let is_run = |name: &str| {
+        let own = file_name(name).to_lowercase();
+        let mut strings = found.sources.iter().flat_map(|file| &files[*file].references.strings);
+        !is_compiled(language, name) && strings.any(|string| string.ends_with(&own))
+    };
+
+    let mut whole = found.clone();
+    for (index, file) in files.iter().enumerate() {
+        let name = file.name.as_str();
+        let is_other_start = is_start(&index) && !is_run(name);
+        if is_other_start || names::may_be_of_tool(name) || starts.has_problems_name(candidate.start, index) {
+            continue;
+        }
+        if !file.references.is_source() {
+            whole.data.extend(names::may_be_data(name, &start.name).then_some(index));
+            continue;
+        }
+        let has_language = file.references.has_language_of(&start.references)
+            && (is_source(language, name) || language_of_part(name).is_some());
+        let is_test = starts.is_test(index) || file.references.uses_test_framework;
+        if has_language && !is_test && !is_of_other_program(name) {
+            starts.uses.add(&mut whole, index);
+        }
+    }
+
+    // A program that opens "src/level" + n needs the folder `src`, even if all files are within it.
+    let is_named =
+        |path: &&str| whole.sources.iter().any(|file| files[*file].references.named_folders.contains(file_name(path)));
+    let above_named = folders_of(&start.name).find(is_named).map(folder);
+    whole.roots.extend(above_named);
+    Used { sources: &whole.sources - &found.sources, data: &whole.data - &found.data, roots: whole.roots }
+}
