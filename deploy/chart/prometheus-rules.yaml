@@ -242,7 +242,7 @@ groups:
       - alert: JudgeRelayJudgingStalled
         expr: >-
           max(judge_relay_controller_problem{problem="stalled"}) == 1
-          unless max(judge_relay_controller_problem{problem=~"no_judger|callbacks_blocked|link_failing"}) == 1
+          unless max(judge_relay_controller_problem{problem=~"no_judger|callbacks_blocked|link_failing|language_missing"}) == 1
           unless max(judge_relay_breaker_open) == 1
         for: 1m
         labels: { severity: page }

@@ -18,8 +18,9 @@ use super::error::ApiError;
 use super::limits::connections::authenticated;
 use super::query::{QueryString, query};
 
-/// A download that breaks off starts again from its first byte, and a refused one costs its job an
-/// attempt. So each read gets several tries.
+/// A download that breaks off starts again from its first byte, and with heng-controller a refused one
+/// costs its job an attempt. So each read gets several tries. Together they must end before the judger's
+/// `SILENCE_LIMIT`, or the judger is blamed for a slow PostgreSQL.
 const READ_TRIES: u32 = 5;
 const READ_PAUSE: Duration = Duration::from_millis(500);
 
@@ -58,14 +59,16 @@ pub async fn download_problem_file(
     authenticated(&call.request);
     let find = async || downloads::find(&call.api.download_pool, version, hash).await;
     let file = with_retries(&call.api, find).await?.ok_or(ApiError::UrlInvalid)?;
-    let chunks = stream::iter(0..file.chunks()).then(move |number| {
+    // Once the response has begun, a failure looks like one of the network.
+    let first = chunk(&call.api, &file, 0).await?;
+    let rest = stream::iter(1..file.chunks()).then(move |number| {
         let api = call.api.clone();
         async move {
             let read = chunk(&api, &file, number).await;
             read.inspect_err(|error| log::warn!("a download from problem version {version} breaks off: {error}"))
         }
     });
-    let body = SizedStream::new(file.bytes.unsigned_abs(), chunks);
+    let body = SizedStream::new(file.bytes.unsigned_abs(), stream::iter([Ok(first)]).chain(rest));
     Ok(HttpResponse::Ok().content_type("application/octet-stream").body(body))
 }
 

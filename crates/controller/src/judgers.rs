@@ -92,16 +92,21 @@ impl Judgers {
         poll
     }
 
+    /// Keeps the POSTs that have failed so far from counting against the active judger.
+    pub fn forget_failed_posts(&self) {
+        *self.controller.route.failed_posts() = FailedPosts::default();
+    }
+
     /// Adds what the active judger cannot know itself: that jobs do not reach it.
     fn add_failed_posts(&self, poll: &mut Poll, fault: Option<&RequestFault>) {
         let now = Instant::now().into_std();
         let mut failed = self.controller.route.failed_posts();
         match poll.responses.iter_mut().find(|response| Some(response.start_id()) == self.active.as_deref()) {
-            Some(active) => {
+            Some(active) if !active.status.draining => {
                 failed.note_fault(fault, now);
                 active.status.link_failures.extend(failed.failure(now));
             }
-            None => *failed = FailedPosts::default(),
+            _ => *failed = FailedPosts::default(),
         }
     }
 
@@ -180,7 +185,7 @@ impl Judgers {
     pub fn follow(&mut self, active: Option<String>) -> bool {
         let is_other = active.is_some() && active != self.active;
         if is_other {
-            *self.controller.route.failed_posts() = FailedPosts::default();
+            self.forget_failed_posts();
         }
         self.active = active.or(self.active.take());
         let addresses: Vec<SocketAddr> =

@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
-/// The body of the service's 503 to a callback. Judgers of other versions recognise it, like the next one.
+/// The body of the service's 503 to a callback. Judgers recognise the service by it, so it must not change.
 pub const NOT_STORED: &str = "not stored, send again";
-/// The body of its 404 to a callback.
+/// The body of the service's 404 to a callback. It must not change either.
 pub const NO_SUCH_CALLBACK: &str = "no such callback";
 /// How the type of each error of the service's API begins.
 pub const ERROR_TYPE_PREFIX: &str = "urn:judge-relay:";

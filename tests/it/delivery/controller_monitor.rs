@@ -10,6 +10,7 @@ use judge_relay_operations::reports::status::{Facts, NoticeCode};
 use judge_relay_protocol::controller::ControllerModel;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::operator::dead_letters::TenantScope;
+use judge_relay_supervision::Progress;
 
 use crate::harness::app::{Builder, ByHand, TestApp};
 use crate::harness::engine::PATIENCE;
@@ -109,6 +110,21 @@ async fn a_return_of_the_judge_blames_no_replica() {
             model.has_just_returned(facts.controller.now + TimeDelta::seconds(seconds));
         assert_eq!(facts.problems().iter().any(|notice| notice.code == NoticeCode::ReplicaBlocked), is_blamed);
     }
+}
+
+#[actix::test]
+async fn a_replica_checks_at_once_when_another_ends_the_outage() {
+    let relay = &with(&[("HENG_AK", "typo"), ("JUDGE_RELAY_RETRY_MAX_MS", "300000")]).by_hand().await;
+    relay.engine().addresses.post_timed_out.tell(PostTimedOut);
+    relay.rounds_until(STATE, "rejecting").await;
+    let requests_after = async |field: &str, value: &str| {
+        let change = format!("update controller_state set model = jsonb_set(model, '{{requests,{field}}}', '{value}')");
+        relay.database.execute(&change).await;
+        while matches!(relay.process.monitor.lock().await.pass().await.unwrap(), Progress::More) {}
+        relay.fake().journal().counters.requests
+    };
+    let in_long_outage = requests_after("probes", "9").await;
+    assert!(requests_after("fault", "null").await > in_long_outage);
 }
 
 #[actix::test]

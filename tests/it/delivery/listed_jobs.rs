@@ -139,8 +139,9 @@ async fn a_failing_link_spends_no_budget() {
 async fn a_blocked_result_is_not_overdue() {
     with_held_jobs("1", async |relay| {
         relay.send("").await;
-        let id = relay.database.row("update judge_attempts set deadline_at = '2020-01-01' returning judge_id").await;
-        for (is_lasting, is_renewed) in [(false, "f"), (true, "t")] {
+        for (is_lasting, minutes, is_renewed) in [(false, 0, "f"), (true, 5, "f"), (true, 0, "t")] {
+            let overdue = format!("deadline_at = '2020-01-01', progress_at = now() - interval '{minutes} min'");
+            let id = relay.database.row(&format!("update judge_attempts set {overdue} returning judge_id")).await;
             let failure = json!({"link": "results", "error": "413", "is_lasting": is_lasting});
             report(relay, json!({"jobs": [{"id": id, "state": "undelivered"}], "link_failures": [failure]})).await;
             assert_eq!(relay.database.row("select deadline_at > started_at from judge_attempts").await, is_renewed);

@@ -154,7 +154,7 @@ wording! {
     CallbacksAreBlocked "当前的评测机无法访问本服务，因此收不到评测结果：{}"
     BlockedCallbacksAdvice "请在评测机所在主机上检查到 BASE_URL 的通路：DNS、防火墙、--ca-file，以及代理是否放行 /heng/ 下的所有路径。"
     LinkFails "当前的评测机一直无法{}"
-    StandbyHasFailed "位于 {} 的评测机已转为备用，因为它一直无法{}"
+    StandbyHasFailed "位于 {} 的评测机已被替换，十分钟内不算就绪，因为它一直无法{}"
     StepReceiveJobs "接收任务：{}"
     StepDownload "下载测试数据：{}"
     StepStore "将测试数据写入磁盘：{}"

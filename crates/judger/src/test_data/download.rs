@@ -1,6 +1,7 @@
 //! One download, by the address rules of webhooks, which hold for each redirect too. The service's own files are exempt.
 
-use std::time::Duration;
+use std::cell::Cell;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
 use bytes::Bytes;
@@ -38,8 +39,6 @@ pub enum TransferError {
     Broken(String),
     #[error("nothing has arrived for {} s", .0.as_secs())]
     Silent(Duration),
-    #[error("it takes longer than {0:?}; raise the judger's --download-ms")]
-    TooSlow(Duration),
     #[error("{0}")]
     Misdirected(String),
     #[error("its SHA-256 is {0}, which differs from hashsum; correct the one or the other")]
@@ -67,6 +66,14 @@ pub struct Source<'a> {
     pub service: Option<&'a str>,
     /// The longest wait for the next bytes.
     pub silence_limit: Duration,
+    pub furthest: &'a Cell<Furthest>,
+}
+
+/// The most bytes of a file that any try has stored, and when.
+#[derive(Clone, Copy, Default)]
+pub struct Furthest {
+    bytes: u64,
+    pub at: Option<Instant>,
 }
 
 /// The caller limits the total time.
@@ -94,9 +101,10 @@ async fn with_retry<'a, T, Try: Future<Output = anyhow::Result<T>>>(
 async fn get_once(
     settings: &Settings,
     service_client: &HttpClient,
-    Source { url, service, silence_limit }: Source<'_>,
+    source: Source<'_>,
     known: Option<&Validator>,
 ) -> Downloaded {
+    let Source { url, service, silence_limit, .. } = source;
     let mut url = url.clone();
     for hop in 0..=REDIRECTS_MAX {
         let client = if is_of_service(&url, service) { service_client } else { &settings.guarded_client };
@@ -106,7 +114,7 @@ async fn get_once(
         match (answer.status().as_u16(), location) {
             (200, _) => {
                 let validator = validator(answer.headers()).filter(|_| hop == 0);
-                return Ok(Some((save(settings, answer.into_body(), silence_limit).await?, validator)));
+                return Ok(Some((save(settings, answer.into_body(), source).await?, validator)));
             }
             (304, _) => return Ok(None),
             (300..=399, Some(location)) => url = url.join(location).context("a redirect has an invalid URL")?,
@@ -145,7 +153,7 @@ async fn send(client: &HttpClient, url: &Url, known: Option<&Validator>) -> anyh
     Ok(response?)
 }
 
-async fn save(settings: &Settings, mut body: Incoming, silence_limit: Duration) -> anyhow::Result<Content> {
+async fn save(settings: &Settings, mut body: Incoming, source: Source<'_>) -> anyhow::Result<Content> {
     let (announced, limit) = (body.size_hint().lower(), settings.options.download_bytes);
     let mut file = ContentWriter::new(settings.folder.path())?;
     loop {
@@ -153,9 +161,12 @@ async fn save(settings: &Settings, mut body: Incoming, silence_limit: Duration) 
             file.size.max(announced) <= limit,
             "it has more than {limit} bytes; raise the judger's --download-bytes"
         );
-        let Some(frame) = unless_silent(silence_limit, body.frame()).await? else { return Ok(file.finish()) };
+        let Some(frame) = unless_silent(source.silence_limit, body.frame()).await? else { return Ok(file.finish()) };
         let frame = frame.map_err(|_| TransferError::Broken("the connection ended before the file".to_owned()))?;
         file.append(&frame.into_data().unwrap_or_default()).context("the judger's --work-dir cannot be written")?;
+        if file.size > source.furthest.get().bytes {
+            source.furthest.set(Furthest { bytes: file.size, at: Some(Instant::now()) });
+        }
     }
 }
 

@@ -4,14 +4,17 @@ mod download;
 mod unavailable;
 mod zip;
 
+use std::cell::Cell;
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail, ensure};
+pub use download::Furthest;
 use download::{Source, TransferError, Validator};
 use judge_relay_protocol::job::File;
+use judge_relay_protocol::link::FailedTry;
 use serde::Serialize;
 use serde_json::json;
 use tokio::time::{Instant, timeout_at};
@@ -27,8 +30,8 @@ use crate::settings::Settings;
 
 /// A file takes at least this much of the disk.
 const BLOCK_BYTES: u64 = 4096;
-/// A job gives up its slot if the service sends nothing of a file for this long.
-pub const SILENCE_LIMIT: Duration = Duration::from_secs(10);
+/// A job gives up its slot if the service sends nothing of a file for this long. Its own 503 can take 11 s.
+pub const SILENCE_LIMIT: Duration = Duration::from_secs(13);
 
 pub struct TestData {
     settings: Arc<Settings>,
@@ -78,36 +81,32 @@ impl TestData {
     pub async fn file(&self, file: &File, reader: &Reader) -> anyhow::Result<Content> {
         match file {
             File::Text(text) => Ok(text.clone().into()),
-            _ => self
-                .fetch(file, false, reader, SILENCE_LIMIT)
-                .await?
-                .get("")
-                .cloned()
-                .context("the download is missing"),
+            _ => self.fetch(file, false, reader).await?.get("").cloned().context("the download is missing"),
         }
     }
 
     pub async fn archive(&self, file: &File, reader: &Reader) -> anyhow::Result<Rc<Archive>> {
-        self.fetch(file, true, reader, SILENCE_LIMIT).await
+        self.fetch(file, true, reader).await
     }
 
-    /// Tries again to get a file into the cache.
-    pub async fn retry(&self, wanted: &WantedFile, silence_limit: Duration) -> anyhow::Result<()> {
-        self.fetch(&wanted.file, wanted.is_zip, &wanted.reader, silence_limit).await.map(drop)
+    /// Tries again to get a file into the cache. `None` if its jobs need not wait any more.
+    pub async fn retry(
+        &self,
+        wanted: &WantedFile,
+        silence_limit: Duration,
+        furthest: &Cell<Furthest>,
+    ) -> Option<FailedTry> {
+        let WantedFile { file, is_zip, reader, .. } = wanted;
+        unavailable::failed_try(&self.through_cache(file, *is_zip, reader, silence_limit, furthest).await.err()?)
     }
 
     /// The error is an [`Unavailable`] if the job is not to blame.
-    async fn fetch(
-        &self,
-        file: &File,
-        is_zip: bool,
-        reader: &Reader,
-        silence_limit: Duration,
-    ) -> anyhow::Result<Rc<Archive>> {
+    async fn fetch(&self, file: &File, is_zip: bool, reader: &Reader) -> anyhow::Result<Rc<Archive>> {
+        let furthest = Cell::default();
         let File::Uploaded { sha256, .. } = file else {
-            return self.through_cache(file, is_zip, reader, Duration::MAX).await;
+            return self.through_cache(file, is_zip, reader, Duration::MAX, &furthest).await;
         };
-        self.through_cache(file, is_zip, reader, silence_limit).await.map_err(|error| {
+        self.through_cache(file, is_zip, reader, SILENCE_LIMIT, &furthest).await.map_err(|error| {
             let Some(failed) = unavailable::failed_try(&error) else { return error };
             let wanted = WantedFile { hash: sha256.clone(), file: file.clone(), is_zip, reader: reader.clone() };
             Unavailable { wanted, failed }.into()
@@ -120,6 +119,7 @@ impl TestData {
         is_zip: bool,
         reader: &Reader,
         silence_limit: Duration,
+        furthest: &Cell<Furthest>,
     ) -> anyhow::Result<Rc<Archive>> {
         let (url, hash) = match file {
             File::Text(_) => bail!("a zip is not text; give it as a file of type url"),
@@ -143,13 +143,13 @@ impl TestData {
             if cached.is_some() && matches!(audience, Audience::Ticket(_)) {
                 download::check_ticket(&self.settings, &url).await?;
             }
-            let source = Source { url: &url, service, silence_limit };
+            let source = Source { url: &url, service, silence_limit, furthest };
             let (outcome, download) = self.renew(source, hash.as_deref(), is_zip, cached, deadline).await?;
             Counter::Downloads.count(outcome);
             let bytes = download.files.values().map(|file| file.size.max(BLOCK_BYTES)).sum();
             anyhow::Ok((download, bytes))
         });
-        let too_slow = |_| Err(anyhow!(TransferError::TooSlow(limit)));
+        let too_slow = |_| Err(anyhow!("it takes longer than {limit:?}; raise the judger's --download-ms"));
         let download = timeout_at(deadline, fetching).await.unwrap_or_else(too_slow);
         // The query and the user may be secret.
         let shown = || format!("{}{}", url.origin().ascii_serialization(), url.path());

@@ -32,7 +32,7 @@ impl fmt::Debug for WantedFile {
     }
 }
 
-/// `None` if waiting would not help: the service refuses the file, or it is damaged or exceeds a limit of size.
+/// `None` if waiting would not help: the service refuses the file, or it is damaged or exceeds a limit.
 pub(super) fn failed_try(error: &anyhow::Error) -> Option<FailedTry> {
     let failed = |link| FailedTry { link, error: format!("{error:#}"), is_by_service: false };
     if let Some(cause) = error.downcast_ref::<io::Error>() {
@@ -46,7 +46,7 @@ pub(super) fn failed_try(error: &anyhow::Error) -> Option<FailedTry> {
             Some(FailedTry { is_by_service: true, ..failed(Link::Downloads) })
         }
         TransferError::WrongHash(_) => {
-            let error = format!("{error}: something else than the file arrives, such as the page of a proxy");
+            let error = format!("{error}: something other than the file arrives, such as the page of a proxy");
             Some(FailedTry { error, ..failed(Link::Downloads) })
         }
         _ => Some(failed(Link::Downloads)),

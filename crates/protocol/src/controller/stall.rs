@@ -14,9 +14,9 @@ pub enum Stage {
     Waiting { lane: String },
     /// The judge has confirmed none of the jobs that were sent.
     Sending,
-    /// It has jobs.
+    /// The judge holds jobs.
     Judging,
-    /// It has results.
+    /// The judge holds results that it has not delivered.
     Delivering,
 }
 

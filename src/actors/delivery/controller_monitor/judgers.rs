@@ -15,6 +15,10 @@ use super::{ControllerMonitor, NAME, in_time};
 impl ControllerMonitor {
     /// Every replica polls, because each must find its own way to the active judger.
     pub(super) async fn poll_judgers(&mut self, at: Time) -> StoreResult<()> {
+        if self.own_fault.is_some() && !self.model.requests.is_active() {
+            // The requests of another replica pass, so the judger is not at fault.
+            self.judgers.forget_failed_posts();
+        }
         let poll = self.judgers.poll(self.own_fault.as_ref()).await;
         let Choice { active, is_new } = if poll.responses.is_empty() {
             Choice::default()

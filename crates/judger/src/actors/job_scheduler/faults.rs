@@ -11,6 +11,9 @@ use crate::metrics::Counter;
 use crate::sandbox::SandboxError;
 use crate::scheduling::JobNumber;
 
+/// The repeated upload has only the size of the file, so it passes a filter that refuses the content.
+const UPLOAD_WAITS_MAX: u32 = 3;
+
 impl JobScheduler {
     /// Repairs lost files and full stores; any other error takes the sandbox out of service. Returns the job's finish
     /// if it has no try left.
@@ -32,7 +35,10 @@ impl JobScheduler {
         let may_try_again = is_unreachable || is_scaled_down || open.judging.may_try_again();
         if let SandboxError::UploadFailed { bytes, why } = error
             && !(has_other_sandbox && may_try_again)
+            && open.job().uploaded_data().is_some()
+            && open.upload_waits < UPLOAD_WAITS_MAX
         {
+            open.upload_waits += 1;
             let transfer = Transfer::Upload { runner: Rc::clone(&state.runner), bytes: *bytes };
             let failed = transfer.failed_upload(why);
             self.await_transfer(number, transfer, failed);

@@ -24,6 +24,8 @@ pub struct OpenJob {
     pub running: BTreeMap<Step, RunningStep>,
     /// The key of the transfer at which it has failed.
     pub awaited_transfer: Option<String>,
+    /// How often it has waited for an upload to a sandbox.
+    pub upload_waits: u32,
 }
 
 /// Dropping this ends the step's processes, and its output never arrives.
@@ -49,6 +51,7 @@ impl OpenJob {
             moved_at: Instant::now(),
             running: BTreeMap::new(),
             awaited_transfer: None,
+            upload_waits: 0,
         }
     }
 

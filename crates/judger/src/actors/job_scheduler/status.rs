@@ -22,10 +22,13 @@ impl JobScheduler {
             ..SandboxStatus::default()
         });
         let (running, waiting): (Vec<_>, Vec<_>) = self.jobs.values().partition(|open| open.sandbox.is_some());
+        let awaited = waiting.iter().filter_map(|open| self.transfer_of(open));
+        let downloading = awaited.filter(|failed| failed.is_progressing()).count();
+        let failing = self.transfers.values().filter(|failed| !failed.is_progressing());
         let mut status = JudgerStatus {
             draining: self.is_draining,
-            queued: waiting.len(),
-            running: running.len() + self.finishing.len(),
+            queued: waiting.len() - downloading,
+            running: running.len() + downloading + self.finishing.len(),
             sandboxes: sandboxes.into_iter().map(|(_, status)| status).chain(unresolved).collect(),
             removed_sandboxes: self
                 .removed
@@ -34,7 +37,7 @@ impl JobScheduler {
                 .chain(ended.into_iter().map(|(_, status)| status.name))
                 .collect(),
             languages: self.settings.languages.all().iter().map(|language| self.known(language)).collect(),
-            link_failures: Vec::from_iter(FailedTries::worst(self.transfers.values().map(|failed| &failed.tries))),
+            link_failures: Vec::from_iter(FailedTries::worst(failing.map(|failed| &failed.tries))),
             ..JudgerStatus::default()
         };
         let finishing = self.finishing.values().map(|(job, _)| &**job);

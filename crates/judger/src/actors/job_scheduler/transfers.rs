@@ -1,6 +1,7 @@
 //! Files that do not reach the judger's disk or a sandbox. Their jobs wait without a slot, while one transfer for each
 //! file is repeated. The status reports the failures, so that the service can choose another judger.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -14,12 +15,14 @@ use crate::job::AdmittedJob;
 use crate::judging::Runner;
 use crate::sandbox::{LOCAL, SandboxError};
 use crate::scheduling::JobNumber;
-use crate::test_data::{SILENCE_LIMIT, TestData, Unavailable, WantedFile};
+use crate::test_data::{Furthest, SILENCE_LIMIT, TestData, WantedFile};
 
 const PAUSE_MIN: Duration = Duration::from_secs(2);
-const PAUSE_MAX: Duration = Duration::from_secs(30);
+const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// Later tries wait longer, for a proxy that sends nothing until it has the whole file.
-const SILENCE_LIMIT_MAX: Duration = Duration::from_secs(60);
+const SILENCE_LIMIT_MAX: Duration = Duration::from_secs(40);
+/// A download progresses if it has got further than all earlier tries within this time.
+const PROGRESS_WITHIN: Duration = Duration::from_secs(5);
 /// Further jobs with the same test data wait in the service, so that one problem cannot fill its in-flight cap.
 const WAITING_JOBS_MAX: usize = 16;
 
@@ -33,6 +36,7 @@ pub struct FailedTransfer {
     transfer: Transfer,
     pub tries: FailedTries,
     pub is_running: bool,
+    furthest: Rc<Cell<Furthest>>,
 }
 
 impl Transfer {
@@ -44,11 +48,9 @@ impl Transfer {
     }
 
     /// `None` if the jobs can go on. They meet any other error again themselves.
-    async fn retry(&self, data: &TestData, silence_limit: Duration) -> Option<FailedTry> {
+    async fn retry(&self, data: &TestData, silence_limit: Duration, furthest: &Cell<Furthest>) -> Option<FailedTry> {
         match self {
-            Transfer::Download(wanted) => {
-                Some(data.retry(wanted, silence_limit).await.err()?.downcast::<Unavailable>().ok()?.failed)
-            }
+            Transfer::Download(wanted) => data.retry(wanted, silence_limit, furthest).await,
             Transfer::Upload { runner, bytes } => match runner.check_room(*bytes as usize).await {
                 Err(SandboxError::UploadFailed { why, .. }) => Some(self.failed_upload(&why)),
                 _ => None,
@@ -62,6 +64,10 @@ impl Transfer {
 }
 
 impl FailedTransfer {
+    pub fn is_progressing(&self) -> bool {
+        self.furthest.get().at.is_some_and(|at| at > self.tries.last_at && at.elapsed() < PROGRESS_WITHIN)
+    }
+
     /// A failed download must succeed soon after an outage of the service, or it would cause a takeover. Other tries
     /// become rarer, because they take room or memory from other jobs.
     fn is_due(&self) -> bool {
@@ -71,8 +77,12 @@ impl FailedTransfer {
 }
 
 impl JobScheduler {
+    pub(super) fn transfer_of(&self, open: &OpenJob) -> Option<&FailedTransfer> {
+        self.transfers.get(open.needed_transfer()?)
+    }
+
     pub(super) fn awaits_transfer(&self, open: &OpenJob) -> bool {
-        !self.transfers.is_empty() && open.needed_transfer().is_some_and(|key| self.transfers.contains_key(key))
+        self.transfer_of(open).is_some()
     }
 
     pub(super) fn must_defer(&self, job: &AdmittedJob) -> bool {
@@ -99,7 +109,7 @@ impl JobScheduler {
             self.empty_caches();
         }
         let tries = FailedTries::after(None, failed, Instant::now());
-        self.transfers.insert(key, FailedTransfer { transfer, tries, is_running: false });
+        self.transfers.insert(key, FailedTransfer { transfer, tries, is_running: false, furthest: Rc::default() });
     }
 
     pub(super) fn retry_due_transfers(&mut self, ctx: &mut Context<Self>) {
@@ -112,9 +122,10 @@ impl JobScheduler {
             failed.is_running = true;
             let transfer = failed.transfer.clone();
             let key = transfer.key();
+            let furthest = Rc::clone(&failed.furthest);
             let data = Rc::clone(&self.data);
             let silence_limit = failed.tries.span().clamp(SILENCE_LIMIT, SILENCE_LIMIT_MAX);
-            let retry = wrap_future::<_, Self>(async move { transfer.retry(&data, silence_limit).await });
+            let retry = wrap_future::<_, Self>(async move { transfer.retry(&data, silence_limit, &furthest).await });
             ctx.spawn(retry.map(move |failure, scheduler, _| scheduler.end_retry(&key, failure)));
         }
     }
@@ -128,7 +139,7 @@ impl JobScheduler {
             }
             return;
         };
-        if failure.link == Link::Disk {
+        if failure.link == Link::Disk && earlier.tries.link() != Link::Disk {
             self.empty_caches();
         }
         let tries = FailedTries::after(Some(&earlier.tries), failure, Instant::now());

@@ -24,15 +24,21 @@ pub(super) enum Harmless {
     PausedLane,
     /// Large results get the service's own 503, as when it has no memory for their bodies.
     BusyService,
+    /// Downloads get the service's own 503, after a wait for PostgreSQL.
+    LockedFiles,
+    /// A download is refused for a moment, and then slow.
+    SlowRetry,
     PostgresRestart,
 }
 
-pub(super) const HARMLESS: [(&str, Harmless); 6] = [
+pub(super) const HARMLESS: [(&str, Harmless); 8] = [
     ("long-cases", Harmless::LongCases),
     ("slow-download", Harmless::SlowDownload),
     ("broken-checker", Harmless::BrokenChecker),
     ("paused-lane", Harmless::PausedLane),
     ("busy-service", Harmless::BusyService),
+    ("locked-files", Harmless::LockedFiles),
+    ("slow-retry", Harmless::SlowRetry),
     ("postgres-restart", Harmless::PostgresRestart),
 ];
 
@@ -44,7 +50,7 @@ pub(super) async fn run(harmless: Harmless, installation: &mut Installation<'_>)
     let mut alarms = BTreeSet::new();
     let began = Instant::now();
     while began.elapsed() < Duration::from_secs(SECONDS as u64) {
-        if harmless == Harmless::BusyService {
+        if matches!(harmless, Harmless::BusyService | Harmless::LockedFiles) {
             installation.submit_small(CORRECT).await?;
         }
         // The status may be missing just after a restart of PostgreSQL.
@@ -95,6 +101,17 @@ async fn begin(harmless: Harmless, installation: &Installation<'_>) -> anyhow::R
             judge["spj"]["source"]["content"] = json!("import os; os.abort()");
             installation.submit(json!({ "problem_id": "broken", "request": request })).await.map(drop)
         }
+        Harmless::LockedFiles => {
+            let large = installation.prepare_large().await?;
+            environment.database.ask("begin; lock table problem_file_chunks").await?;
+            installation.submit(large).await.map(drop)
+        }
+        Harmless::SlowRetry => {
+            submit_large(Link::Data, Action::Refuse).await?;
+            installation.until("(select report ->> 'last_error' from controller_reports) is not null").await?;
+            let action = Action::Trickle { seconds: SECONDS };
+            installation.inject(Fault { link: Link::Data, action, is_large_only: true })
+        }
         Harmless::PausedLane => {
             environment.database.ask("update lanes set paused = true").await?;
             fill_slots(0).await
@@ -110,6 +127,7 @@ async fn begin(harmless: Harmless, installation: &Installation<'_>) -> anyhow::R
 
 async fn end(installation: &Installation<'_>) -> anyhow::Result<()> {
     let database = &installation.environment.database;
+    database.ask("rollback").await?;
     database.ask("update lanes set paused = false, updated_at = clock_timestamp() where paused").await?;
     for id in database.ask("select id from submissions where problem_id = 'broken'").await? {
         installation.client.send(&format!("/v1/admin/submissions/{id}:cancel"), None, &json!({}), 200).await?;

@@ -189,7 +189,7 @@ impl<'a> Installation<'a> {
         self.environment.database.number(&format!("select count(*) from submissions where {condition}")).await
     }
 
-    async fn until(&self, condition: &str) -> anyhow::Result<()> {
+    pub async fn until(&self, condition: &str) -> anyhow::Result<()> {
         until_true(self.parameters, &self.environment.database, condition).await
     }
 

@@ -58,13 +58,10 @@ fn stalled(facts: &Facts, stall: &Stall) -> Notice {
     Notice::new(C::BacklogOld, T::JudgingStalls, values, advice).severe_if(true).on("lanes")
 }
 
+/// Judging can go on beside the listed notices, however long they last.
 fn explains_stall(notice: &Notice) -> bool {
-    let stops_jobs =
-        [C::LinkFailing, C::LanguageWaiting, C::LanguageMissing, C::ReplicaBlocked, C::ActorFailing, C::JudgerBroken]
-            .contains(&notice.code);
-    // These wait for an operator while judging goes on.
-    let is_unrelated = [C::DataLoss, C::SeveralPrimaries].contains(&notice.code);
-    notice.urgent && (stops_jobs || notice.harm == Harm::Everyone) && !is_unrelated
+    let unrelated = [C::DataLoss, C::SeveralPrimaries, C::DiskFilling, C::CheckerFailing, C::OlderReplica];
+    notice.urgent && notice.harm <= Harm::Many && !unrelated.contains(&notice.code)
 }
 
 /// Does another notice say why all lanes wait?

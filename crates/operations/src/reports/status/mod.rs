@@ -140,12 +140,12 @@ impl Facts {
         self.processes_and_controller(&mut found);
         self.judgers(&mut found);
         self.waiting_for_people(&mut found);
+        self.actors(&mut found);
         found.extend(backlog::problems(self, &found));
         if self.oldest_seconds.is_none() {
             found.push(Notice::new(C::GaugesMissing, T::NumbersAreMissing, [], T::NumbersAdvice).on("actors"));
         }
         found.extend(self.webhooks.iter().flat_map(webhooks::problems));
-        self.actors(&mut found);
         if let Some(from) = self.live_from.filter(|from| *from > self.now) {
             found.push(
                 Notice::new(C::CutoverInFuture, T::WatermarkIsFuture, [Argument::Time(from)], T::WatermarkAdvice)

@@ -153,7 +153,8 @@ crate::common::phrase::texts! {
     CallbacksAreBlocked "The active judger cannot reach the service, so no verdict arrives: {}"
     BlockedCallbacksAdvice "On the judger's host, check the way to BASE_URL: DNS, the firewall, --ca-file, and that a proxy passes all paths below /heng/."
     LinkFails "The active judger keeps failing to {}"
-    StandbyHasFailed "The judger at {} stands by, because it kept failing to {}"
+    StandbyHasFailed "The judger at {} was replaced, and is not ready for ten minutes, because it kept \
+        failing to {}"
     StepReceiveJobs "receive jobs: {}"
     StepDownload "download test data: {}"
     StepStore "store test data on its disk: {}"

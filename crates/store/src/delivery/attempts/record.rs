@@ -23,8 +23,8 @@ use crate::{Pool, StoreResult};
 
 /// The wait of a refused job while the active judger lacks a language, or a proxy fails.
 const DEFERRAL: Retry = Retry::after(Duration::from_secs(5));
-/// The same while it cannot get the test data. The jobs that it holds notice a repair sooner.
-const DATA_DEFERRAL: Retry = Retry::after(Duration::from_secs(30));
+/// The wait of a job whose test data the judger cannot get. The jobs that it holds notice a repair sooner.
+const DATA_DEFERRAL: Retry = Retry::after(Duration::from_secs(60));
 
 /// A POST that ended.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,14 +10,15 @@ use crate::{Pool, StoreResult};
 
 /// Keeps jobs that wait for a slot, or for the way of their result to be repaired, from counting as lost or overdue.
 pub(super) async fn confirm_waiting(connection: &mut AsyncPgConnection, status: &JudgerStatus) -> StoreResult<()> {
-    let waiting = status.jobs.iter().filter(|job| match job.state {
-        JobState::Queued | JobState::Blocked => true,
-        JobState::Undelivered => status.cannot_deliver(),
-        _ => false,
-    });
-    let judge_ids: Vec<Uuid> = waiting.map(|job| job.id).collect();
-    if !judge_ids.is_empty() {
-        sql_file!("listed_jobs_confirm.sql", judge_ids = &judge_ids).execute(connection).await?;
+    let ids_of = |states: &[JobState]| -> Vec<Uuid> {
+        status.jobs.iter().filter(|job| states.contains(&job.state)).map(|job| job.id).collect()
+    };
+    let waiting = ids_of(&[JobState::Queued, JobState::Blocked]);
+    let undelivered = if status.cannot_deliver() { ids_of(&[JobState::Undelivered]) } else { Vec::new() };
+    if !waiting.is_empty() || !undelivered.is_empty() {
+        sql_file!("listed_jobs_confirm.sql", waiting = &waiting, undelivered = &undelivered)
+            .execute(connection)
+            .await?;
     }
     Ok(())
 }

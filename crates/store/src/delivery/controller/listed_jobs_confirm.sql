@@ -2,6 +2,9 @@
 -- overtook them runs before then. Older replicas read the same columns. A short wait costs no write.
 --
 -- `pending` is heng's word for a job that waits in a judger. `progress_at` stays null, because the job has not started.
+--
+-- `undelivered`: jobs whose result keeps failing. They are confirmed only for a while, because a proxy may refuse a
+-- result for the program's output that it quotes, and such jobs must not fill the in-flight cap.
 
 update judge_attempts
 set
@@ -12,7 +15,8 @@ set
 where judge_id = any(array(
     select judge_id
     from judge_attempts
-    where judge_id = any({judge_ids})
+    where judge_id = any({waiting}::uuid[] || {undelivered}::uuid[])
+        and (judge_id <> all({undelivered}) or progress_at > clock_timestamp() - interval '5 minutes')
         and state in ('accepted', 'ambiguous')
         and (
             least(deadline_at, overtaken_at) < clock_timestamp() + interval '30 seconds'

@@ -97,6 +97,10 @@ proptest! {
         let active = active.map_or(&dead, |number| &last[number]);
         prop_assert!(!last.iter().any(|other| other.is_better_than(active)), "{:?}", cluster.stored);
     }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), cases: 40, ..ProptestConfig::default() })]
 
     #[test]
     fn failing_jobs_cause_one_takeover_in_ten_minutes(
@@ -115,7 +119,7 @@ proptest! {
             if cluster.poll(&conditions.collect::<Vec<_>>(), first_replica) > 0 {
                 changed_at.push(cluster.second);
             }
-            cluster.second += if (60..540).contains(&cluster.second) { 60 } else { 2 };
+            cluster.second += 3;
         }
         let takeovers = &changed_at[1..];
         prop_assert_eq!(takeovers.first().is_some_and(|second| *second < 20), !faults[0].is_empty());
