@@ -83,7 +83,7 @@ fn check_agreement(cases: &[Case], maximum: f64, problem_points: Option<Points>,
     let sheet = Sheet::read(csv.as_bytes()).unwrap();
     let rows = Vec::from_iter(outcomes.iter().map(Row::of));
     let table = Table::of(&rows);
-    assert_eq!(gradebook.summary(&outcomes).filled, table.rows.iter().filter(|row| row[1] != "none").count());
+    assert_eq!(gradebook.summary(&outcomes).filled, rows.iter().filter(|row| row.grade.is_some()).count());
     for (at, case) in cases.iter().enumerate() {
         let cells = &sheet.rows[at].cells;
         assert!(!cells[ONLINE_TEXT].trim_start().starts_with(['=', '+', '@']));

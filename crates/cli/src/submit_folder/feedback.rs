@@ -97,6 +97,7 @@ impl Writer<'_> {
                 let names: Vec<String> = one.used.iter().map(name).collect();
                 lines.push(format!("judged with: {}", visible::line(&names.join(", "))));
             }
+            lines.extend(one.notes.iter().map(|note| visible::line(note) + "."));
             lines.push(self.text_of_file(one, outcome).await?);
         }
         Ok(visible::lines(&lines.join("\n")) + "\n")

@@ -19,7 +19,7 @@ impl Namesake {
         let Namesake { user, renamed } = self;
         format!(
             "{renamed} has no hand-in here, and may have the same name in Moodle. In the results, this one counts for \
-             {user}. With --gradebook, students of one name get their numbers"
+             {user}. With the whole course's worksheet as --gradebook, students of one name get their numbers"
         )
     }
 }

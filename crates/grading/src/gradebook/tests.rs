@@ -219,7 +219,7 @@ fn kept_and_locked_grades_stay() {
     for (cells, keeps_grades, grade, line) in [
         (",12,Yes", true, "6", "Ann|6"),
         ("6.00,12,Yes", true, "6.00", "Ann|6"),
-        ("0.00,12,Yes", true, "0.00", "Ann|none|the grade 0 is kept; the program earns 6"),
+        ("0.00,12,Yes", true, "0.00", "Ann|kept|the grade 0 is kept; the program earns 6"),
         ("6,12,No", false, "6", "Ann|6"),
         (",12,No", true, "", "Ann|none|the grade is locked"),
         ("5,12,No", false, "5", "Ann|none|the grade is locked"),
@@ -249,4 +249,14 @@ fn columns_are_found_in_any_language() {
 fn a_name_is_no_formula() {
     assert!(canvas(&format!("{CANVAS}=1+1,1,A,,-2,0"), None).unwrap().fill(&[]).ends_with("\n'=1+1,1,A,,-2,0\r\n"));
     assert!(moodle(&format!("{ENGLISH}\nParticipant 1,-A1,-,,12,Yes,")).unwrap().fill(&[]).contains(",'-A1,-,"));
+}
+
+#[test]
+fn only_a_zero_shows_its_cause() {
+    let gradebook = only_ann(",12,Yes", Policy::default()).unwrap();
+    for (points, line) in [(0.0, "Ann|0|crashed; a note"), (1.0, "Ann|1|a note")] {
+        let causes = ["crashed".to_owned()].into();
+        let ann = HandIn { causes, notes: ["a note".to_owned()].into(), ..hand_in(Some("Ann"), points) };
+        assert_eq!(fill(&gradebook, [(1, ann)]).1, [line]);
+    }
 }

@@ -66,6 +66,8 @@ pub struct HandIn {
     pub best: Option<Score>,
     /// Why its programs have earned nothing, as far as they have.
     pub causes: BTreeSet<String>,
+    /// What may have cost its programs some of their points.
+    pub notes: BTreeSet<String>,
     pub gap: Option<Gap>,
     pub is_outdated: bool,
     /// Only Canvas marks this in a path.
@@ -105,6 +107,7 @@ impl Run<'_> {
             if !one.is_excluded {
                 hand_in.best = hand_in.best.max(Score::of(one));
                 hand_in.causes.extend(self.causes.get(&one.id).cloned());
+                hand_in.notes.extend(one.notes.iter().cloned());
                 hand_in.is_outdated |= self.outdated.contains(user.as_str());
                 if one.verdict.is_none() {
                     hand_in.gap = Some(Gap::Unjudged);

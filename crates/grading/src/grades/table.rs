@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::assignment::Lock;
 use super::hand_in::Score;
-use super::outcome::{Grade, Outcome};
+use super::outcome::{Grade, NoGrade, Outcome};
 
 const HEAD: [&str; 6] = ["student", "grade", "replaces", "status", "can be changed", "remark"];
 
@@ -17,6 +17,8 @@ pub struct Row {
     pub grade: Option<Points>,
     /// Instead of the grade, for a pass-fail problem without a gradebook.
     pub solved: Option<bool>,
+    /// Whether `--keep-grades` has kept another grade.
+    pub kept: bool,
     pub replaces: Option<Points>,
     pub status: Option<String>,
     pub can_be_changed: Option<String>,
@@ -30,6 +32,7 @@ impl Row {
         if hand_in.best.is_some_and(Score::is_zero) {
             remarks.extend(hand_in.causes.iter().cloned());
         }
+        remarks.extend(hand_in.notes.iter().cloned());
         let is_named_by_path = hand_in.name.is_some() && !hand_in.users.is_empty() && outcome.gets_feedback();
         let status = student.and_then(|student| student.status.clone());
         Row {
@@ -37,6 +40,7 @@ impl Row {
             user_id: hand_in.users.first().cloned(),
             grade: outcome.points(),
             solved: if let Ok(Grade::Solved(is_solved)) = grade { Some(*is_solved) } else { None },
+            kept: matches!(grade, Err(NoGrade::Kept { .. })),
             replaces: outcome.replaced(),
             status: status.or_else(|| hand_in.is_late.then(|| "late".to_owned())),
             can_be_changed: match student.map(|student| &student.lock) {
@@ -51,6 +55,7 @@ impl Row {
         let without_points = match self.solved {
             Some(true) => "solved",
             Some(false) => "not solved",
+            None if self.kept => "kept",
             None => "none",
         };
         [
