@@ -5,11 +5,12 @@ use std::fmt::Display;
 use judge_relay_base::visible;
 use judge_relay_grading::download::Download;
 use judge_relay_grading::download::file_types::Extensions;
-use judge_relay_grading::download::platforms::Layout;
+use judge_relay_grading::download::platforms::{Layout, MOODLE, Platform};
 use judge_relay_grading::gradebook::{ColumnChoice, Gradebook, Options};
 use judge_relay_grading::grades::assignment::Policy;
 use judge_relay_grading::hand_ins::files::Found;
-use judge_relay_grading::hand_ins::selection::{Selection, Selector, layout_of};
+use judge_relay_grading::hand_ins::namesakes::have_real_names;
+use judge_relay_grading::hand_ins::selection::{Selection, Selector, layout_of, paths_of};
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::problem::scoring::{self, Points};
 use judge_relay_store::{StoreResult, problems};
@@ -29,7 +30,14 @@ impl Inputs {
     pub async fn read(session: Session<'_>, arguments: &Arguments, extensions: &Extensions) -> Outcome<Inputs> {
         err!("reading {}", visible::line(&arguments.file.to_string_lossy()));
         let download = Download::open(&arguments.file).map_err(refusal)?;
-        let layout = arguments.platform.map(|platform| layout_of(&download, platform)).transpose().map_err(refusal)?;
+        let mut layout =
+            arguments.platform.map(|platform| layout_of(&download, platform)).transpose().map_err(refusal)?;
+        if layout.is_some_and(|layout| layout.platform == Platform::Moodle && layout.is_anonymous)
+            && let Some(worksheet) = read_gradebook(session, arguments, Some(&MOODLE)).await?
+            && have_real_names(&paths_of(&download), &worksheet.names())
+        {
+            layout = Some(&MOODLE);
+        }
         let gradebook = read_gradebook(session, arguments, layout).await?;
         let selection = Selector {
             layout,

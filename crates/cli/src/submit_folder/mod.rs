@@ -59,6 +59,7 @@ async fn grade(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOu
     for namesake in &namesakes {
         err!("{}", visible::line(&format!("check {}: {}", namesake.user, namesake.describe())));
     }
+    namesakes::warn_of_new_ids(session, &arguments.result_filter(), download, &graded).await?;
     if graded.is_empty() {
         let advice = match (&arguments.pattern, arguments.platform) {
             (Some(_), _) => "--pattern must match a program's whole path below that folder",

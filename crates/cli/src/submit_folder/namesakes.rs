@@ -1,11 +1,17 @@
 //! Moodle's users are names. Without the worksheet, only earlier assignments show that a hand-in's name is shared.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use judge_relay_base::visible;
 use judge_relay_grading::download::{Download, platforms};
 use judge_relay_grading::hand_ins::files::Program;
+use judge_relay_grading::projects::graded::Graded;
 use judge_relay_operations::reports::results::{self, PAGE_MAX, ResultFilter};
 use judge_relay_operations::{Outcome, Session};
+use judge_relay_store::reports::result_table;
+
+use super::submitter::KEY_PREFIX;
+use crate::operation::again;
 
 /// A user of this download, and an absent user of the course who looks like a numbered or renamed namesake.
 pub(super) struct Namesake {
@@ -48,6 +54,33 @@ pub(super) async fn find(
         next = page.next;
     }
     Ok(namesakes)
+}
+
+/// A student gets another user id when a namesake appears. Her earlier submissions and exclusions do not follow.
+pub(super) async fn warn_of_new_ids(
+    session: Session<'_>,
+    filter: &ResultFilter,
+    download: &Download,
+    graded: &[Graded],
+) -> Outcome<()> {
+    let with_plain_name = |Graded { program, .. }: &Graded| {
+        let path = download.relative(&program.file);
+        let name = platforms::recognise(&path)?.student_name?;
+        is_renamed(name, &program.user).then(|| (program.user.clone(), name.to_owned()))
+    };
+    let numbered: BTreeMap<String, String> = graded.iter().filter_map(with_plain_name).collect();
+    for (user, name) in numbered {
+        let filter = ResultFilter { user_id: Some(name.clone()), ..filter.clone() };
+        let read = async || result_table::with_key_prefix(session.pool, session.tenant, &filter, KEY_PREFIX).await;
+        if !again(read).await?.is_empty() {
+            let line = format!(
+                "check {user}: an earlier run may have graded this student as {name}. If you have excluded that \
+                 submission, exclude the new one too"
+            );
+            err!("{}", visible::line(&line));
+        }
+    }
+    Ok(())
 }
 
 /// Whether `other` is the name with a mark behind it: one or two letters, a number, or anything in brackets.

@@ -28,7 +28,8 @@ use crate::submit::Arguments;
 
 /// Each hand-in has one line in the table, however long its remark is, so that it can be searched for.
 const TABLE_WIDTH: usize = 1 << 20;
-const ONLY_RESULTS: &str = "Other submissions count in `judge-relay results`, but not for the grades of the hand-ins.";
+const ONLY_RESULTS: &str =
+    "The lists above concern `judge-relay results`. The grades below come only from this download.";
 
 pub(super) struct Report<'a> {
     pub download: &'a Download,
@@ -55,8 +56,8 @@ impl Report<'_> {
         let hand_ins = self.hand_ins(session, &results).await?;
         let outcomes = Vec::from_iter(hand_ins.into_iter().map(|one| HandInOutcome::decide(one, assignment)));
 
-        let failures = self.failures();
-        let mut is_done = failures.is_empty();
+        let failures = self.failures(&outcomes);
+        let mut is_done = failures.is_empty() && !outcomes.iter().any(HandInOutcome::lacks_grade);
         let mut paragraphs = vec![[vec![self.counts()], failures].concat().join("\n")];
         let mut json = self.json();
         json["unexplained_submissions"] = mismatches.unexplained_json();
@@ -64,8 +65,8 @@ impl Report<'_> {
         let mismatches = Vec::from_iter(mismatches.paragraphs().iter().map(|text| self.download.shown(text)));
         if self.layout.is_some() {
             let rows: Vec<Row> = outcomes.iter().map(Row::of).collect();
-            paragraphs.extend((!mismatches.is_empty()).then(|| ONLY_RESULTS.to_owned()));
-            paragraphs.extend(mismatches);
+            let remark = (!mismatches.is_empty()).then(|| ONLY_RESULTS.to_owned());
+            paragraphs.extend(mismatches.into_iter().chain(remark));
             paragraphs.push(table_text(&rows));
             paragraphs.extend(crate::results::notes(&results, &filter));
             json["hand_ins"] = json!(rows);
@@ -130,19 +131,27 @@ impl Report<'_> {
     }
 
     /// A line for each reason why a grade may be missing or too low.
-    fn failures(&self) -> Vec<String> {
+    fn failures(&self, outcomes: &[HandInOutcome<'_>]) -> Vec<String> {
+        let kept: BTreeSet<u64> =
+            outcomes.iter().filter(|one| one.is_kept()).filter_map(|one| one.hand_in.number).collect();
+        let needs_grade = |file: &Path| {
+            let path = self.download.relative(file);
+            let number = self.layout.and_then(|layout| layout.platform.recognise(&path)?.number());
+            number.is_none_or(|number| !kept.contains(&number))
+        };
         let mut lines = Vec::new();
-        let unjudged = self.graded.iter().filter(|one| one.verdict.is_none()).count();
+        let unjudged = self.graded.iter().filter(|one| one.verdict.is_none() && needs_grade(&one.program.file)).count();
         if unjudged > 0 {
             lines.push(format!(
                 "{unjudged} parked or cancelled; see `judge-relay status`, or rejudge them by their ids"
             ));
         }
-        let ungraded = self.skipped.iter().filter(|(_, why)| why.is_failure()).count();
+        let ungraded = self.skipped.iter().filter(|(file, why)| why.is_failure() && needs_grade(file)).count();
         if ungraded > 0 {
             lines.push(format!("Files without a grade: {ungraded}. The lines that begin with `skipped` say why."));
         }
-        let users: BTreeSet<&str> = self.doubts.iter().map(|doubt| doubt.user.as_str()).collect();
+        let doubts = self.doubts.iter().filter(|doubt| needs_grade(&doubt.file));
+        let users: BTreeSet<&str> = doubts.map(|doubt| doubt.user.as_str()).collect();
         if !users.is_empty() {
             lines.push(format!(
                 "Hand-ins whose grade may be too low: {}. The lines that begin with `check` say why.",

@@ -32,7 +32,7 @@ impl Platform {
 
     /// `None` also for a path of another platform.
     pub fn recognise(self, path: &str) -> Option<PlatformPath<'_>> {
-        recognise(path).filter(|known| known.layout.platform == self)
+        readings(path).find(|known| known.layout.platform == self)
     }
 }
 
@@ -51,7 +51,7 @@ pub struct Layout {
     pub is_anonymous: bool,
 }
 
-static MOODLE: Layout = Layout {
+pub static MOODLE: Layout = Layout {
     platform: Platform::Moodle,
     name: "Moodle",
     regex: r"^(?<prefix>(?<student_name>[^/]+?)_(?<student>\d+)_assignsubmission_)(file_(?<file_name>.+))?",
@@ -141,7 +141,17 @@ impl PlatformPath<'_> {
 
 /// `path` is relative to the folder of the download.
 pub fn recognise(path: &str) -> Option<PlatformPath<'_>> {
-    let mut readings = LAYOUTS.iter().filter_map(|(layout, regex)| {
+    readings(path).next()
+}
+
+/// Like [`recognise`], for a path in which a pattern has found this user.
+pub fn recognise_for<'a>(user: &str, path: &'a str) -> Option<PlatformPath<'a>> {
+    readings(path).min_by_key(|known| !known.student.ends_with(user))
+}
+
+/// A path such as `CS_101_20301_poging_…` fits both Canvas and Blackboard.
+fn readings(path: &str) -> impl Iterator<Item = PlatformPath<'_>> {
+    let mut all = LAYOUTS.iter().filter_map(move |(layout, regex)| {
         let groups = regex.captures(path)?;
         let group = |name| groups.name(name).map(|found| found.as_str());
         Some(PlatformPath {
@@ -153,17 +163,18 @@ pub fn recognise(path: &str) -> Option<PlatformPath<'_>> {
             file_name: group("file_name"),
         })
     });
-    let first = readings.next()?;
-    // In `Week_1_20301_poging_…`, the short number belongs to a title, and is no student of Canvas.
-    let may_be_title = first.layout.is_ambiguous && first.student.len() <= 2;
-    if may_be_title { readings.next().or(Some(first)) } else { Some(first) }
+    std::iter::successors(all.next(), move |last| if last.layout.is_ambiguous { all.next() } else { None })
 }
 
 /// The layout of a download with these relative paths.
 pub fn of_download<'a>(paths: impl Iterator<Item = &'a str>) -> Option<&'static Layout> {
     // macOS puts a file `._NAME` beside each file.
     let known: Vec<PlatformPath<'_>> = paths.filter(|path| !path.starts_with("._")).filter_map(recognise).collect();
-    if is_anonymous_moodle(&known) {
+    of_paths(&known)
+}
+
+pub fn of_paths(known: &[PlatformPath<'_>]) -> Option<&'static Layout> {
+    if is_anonymous_moodle(known) {
         return Some(&ANONYMOUS_MOODLE);
     }
     // A student who is called Anon does not make the download anonymous.
@@ -187,11 +198,12 @@ mod tests {
     fn a_path_tells_its_student() {
         for (path, platform, student) in [
             ("Week 1_alee_poging_2030-01-31-10-00-00.txt", Platform::Blackboard, "Week 1_alee"),
-            ("Week_1_20301_försök_2030-01-31-10-00-00_a.py", Platform::Blackboard, "Week_1_20301"),
-            ("leeann_101_9001_Screenshot_2030-01-31-10-00-00_1.png", Platform::Canvas, "101"),
+            ("CS_101_20301_försök_2030-01-31-10-00-00_a.py", Platform::Blackboard, "CS_101_20301"),
+            ("leeann_42_9001_Screenshot_2030-01-31-10-00-00_1.png", Platform::Canvas, "42"),
             ("leeann_7_text.html", Platform::Canvas, "7"),
         ] {
             assert_eq!(platform.recognise(path).map(|known| known.student), Some(student), "{path}");
+            assert_eq!(recognise_for(student.rsplit('_').next().unwrap(), path).unwrap().student, student);
         }
     }
 

@@ -86,6 +86,7 @@ pub fn text_of_grade(outcome: &Outcome<'_>) -> String {
             format!("points: {points} of {out_of}{origin}")
         }
         Ok(Grade::Solved(is_solved)) => format!("solved: {}", if is_solved { "yes" } else { "no" }),
+        Err(_) if outcome.is_kept() => "Your grade in the course's gradebook stays as it is.".to_owned(),
         Err(_) => "This hand-in has no automatic grade.".to_owned(),
     }
 }

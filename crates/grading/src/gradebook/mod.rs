@@ -137,7 +137,8 @@ impl Gradebook {
             )
         });
         let of_locks = students.values().any(|student| matches!(student.lock, Lock::Unknown(_))).then(|| {
-            "some grades are locked. Moodle ignores a row that says no under \"can be changed\" in the table".to_owned()
+            "some grades are locked, and Moodle will not import them. See the column \"can be changed\" above"
+                .to_owned()
         });
         let of_points = match self.problem_points {
             Some(points) if policy.scales || are_alike(points, maximum) => None,
@@ -157,11 +158,12 @@ impl Gradebook {
             Platform::Moodle => format!(
                 "Next: in Moodle, choose \"Upload grading worksheet\" for {file}. After any earlier upload, tick\n\
                  \"Allow updating records that have been modified more recently\", or Moodle skips the new grades.\n\
-                 That undoes what you have entered since you downloaded the worksheet, so grade with a fresh one."
+                 With that box ticked, the upload overwrites grades and comments entered since the download.\n\
+                 If there are any, download the worksheet again, and repeat this command."
             ),
             _ => format!(
                 "Next: in Canvas's gradebook, choose Import for {file}.\n\
-                 Canvas imports every column, so grade with a fresh export."
+                 Canvas imports every column, so export again and repeat this command if any grade has changed."
             ),
         }
     }

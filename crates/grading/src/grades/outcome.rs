@@ -74,7 +74,11 @@ impl<'a> Outcome<'a> {
 
     /// Whether the teacher must still see to its grade.
     pub fn lacks_grade(&self) -> bool {
-        !matches!(self.grade, Ok(_) | Err(NoGrade::Kept { .. }))
+        self.grade.is_err() && !self.is_kept()
+    }
+
+    pub fn is_kept(&self) -> bool {
+        matches!(self.grade, Err(NoGrade::Kept { .. }))
     }
 
     /// Moodle hands out feedback by the number alone, so a hand-in with another student's number gets none.

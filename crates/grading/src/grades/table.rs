@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::assignment::Lock;
 use super::hand_in::Score;
-use super::outcome::{Grade, NoGrade, Outcome};
+use super::outcome::{Grade, Outcome};
 
 const HEAD: [&str; 6] = ["student", "grade", "replaces", "status", "can be changed", "remark"];
 
@@ -40,7 +40,7 @@ impl Row {
             user_id: hand_in.users.first().cloned(),
             grade: outcome.points(),
             solved: if let Ok(Grade::Solved(is_solved)) = grade { Some(*is_solved) } else { None },
-            kept: matches!(grade, Err(NoGrade::Kept { .. })),
+            kept: outcome.is_kept(),
             replaces: outcome.replaced(),
             status: status.or_else(|| hand_in.is_late.then(|| "late".to_owned())),
             can_be_changed: match student.map(|student| &student.lock) {

@@ -16,10 +16,10 @@ pub(super) struct Namesakes(BTreeSet<u64>);
 impl Namesakes {
     /// `paths` are those of the download. `enrolled` has the names of the worksheet by their numbers.
     pub fn find(paths: &[String], enrolled: &BTreeMap<u64, &str>) -> Namesakes {
-        if platforms::of_download(paths.iter().map(String::as_str)).is_none_or(|layout| layout.is_anonymous) {
+        let layout = platforms::of_download(paths.iter().map(String::as_str));
+        if layout.is_none_or(|layout| layout.is_anonymous && !have_real_names(paths, enrolled)) {
             return Namesakes::default();
         }
-        let as_in_path = |name: &str| name.replace('_', " ").replace(NOT_IN_PATHS, "").nfc().collect::<String>();
         let in_worksheet = enrolled.iter().map(|(number, name)| (*number, as_in_path(name)));
         let known = paths.iter().filter_map(|path| Platform::Moodle.recognise(path));
         let in_download = known.filter_map(|path| Some((path.number()?, path.student_name?.to_owned())));
@@ -40,6 +40,18 @@ impl Namesakes {
             None => captured.to_owned(),
         }
     }
+}
+
+/// Whether the worksheet has a name of these paths. Otherwise a download of only two namesakes looks anonymous.
+pub fn have_real_names(paths: &[String], enrolled: &BTreeMap<u64, &str>) -> bool {
+    paths.iter().filter_map(|path| Platform::Moodle.recognise(path)).any(|path| {
+        let in_row = path.number().and_then(|number| enrolled.get(&number));
+        in_row.is_some_and(|name| Some(as_in_path(name).as_str()) == path.student_name)
+    })
+}
+
+fn as_in_path(name: &str) -> String {
+    name.replace('_', " ").replace(NOT_IN_PATHS, "").nfc().collect()
 }
 
 #[cfg(test)]

@@ -31,7 +31,7 @@ pub fn within_hand_in(folder: &Path, program: &Program, file: &Path) -> String {
 
 /// If all users share one folder, a file's name begins with its user: `leeann_101_9001_util.h` or `ann-util.h`.
 fn without_prefix(name: &str, user: &str) -> String {
-    let of_platform = platforms::recognise(name).and_then(|known| Some((known.attempt, known.file_name?)));
+    let of_platform = platforms::recognise_for(user, name).and_then(|known| Some((known.attempt, known.file_name?)));
     match of_platform {
         Some((Some(attempt), file_name)) => format!("{attempt}/{file_name}"),
         Some((None, file_name)) => file_name.to_owned(),

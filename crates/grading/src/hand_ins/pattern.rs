@@ -93,7 +93,8 @@ struct HandIn {
 impl HandIn {
     /// `user` is the user's id in `path`. An ambiguous layout joins folders only if the pattern captures its id.
     fn of(path: &str, user: regex::Match<'_>) -> HandIn {
-        if let Some(known) = platforms::recognise(path).filter(|known| known.prefix.len() >= user.end())
+        if let Some(known) =
+            platforms::recognise_for(user.as_str(), path).filter(|known| known.prefix.len() >= user.end())
             && (!known.layout.is_ambiguous || !path.contains('/') || known.student == user.as_str())
         {
             let is_canvas_id = known.layout.is_ambiguous && known.student == user.as_str();

@@ -9,6 +9,9 @@ use crate::download::Download;
 use crate::download::file_types::Extensions;
 use crate::download::platforms::{self, Layout, Platform};
 
+/// A group's name may end with such a short number. Canvas's own ids are longer, except on a new server.
+const GROUP_DIGITS_MAX: usize = 2;
+
 #[derive(Debug, thiserror::Error)]
 pub enum SelectionError {
     #[error(
@@ -25,10 +28,10 @@ pub enum SelectionError {
     )]
     CanvasQuiz(String),
     #[error(
-        "the files that begin with {0:?} and {1:?} would count for one student. If these are groups, give them names \
-         in Canvas that do not end with `_` and a number, and download again"
+        "the student's number is unclear in the files that begin with {0:?}. If they are from a group, give it a name \
+         in Canvas that does not end with `_` and a number, and download again"
     )]
-    SharedNumber(String, String),
+    UnclearNumber(String),
     #[error(transparent)]
     Pattern(#[from] PatternError),
 }
@@ -84,27 +87,43 @@ fn advice(Layout { platform, pattern, .. }: &Layout) -> String {
     format!("To give each student one row, pass --platform {}, or --pattern '{pattern}'", platform.option())
 }
 
+/// The relative paths of the files that are not hidden.
+pub fn paths_of(download: &Download) -> Vec<String> {
+    plain_files(download.folder(), &mut Vec::new()).iter().map(|file| download.relative(file)).collect()
+}
+
 /// The names in a download tell whether it is anonymous.
 pub fn layout_of(download: &Download, platform: Platform) -> Result<&'static Layout, SelectionError> {
-    let files = plain_files(download.folder(), &mut Vec::new());
-    let paths: Vec<String> = files.iter().map(|file| download.relative(file)).collect();
+    let paths = paths_of(download);
     if platform == Platform::Canvas {
         check_canvas_numbers(&paths)?;
     }
-    platforms::of_download(paths.iter().map(String::as_str).filter(|path| platform.recognise(path).is_some()))
+    platforms::of_paths(&Vec::from_iter(paths.iter().filter_map(|path| platform.recognise(path))))
         .ok_or_else(|| SelectionError::OtherPlatform { platform, download: download.given.clone() })
 }
 
 /// The first number in a path of Canvas may be that of a question, or the end of a group's name.
 fn check_canvas_numbers(paths: &[String]) -> Result<(), SelectionError> {
     let mut owners = BTreeMap::new();
-    for path in paths.iter().filter_map(|path| Platform::Canvas.recognise(path)) {
+    let mut numbers = BTreeMap::new();
+    for text in paths {
+        let Some(path) = Platform::Canvas.recognise(text) else { continue };
         let owner = path.owner();
         if owner.ends_with(&format!("_question_{}", path.student)) {
             return Err(SelectionError::CanvasQuiz(path.student.to_owned()));
         }
-        if let Some(other) = owners.insert(path.student, owner.clone()).filter(|other| *other != owner) {
-            return Err(SelectionError::SharedNumber(other, owner));
+        // As in `red_1_…` and `blue_1_…`.
+        let mut is_unclear = owners.insert(path.student, owner.clone()).is_some_and(|other| other != owner);
+        let after_ids = path.file_name.and_then(|name| name.split_once('_'));
+        if after_ids.is_some_and(|(part, _)| part.parse::<u64>().is_ok()) {
+            // As in `lab_1_2_101_9001_a.py`.
+            is_unclear |= text[path.prefix.len()..].find('_').is_some_and(|digits| digits <= GROUP_DIGITS_MAX);
+            // As in `red_1_101_9001_a.py` and `red_2_102_9002_a.py`.
+            let other = numbers.insert(owner.trim_end_matches(path.student).to_owned(), path.student);
+            is_unclear |= path.student.len() <= GROUP_DIGITS_MAX && other.is_some_and(|other| other != path.student);
+        }
+        if is_unclear {
+            return Err(SelectionError::UnclearNumber(owner));
         }
     }
     Ok(())
@@ -115,4 +134,22 @@ fn are_users_anonymous_ids(download: &Download, Found { hand_ins, .. }: &Found) 
         platforms::recognise(&download.relative(file)).is_none_or(|known| user.contains(known.student))
     };
     !hand_ins.is_empty() && hand_ins.iter().all(|(user, files)| files.iter().all(|file| has_id(user, file)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_groups_number_is_no_student() {
+        for (paths, is_clear) in [
+            (["red_1_101_9001_a.py", "blue_1_102_9002_a.py"], false),
+            (["red_98_101_9001_a.py", "red_99_102_9002_a.py"], false),
+            (["team_2030_98_101_9001_a.py", "team_2030_99_102_9002_a.py"], false),
+            (["leeann_100_100_20301_a.py", "leeann_101_101_20302_a.py"], true),
+            (["leeann_7_9001_1_a.py", "leeann_LATE_7_9002_2_a.py"], true),
+        ] {
+            assert_eq!(check_canvas_numbers(&paths.map(str::to_owned)).is_ok(), is_clear, "{paths:?}");
+        }
+    }
 }

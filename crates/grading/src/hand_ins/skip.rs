@@ -82,8 +82,7 @@ impl fmt::Display for Skip {
             }
             Skip::UnfitData => f.write_str("the program names it, but it is not text, too large or badly named"),
             Skip::Namesakes(user) => {
-                let advice = format!("in the unpacked download, change the name in one to \"{user} B\", or remove it");
-                write!(f, "{user} has several hand-ins, and may be two students; {advice}")
+                write!(f, "{user} has several hand-ins, and may be two students; rename one, or change --pattern")
             }
             Skip::WholeHandIn(why) => write!(f, "{why}, so this hand-in gets no grade"),
             Skip::NameIsNotUnicode => {

@@ -139,7 +139,9 @@ pub(super) async fn moodle_gets_its_files_back(site: &TestApp<Processes>) {
     assert!(text.contains("check Ann Lee: Ann Lee_B has no hand-in") && !text.contains("check Zoë"), "{text}");
     teacher.write("sheet.csv", worksheet(&[(22, "Zoë Wu", ""), (23, "Ann Lee", ""), (24, "Ann Lee", "")]));
     let text = teacher.grade_problem(&next_week, 0, MOODLE);
-    assert!(text.contains("Ann Lee (24): accepted") && !text.contains("check "), "{text}");
+    assert!(text.contains("Ann Lee (24): accepted") && text.contains("this student as Ann Lee."), "{text}");
+    teacher.write("all.zip", zip_of(&[(path("Ann Lee_23", "a.py"), RIGHT), (path("Ann Lee_24", "a.py"), RIGHT)]));
+    assert!(teacher.grade_problem(&next_week, 0, MOODLE).contains("Ann Lee (24): accepted (unchanged)"));
 }
 
 pub(super) async fn a_row_gets_only_its_own_hand_in(site: &TestApp<Processes>) {
@@ -164,6 +166,7 @@ pub(super) async fn a_row_gets_only_its_own_hand_in(site: &TestApp<Processes>) {
     let id = report["submissions"][0]["id"].as_str().unwrap();
     run(&["exclude", id]);
     assert!(why(check(1, "")).contains("excluded"));
+    teacher.grade(1, "all.zip --platform moodle");
     run(&["include", id]);
     teacher.upload(&teacher.assignment.course, "c").await;
     assert!(why(check(1, "")).contains("older version"));
@@ -184,6 +187,9 @@ pub(super) async fn a_second_grading_keeps_her_changes(site: &TestApp<Processes>
     assert_eq!(teacher.assignment.read("grades.csv"), sheet("70", "50"));
     assert!(!teacher.feedback("Ann_1").contains("points"));
     assert!(teacher.feedback("Bob_2").contains("points: 50 of 100, converted from 2.5 of 5\n"));
+
+    teacher.write("all.zip", zip_of(&[(path("Ann_1", "a.pdf"), ""), (path("Bob_2", "a.py"), "print('a a')")]));
+    assert_eq!(teacher.report(0, &format!("{MOODLE} --keep-grades"))["hand_ins"][0]["kept"], true);
 }
 
 pub(super) async fn a_platform_gives_the_keys_of_its_pattern(site: &TestApp<Processes>) {
@@ -241,7 +247,7 @@ pub(super) async fn a_mistake_submits_nothing(site: &TestApp<Processes>) {
         ("sheet.csv", "groups.csv", 1, "is a group in groups.csv"),
         ("sheet.csv", "low.csv", 1, "Pass --scale"),
         ("all.zip --platform moodle", "quiz.zip --platform canvas", 1, "a Canvas quiz"),
-        ("all.zip --platform moodle", "teams.zip --platform canvas", 1, "would count for one student"),
+        ("all.zip --platform moodle", "teams.zip --platform canvas", 1, "number is unclear"),
         ("sheet.csv", "cut.zip", 1, "save the sheet as"),
     ] {
         let text = teacher.grade(exit_code, &MOODLE.replace(right, wrong));
