@@ -152,8 +152,8 @@ impl App {
         let watchdog = Arc::downgrade(&self.watchdog);
         let server = HttpServer::new(move || {
             // This runs on each worker's thread. A probe at the second port would not notice that one is stuck.
-            if let Some((watchdog, worker)) = watchdog.upgrade().zip(Arbiter::try_current()) {
-                watchdog.watch("http", &worker);
+            if let Some(watchdog) = watchdog.upgrade() {
+                watchdog.watch("http", &Arbiter::current());
             }
             let (api, endpoint, panels) = (api.clone(), endpoint.clone(), panels.clone());
             WebApp::new()

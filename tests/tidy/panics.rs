@@ -31,6 +31,14 @@ const CATCHING: &[(&str, &[&str])] = &[
     ("job_scheduler", &["catch_item(task.run("]),
 ];
 
+/// The files with such calls outside their actor's module.
+const PARTS_ELSEWHERE: &[(&str, &str)] = &[
+    ("shared_reader", "crates/api/src/shared/lookup.rs"),
+    ("webhook_sender", "crates/operations/src/events/payloads.rs"),
+    ("rejudge_runner", "crates/operations/src/operator/rejudge_items.rs"),
+    ("verification_runner", "crates/operations/src/problems/verify/steps.rs"),
+];
+
 /// PostgreSQL works on their items, or they only copy ids and text.
 const COPYING: &[&str] = &[
     "archive_writer",
@@ -68,9 +76,13 @@ fn every_actor_is_checked() {
 
 #[test]
 fn panics_of_items_are_still_caught() {
-    let code: String = sources(PRODUCT).into_iter().map(|(_, text)| text).collect();
+    let sources = sources(PRODUCT);
     let mut problems = Vec::new();
     for (actor, calls) in CATCHING {
+        let own = sources
+            .iter()
+            .filter(|(path, _)| path.contains(actor) || PARTS_ELSEWHERE.contains(&(*actor, path.as_str())));
+        let code: String = own.map(|(_, text)| text.as_str()).collect();
         let missing = calls.iter().filter(|call| !code.contains(**call));
         problems.extend(missing.map(|call| format!("{actor} no longer catches a panic with {call}")));
     }

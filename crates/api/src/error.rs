@@ -259,10 +259,12 @@ impl ApiError {
                 "Send the same request again in {RETRY_AFTER_SECONDS} seconds. If this happens often, send fewer \
                  requests; the status tells the operator what else helps."
             ),
-            ApiError::BatchOverloaded | ApiError::BatchUnanswered => format!(
-                "PostgreSQL cannot store this batch in time now. Send its items again in {RETRY_AFTER_SECONDS} \
-                 seconds, in smaller batches; an item with the same idempotency key is never stored twice."
+            ApiError::BatchOverloaded => format!(
+                "Nothing was stored. Send the items again in {RETRY_AFTER_SECONDS} seconds, in smaller batches."
             ),
+            ApiError::BatchUnanswered => {
+                ApiError::StoreUnavailable.detail() + " If single submissions succeed, send the items in smaller batches."
+            }
             ApiError::ShuttingDown => "Send the request again on a new connection.".to_owned(),
             ApiError::BadBody(what) => format!("{what}. Send one JSON document in UTF-8."),
             ApiError::Unauthenticated => {

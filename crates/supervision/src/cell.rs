@@ -2,6 +2,7 @@
 //!
 //! It makes no decisions and carries no messages, so health checks never queue behind work.
 
+use std::fmt::Display;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
@@ -376,8 +377,20 @@ impl ActorHandle {
         self.cell.retires()
     }
 
-    /// Runs a pass, and records its duration and its error in the metrics. A pass loop does this by itself.
-    pub async fn measure<T, E>(&self, pass: impl Future<Output = Result<T, E>>) -> Result<T, E> {
+    /// For an actor without a pass loop: measures a piece of its work, and shows it as the actor's last pass. Errors in a
+    /// row are not counted, because no later pass may come to clear them.
+    pub async fn pass<T, E: Display>(&self, work: impl Future<Output = Result<T, E>>) -> Result<T, E> {
+        let result = self.measure(work).await;
+        let outcome =
+            result.as_ref().map_or_else(|error| PassOutcome::Error(error.to_string()), |_| PassOutcome::Progress);
+        let mut life = self.cell.life();
+        life.passes += 1;
+        life.last_pass = Some(EndedPass { outcome, at: wall_clock(), ended: Instant::now(), pause: Duration::ZERO });
+        result
+    }
+
+    /// Runs a pass, and records its duration and its error in the metrics.
+    pub(super) async fn measure<T, E>(&self, pass: impl Future<Output = Result<T, E>>) -> Result<T, E> {
         let began = Instant::now();
         let result = pass.await;
         METRICS.actor_pass_seconds.with_label_values(&[self.name()]).observe(began.elapsed().as_secs_f64());

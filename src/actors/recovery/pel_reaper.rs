@@ -74,7 +74,8 @@ impl Takeovers {
     }
 
     fn summary(&self) -> Option<String> {
-        let parts = self.0.iter().map(|((stream, consumer), count)| format!("{count} of {stream} from {consumer}"));
+        let parts =
+            self.0.iter().map(|((stream, consumer), count)| format!("{count} in the stream {stream} from {consumer}"));
         (!self.0.is_empty()).then(|| parts.collect::<Vec<_>>().join(", "))
     }
 }
@@ -333,7 +334,7 @@ mod tests {
         for consumer in ["b", "a", "b"] {
             takeovers.add(&Destination::RESULTS, &pending(consumer, 0));
         }
-        assert_eq!(takeovers.summary().unwrap(), "1 of results from a, 2 of results from b");
+        assert_eq!(takeovers.summary().unwrap(), "1 in the stream results from a, 2 in the stream results from b");
     }
 
     #[test]

@@ -113,6 +113,7 @@ async fn a_process_is_alive_without_postgresql_and_shows_that_it_has_none() {
 async fn readiness_lists_every_actor_with_its_last_pass() {
     let scene = api().await;
     let answer = scene.get("/readyz", "").await;
+    assert_eq!(answer.status, 200);
     assert_eq!([0, 1].map(|at| answer.json()["actors"][at]["name"].clone()), ["Intake", "SharedReader"]);
     let registry = Registry::new(|_, _| {});
     let policy = Policy::new("relay", Escalation::EndProcess).checked().expect("a sound policy");

@@ -11,7 +11,7 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use judge_relay_base::fair_queue::Waiting;
 use judge_relay_store::{StoreError, StoreResult};
-use judge_relay_supervision::{ActorHandle, PanicText, catch_item};
+use judge_relay_supervision::{ActorHandle, catch_item};
 
 use super::actor::ActorLoops;
 use super::mailbox::Mailbox;
@@ -82,32 +82,29 @@ async fn answer<Key: Clone + Eq + Hash, Value: Clone>(
     }
     let mut parts: Vec<(Vec<Key>, Vec<_>)> = vec![by_key.into_iter().unzip()];
     while let Some((mut keys, mut replies)) = parts.pop() {
-        let caught = async { catch_item(read(&keys)).await.map_err(Failure::Panic)?.map_err(Failure::Store) };
-        let error = match handle.measure(caught).await {
+        let mut has_panicked = false;
+        let caught = async {
+            let read = catch_item(read(&keys)).await;
+            has_panicked = read.is_err();
+            read.map_err(|panic| StoreError::refused(panic.to_string()))?
+        };
+        let result = handle.pass(caught).await;
+        match result {
             Ok(values) => {
                 mailbox.queue.note_completed();
                 for (value, replies) in values.into_iter().zip(replies) {
                     replies.into_iter().for_each(|reply| drop(reply.send(Ok(value.clone()))));
                 }
-                continue;
             }
-            Err(Failure::Panic(_)) if keys.len() > 1 => {
+            // Each half is read again, so that only the callers of the bad key fail.
+            Err(_) if has_panicked && keys.len() > 1 => {
                 let half = keys.len() / 2;
                 parts.push((keys.split_off(half), replies.split_off(half)));
                 parts.push((keys, replies));
-                continue;
             }
-            Err(Failure::Panic(panic)) => StoreError::refused(panic.to_string()),
-            Err(Failure::Store(error)) => error,
-        };
-        replies.into_iter().flatten().for_each(|reply| drop(reply.send(Err(error.clone()))));
+            Err(error) => replies.into_iter().flatten().for_each(|reply| drop(reply.send(Err(error.clone())))),
+        }
     }
-}
-
-enum Failure {
-    /// Each half of the keys is read again, so that only the callers of the bad key fail.
-    Panic(PanicText),
-    Store(StoreError),
 }
 
 #[cfg(test)]

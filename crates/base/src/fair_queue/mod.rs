@@ -147,6 +147,16 @@ impl<Request, Answer> FairQueue<Request, Answer> {
         state.requests.remove(&number)
     }
 
+    /// Takes a request that costs at most this, past costlier ones that cannot begin yet. It uses up nobody's turn.
+    pub fn pop_out_of_turn(&self, cost: usize) -> Option<Waiting<Request, Answer>> {
+        let mut state = self.state();
+        let (party, user, number) = state.parties.in_order().find_map(|(name, party)| {
+            party.first_up_to(cost).map(|(user, number)| (Arc::clone(name), Arc::clone(user), number))
+        })?;
+        state.parties.change(&party, |party| party.backlog.remove(&user, number));
+        state.requests.remove(&number)
+    }
+
     /// Reports that some work was completed. This tells an overload from a stall.
     pub fn note_completed(&self) {
         self.state().completed += 1;

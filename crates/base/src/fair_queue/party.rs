@@ -1,8 +1,9 @@
 //! The waiting requests of one party, by user, and the limits that refuse a flood early.
 //!
-//! If a request runs out of time although the queue is being served, too much is sent. If its user has had turns, that
-//! user sends too much. If not, too many users come. Either is then limited to what was served in half of that time,
-//! until none of it waits. So a burst that can be served in time is never refused, and a lasting flood is refused early.
+//! A request that runs out of time while the queue is being served shows a flood. Its user may then queue only half as
+//! many requests as that user had served during the wait. If the user had no turn at all, the number of new users is
+//! limited in the same way. A limit ends when those whom it limits have nothing waiting. So a burst that can be served
+//! in time is never refused.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -77,6 +78,13 @@ impl Party {
             self.new_user_leaves();
         }
         Some(number)
+    }
+
+    /// The user and the number of the first request in line that costs at most this.
+    pub(super) fn first_up_to(&self, cost: usize) -> Option<(&Arc<str>, u64)> {
+        self.users
+            .in_order()
+            .find_map(|(name, user)| Some((name, user.head().filter(|head| head.cost <= cost)?.number)))
     }
 
     /// Removes a request that waits.

@@ -89,6 +89,18 @@ fn turns_count_work() {
 }
 
 #[test]
+fn a_request_out_of_turn_leaves_the_order() {
+    for party in ["a", "b"] {
+        let queue = Queue::default();
+        let _batch = queue.push(Demand { party, user: "bob", cost: 3 }, 30);
+        let _singles = fill(&queue, "a", 4);
+        assert_eq!(serve(&queue, 2), [0, 1]);
+        assert_eq!(queue.pop_out_of_turn(2).map(|waiting| waiting.request), Some(2));
+        assert_eq!(serve(&queue, 9), [30, 3]);
+    }
+}
+
+#[test]
 fn many_users_gain_nothing_against_a_party() {
     let queue = Queue::default();
     let _crowd = crowd(&queue, 10..20);

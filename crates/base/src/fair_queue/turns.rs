@@ -1,8 +1,9 @@
 //! Decides whose request is next, so that all who wait get the same amount of work: weighted fair queueing.
 //!
 //! A virtual clock counts the work that each member has had. The next request is the one that would end first on that
-//! clock. So a request of cost 500 lets 500 requests of cost 1 pass for each other member, and no more. A member pays
-//! by waiting, before its turn, so nothing has to be remembered once it has no request left.
+//! clock. So a request of cost 500 lets about 500 requests of cost 1 pass for each other member. A member pays by
+//! waiting, before its turn, so nothing has to be remembered once it has no request left. The price is that members
+//! who leave and join again are charged only 1 for a turn: their cheaper requests can delay a costly one for longer.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -55,7 +56,12 @@ impl<B: Backlog> Turns<B> {
 
     /// The backlog of the member whose turn it is.
     pub(super) fn next(&self) -> Option<&B> {
-        Some(&self.get(self.order.first_key_value()?.1)?.backlog)
+        self.in_order().next().map(|(_, backlog)| backlog)
+    }
+
+    /// The members with their backlogs, in the order of their turns.
+    pub(super) fn in_order(&self) -> impl Iterator<Item = (&Arc<str>, &B)> {
+        self.order.values().filter_map(|name| Some((name, &self.get(name)?.backlog)))
     }
 
     /// Changes a member's backlog, and then its place. A member joins with its first request, and leaves with its last.

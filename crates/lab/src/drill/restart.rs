@@ -183,7 +183,12 @@ impl<'a> Saboteur<'a> {
             other => bail!("it was not ordered: {other:?}"),
         }
         let deadline = Instant::now() + PATIENCE;
+        let reader = Client::new(vec![format!("http://{address}")]);
         loop {
+            // The load has no reads, so this gives SharedReader its work. It fails while that actor is down.
+            if actor == "SharedReader" {
+                reader.get(&format!("/v1/submissions/{}", Uuid::nil())).await.ok();
+            }
             // A busy process may not answer. One that has exited is reported separately, which ends the drill.
             if let Ok(status) = look(*address, actor).await
                 && status.restarts > before

@@ -107,8 +107,8 @@ impl History {
 
 /// Returns when each actor has ended a whole pass that began after this call, without an error.
 async fn run_each_actor(registry: &Registry) {
-    let without_passes = ["StreamPublisher", "Intake", "SharedReader"];
-    for before in registry.snapshot().iter().filter(|actor| !without_passes.contains(&&*actor.name)) {
+    let without_loop = ["StreamPublisher", "Intake", "SharedReader"];
+    for before in registry.snapshot().iter().filter(|actor| !without_loop.contains(&&*actor.name)) {
         let wait = Wait::new();
         loop {
             let now = registry.status(&before.name).unwrap();

@@ -15,7 +15,7 @@ use crate::shared::mailbox::WAKE_EVERY;
 
 /// The most submissions that share a statement. One batch request may have more.
 const ROWS_MAX: usize = 128;
-/// For this many time limits after a batch has timed out, others of its size are not tried.
+/// After a batch has timed out, similar ones are refused for this multiple of a statement's time limit.
 const REFUSE_FOR_LIMITS: u32 = 6;
 
 /// How long callers wait in order to share a statement.
@@ -84,8 +84,10 @@ pub(super) struct Pace {
     limit: Duration,
     window: Window,
     statements: usize,
+    /// The rows in flight that belong to large statements.
+    large_rows: usize,
     rows_in_flight: usize,
-    /// A clock for one statement's part of the time. It runs at half speed while two are in flight.
+    /// The sum of all busy time, each moment divided by the number of statements that were in flight.
     own_time: Duration,
     own_time_at: Instant,
     gathers_until: Option<Instant>,
@@ -101,6 +103,7 @@ impl Pace {
             limit,
             window: Window::new(limit),
             statements: 0,
+            large_rows: 0,
             rows_in_flight: 0,
             own_time: Duration::ZERO,
             own_time_at: now,
@@ -138,27 +141,40 @@ impl Pace {
 
     /// The most rows of a shared statement.
     pub(super) fn room(&self) -> usize {
-        (self.window.rows / self.connections.clamp(1, WINDOW_MIN)).min(ROWS_MAX)
+        self.part_of_window().min(ROWS_MAX)
+    }
+
+    fn part_of_window(&self) -> usize {
+        self.window.rows / self.connections.clamp(1, WINDOW_MIN)
+    }
+
+    /// Whether small requests may pass the next one, a batch that has to wait for the end of another anyway.
+    pub(super) fn lets_pass(&self, next: &Next) -> bool {
+        let waits_for_batch = self.large_rows > 0 && self.large_rows + next.rows > self.window.rows;
+        waits_for_batch && !self.has_room_for(next.rows) && self.has_room_for(1)
     }
 
     /// Whether a batch would probably time out, and only hold up other requests until then.
     pub(super) fn is_too_large(&self, rows: usize, now: Instant) -> bool {
         let is_like =
             |batch: &TooLarge| now < batch.until && rows > batch.rows / 2 && self.stored_at > Some(batch.began);
-        rows / 2 > self.window.rows && self.too_large.as_ref().is_some_and(is_like)
+        rows / 2 > self.part_of_window() && self.too_large.as_ref().is_some_and(is_like)
     }
 
     pub(super) fn begin(&mut self, rows: usize, now: Instant) -> Statement {
         self.advance_own_time(now);
         self.statements += 1;
         self.rows_in_flight += rows;
-        Statement { rows, is_large: rows > self.room(), began: now, own_time_before: self.own_time }
+        let is_large = rows > self.room();
+        self.large_rows += if is_large { rows } else { 0 };
+        Statement { rows, is_large, began: now, own_time_before: self.own_time }
     }
 
     pub(super) fn end(&mut self, statement: Statement, ending: Ending, now: Instant) {
         let Statement { rows, is_large, began, own_time_before } = statement;
         self.advance_own_time(now);
         self.statements -= 1;
+        self.large_rows -= if is_large { rows } else { 0 };
         self.rows_in_flight -= rows;
         let took = now - began;
         let batching = self.batching();

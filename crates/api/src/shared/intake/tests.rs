@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures_util::future::join_all;
 use judge_relay_protocol::SubmissionId;
-use judge_relay_supervision::{InjectedFault, Registry, crash};
+use judge_relay_supervision::{InjectedFault, PassOutcome, Registry, crash};
 use tokio::sync::Semaphore;
 use tokio::time::{pause, sleep};
 use uuid::Uuid;
@@ -175,6 +175,20 @@ async fn less_than_a_fair_share_gets_in() {
     assert!(unfair.is_empty(), "{unfair:#?}");
 }
 
+/// The server stores 800 rows a second. A batch of 300 takes most of its time limit, and one of 500 times out.
+#[actix_web::test]
+async fn batches_leave_the_other_connections_in_use() {
+    pause();
+    for rows in [300, 500] {
+        let database = Database::new(Server { connections: 4, cores: 4, row_ms: 5 });
+        let replica = Replica::start(&database);
+        let batches = load(2, async |_| replica.stores("a", "", rows).await);
+        let (_, stored) = tokio::join!(batches, load(380, async |_| replica.stores("b", "ann", 1).await));
+        let timeouts = database.unfinished.load(Ordering::Relaxed);
+        assert!(stored >= 95 && timeouts <= 2, "beside batches of {rows}: {stored} %, {timeouts} timeouts");
+    }
+}
+
 #[actix_web::test]
 async fn modest_batches_get_in_beside_a_flood() {
     pause();
@@ -201,6 +215,7 @@ async fn timeouts_are_no_failure_of_the_actor() {
     let replica = Replica::start(&Database::new(Server { row_ms: 60_000, ..SERVERS[0] }));
     assert_eq!(load(5, async |_| replica.stores("a", "ann", 1).await).await, 0);
     assert!(replica.registry.snapshot()[0].last_failure.is_none() && replica.registry.ready().is_ok());
+    assert!(matches!(replica.registry.snapshot().remove(0).last_pass.unwrap().outcome, PassOutcome::Error(_)));
     assert!(METRICS.actor_pass_errors_total.with_label_values(&[NAME]).get() > 0);
 }
 

@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-/// The smallest window. It is also added to every other, which lets a replica gain its share beside a busier one.
+/// The smallest window. Each estimate gets these rows on top, so a replica can gain its share beside a busier one.
 pub(super) const WINDOW_MIN: usize = 8;
 const WINDOW_AT_START: usize = 256;
 /// The weight that earlier statements keep when another ends.

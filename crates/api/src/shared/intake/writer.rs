@@ -77,10 +77,17 @@ impl<S: Store> Writer<'_, S> {
             let requests = mailbox.queue.len();
             let next = |request: &Request| Next { rows: request.items.len(), queued_at: request.queued_at, requests };
             let next = mailbox.queue.peek(next).filter(|_| !self.handle.awaits_restart());
-            let begins_at = next.and_then(|next| pace.begins_at(&next));
-            if begins_at.is_some_and(|at| at <= Instant::now()) {
+            let begins_at = next.as_ref().and_then(|next| pace.begins_at(next));
+            let room = pace.room();
+            let batch = if begins_at.is_some_and(|at| at <= Instant::now()) {
+                take(|taken| mailbox.queue.pop_if(|request| taken == 0 || taken + request.items.len() <= room))
+            } else if next.is_some_and(|next| pace.lets_pass(&next)) {
+                take(|taken| (taken < room).then(|| mailbox.queue.pop_out_of_turn(room - taken))?)
+            } else {
+                Vec::new()
+            };
+            if !batch.is_empty() {
                 in_flight.get_or_insert_with(|| self.handle.hold());
-                let batch = take(mailbox, pace.room());
                 let statement = pace.begin(batch.iter().map(|caller| caller.request.items.len()).sum(), now);
                 running.push(self.write(batch, statement));
                 continue;
@@ -118,7 +125,7 @@ impl<S: Store> Writer<'_, S> {
         // Each future around it would hold a copy of its large state.
         let statement = Box::pin(statement);
         let caught = async { catch_item(statement).await.map_err(|panic| StoreError::refused(panic.to_string()))? };
-        self.handle.measure(within(self.limit, caught)).await
+        self.handle.pass(within(self.limit, caught)).await
     }
 
     async fn store(&self, batch: &[Caller]) -> StoreResult<Vec<Submitted>> {
@@ -180,13 +187,13 @@ fn earlier(outcome: &Submitted, item: &NewSubmission) -> Option<Uuid> {
     }
 }
 
-/// Takes the next requests in their fair order. The first may have more than `rows_max` submissions.
-fn take(mailbox: &Mailbox<Request, Vec<Written>>, rows_max: usize) -> Vec<Caller> {
+/// Takes the requests of one statement. `pop` gets the number of rows that are taken so far.
+fn take(pop: impl Fn(usize) -> Option<Caller>) -> Vec<Caller> {
     let mut batch: Vec<Caller> = Vec::new();
     let mut rows = 0;
     let mut bytes = 0;
-    while let Some(caller) =
-        mailbox.queue.pop_if(|request| rows == 0 || (rows + request.items.len() <= rows_max && bytes < BYTES_MAX))
+    while bytes < BYTES_MAX
+        && let Some(caller) = pop(rows)
     {
         rows += caller.request.items.len();
         bytes += caller.request.items.iter().map(|item| item.request.len()).sum::<usize>();
