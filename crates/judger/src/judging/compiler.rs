@@ -4,12 +4,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
 
+use judge_relay_protocol::job;
 use judge_relay_protocol::job::result::CompilerResult;
-use judge_relay_protocol::job::{self, COMPILE_MS_MAX};
 use judge_relay_protocol::languages::language_of_extension;
 use judge_relay_protocol::problem::NamedFiles;
 use judge_relay_protocol::problem::further_files::is_compiled;
 
+use super::compile_time::CompileTime;
 use super::confirmation::{ExtraTime, Symptom};
 use super::headers::Purpose;
 use super::recent_programs::{Key, RecentProgram};
@@ -216,28 +217,31 @@ impl Runner {
         if program.role != Role::User {
             recipe.warnings.clear();
         }
-        let first = self.try_recipe(program, &recipe, sources, Purpose::FirstTry, extra_time).await?;
+        let time = &CompileTime::new(extra_time);
+        let first = self.try_recipe(program, &recipe, sources, Purpose::FirstTry, time).await?;
         let first = first.for_user("", &recipe, program);
         if first.is_final() {
             return Ok(first);
         }
         let mut first_adapted = None;
-        let mut cpu_ms = first.cpu_ms;
         for retry in std::mem::take(&mut recipe.retries) {
-            if cpu_ms >= COMPILE_MS_MAX {
-                break;
-            }
             let is_adapted = retry.text.is_some();
             let mut recipe = recipe.clone();
             recipe.compile = retry.compile;
             recipe.text = retry.text.or(recipe.text);
             recipe.further_files.extend(retry.files);
-            let next = self.try_recipe(program, &recipe, sources, Purpose::Retry, extra_time).await?;
-            cpu_ms += next.cpu_ms;
-            let next = Compilation { cpu_ms, ..next };
+            let next = self.try_recipe(program, &recipe, sources, Purpose::Retry, time).await?;
             match next.result {
                 Ok(_) => return Ok(next.for_user(&retry.note, &recipe, program)),
-                Err(End::CpuLimit) => break,
+                Err(End::CpuLimit) => {
+                    // This try might have succeeded, so the user learns of both its timeout and the earlier error.
+                    let mut failed = first_adapted.unwrap_or(first);
+                    if let Some(CompilerResult { message, .. }) = &mut failed.report {
+                        let note = compiler_message::timeout_note(&program.spec);
+                        *message = compiler_message::with_note(&note, message, &program.spec);
+                    }
+                    return Ok(Compilation { cpu_ms: time.used_ms(), ..failed });
+                }
                 Err(_) if next.is_final() => return Ok(next.for_user("", &recipe, program)),
                 Err(_) if is_adapted => {
                     first_adapted = first_adapted.or(Some(next.for_user(&retry.note, &recipe, program)))
@@ -245,7 +249,7 @@ impl Runner {
                 Err(_) => {}
             }
         }
-        Ok(Compilation { cpu_ms, ..first_adapted.unwrap_or(first) })
+        Ok(Compilation { cpu_ms: time.used_ms(), ..first_adapted.unwrap_or(first) })
     }
 
     /// A failure with [`Recipe::warnings`] in its message does not count. A pragma may have made errors of them, a flood
@@ -256,16 +260,15 @@ impl Runner {
         recipe: &Recipe,
         sources: &Sources,
         purpose: Purpose,
-        extra_time: ExtraTime,
+        time: &CompileTime,
     ) -> Result<Compilation, SandboxError> {
-        let compilation = self.try_with_header(program, recipe, sources, purpose, extra_time).await?;
+        let compilation = self.try_with_header(program, recipe, sources, purpose, time).await?;
         if recipe.warnings.is_empty() || !compilation.has_failed_with_warnings() {
             return Ok(compilation);
         }
         let mut without_warnings = recipe.clone();
         without_warnings.warnings.clear();
-        let second = self.try_with_header(program, &without_warnings, sources, purpose, extra_time).await?;
-        Ok(Compilation { cpu_ms: compilation.cpu_ms + second.cpu_ms, ..second })
+        self.try_with_header(program, &without_warnings, sources, purpose, time).await
     }
 
     /// Uses the precompiled header if that is ready.
@@ -275,18 +278,18 @@ impl Runner {
         recipe: &Recipe,
         sources: &Sources,
         purpose: Purpose,
-        extra_time: ExtraTime,
+        time: &CompileTime,
     ) -> Result<Compilation, SandboxError> {
         if program.role == Role::User
             && recipe.can_use_header
             && let Some(header) = self.header_for(recipe, purpose)
         {
-            match self.compile_once(program, recipe, sources, Some(&header), extra_time).await {
+            match self.compile_once(program, recipe, sources, Some(&header), time).await {
                 Ok(compilation) if compilation.may_be_headers_fault() => {}
                 other => return other,
             }
         }
-        self.compile_once(program, recipe, sources, None, extra_time).await
+        self.compile_once(program, recipe, sources, None, time).await
     }
 
     async fn compile_once(
@@ -295,7 +298,7 @@ impl Runner {
         recipe: &Recipe,
         sources: &Sources,
         precompiled: Option<&File>,
-        extra_time: ExtraTime,
+        time: &CompileTime,
     ) -> Result<Compilation, SandboxError> {
         let mut included = Vec::new();
         for (path, content) in sources.included.iter().filter(|(path, _)| *path != recipe.source) {
@@ -345,13 +348,13 @@ impl Runner {
                 report: Some(report),
                 symptom: None,
                 hints,
-                cpu_ms: 0,
+                cpu_ms: time.used_ms(),
             });
         }
-        let limits = extra_time.widen(program.spec.compiler_limits.into());
+        let limits = time.limits(program.spec.compiler_limits);
         let mut outcome = self.run_compiler(recipe, &source, &included, precompiled, limits).await?;
-        let cpu_ms = outcome.milliseconds();
-        let report = CompilerResult { time: cpu_ms, message: outcome.messages.concat() };
+        let cpu_ms = time.add(outcome.milliseconds());
+        let report = CompilerResult { time: outcome.milliseconds(), message: outcome.messages.concat() };
         let Some(file) = outcome.kept_file.take().filter(|_| outcome.end == End::Exited(0)).map(Rc::new) else {
             let symptom = Some(symptom_of_failure(&outcome, &report.message));
             return Ok(Compilation { result: Err(outcome.end), report: Some(report), symptom, hints, cpu_ms });

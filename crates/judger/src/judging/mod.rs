@@ -10,6 +10,7 @@ mod cases;
 mod checker_failure;
 mod cms;
 mod comparison;
+mod compile_time;
 mod compiler;
 mod compiler_message;
 mod confirmation;

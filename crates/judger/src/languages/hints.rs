@@ -1,7 +1,7 @@
 //! Finds the mistakes in a source that a verdict does not explain. Only the source is read, so the submitter may see a
 //! hint even if all cases are secret.
 
-use judge_relay_protocol::job::notes::{self, WORKS_ELSEWHERE};
+use judge_relay_protocol::job::notes::{self, HIDES_LIBRARY, WORKS_ELSEWHERE};
 use judge_relay_protocol::job::result::Kind;
 use judge_relay_protocol::tokenizer;
 
@@ -29,6 +29,8 @@ pub enum Hint {
     Include(String),
     /// The same for a path that is used when the program runs.
     Path(String),
+    /// The program runs in this folder, and not at the top.
+    WorkingFolder(String),
 }
 
 impl Hint {
@@ -36,9 +38,13 @@ impl Hint {
         match self {
             Hint::MainWithoutInt => kind == Kind::RuntimeError,
             Hint::Prompt => matches!(kind, Kind::WrongAnswer | Kind::PresentationError),
-            Hint::Toolchain(_) | Hint::HiddenClass { .. } => kind != Kind::Accepted,
+            Hint::Toolchain(_) => kind != Kind::Accepted,
+            // The problem's tests may have passed only because they called the submission's class.
+            Hint::HiddenClass { .. } => true,
             Hint::Include(_) => kind == Kind::CompileError,
-            Hint::SeveralReaders | Hint::Path(_) => !matches!(kind, Kind::Accepted | Kind::CompileError),
+            Hint::SeveralReaders | Hint::Path(_) | Hint::WorkingFolder(_) => {
+                !matches!(kind, Kind::Accepted | Kind::CompileError)
+            }
         }
     }
 
@@ -60,9 +66,12 @@ impl Hint {
                  everywhere."
             ),
             Hint::HiddenClass { package, class } => &format!(
-                "{WORKS_ELSEWHERE} its class {class} ({class}.java) hides java.{package}.{class} from the problem's \
-                 code. Rename it, unless the task asks for a class of that name."
+                "your class {class} ({class}.java) {HIDES_LIBRARY} java.{package}.{class} from the problem's code. \
+                 Rename it, unless the task asks for a class of that name."
             ),
+            Hint::WorkingFolder(folder) => {
+                &format!("your program ran in the folder {folder}, because its paths seem to begin there.")
+            }
             Hint::Include(text) | Hint::Path(text) => &format!("{WORKS_ELSEWHERE} {text}"),
         };
         notes::line(text)

@@ -9,11 +9,16 @@ use super::java::Outline;
 
 /// The classes of `java.lang`, `java.util` and `java.io` whose names students also choose.
 const LIBRARY: [(&str, &str); 3] = [
-    ("lang", "Character Comparable Error Exception Integer Iterable Math Number Object Process Record String System"),
+    (
+        "lang",
+        "Boolean Character Comparable Double Error Exception Integer Iterable Long Math Number Object Process Record \
+         String StringBuilder System",
+    ),
     (
         "util",
         "ArrayDeque ArrayList Arrays Calendar Collection Collections Comparator Date Deque HashMap HashSet Iterator \
-         LinkedList List Map Objects Optional PriorityQueue Queue Random Scanner Set Stack TreeMap TreeSet Vector",
+         LinkedList List Map Objects Optional PriorityQueue Queue Random Scanner Set Stack StringTokenizer \
+         TreeMap TreeSet Vector",
     ),
     ("io", "BufferedReader Console File FileReader FileWriter Reader Writer"),
 ];

@@ -8,8 +8,8 @@ use std::ops::Bound;
 use judge_relay_protocol::problem::further_files::{folders_of, is_compiled, is_source};
 use judge_relay_protocol::tokenizer::{self, Kind, Token};
 
-use super::Hint;
 use super::layout::{folder, name};
+use super::{Hint, python};
 
 /// Stands for the folder in which an IDE builds and runs a program, such as `cmake-build-debug`.
 const BUILD_FOLDER: &str = "judge-relay-build/";
@@ -19,12 +19,13 @@ const STRING_BYTES_MAX: usize = 300;
 /// A shorter string, such as `"r"`, is not taken for the beginning of a file's name.
 const BEGINNING_BYTES_MIN: usize = 3;
 const SEPARATORS: [char; 2] = ['/', '\\'];
-const OPENERS: [&str; 6] = ["File", "FileReader", "fopen", "ifstream", "open", "readFileSync"];
+const OPENERS: [&str; 8] =
+    ["File", "FileInputStream", "fstream", "FileReader", "fopen", "ifstream", "open", "readFileSync"];
 
 #[derive(Clone, Copy, PartialEq)]
 enum Usage {
     Include,
-    /// A module of JavaScript, or a resource of Java.
+    /// A module, or a resource of Java.
     Import,
     /// The whole path of a file that is opened.
     Open,
@@ -39,6 +40,13 @@ struct NamedPath<'a> {
     /// Whether a placeholder and an extension follow, so that the text is the beginning of a path.
     is_beginning: bool,
     usage: Usage,
+}
+
+impl NamedPath<'_> {
+    /// Such a string, like `"data"`, is often no path at all.
+    fn is_bare_word(&self) -> bool {
+        self.usage != Usage::Open && !self.is_beginning && !self.text.contains(['.', '/', '\\'])
+    }
 }
 
 pub struct NamedPaths<'a> {
@@ -63,7 +71,9 @@ impl<'a> NamedPaths<'a> {
         let is_code = |path: &str| is_source(language, path) || [".h", ".hpp"].iter().any(|end| path.ends_with(end));
         let mut strings = Vec::new();
         for (source, text) in files.iter().filter(|(path, _)| is_code(path)) {
-            for string in strings_of(source, &tokenizer::without_comments(language, text)) {
+            let modules = source.ends_with(".py").then(|| python::own_imports(text)).into_iter().flatten();
+            let modules = modules.map(|text| NamedPath { source, text, is_beginning: false, usage: Usage::Import });
+            for string in strings_of(source, &tokenizer::without_comments(language, text)).into_iter().chain(modules) {
                 let has_room = strings.len() < STRINGS_MAX && string.text.len() <= STRING_BYTES_MAX;
                 let is_same = |other: &NamedPath<'_>| other.text == string.text && other.usage == string.usage;
                 if has_room && resembles_path(&string) && !strings.iter().any(is_same) {
@@ -74,21 +84,22 @@ impl<'a> NamedPaths<'a> {
         NamedPaths { language, paths, strings }
     }
 
-    /// The top if any string leads somewhere from there, or else the folder from which most do. It is empty, or ends
-    /// with `/`.
+    /// The folder from which most strings lead to files; empty, or with `/` at its end. The top wins if any string
+    /// leads somewhere from there, unless that is a bare word and a file is clearly opened from the other folder.
     pub fn working_folder(&self, start: &str) -> String {
-        let count = |from: &str| {
-            let of_data = self.strings.iter().filter(|string| matches!(string.usage, Usage::Open | Usage::Unknown));
-            of_data.filter(|string| self.leads_somewhere(from, &string.text)).count()
-        };
+        let of_data = || self.strings.iter().filter(|string| matches!(string.usage, Usage::Open | Usage::Unknown));
+        let leading = |from: &str| Vec::from_iter(of_data().filter(|string| self.leads_somewhere(from, &string.text)));
+        let is_clear = |string: &&NamedPath<'_>| string.usage == Usage::Open || string.text.starts_with("../");
         let mut candidates: Vec<String> = folders_of(start).map(|folder| format!("{folder}/")).collect();
         candidates.reverse();
         if is_compiled(self.language, start) {
             candidates.push(format!("{}{BUILD_FOLDER}", folder(start)));
-            candidates.extend(self.paths.iter().map(|path| folder(path).to_owned()).collect::<BTreeSet<_>>());
         }
-        let best = candidates.into_iter().min_by_key(|folder| Reverse(count(folder)));
-        best.filter(|best| count(best) > 0 && count("") == 0).unwrap_or_default()
+        let rank = |from: &str| (leading(from).into_iter().filter(is_clear).count(), leading(from).len());
+        let best = candidates.into_iter().min_by_key(|folder| Reverse(rank(folder))).unwrap_or_default();
+        let (clear, all) = rank(&best);
+        let wins = all > 0 && leading("").iter().all(|string| clear > 0 && string.is_bare_word());
+        if wins { best } else { String::new() }
     }
 
     /// Whether the string names a file, a folder, the beginning of a data file, or a new file in one of the folders.
@@ -101,7 +112,7 @@ impl<'a> NamedPaths<'a> {
             || longer.any(|other| !is_source(self.language, other))
     }
 
-    /// Explains the first include and the first other path that cannot work here.
+    /// Explains the first include and the first other path that cannot work here, and shows a guessed folder.
     pub fn hints(&self, working_folder: &str) -> impl Iterator<Item = Hint> {
         let first = |is_include: bool| {
             let mut strings = self.strings.iter().filter(|string| (string.usage == Usage::Include) == is_include);
@@ -109,17 +120,19 @@ impl<'a> NamedPaths<'a> {
                 Some(format!("{} names \"{}\"{}", string.source, string.text, self.fault(string, working_folder)?))
             })
         };
-        first(true).map(Hint::Include).into_iter().chain(first(false).map(Hint::Path))
+        let folder = (!working_folder.is_empty()).then(|| Hint::WorkingFolder(working_folder.to_owned()));
+        [first(true).map(Hint::Include), first(false).map(Hint::Path), folder].into_iter().flatten()
     }
 
     /// The rest of a sentence about the string.
     fn fault(&self, string: &NamedPath<'_>, working_folder: &str) -> Option<String> {
         let NamedPath { text, is_beginning, usage, .. } = string;
-        if !text.contains(['.', '/', '\\']) && !is_beginning {
+        let is_python_module = *usage == Usage::Import && string.source.ends_with(".py");
+        if string.is_bare_word() && !is_python_module {
             return None;
         }
         let whole = parts(text).collect::<Vec<_>>().join("/");
-        let extensions: &[&str] = if *usage == Usage::Import { &["", ".js", ".json"] } else { &[""] };
+        let extensions: &[&str] = if *usage == Usage::Import { &["", ".js", ".json", ".py"] } else { &[""] };
         let find = |end: &str, fold: fn(&str) -> String| {
             let ends: Vec<String> = extensions.iter().map(|extension| fold(&format!("/{end}{extension}"))).collect();
             self.paths.iter().find(|path| {
@@ -153,12 +166,16 @@ fn strings_of<'a>(source: &'a str, tokens: &[Token<'_>]) -> Vec<NamedPath<'a>> {
         let is_absolute = text.starts_with("/home/") || text.starts_with("/Users/") || text.get(1..2) == Some(":");
         let mut before = tokens[..index].iter().rev().map(|token| token.text).filter(|text| !["f", "r"].contains(text));
         let last = before.next().unwrap_or_default();
-        let usage = match (before.next().unwrap_or_default(), last) {
+        let function = before.next().unwrap_or_default();
+        // As in `ifstream file("x")` and `Path.of("x")`.
+        let is_opening_type =
+            matches!(before.take(2).find(|text| *text != "."), Some("fstream" | "ifstream" | "Path" | "Paths"));
+        let usage = match (function, last) {
             (_, "include") => Usage::Include,
             (_, "from" | "import") | ("require" | "import" | "getResource" | "getResourceAsStream", "(") => {
                 Usage::Import
             }
-            (function, "(") if OPENERS.contains(&function) || text.starts_with("../") => Usage::Open,
+            (_, "(") if is_opening_type || OPENERS.contains(&function) || text.starts_with("../") => Usage::Open,
             _ if is_absolute => Usage::Open,
             _ => Usage::Unknown,
         };
@@ -206,7 +223,10 @@ mod tests {
             ("src/a.c", r#"fopen("../data/x.txt", "r")"#, "data/x.txt readme", "src/"),
             ("src/a.c", r#"fopen("data/x.txt", "r")"#, "data/x.txt", ""),
             ("a.c", r#"sprintf(s, "../level%d.txt")"#, "level1.txt", BUILD_FOLDER),
-            ("src/a.c", r#"fopen("x.txt")"#, "bin/x.txt", "bin/"),
+            ("src/a.c", r#"fopen("x.txt")"#, "Debug/x.txt", ""),
+            ("src/a.py", "open('../data/x.txt'); reply['data']", "data/x.txt", "src/"),
+            ("src/a.py", "join('src', 'x.txt')", "src/x.txt", ""),
+            ("p/a.cpp", r#"ifstream in("level" + n); puts("notes")"#, "p/level1.txt notes.txt", "p/"),
             ("src/a.c", "#include \"../b.h\"\n// \"x.txt\"", "b.h src/x.txt", ""),
             ("p/a.py", "open(f'level{n}.txt')", "p/level1.txt notes.txt", "p/"),
             ("p/a.py", "open(f'q{n}.txt')", "p/q1.txt notes.txt", "p/"),
@@ -226,6 +246,8 @@ mod tests {
             ("a.c", r#"#include "Calc.h""#, "lib/calc.h", "instead of lib/calc.h"),
             ("a.c", r#"#include "lib\calc.h""#, "lib/calc.h", "only /"),
             ("a.c", r#"#include "calc.h""#, "lib/calc.h Calc.h", ""),
+            ("a.py", "import util", "Util.py", "instead of Util.py"),
+            ("a.py", "import queue; from Util import A", "Queue.py Util.py", ""),
             ("a.js", "require('./Calc')", "calc.js", "instead of calc.js"),
             ("A.java", r#"new File("data\\" + name)"#, "data/x.txt", "only /"),
             ("a.py", r"open(f'data\\level{n}.txt')", "data/level1.txt", "only /"),

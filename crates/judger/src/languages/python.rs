@@ -32,6 +32,16 @@ pub fn library_wins<'a>(included_text: &str, sources: impl Iterator<Item = &'a s
     library
 }
 
+/// The top-level modules and packages that a source imports, apart from those of the library.
+pub fn own_imports(source: &str) -> BTreeSet<String> {
+    let modules = python_modules(source);
+    let mut names: BTreeSet<&str> = modules.iter().map(|module| package_of(module.trim_start_matches('.'))).collect();
+    for module in LIBRARY.split_whitespace() {
+        names.remove(module);
+    }
+    names.into_iter().map(str::to_owned).collect()
+}
+
 pub fn has_relative_import(source: &str) -> bool {
     python_modules(source).iter().any(|module| module.starts_with('.'))
 }

@@ -41,6 +41,17 @@ fn a_time_out_gets_no_other_flags() {
 }
 
 #[test]
+fn a_retry_that_times_out_is_noted() {
+    let compiler = "while [ {version}{o2} = c99-O0 ]; do :; done; gcc {source} -o {program}";
+    let languages = languages_file(&format!("c.compile = ['sh', '-c', '{compiler}']"));
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "c", &["--languages", languages.to_str().unwrap()]).ready();
+    let job = with(unoptimised("c", "#error nougat"), "/program/compiler_limits/cpu_ms", 1000);
+    let message = rig.expect(&job, "CompileError")["extra"].to_string();
+    assert!(message.contains("did not finish") && message.contains("nougat"), "{message}");
+}
+
+#[test]
 fn only_a_real_kill_counts_as_one() {
     let languages = languages_file(
         r#"c.compile = ["sh", "-c", '''

@@ -6,6 +6,8 @@ pub const PREFIX: &str = "Note: ";
 pub const WORKS_ELSEWHERE: &str = "the program may work on another computer, but";
 /// Is a part of each note about files that had to give way to the problem's.
 pub const LEFT_OUT: &str = "left out, because the problem";
+/// Is a part of the note about a class that takes the place of one of Java's own.
+pub const HIDES_LIBRARY: &str = "hides the library's";
 
 pub fn line(text: &str) -> String {
     format!("{PREFIX}{text}\n")
@@ -14,7 +16,7 @@ pub fn line(text: &str) -> String {
 /// The notes which say that a program that was not accepted may still be right.
 pub fn for_teacher(compile_message: &str) -> Vec<&str> {
     let notes = compile_message.lines().map_while(|line| line.strip_prefix(PREFIX));
-    notes.filter(|note| note.starts_with(WORKS_ELSEWHERE) || note.contains(LEFT_OUT)).collect()
+    notes.filter(|note| [WORKS_ELSEWHERE, LEFT_OUT, HIDES_LIBRARY].iter().any(|part| note.contains(part))).collect()
 }
 
 #[cfg(test)]

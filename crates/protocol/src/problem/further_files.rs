@@ -146,7 +146,7 @@ pub fn looks_like_option(path: &str) -> bool {
 }
 
 /// Whether a judger without [`Feature::AnyPaths`] takes this valid path.
-pub fn is_plain_path(language: &str, path: &str, is_start: bool) -> bool {
+fn is_plain_path(language: &str, path: &str, is_start: bool) -> bool {
     let is_argument = is_start || is_compiled(language, path);
     let is_reserved = language == "java" && format!("{path}/").starts_with(RESERVED_IN_JAVA);
     !is_reserved && (!is_argument || is_source_name(path))
