@@ -248,6 +248,20 @@ async fn only_users_of_an_existing_problem_raise_its_notice() {
 }
 
 #[actix::test]
+async fn a_forgotten_trial_parks_in_the_end() {
+    let relay = &TestApp::builder().variable("JUDGE_RELAY_ATTEMPTS_MAX", "1").by_hand().await;
+    let pool = &relay.database.pool;
+    let zip = zip_of(&[("1.in", ""), ("1.out", ""), ("submissions/accepted/a.c", "// verdict: system_compile_error")]);
+    upload_zip(pool, TENANT, "p", &zip, Default::default()).await.unwrap();
+    let session = Session { pool, tenant: TENANT, by: "the test", store_limit: PATIENCE };
+    let id = verify::start(session, "p", StartVerification::default().into()).await.unwrap().id;
+    verify::advance(session, id).await.unwrap();
+    relay.run_until_settled().await;
+    assert_eq!(relay.database.row(PARKED).await, "1");
+    assert_eq!(relay.database.row("select count(*) from results").await, "4");
+}
+
+#[actix::test]
 async fn parking_is_logged_with_the_submission_and_the_cause() {
     let service = TestApp::builder().variable("JUDGE_RELAY_ATTEMPTS_MAX", "1").serve().await;
     let id = service.submit("key", "// verdict: system_compile_error").await;

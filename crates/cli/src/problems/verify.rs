@@ -30,7 +30,7 @@ pub(super) struct Arguments {
     /// Run all solutions in Python with PyPy, as most authors of ICPC packages do.
     #[arg(long)]
     pypy: bool,
-    /// Start none, but stop the problem's unfinished verifications.
+    /// Stop the problem's unfinished verifications, instead of starting one.
     #[arg(long, conflicts_with_all = ["lane", "timeout", "store_time_limit", "pypy"])]
     stop: bool,
 }
@@ -115,7 +115,7 @@ async fn follow(session: Session<'_>, started: Verification, wait: Duration) -> 
     };
     let explain = async || {
         let Verification { warnings, .. } = verify::read(session, started.id).await?;
-        let advice = "Ctrl-C ends only the wait; `problems verify --stop` ends a problem's verifications.";
+        let advice = "Ctrl-C ends only the wait; `problems verify ID --stop` ends a problem's verifications.";
         let warnings: String = warnings.iter().flat_map(|warning| ["; ", warning.as_str()]).collect();
         Ok(format!("The verification has not ended yet{warnings}. {advice}"))
     };

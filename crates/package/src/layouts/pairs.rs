@@ -38,7 +38,7 @@ pub fn read(tree: &Tree, is_meant: bool, context: Context<'_>, warnings: &mut Ve
         unread::check_interactor(tree, options)?;
     }
     let cases = tree.check_links(|_| true).and_then(|()| find(tree));
-    // Where options replace another judge's settings, it is the answers that the uploader must mend.
+    // With options for the rules, a refusal names the missing answers, and not another judge's settings.
     let lacks_answers =
         cases.is_err() && super::states_rules(context.options) && paths(tree).any(|path| path.ends_with(".in"));
     unread::report(unread::beside_pairs(tree, options), is_meant || lacks_answers, warnings)?;

@@ -176,8 +176,8 @@ fn foreign_settings(tree: &Tree, path: &str) -> Option<String> {
 fn named_file(path: &str) -> Option<String> {
     matches!(split_folder(path).1, "input.name" | "output.name").then(|| {
         format!(
-            "{path} is a setting of HUSTOJ that is not read, so programs must use standard input and output; for \
-             the files x.in and x.out, upload the cases with a config.yaml of Hydro that has `filename: x`"
+            "{path} is a setting of HUSTOJ that is not read, so programs must use standard input and output; if \
+             they must open x.in and x.out, add a file config.yaml with the line `filename: x`"
         )
     })
 }

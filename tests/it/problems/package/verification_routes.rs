@@ -176,7 +176,7 @@ async fn a_stop_or_a_pause_frees_the_slot() {
     let first = start_in(&database.pool, "default", "rejudge").await;
     let second = start_in(&database.pool, "default", "rejudge").await;
     assert_eq!(warnings_after_step(first).await, "");
-    assert!(warnings_after_step(second).await.contains("waits for another, of version 1 of p"));
+    assert!(warnings_after_step(second).await.contains("waits while version 1 of problem p"));
 
     let stopped = verify::stop(session, first).await.unwrap();
     assert!(stopped.finished && !stopped.passed, "{stopped:?}");

@@ -88,8 +88,8 @@ fn reason_for_wait(room: &Room, tenant: &str, lane: &str) -> Option<String> {
         Room::LanePaused => format!("this verification waits until the lane {lane} is resumed"),
         Room::TakenBy(trials) => match trials.iter().find(|trial| trial.tenant == tenant) {
             Some(OpenTrial { problem_id, version, .. }) => format!(
-                "this verification waits for another, of version {version} of {problem_id}; stop that one if you no \
-                 longer need it"
+                "this verification waits while version {version} of problem {problem_id} is verified; stop that if \
+                 you no longer need it"
             ),
             None => "this verification waits for one of another tenant".to_owned(),
         },

@@ -74,7 +74,7 @@ impl Verification {
         report.add_time_limit(plan, version);
         report.add_accepted();
         report.warnings.extend(plan.warnings.iter().cloned());
-        report.warnings.extend(row.failure.iter().map(|why| format!("the verification was given up: {why}")));
+        report.warnings.extend(row.failure.iter().map(|why| format!("the verification ended early: {why}")));
         let is_right = if row.is_checker_only {
             report.compile_failures.is_empty() && report.warnings.is_empty()
         } else {

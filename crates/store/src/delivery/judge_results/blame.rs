@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::controller::failures::{CheckedSubmission, FailedChecker, JudgeFailure};
-use judge_relay_protocol::controller::{ControllerModel, Time};
+use judge_relay_protocol::controller::{Availability, ControllerModel, Time};
 use judge_relay_protocol::retry::Retry;
 use judge_relay_protocol::submission::Applied;
 use uuid::Uuid;
@@ -15,6 +15,9 @@ use crate::StoreResult;
 use crate::db::sql::{row, sql_file};
 use crate::delivery::controller::held::HOLD;
 use crate::delivery::controller::{self, CurrentModel};
+
+/// After so many failures of its checker, no verification is going to cancel a trial, and further failures count.
+const UNCOUNTED_IN_TRIAL_MAX: i32 = 3;
 
 row! {
     /// The earlier system errors of a submission's generation.
@@ -67,7 +70,10 @@ impl Blame {
             // A draft's faults are for its setter, and raise no notice. The verification cancels a trial whose checker
             // has failed, so that one need not become a dead letter.
             Applied::Retry(_) | Applied::Park(_) if row.is_trial() => {
-                return if is_checker { applied.uncounted() } else { applied };
+                let earlier = self.earlier.get(&incoming.submission.0).map_or(0, |earlier| earlier.count);
+                let awaits_cancel = is_checker && earlier < UNCOUNTED_IN_TRIAL_MAX;
+                let is_judge_down = self.model.state() != Availability::Available;
+                return if awaits_cancel || is_judge_down { applied.uncounted() } else { applied };
             }
             Applied::Retry(_) | Applied::Park(_) => {
                 let Earlier { since_verdict, refundable, .. } =
