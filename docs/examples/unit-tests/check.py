@@ -9,7 +9,7 @@ ACCEPTED = 42
 WRONG_ANSWER = 43
 MESSAGES = {
     b"failed": "the test failed",
-    b"missing": "the test did not run: its parameters or conditions come from the program, and are not as expected",
+    b"missing": "the test did not run: it depends on values that this program lacks, or the cases are outdated",
 }
 
 result = sys.stdin.buffer.read().rstrip().rpartition(b"\n")[2]

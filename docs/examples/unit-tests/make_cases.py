@@ -100,6 +100,8 @@ def list_tests(exercise: Path) -> list[Test]:
     tests = Counter(agreed(listings))
     if shared := [f"{test.name} ({count} tests)" for test, count in tests.items() if count > 1]:
         warn("tests with the same name are one case, and must all pass; for separate points, name each", shared)
+    if prepare is prepare_java and (numbered := named_by_position(list(tests))):
+        warn("if these tests take their parameters from a set or map, points depend on chance; use a list", numbered)
     if not tests:
         sys.exit(f"error: no test has run; put your tests beside the runner in {exercise / 'include'}")
     return list(tests)
@@ -114,6 +116,19 @@ def agreed(listings: list[list[Test]]) -> list[Test]:
             "times, printed sets and positions in a set out of their names:\n  " + "\n  ".join(sorted(changing))
         )
     return first if all(other == first for other in listings) else sorted(first, key=lambda test: test.line)
+
+
+def named_by_position(tests: list[Test]) -> list[str]:
+    """The methods whose runs only have the names 0, 1, ... or 1, 2, ..., which hide a change of their order."""
+    labels: dict[str, list[str]] = {}
+    for test in tests:
+        method, _, label = test.name.removesuffix("]").partition("[")
+        labels.setdefault(method, []).append(label)
+    return [
+        method
+        for method, own in labels.items()
+        if len(own) > 1 and any(own == [str(first + place) for place in range(len(own))] for first in (0, 1))
+    ]
 
 
 def warn(text: str, items: list[str]) -> None:

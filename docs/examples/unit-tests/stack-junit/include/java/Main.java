@@ -3,6 +3,7 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectUniqu
 
 import java.io.IOException;
 import java.io.PrintStream;
+import java.lang.reflect.Method;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.Extension;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestDescriptor;
@@ -69,7 +71,7 @@ public class Main {
         Case wanted;
         try {
             wanted = new Case(new Scanner(System.in, StandardCharsets.UTF_8).nextLine().split("\t"));
-        } catch (IOException | RuntimeException | LinkageError error) {
+        } catch (IOException | ReflectiveOperationException | RuntimeException | LinkageError error) {
             // JUnit reports the submission's exceptions as failures, so this is none of them.
             error.printStackTrace(output);
             output.println("Check JUnit's jars, and run make_cases.py again.\nbroken");
@@ -94,16 +96,19 @@ public class Main {
         private final int rowsOfMethod;
         private final TestRun run;
 
-        Case(String[] fields) throws IOException {
+        Case(String[] fields) throws IOException, ReflectiveOperationException {
             name = fields[0];
             scope = fields[1];
             rowsWithName = Integer.parseInt(fields[2]);
             rowsOfMethod = Integer.parseInt(fields[3]);
             RowFilter.install();
             run = TestRun.of(scope, name::equals);
-            // JUnit 4 can run the submission's code to find its tests.
-            if (!run.plan.containsTests() && !scope.startsWith(VINTAGE))
-                throw new IllegalStateException("there is no test " + name);
+            if (!run.plan.containsTests()) {
+                // JUnit 4 can run the submission's code to find its tests. This throws if the method itself is gone.
+                String method = methodOf(name);
+                int dot = method.lastIndexOf('.');
+                Main.class.getClassLoader().loadClass(method.substring(0, dot)).getMethod(method.substring(dot + 1));
+            }
         }
 
         String result() {
@@ -119,7 +124,9 @@ public class Main {
             System.setErr(new PrintStream(PrintStream.nullOutputStream()));
             System.setOut(System.err);
             TestRun method = TestRun.of(scope, other -> methodOf(other).equals(methodOf(name))).execute();
-            if (method.failures.isEmpty() && method.passed.size() >= rowsOfMethod)
+            if (!method.failures.isEmpty())
+                return "Its rows have other names (toString), so all of " + methodOf(name) + " must pass.\nfailed";
+            if (method.passed.size() >= rowsOfMethod && !RowFilter.hasOnlyPlainArguments())
                 return "\npassed";
             return "With this submission, there is no test " + name + ".\nmissing";
         }
@@ -128,6 +135,13 @@ public class Main {
     /** Skips the rows of other cases. JUnit 5 makes its rows while it runs, so no selector can name them. */
     public static final class RowFilter implements ExecutionCondition, InvocationInterceptor {
         private static final Set<String> UNWANTED_IDS = ConcurrentHashMap.newKeySet();
+        /** The packages of the arguments that parameterised tests have got. */
+        private static final Set<String> ARGUMENT_PACKAGES = ConcurrentHashMap.newKeySet();
+
+        /** No submission can change how numbers and strings are shown. */
+        static boolean hasOnlyPlainArguments() {
+            return ARGUMENT_PACKAGES.equals(Set.of("java.lang"));
+        }
 
         /** JUnit takes an extension for all tests only from a file on the class path. */
         static void install() throws IOException {
@@ -142,6 +156,16 @@ public class Main {
             if (UNWANTED_IDS.contains(context.getUniqueId()))
                 return ConditionEvaluationResult.disabled("it belongs to another case");
             return ConditionEvaluationResult.enabled(null);
+        }
+
+        @Override
+        public void interceptTestTemplateMethod(
+            Invocation<Void> test, ReflectiveInvocationContext<Method> call, ExtensionContext unused) throws Throwable {
+            for (Object argument : call.getArguments()) {
+                if (argument != null)
+                    ARGUMENT_PACKAGES.add(argument.getClass().getPackageName());
+            }
+            test.proceed();
         }
 
         @Override

@@ -14,7 +14,7 @@ import sys
 import traceback
 import zlib
 from importlib import import_module
-from typing import NoReturn
+from typing import NamedTuple, NoReturn
 
 # Add the libraries that your tests import. One that the judge lacks is then the problem's fault, and not a student's.
 LIBRARIES = ["pytest", "unittest"]
@@ -63,20 +63,48 @@ def file_of(name: str) -> str:
     return name.partition("::")[0]
 
 
+def function_of(name: str) -> str:
+    return name.partition("[")[0]
+
+
+def has_objects(item: pytest.Item) -> bool:
+    """Whether a test has a parameter that is no number or string."""
+    values = item.callspec.params.values() if hasattr(item, "callspec") else []
+    return any(type(value) not in (bool, int, float, str, type(None)) for value in values)
+
+
 def checksum(path: str) -> str:
     """It covers only the words, because an upload can change the line ends."""
     with open(path, "rb") as file:
         return str(zlib.crc32(b" ".join(re.findall(rb"\w+", file.read()))))
 
 
+class Case(NamedTuple):
+    """The test that a case names, as it was with the model solution. A row is one run of a parameterised test."""
+
+    name: str
+    file_checksum: str
+    rows_with_name: int
+    rows_of_function: int
+
+    @staticmethod
+    def read() -> Case:
+        try:
+            name, file_checksum, rows_with_name, rows_of_function = input().split("\t")
+            return Case(name, file_checksum, int(rows_with_name), int(rows_of_function))
+        except ValueError:
+            end_as_broken("This case is for another runner. Run make_cases.py again.")
+
+
 class Recorder:
     """A plugin of pytest that selects the wanted test, or all, and notes what happens."""
 
-    def __init__(self, wanted: str | None) -> None:
+    def __init__(self, wanted: Case | None) -> None:
         self.wanted = wanted
         # No code of the submission runs before pytest has started.
         self.has_started = False
         self.is_test_missing = False
+        self.runs_all_rows = False
         self.passed: list[str] = []
         self.failures: list[str] = []
         self.skipped: list[str] = []
@@ -86,7 +114,21 @@ class Recorder:
         self.has_started = True
 
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
-        items[:] = [item for item in items if self.wanted in (None, stable_name(item.nodeid))]
+        if self.wanted is None:
+            return
+        rows = [item for item in items if function_of(item.nodeid) == function_of(self.wanted.name)]
+        named = [row for row in rows if stable_name(row.nodeid) == self.wanted.name]
+        if len(named) >= self.wanted.rows_with_name:
+            items[:] = named
+        elif len(rows) >= self.wanted.rows_of_function and any(map(has_objects, rows)):
+            # A row's name can come from the submission's __repr__, which a right solution may word differently.
+            items[:] = rows
+            self.runs_all_rows = True
+            # The other rows may be secret, so what they print is dropped.
+            for descriptor in (1, 2):
+                os.dup2(os.open(os.devnull, os.O_WRONLY), descriptor)
+        else:
+            items.clear()
 
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
         self.note_failure(report)
@@ -106,20 +148,26 @@ class Recorder:
 
     def listing(self) -> list[str]:
         """The skipped tests, and for each passed one the input of its case."""
-        return self.skipped + [f"{stable_name(name)}\t{checksum(file_of(name))}" for name in self.passed]
+        names = [stable_name(node_id) for node_id in self.passed]
+        functions = [function_of(name) for name in names]
+        lines = self.skipped.copy()
+        for name in names:
+            case = Case(name, checksum(file_of(name)), names.count(name), functions.count(function_of(name)))
+            lines.append("\t".join(map(str, case)))
+        return lines
 
     def pytest_sessionfinish(self, exitstatus: int) -> None:
         self.is_test_missing = exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and not self.failures
 
 
 def main() -> NoReturn:
-    wanted, _, listed_checksum = ("" if IS_LISTING else input()).partition("\t")
-    file = file_of(wanted) or "."
-    no_such_test = f"There is no test {wanted}. Run make_cases.py again."
+    wanted = None if IS_LISTING else Case.read()
+    file = file_of(wanted.name) if wanted else "."
+    no_such_test = f"{file} has changed, and lacks this test. Run make_cases.py again."
     if not os.path.exists(file):
         end_as_broken(no_such_test)
-    is_file_unchanged = IS_LISTING or checksum(file) == listed_checksum
-    recorder = Recorder(wanted or None)
+    is_file_unchanged = wanted is None or checksum(file) == wanted.file_checksum
+    recorder = Recorder(wanted)
     # Only plugins that pytest.ini names are used, so the tests behave alike on every machine.
     os.environ["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
     try:
@@ -130,14 +178,16 @@ def main() -> NoReturn:
         end_as_broken(traceback.format_exc())
     if not recorder.has_started:
         end_as_broken("pytest cannot start; check pytest.ini.")
-    if IS_LISTING:
+    if wanted is None:
         end("\n".join(recorder.failures or recorder.listing()), exit_code=status)
     if recorder.is_test_missing:
         if is_file_unchanged:
-            end(f"With this submission, there is no test {wanted}.\nmissing")
+            end(f"With this submission, there is no test {wanted.name}.\nmissing")
         end_as_broken(no_such_test)
     if status == pytest.ExitCode.OK and recorder.passed and not recorder.failures:
         end("passed")
+    if recorder.runs_all_rows:
+        end(f"Its rows have other names (__repr__), so all of {function_of(wanted.name)} must pass.\nfailed")
     end("\n".join([*recorder.failures[:1], "failed"]))
 
 
