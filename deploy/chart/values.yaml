@@ -58,7 +58,7 @@ podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 
-# Fields that replace those of the chart's security contexts, in all pods but the sandboxes. "" removes a field.
+# Overrides for the security contexts of all pods but the sandboxes. "" removes a field.
 # OpenShift assigns the ids itself, and needs podSecurityContext: {runAsUser: "", runAsGroup: "", fsGroup: ""}
 podSecurityContext: {}
 securityContext: {}

@@ -13,7 +13,7 @@
 {{- fail "A trial has its own stores and secrets. Remove existingSecret, secretKeys and passwordFiles, or trial.enabled." }}
 {{- end }}
 {{- if and $values.trial.seed (lt (len $values.trial.seed) 32) }}
-{{- fail "trial.seed must have at least 32 characters, because it gives the administrator's token. Make one with `openssl rand -hex 32`." }}
+{{- fail "trial.seed must have at least 32 characters, because the administrator's token is derived from it. Make one with `openssl rand -hex 32`." }}
 {{- end }}
 {{- if and $values.secrets (eq $values.existingSecret (include "judge-relay.name" .)) }}
 {{- fail (printf "existingSecret is %s, the name of the Secret that the chart makes for `secrets`. Move those into it, or rename it." $values.existingSecret) }}

@@ -44,8 +44,8 @@ impl OutboxPoller {
             let window = twice_its_share.max(WINDOW_MIN).min(WINDOW_PER_JOB * limit);
             let free = window.saturating_sub(length);
             // A window is refilled only when it is half empty, which keeps claims large.
-            let room = if 2 * free < window { 0 } else { free };
-            let admission = self.admission_to_judge(&lane.destination, length, limit).await?.at_most(room);
+            let refill = if 2 * free < window { 0 } else { free };
+            let admission = self.admission_to_judge(&lane.destination, length, limit).await?.at_most(refill);
             lanes.push(WaitingLane { destination: lane.destination.clone(), weight: lane.weight, admission });
         }
         Ok(lanes)
