@@ -31,6 +31,8 @@ pub enum ForeignStatus {
 pub struct OldScore {
     pub score: Points,
     pub max_score: Points,
+    /// Is `max_score` from the file? Otherwise it is the problem's points, which a later upload may change.
+    pub is_max_given: bool,
 }
 
 /// A validated row of an imported file.
@@ -74,7 +76,7 @@ pub struct Hashes {
     pub result: i64,
     /// Of the request, or of language and source.
     pub request: Option<i64>,
-    /// Of the score and its maximum.
+    /// Of the score and the maximum that the file gives.
     pub score: Option<i64>,
 }
 
@@ -113,7 +115,9 @@ impl OldSubmission {
             identity: hash((&self.user_id, &self.problem_id, scope, self.submitted_at.timestamp())),
             result: hash((self.verdict, self.time_max_ms, self.time_total_ms, self.memory_max_bytes)),
             request: self.request.as_ref().map(|request| hash(&request.sorted)).or(program.map(hash)),
-            score: self.score.map(|old| hash((old.score.millionths, old.max_score.millionths))),
+            score: self
+                .score
+                .map(|old| hash((old.score.millionths, old.is_max_given.then_some(old.max_score.millionths)))),
         }
     }
 

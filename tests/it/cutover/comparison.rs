@@ -39,7 +39,7 @@ async fn the_report_has_every_difference_and_a_late_old_verdict_changes_nothing_
 
     let report = cutover(&database, &format!("report --csv {csv}"));
     let agreement = json!({"same": 1, "different": 1, "parked": 1, "open": 1, "without_old_verdict": 1,
-        "cancelled": 0, "without_old_score": 0});
+        "cancelled": 0, "rounded": 0, "without_old_score": 0});
     assert_eq!(report["agreement"], agreement);
     let written = std::fs::read_to_string(&csv).unwrap();
     assert!(written.contains("'=1+1") && written.contains("time_limit_exceeded,accepted,1001,15,30"), "{written}");
@@ -102,6 +102,7 @@ async fn scores_differ_unless_by_rounding() {
         ("WA;30", "WrongAnswer", "null, null", true),
         ("Partially Accepted;30", "RuntimeError", "30, 100", false),
         ("Partially Accepted;30", "Accepted", "30, 30", true),
+        ("Partially Accepted;", "WrongAnswer", "null, null", true),
         ("WA;", "WrongAnswer", "30, 100", false),
         ("WA;most", "WrongAnswer", "30, 100", false),
     ];
@@ -125,7 +126,9 @@ async fn scores_differ_unless_by_rounding() {
         assert_eq!(is_listed, differs, "{old} against {points}");
     }
     let text = String::from_utf8(run(&database, &["cutover", "report"]).stdout).unwrap();
-    for part in ["wrong_answer (70)", "wrong_answer (25)", "scores were not compared for 2 of"] {
+    for part in
+        ["wrong_answer (70)", "wrong_answer (25)", "after rounding for 5 of", "scores were not compared for 2 of"]
+    {
         assert!(text.contains(part), "{part}: {text}");
     }
 }

@@ -1,5 +1,6 @@
 //! Moving a tenant here from another pipeline, and back. The routes are tested in `http::cutover`.
 
+mod checker_wrapper;
 mod comparison;
 pub mod import;
 mod imports;

@@ -74,7 +74,8 @@ pub(super) async fn attach(session: Session<'_>, asked: &Attach) -> Outcome<Comm
         text += "\nWarning: the file has no rows. Check the export.";
     }
     if !invalid_score_lines.is_empty() {
-        text += &format!("\nRead without their score, which must be a number from 0: {}", counted(invalid_score_lines));
+        text +=
+            &format!("\nRead without their score, which is negative or no number: {}", counted(invalid_score_lines));
     }
     if !unknown_lines.is_empty() {
         text += &format!(

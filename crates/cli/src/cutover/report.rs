@@ -72,13 +72,17 @@ pub(super) async fn report(pool: &Pool, tenant: &str, asked: &ReportOptions) -> 
         parts.extend(asked.csv.is_none().then(|| each(&differences)));
         parts.push(by_verdicts(&differences));
     }
-    let Agreement { same, different, parked, open, without_old_verdict, cancelled, without_old_score } = agreement;
+    let Agreement { same, different, parked, open, without_old_verdict, cancelled, rounded, without_old_score } =
+        agreement;
     let share =
         agreement.percent().map_or_else(|| "nothing to compare yet".to_owned(), |percent| format!("{percent} %"));
     parts.push(format!(
         "Agreement: {share} ({same} same, {different} different, {parked} parked)\n\
          Not compared: {open} open, {without_old_verdict} without an old verdict, {cancelled} cancelled"
     ));
+    if rounded > 0 {
+        parts.push(format!("The scores agree only after rounding for {rounded} of the shadows."));
+    }
     if without_old_score > 0 {
         parts.push(format!(
             "Warning: scores were not compared for {without_old_score} of the shadows. Attach their old verdicts again, \

@@ -112,6 +112,7 @@ fn agreement(context: &PageContext, found: &Comparison) -> Markup {
             (tile(L::CutoverOpen, number(counts.open), None))
             (tile(L::CutoverWithoutOld, number(counts.without_old_verdict), None))
         }
+        @if counts.rounded > 0 { p.quiet { (context.named(L::CutoverRounded, &number(counts.rounded))) } }
         @if counts.without_old_score > 0 {
             p.tile.warn { (context.named(L::CutoverWithoutOldScore, &number(counts.without_old_score))) }
         }

@@ -18,6 +18,7 @@ labels! {
     CutoverParked "{} of them parked" "其中 {} 个已搁置"
     CutoverOpen "Not judged here yet" "尚未评测"
     CutoverWithoutOld "Without an old verdict" "缺少旧结果"
+    CutoverRounded "The scores agree only after rounding for {} of the shadows." "有 {} 个影子提交的分数仅在舍入后一致。"
     CutoverWithoutOldScore "Scores were not compared for {} of the shadows. Attach their old verdicts again, with a score." "有 {} 个影子提交未比较分数。请重新附加旧结果，并带上分数。"
     CutoverPartiallyAccepted "Partially accepted" "部分正确"
     CutoverPartial "These numbers cover the newest {} shadows. For all of them, run" "以上数字只统计最新的 {} 个影子提交。如需全部，请运行"

@@ -40,7 +40,8 @@ compared as materialized (
             case
                 -- Other judges have one status, or none, for the compiler's three limits.
                 when verdict like 'compile%' then old_verdict like 'compile%'
-                when old_verdict = 'partially_accepted' then verdict <> 'accepted'
+                when old_verdict = 'partially_accepted'
+                    then verdict <> 'accepted' and (old_score is not null or score > 0)
                 else old_verdict = verdict
             end as has_same_verdict,
             case
@@ -71,6 +72,7 @@ select json_build_object(
         'open', count(*) filter (where outcome = 'open'),
         'without_old_verdict', count(*) filter (where outcome = 'without_old_verdict'),
         'cancelled', count(*) filter (where outcome = 'cancelled'),
+        'rounded', count(*) filter (where outcome = 'same' and score <> old_score),
         'without_old_score', count(*) filter (
             where outcome in ('same', 'different') and score is not null and old_score is null
                 and verdict not like 'compile%'

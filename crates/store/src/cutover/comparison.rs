@@ -75,7 +75,7 @@ pub async fn attach(pool: &Pool, tenant: &str, verdicts: &[OldVerdict]) -> Store
     decoded(&text)
 }
 
-/// Numbers of shadows. Each is in exactly one of them, apart from `without_old_score`.
+/// Numbers of shadows. Each is in exactly one of them, apart from `rounded` and `without_old_score`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Agreement {
     /// The verdicts are the same, and the scores differ at most by rounding.
@@ -90,6 +90,8 @@ pub struct Agreement {
     pub without_old_verdict: i64,
     /// It was cancelled here.
     pub cancelled: i64,
+    /// Of `same`: the scores agree only after rounding.
+    pub rounded: i64,
     /// Of `same` and `different`: it has a score here but no old score, so only the verdicts were compared.
     pub without_old_score: i64,
 }
@@ -108,6 +110,7 @@ impl Agreement {
         self.open += other.open;
         self.without_old_verdict += other.without_old_verdict;
         self.cancelled += other.cancelled;
+        self.rounded += other.rounded;
         self.without_old_score += other.without_old_score;
     }
 }

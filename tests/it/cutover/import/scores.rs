@@ -98,3 +98,27 @@ async fn columns_with_another_meaning_refuse_nothing() {
     }
     assert_eq!(database.rows(COUNTED).await, [""; 0]);
 }
+
+#[tokio::test]
+async fn new_points_of_a_problem_change_no_imported_maximum() {
+    let database = TestDatabase::fresh().await;
+    upload_by_command(&database, "p", &[("1", "1")], &["--points", "40"]);
+    import(&database, &["p;WA;35;"], &[]);
+    upload_by_command(&database, "p", &[("1", "1")], &["--points", "80"]);
+    assert_eq!(outcome(&import(&database, &["p;WA;35;"], &["--update"])), "1 unchanged");
+    for (row, counted) in [("p;RE;35;", "35 40"), ("p;RE;41;", "41 80"), ("p;RE;41;50", "41 50")] {
+        import(&database, &[row], &["--update"]);
+        assert_eq!(database.row(COUNTED).await, counted);
+    }
+}
+
+#[tokio::test]
+async fn a_duplicate_with_a_different_score_is_reported() {
+    let database = TestDatabase::fresh().await;
+    let rows = [1, 1, 3].map(|score| format!("1,ann,p,WA,1700000000,{score},9\n")).concat();
+    let file = format!("id,user,problem,verdict,submitted_at,score,max_score\n{rows}");
+    let report = import_file(&database.stores.database_url, &file, &[]);
+    assert_eq!(outcome(&report), "1 imported, 2 unchanged");
+    assert_eq!(warnings(&report), json!({"conflicting_duplicate": 1}));
+    assert_eq!(database.row(COUNTED).await, "1 9");
+}

@@ -32,27 +32,29 @@ async fn the_dry_run_says_why_rows_cannot_be_rejudged() {
         row(2, "p", "G++ -std=c++17", &"x".repeat(SOURCE_BYTES_MAX)),
         row(3, "p", "cpp", &"x".repeat(SOURCE_BYTES_MAX + 1)),
         row(4, "p", "cpp", ""),
-        row(5, "p", "python", "a = 1\\nprint('a')"),
+        row(5, "p", "python", "a = 'a'\\nprint(a)"),
         row(6, "p", "cpp", "half").replace("half", "\\ud800"),
         row(7, "p", "", "x"),
         row(8, "p", "Python2", "x"),
         row(9, "p", "Java", "x"),
         row(10, "absent", "cpp", "x"),
+        row(11, "p", "cpp", r#"["a", "b"]"#),
     ];
     let file = rows.concat();
-    assert_eq!(warnings(&import_file(url, &file, &[])), json!({"source_not_read": 9}));
+    assert_eq!(warnings(&import_file(url, &file, &[])), json!({"source_not_read": 10}));
     let options = ["--dry-run", "--update", "--with-sources", "--language", "g++ -std=c++17=cpp"];
     let dry = import_file(url, &file, &options);
     let expected = json!({
         "source_too_large": 1, "no_source": 1, "source_escaped": 1, "source_encoding": 1, "no_language": 1,
-        "unknown_language": 1, "language_not_allowed": 1, "problem_not_uploaded": 1,
+        "unknown_language": 1, "language_not_allowed": 1, "problem_not_uploaded": 1, "source_is_list": 1,
     });
     assert_eq!((&dry["can_be_rejudged"], warnings(&dry)), (&json!(2), expected));
     assert_eq!(dry["warnings"]["unknown_language"], json!({"rows": 1, "first_line": 8, "examples": ["Python2"]}));
     assert_eq!(import_file(url, &file, &options[2..])["warnings"]["needs_update"]["rows"], 2);
     assert_eq!(programs(&database).await, []);
 
-    assert_eq!(outcome(&import_file(url, &file, &options[1..])), "2 updated, 8 unchanged");
+    assert_eq!(outcome(&import_file(url, &file, &options[1..])), "2 updated, 9 unchanged");
+    assert_eq!(import_file(url, &file, &options)["can_be_rejudged"], 2);
     let languages: Vec<String> = programs(&database).await.into_iter().map(|program| program.language).collect();
     assert_eq!(languages, ["python3", "cpp"]);
 }

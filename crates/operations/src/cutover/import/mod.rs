@@ -29,11 +29,11 @@ pub use rows::COLUMNS;
 use serde_json::json;
 pub use undo::undo;
 
-use self::duplicates::Duplicates;
+use self::duplicates::{Duplicates, Occurrence};
 use self::problems::UploadedProblems;
 use self::report::NotRead;
 use self::sources::{SourceOptions, SourceReader};
-use self::warnings::Warning;
+use self::warnings::{Warning, WarningKind};
 use crate::delivery::languages::LanguageNames;
 
 /// The most rows of one transaction.
@@ -179,7 +179,12 @@ impl Import<'_> {
             && let Some(row) = reader.next().transpose()?
         {
             let checked = rows::read(&row, self.options).and_then(|item| {
-                duplicates.is_first(&item).map(|is_first| ValidRow { item, is_first, warnings: Vec::new() })
+                let occurrence = duplicates.occurrence(&item, &row)?;
+                let mut warnings = Vec::new();
+                if occurrence == Occurrence::Conflicting {
+                    warnings.push(WarningKind::ConflictingDuplicate.with(&item.external_id));
+                }
+                Ok(ValidRow { item, is_first: occurrence == Occurrence::First, warnings })
             });
             batch.push((row, checked));
         }

@@ -60,7 +60,7 @@ pub(super) struct Counts {
     /// Parts of `imported`.
     without_request: u64,
     without_verdict: u64,
-    /// Parts of `imported` and `updated`.
+    /// Parts of `imported`, `updated` and `unchanged`: the database has the score or the program of these rows.
     with_score: u64,
     can_be_rejudged: u64,
 }
@@ -107,7 +107,12 @@ impl ImportReport {
                 self.counts.updated += 1;
                 self.count_stored_values(item);
             }
-            RowDecision::Unchanged => self.counts.unchanged += 1,
+            RowDecision::Unchanged => {
+                self.counts.unchanged += 1;
+                if row.is_first {
+                    self.count_stored_values(item);
+                }
+            }
             RowDecision::NotUpdated { can_change } => {
                 self.counts.unchanged += 1;
                 let kind = if can_change { WarningKind::NeedsUpdate } else { WarningKind::CannotBeUpdated };
@@ -181,11 +186,15 @@ impl fmt::Display for ImportReport {
             writeln!(f, "{lines:>9} lines NOT READ, from line {first_line} to the end")?;
         }
         if counts.with_score + counts.can_be_rejudged > 0 {
-            writeln!(f, "\nOf the imported or updated rows:")?;
+            writeln!(f, "\nOf the imported, updated or unchanged rows:")?;
             writeln!(f, "{:>9} with a score\n{:>9} can be rejudged", counts.with_score, counts.can_be_rejudged)?;
         }
         if let Some(source) = &self.first_source {
-            writeln!(f, "The first source begins with {}. Check that this is a program.", quoted(source))?;
+            writeln!(
+                f,
+                "The first source begins with {}. If this is no program, pass --column source=HEADER.",
+                quoted(source)
+            )?;
         }
         write!(f, "{}", self.warnings)?;
         if counts.rows > counts.refused {

@@ -31,7 +31,7 @@ fn read(row: &Row, problem_id: &str, problem_points: Option<Points>) -> Result<O
         Some(Points { millionths: 0 }) if score.millionths == 0 => Ok(None),
         None | Some(Points { millionths: 0 }) => Err(WarningKind::NoMaxScore.with(problem_id)),
         Some(max_score) if score > max_score => Err(WarningKind::ScoreAboveMaximum.with(problem_id)),
-        Some(max_score) => Ok(Some(OldScore { score, max_score })),
+        Some(max_score) => Ok(Some(OldScore { score, max_score, is_max_given: row.get("max_score").is_some() })),
     }
 }
 
@@ -45,7 +45,7 @@ pub(super) fn points(row: &Row, column: &str, highest: Option<Points>) -> Result
 
 /// Why the results would rank an old score wrongly against the scores that the uploaded problem gives.
 fn mismatch(old: Option<OldScore>, verdict: Verdict, problem_points: Points) -> Option<WarningKind> {
-    let Some(OldScore { score, max_score }) = old else {
+    let Some(OldScore { score, max_score, .. }) = old else {
         // A program that does not compile has earned nothing.
         return (problem_points.millionths > 0 && verdict.is_eligible()).then_some(WarningKind::NoScore);
     };

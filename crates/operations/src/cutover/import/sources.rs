@@ -8,6 +8,7 @@ use judge_relay_protocol::languages::{BuiltInLanguage, canonical_language};
 use judge_relay_protocol::problem::stored::{LanguageOptions, StoredRequest};
 use judge_relay_store::problems::Version;
 use judge_relay_tabular::Row;
+use serde::de::IgnoredAny;
 
 use super::warnings::{Warning, WarningKind};
 use crate::delivery::languages::LanguageNames;
@@ -81,13 +82,15 @@ impl SourceReader<'_> {
 
 fn source(row: &Row) -> Result<&str, WarningKind> {
     let source = row.get("source").ok_or(WarningKind::NoSource)?;
-    let before_strings = source.split(['"', '\'', '`']).next().unwrap_or_default();
+    let mut outside_strings = source.split(['"', '\'', '`']).step_by(2);
     if row.has_invalid_bytes("source") {
         Err(WarningKind::SourceEncoding)
     } else if source.len() > SOURCE_BYTES_MAX {
         Err(WarningKind::SourceTooLarge)
-    } else if !source.contains('\n') && before_strings.contains("\\n") {
+    } else if !source.contains('\n') && outside_strings.any(|code| code.contains("\\n")) {
         Err(WarningKind::SourceEscaped)
+    } else if serde_json::from_str::<Vec<IgnoredAny>>(source).is_ok() {
+        Err(WarningKind::SourceIsList)
     } else {
         Ok(source)
     }

@@ -14,6 +14,7 @@ const EXAMPLES_MAX: usize = 20;
 pub(super) enum WarningKind {
     NeedsUpdate,
     CannotBeUpdated,
+    ConflictingDuplicate,
     InvalidScore,
     ScoreAboveMaximum,
     NoMaxScore,
@@ -23,6 +24,7 @@ pub(super) enum WarningKind {
     NoSource,
     SourceEncoding,
     SourceEscaped,
+    SourceIsList,
     SourceTooLarge,
     NoLanguage,
     UnknownLanguage,
@@ -43,39 +45,42 @@ impl WarningKind {
             Self::CannotBeUpdated => {
                 "with a new score or source that is not stored: the submission was rejudged or excluded, or has expired"
             }
+            Self::ConflictingDuplicate => {
+                "ignored: an earlier row has the same external_id, but a different score or source"
+            }
             Self::InvalidScore => {
-                "without their score: score and max_score must be numbers from 0, without thousands separators"
+                "score left out: score and max_score must be numbers, at least 0 and without thousands separators"
             }
             Self::ScoreAboveMaximum => {
-                "without their score: it is above max_score, which by default is the uploaded problem's points"
+                "score left out: it is above max_score (by default the problem's points). The lower scores of these \
+                 problems are then probably wrong too: export scores on the problems' scale, and import with --update"
             }
             Self::NoMaxScore => {
-                "without their score: unless the problem is pass-fail, upload it with points or add a column max_score"
+                "score left out: its maximum is unknown; upload the problem with points, or add a column max_score"
             }
             Self::NoScore => "without a score, although their problem has points: add a column score",
             Self::OtherMaxScore => {
-                "with another full score than their uploaded problem: check its points, because scores are not rescaled"
+                "with a maximum score that differs from the uploaded problem's points: scores are not rescaled"
             }
             Self::SourceNotRead => {
                 "with a source that is not read: if it is the program, pass --with-sources to allow rejudges"
             }
-            Self::NoSource => "cannot be rejudged: source is missing; add it, or map it with --column source=HEADER",
-            Self::SourceEncoding => "cannot be rejudged: source is not valid in the file's encoding; check --encoding",
+            Self::NoSource => "source left out: it is missing; add it, or map it with --column source=HEADER",
+            Self::SourceEncoding => "source left out: it is not valid in the file's encoding; check --encoding",
             Self::SourceEscaped => {
-                "cannot be rejudged: source has \\n for its line breaks; pass --escapes backslash, or export JSON with \
+                "source left out: it has \\n for its line breaks; pass --escapes backslash, or export JSON with \
                  mysql --raw or psql -At"
             }
-            Self::SourceTooLarge => "cannot be rejudged: source has more than 256 KiB",
-            Self::NoLanguage => {
-                "cannot be rejudged: language is missing; add it, or map it with --column language=HEADER"
-            }
+            Self::SourceIsList => "source left out: it is a JSON list, but must be the text of one file",
+            Self::SourceTooLarge => "source left out: it has more than 256 KiB",
+            Self::NoLanguage => "source left out: language is missing; add it, or map it with --column language=HEADER",
             Self::UnknownLanguage => {
-                "cannot be rejudged: the judge has no language of that name; map it with --language NAME=LANGUAGE"
+                "source left out: the judge has no language of that name; map it with --language NAME=LANGUAGE"
             }
             Self::ProblemNotUploaded => {
-                "cannot be rejudged: the problem is not uploaded; upload it, and import with --update"
+                "source left out: the problem is not uploaded; upload it, and import with --update"
             }
-            Self::LanguageNotAllowed => "cannot be rejudged: the uploaded problem does not take their language",
+            Self::LanguageNotAllowed => "source left out: the uploaded problem does not take their language",
         }
     }
 }

@@ -214,6 +214,7 @@ async fn write(connection: &mut AsyncPgConnection, run: Run<'_>, rows: &[Write<'
         verdicts = column(rows, |row| row.item.verdict.map(Verdict::as_str)),
         scores = column(rows, |row| row.item.score.map(|old| f64::from(old.score))),
         max_scores = column(rows, |row| row.item.score.map(|old| f64::from(old.max_score))),
+        are_maxima_given = column(rows, |row| row.item.score.map(|old| old.is_max_given)),
         submitted_at = column(rows, |row| row.item.submitted_at),
         judged_at = column(rows, |row| row.item.judged_at),
         time_max_ms = column(rows, |row| row.item.time_max_ms),

@@ -21,6 +21,7 @@ with item as (
             unnest({case_counts}::int[]) as case_count, unnest({cpu_time_ms}::int[]) as cpu_time_ms,
             unnest({compile_time_ms}::int[]) as compile_time_ms, unnest({are_updates}::bool[]) as is_update,
             unnest({scores}::float8[])::numeric as score, unnest({max_scores}::float8[])::numeric as max_score,
+            unnest({are_maxima_given}::bool[]) as is_max_given,
             unnest({score_hashes}::bigint[]) as score_hash, unnest({programs}::text[]) as program
     ) item
 ),
@@ -68,7 +69,12 @@ updated as (
         time_total_ms = item.time_total_ms,
         memory_max_bytes = item.memory_max_bytes,
         score = coalesce(item.score, case when item.verdict = locked.verdict then s.score end),
-        max_score = coalesce(item.max_score, case when item.verdict = locked.verdict then s.max_score end),
+        max_score = case
+            when item.score is null and item.verdict = locked.verdict then s.max_score
+            -- The problem's points may have changed since the first import.
+            when not item.is_max_given and item.score <= s.max_score then s.max_score
+            else item.max_score
+        end,
         updated_at = greatest(s.updated_at, item.judged_at)
     from locked
     join item using (id)
@@ -113,6 +119,7 @@ run as (
 ),
 
 -- An updated program keeps its version of the problem, so that it stays outdated after a newer upload.
+-- The version's id begins at character 24 of the body; see `protocol::problem::stored`.
 requests as (
     insert into judge_requests as r (submission_id, generation, body, case_count, cpu_time_ms, compile_time_ms)
     select id, 1, coalesce(request, program), case_count, cpu_time_ms, compile_time_ms
