@@ -80,7 +80,7 @@ spec:
           matchLabelKeys: [pod-template-hash]
       containers:
         - name: judge-relay
-          image: "judge-relay:0.7.0"
+          image: "judge-relay:0.8.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

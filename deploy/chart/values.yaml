@@ -1,7 +1,7 @@
 # docs/operating/kubernetes.md explains the installation, and docs/reference/configuration.md the variables.
 
 # Built from the Dockerfile and pushed to your registry.
-image: judge-relay:0.7.0
+image: judge-relay:0.8.0
 imagePullPolicy: IfNotPresent
 # Names of Secrets.
 imagePullSecrets: []
@@ -117,7 +117,7 @@ judger:
 # The judger's sandboxes. They are privileged and run your users' programs, so give them nodes of their own.
 sandbox:
   # Built from deploy/go-judge.
-  image: judge-relay-sandbox:0.7.0
+  image: judge-relay-sandbox:0.8.0
   replicas: 2
   # Sets the number of sandboxes in place of `replicas`. It needs the cluster's metrics server.
   autoscaling:
