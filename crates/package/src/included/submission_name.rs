@@ -34,15 +34,23 @@ pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<
     if loaded.contains(drivers::USUAL_NAME) || strings.iter().any(|string| string.contains(&usual_file)) {
         return Ok(None);
     }
-    for (name, _) in scripts() {
-        loaded.remove(stem_of(name));
-    }
     let accepted = format!("{}accepted/", solutions::FOLDER);
     let of_jury = tree
         .below(solutions::FOLDER)
         .filter(|path| path.starts_with(&accepted) && path.ends_with(&extension))
         .map(stem_of);
-    let candidates: BTreeSet<&str> = of_jury.filter(|name| loaded.contains(name)).collect();
+    let mut names: BTreeSet<&str> = of_jury.collect();
+    for (name, _) in scripts() {
+        names.remove(stem_of(name));
+    }
+    let mut candidates: BTreeSet<&str> = names.iter().copied().filter(|name| loaded.contains(name)).collect();
+    if candidates.is_empty() {
+        let in_blocks = named_in_text_blocks(language, &text);
+        if in_blocks.contains(drivers::USUAL_NAME) {
+            return Ok(None);
+        }
+        candidates.extend(names.into_iter().filter(|name| in_blocks.contains(*name)));
+    }
     if candidates.len() != 1 {
         refuse!(
             "the driver {driver} does not import the submission as {}; give the name that it imports in the option \
@@ -51,4 +59,15 @@ pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<
         );
     }
     Ok(candidates.first().copied())
+}
+
+/// The modules that strings in triple quotes import or name as files. A driver may run such a string, as doctest does.
+fn named_in_text_blocks(language: &str, source: &str) -> BTreeSet<String> {
+    let mut names = BTreeSet::new();
+    for block in tokenizer::scan(language, source).iter().filter(|token| token.is_text_block()) {
+        names.extend(python_modules(block.content()));
+        let words = block.content().split(|character: char| !tokenizer::is_in_word(character) && character != '.');
+        names.extend(words.filter_map(|word| word.trim_end_matches('.').strip_suffix(".py")).map(str::to_owned));
+    }
+    names
 }
