@@ -43,6 +43,10 @@ struct NamedPath<'a> {
 }
 
 impl NamedPath<'_> {
+    fn may_name_data(&self) -> bool {
+        matches!(self.usage, Usage::Open | Usage::Unknown)
+    }
+
     /// Such a string, like `"data"`, is often no path at all.
     fn is_bare_word(&self) -> bool {
         self.usage != Usage::Open && !self.is_beginning && !self.text.contains(['.', '/', '\\'])
@@ -51,6 +55,7 @@ impl NamedPath<'_> {
 
 pub struct NamedPaths<'a> {
     language: &'a str,
+    file_paths: Vec<&'a str>,
     /// Of the program's files and folders.
     paths: BTreeSet<&'a str>,
     strings: Vec<NamedPath<'a>>,
@@ -81,13 +86,24 @@ impl<'a> NamedPaths<'a> {
                 }
             }
         }
-        NamedPaths { language, paths, strings }
+        NamedPaths { language, file_paths: files.iter().map(|(path, _)| *path).collect(), paths, strings }
+    }
+
+    /// The folders that hold only compiled sources, and into which a string leads. Each ends with `/`.
+    pub fn source_folders(&self, working_folder: &str) -> Vec<String> {
+        let has_only_sources = |named: &String| {
+            let inside = Vec::from_iter(self.file_paths.iter().filter(|path| path.starts_with(named.as_str())));
+            !inside.is_empty() && inside.iter().all(|path| is_compiled(self.language, path))
+        };
+        let strings = self.strings.iter().filter(|string| string.may_name_data() && string.text.contains('/'));
+        let folders = strings.filter_map(|string| resolve(working_folder, folder(&string.text)));
+        folders.map(|named| format!("{named}/")).filter(has_only_sources).collect()
     }
 
     /// The folder from which most strings lead to files; empty, or with `/` at its end. The top wins if any string
     /// leads somewhere from there, unless that is a bare word and a file is clearly opened from the other folder.
     pub fn working_folder(&self, start: &str) -> String {
-        let of_data = || self.strings.iter().filter(|string| matches!(string.usage, Usage::Open | Usage::Unknown));
+        let of_data = || self.strings.iter().filter(|string| string.may_name_data());
         let leading = |from: &str| Vec::from_iter(of_data().filter(|string| self.leads_somewhere(from, &string.text)));
         let is_clear = |string: &&NamedPath<'_>| string.usage == Usage::Open || string.text.starts_with("../");
         let mut candidates: Vec<String> = folders_of(start).map(|folder| format!("{folder}/")).collect();
@@ -120,8 +136,22 @@ impl<'a> NamedPaths<'a> {
                 Some(format!("{} names \"{}\"{}", string.source, string.text, self.fault(string, working_folder)?))
             })
         };
-        let folder = (!working_folder.is_empty()).then(|| Hint::WorkingFolder(working_folder.to_owned()));
+        let folder = (!working_folder.is_empty()).then(|| self.folder_hint(working_folder));
         [first(true).map(Hint::Include), first(false).map(Hint::Path), folder].into_iter().flatten()
+    }
+
+    /// A path without `../` also works from the top, where the program would begin without the file. Its author may
+    /// have meant either, so the teacher is told too.
+    fn folder_hint(&self, working_folder: &str) -> Hint {
+        let strings = self.strings.iter().filter(|string| string.may_name_data() && !string.text.starts_with("../"));
+        let mut paths = strings.filter_map(|string| resolve(working_folder, &string.text));
+        match paths.find(|path| self.file_paths.contains(&path.as_str())) {
+            Some(path) => Hint::Path(format!(
+                "here it ran in the folder {working_folder}, where it finds {path}. If an earlier run saved that \
+                 file, remove it."
+            )),
+            None => Hint::WorkingFolder(working_folder.to_owned()),
+        }
     }
 
     /// The rest of a sentence about the string.
@@ -259,6 +289,12 @@ mod tests {
             let notes: String = named(start, text, others).hints("").map(|hint| hint.note()).collect();
             assert!(notes.contains(expected) && notes.is_empty() == expected.is_empty(), "{text}: {notes}");
         }
+    }
+
+    #[test]
+    fn only_named_folders_of_sources_are_found() {
+        let text = r#"#include "b/b.c" f("src/new.txt", "data/new.txt", "src/none/new.txt")"#;
+        assert_eq!(named("src/a.c", text, "b/b.c data/c.c data/x.txt").source_folders(""), ["src/"]);
     }
 
     #[test]

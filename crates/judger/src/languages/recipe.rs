@@ -1,16 +1,17 @@
 //! Makes the commands for one program from the tables of its language.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use judge_relay_protocol::job::{Defaults, File, Program};
 use judge_relay_protocol::problem::further_files::{is_source, looks_like_option};
 use judge_relay_protocol::problem::stored::LanguageOptions;
 use judge_relay_protocol::problem::{FurtherFiles, Included, NamedFiles};
+use judge_relay_protocol::tokenizer::imports::c_includes;
 use serde_json::Value;
 
 use super::adaptation::{self, Adaptation};
-use super::layout::{Layout, Surroundings};
+use super::layout::{self, Layout, Surroundings};
 use super::named_paths::NamedPaths;
 use super::placeholders::{Placeholders, SOURCE, with_sources};
 use super::retry::{Commands, ONLINE_JUDGE, OWN_HEADERS_LAST, Retry};
@@ -25,6 +26,8 @@ const LONG_FORM_STACK_BYTES: u64 = 64 * MIB;
 const JVM_BYTES: u64 = 16 * MIB;
 const CLASS_OPTION: &str = "className";
 const IN_FOLDER: &str = r#"cd "./$0" && exec "$@""#;
+/// A program with one of these texts creates its own folders, and may need them to be new or empty.
+const FOLDER_CREATORS: [&str; 3] = ["createDirector", "create_director", "mkdir"];
 const OWN_PIPES: &str = include_str!("own_pipes.bash");
 /// A source with one of these texts runs under [`OWN_PIPES`].
 const STREAM_PATHS: [&str; 3] = ["/dev/std", "/dev/fd/", "/proc/self/fd/"];
@@ -244,12 +247,21 @@ impl<'a> Request<'a> {
         let alone = Request { text: submission.text, further_files: None, ..*self };
         let mut layout = surroundings.place(&submission, &alone.source_name(&alone.placeholders(alone.table())?));
         let placed = Request { layout: Some(&layout), ..alone };
-        if placed.may_leave_top() {
-            let folder = placed.named_paths(&layout.source).working_folder(&layout.source);
-            layout.working_folder = folder;
-        }
+        let (working_folder, source_folders) = placed.run_folders(&layout.source);
+        layout.working_folder = working_folder;
+        // A run gets no compiled sources, and a sandbox creates a folder only for a file.
+        layout.files.extend(source_folders.iter().map(|folder| (format!("{folder}.keep"), String::new())));
         let text = layout.forwarder.as_deref().unwrap_or(submission.text);
         Request { text, layout: Some(&layout), ..alone }.recipe()
+    }
+
+    /// The working folder, and the folders of sources into which the program may write.
+    fn run_folders(&self, source: &'a str) -> (String, Vec<String>) {
+        let paths = self.named_paths(source);
+        let working_folder = if self.may_leave_top() { paths.working_folder(source) } else { String::new() };
+        let creates_folders = FOLDER_CREATORS.iter().any(|word| self.mentions(word));
+        let source_folders = if creates_folders { Vec::new() } else { paths.source_folders(&working_folder) };
+        (working_folder, source_folders)
     }
 
     /// The problem's files are at the top. Python looks for a started module in the working folder first.
@@ -416,7 +428,22 @@ impl<'a> Request<'a> {
             placeholders.sources.extend_from_slice(&layout.pasted);
             retries.push(Retry::new(placeholders.fill_all(template), ""));
         }
+        let unused = self.included_in_comments();
+        if !unused.is_empty() {
+            let mut placeholders = self.placeholders(self.table())?;
+            placeholders.sources.retain(|source| !unused.contains(source));
+            retries.push(Retry::new(placeholders.fill_all(template), ""));
+        }
         Ok(retries)
+    }
+
+    /// The sources whose only `#include` is a line of a block comment. Their author may have given them up.
+    fn included_in_comments(&self) -> Vec<String> {
+        let Some(Layout { compiled, .. }) = self.layout else { return Vec::new() };
+        let lines = self.further_files().map(|(_, text)| text).chain([self.text]).flat_map(str::lines);
+        let includes = lines.filter(|line| line.contains("include")).flat_map(c_includes);
+        let names: BTreeSet<String> = includes.map(|path| layout::name(&path).to_owned()).collect();
+        compiled.iter().filter(|path| names.contains(layout::name(path))).cloned().collect()
     }
 
     fn names_own_header(&self) -> bool {

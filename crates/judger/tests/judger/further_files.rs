@@ -104,6 +104,12 @@ fn data_stays_in_place(rig: &Rig) {
     let main = "import top, app.util\nprint(open('../../data/six.txt').read())";
     let project = [("src/app/main.py", main), ("src/app/util.py", ""), ("top.py", ""), data];
     rig.expect(&program("python", &project), "Accepted");
+    let main = "#include <stdio.h>\nint main(void) { if (fopen(\"src/new.txt\", \"w\")) puts(\"6\"); }";
+    rig.expect(&program("c", &[("src/main.c", main), data]), "Accepted");
+    let main = "#include <stdio.h>\n#include <sys/stat.h>\nint main(void) { if (!mkdir(\"src/\", 0700)) puts(\"6\"); }";
+    rig.expect(&program("c", &[("src/main.c", main), data]), "Accepted");
+    let stale = program("python", &[("src/a.py", "print(open('saved.txt').read())"), ("src/saved.txt", "5")]);
+    expect_for_teacher(rig, &stale, "WrongAnswer", "where it finds src/saved.txt");
 }
 
 fn modules_of_javascript(rig: &Rig) {
@@ -185,6 +191,8 @@ fn compiled(rig: &Rig) {
     for inactive in ["/*\n#include \"util.c\"\n*/", "#ifdef ALONE\n#include \"util.c\"\n#endif"] {
         rig.expect(&program("c", &[("main.c", &format!("{inactive}\n{MAIN_C}")), ("util.c", TRIPLE_C)]), "Accepted");
     }
+    let main = format!("/*\n#include \"old.c\"\n*/\n{MAIN_C}");
+    rig.expect(&program("c", &[("main.c", &main), ("util.c", TRIPLE_C), ("old.c", TRIPLE_C)]), "Accepted");
 
     // Only the further file differs, so a kept program would be accepted again.
     rig.expect(&program("c", &[("main.c", MAIN_C), ("util.c", TRIPLE_C)]), "Accepted");
