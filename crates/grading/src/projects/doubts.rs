@@ -49,6 +49,8 @@ pub enum Unfit {
     Path,
     #[error("test data is never submitted; if it is other data, give it another name")]
     TestData,
+    #[error("the hand-in has too many programs to try each with all files; choose one with --pattern")]
+    ManyPrograms,
 }
 
 impl Doubt {

@@ -43,9 +43,11 @@ impl<'a> Planner<'a, '_> {
         let mut drafts: Vec<Draft<'a>> = self.starts.choose().into_iter().flat_map(|one| self.drafts(one)).collect();
         drafts.iter_mut().for_each(|draft| self.add_found(draft));
         drafts.retain(|draft| !draft.tries.is_empty());
+        let all_starts = drafts.iter().flat_map(|draft| starts_of(&draft.candidates)).collect();
         if drafts.len() <= PROGRAMS_MAX {
-            let all_starts = drafts.iter().flat_map(|draft| starts_of(&draft.candidates)).collect();
             drafts.iter_mut().for_each(|draft| self.add_whole(draft, &all_starts));
+        } else {
+            self.name_untried(&mut drafts[0], &all_starts);
         }
         let unused = self.account_for_the_rest(&drafts);
         let project = |draft: Draft<'_>| Project { doubts: self.doubts(&draft, &unused), tries: draft.tries };
@@ -131,6 +133,13 @@ impl<'a> Planner<'a, '_> {
                     draft.tries.push(Try { extent, ..result });
                 }
             }
+        }
+    }
+
+    /// Names the files that the whole project would have added. One program does so for the hand-in.
+    fn name_untried(&self, draft: &mut Draft<'a>, all_starts: &BTreeSet<usize>) {
+        for (_, added) in whole::additions(self.starts, &draft.candidates[0], all_starts) {
+            draft.unfit.extend(added.sources.union(&added.data).map(|file| (*file, Unfit::ManyPrograms)));
         }
     }
 

@@ -363,6 +363,8 @@ fn many_programs_get_one_try_each() {
     let with = |count| with_many(count, ("py", "f()"), ("a.txt", "")).projects.remove(0);
     assert_eq!(with(PROGRAMS_MAX).tries.len(), 2);
     assert_eq!(with(PROGRAMS_MAX + 1).tries.len(), 1);
+    assert!(with(PROGRAMS_MAX).doubts.is_empty());
+    assert!(with(PROGRAMS_MAX + 1).doubts[0].describe().contains("without a.txt, because the hand-in has too many"));
 }
 
 #[test]
