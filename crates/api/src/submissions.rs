@@ -16,9 +16,10 @@ use judge_relay_protocol::heng::request::Warning;
 use judge_relay_protocol::problem::stored::StoredRequest;
 use judge_relay_protocol::submission::State;
 use judge_relay_protocol::{Generation, SubmissionId};
-use judge_relay_store::OrUnknown;
 use judge_relay_store::delivery::submissions::{Mode, NewSubmission, Submitted, tenant_problem};
-use serde::Serialize;
+use judge_relay_store::{OrUnknown, StoreError};
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
 use super::body::read_json;
@@ -108,6 +109,7 @@ enum Outcome {
 )]
 pub async fn submit(call: Call<Submit>, body: web::Payload) -> Reply {
     let body = read_json(&call.request, body, call.api.body_limits.single).await?;
+    refuse_early(&call, body.get())?;
     let lanes = call.api.lane_names().await?;
     let checked = submission_body::single(&body, required_key(&call.request), &lanes);
     let mut outcomes = counted(store(&call.api, call.tenant(), vec![checked], |_| "$".to_owned()).await)?;
@@ -136,6 +138,22 @@ pub async fn submit_batch(call: Call<Submit>, body: web::Payload) -> Reply {
     let outcomes = counted(store(&call.api, call.tenant(), checked, |at| format!("$.items[{at}]")).await)?;
     let items = outcomes.into_iter().map(item_answer).collect();
     Ok(HttpResponse::Ok().json(BatchAnswer { items }))
+}
+
+/// Spares an overloaded replica the validation of a submission that it would not write.
+fn refuse_early(call: &Call<Submit>, body: &str) -> Result<(), ApiError> {
+    #[derive(Deserialize)]
+    struct Sender<'a> {
+        #[serde(borrow)]
+        user_id: &'a RawValue,
+    }
+    // An id may be a number. One with escapes is not recognised here, and is refused by the queue itself.
+    let Ok(Sender { user_id }) = serde_json::from_str(body) else { return Ok(()) };
+    let user = user_id.get().trim_matches('"');
+    if user.contains('\\') || call.api.intake.has_room(call.tenant(), user) {
+        return Ok(());
+    }
+    counted(Err(StoreError::overloaded().into())).map(drop)
 }
 
 /// Counts each answer by its kind.

@@ -98,6 +98,11 @@ impl<Request, Answer> FairQueue<Request, Answer> {
         self.len() == 0
     }
 
+    /// Whether [`push`](FairQueue::push) would take such a request now.
+    pub fn has_room(&self, demand: Demand<'_>) -> bool {
+        self.state().has_room(demand)
+    }
+
     /// Queues a request until it is popped or its ticket is dropped.
     pub fn push<'a>(
         &self,

@@ -90,6 +90,11 @@ impl Intake {
         Intake { mailbox, limit }
     }
 
+    /// Whether a single submission of this user would be queued now.
+    pub fn has_room(&self, tenant: &str, user: &str) -> bool {
+        self.mailbox.queue.has_room(Demand { party: tenant, user, cost: 1 })
+    }
+
     /// Stores the submissions that are new, and returns the outcomes in order. Cancel-safe.
     pub async fn submit(&self, tenant: &str, items: &[Arc<NewSubmission>]) -> StoreResult<Vec<Written>> {
         let _uncommitted = Uncommitted::new(items.len());
