@@ -79,7 +79,11 @@ impl CaseRun<'_> {
                     (End::OutputLimit, End::WallLimit) => {
                         Some(Symptom::WallLimit { interactor_time: 3 * run.limits.cpu })
                     }
-                    _ if has_lost_peer => waited_for_jury(&run, &jury).or(Symptom::stronger(jury_symptom, cpu_limit)),
+                    _ if has_lost_peer => {
+                        // The interactor may have failed only because a busy host ended the program.
+                        let cause = Symptom::of_end(&run).filter(|_| rulings::is_judge_failure(ruling.kind));
+                        waited_for_jury(&run, &jury).or(Symptom::stronger(jury_symptom, cpu_limit.or(cause)))
+                    }
                     _ => jury_symptom,
                 };
                 return Ok(CaseOutcome { run, output: None, ruling, symptom });

@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::harness::{GoJudge, Rig, Sandbox, with};
 use crate::sandboxes::judger;
 use crate::skips::has_two_cores;
-use crate::typed::{CPU, jury, obeying};
+use crate::typed::{CPU, SLEEP, jury, obeying};
 
 /// Sends its input to the program, and accepts the reply 3.
 const WANTS_THREE: &str = r#"cat $1; echo; read reply; [ "$reply" = 3 ]"#;
@@ -78,4 +78,18 @@ fn an_interactors_end_hides_no_time_out() {
         let job = with(dialogue(&[NEEDS_CORES], WANTS_THREE), "/interactor", interactor);
         rig.expect(&with(job, CPU, 200), "Accepted");
     }
+}
+
+/// A busy host can cause the wall limit, and with it the failure of an interactor that loses its peer.
+#[test]
+fn an_interactors_end_hides_no_wall_limit() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "shell", &[]).ready();
+    let interactor = jury("icpc", "shell", "cat $1; echo; read reply && exit 42");
+    let job = with(dialogue(&[SLEEP], WANTS_THREE), "/interactor", interactor);
+    let before = sandbox.server.runs_of("case.answer");
+    rig.expect(&with(job, CPU, 200), "SystemRuntimeError");
+    // The dialogue runs over direct pipes, over drained ones, and at least once more to confirm the failure.
+    let dialogues = sandbox.server.runs_of("case.answer") - before;
+    assert!(dialogues >= 3, "{dialogues}");
 }
