@@ -1,7 +1,7 @@
 //! Finds what earlier runs have submitted of a hand-in. An accepted hand-in keeps its submissions while their files are
 //! unchanged, although another release may have chosen other files or paths.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use judge_relay_grading::download::file_types;
 use judge_relay_grading::download::zips::Reader;
@@ -50,7 +50,8 @@ impl Earlier<'_> {
 
     fn key(&mut self, one: &Try) -> Option<String> {
         let program = self.programs.iter().find(|program| program.file == one.start)?;
-        self.submitter.key(program, one.further_files.as_ref(), &mut self.reader)
+        let further = one.read_further_files(&mut self.reader).ok()?;
+        self.submitter.key(program, further.as_ref(), &mut self.reader)
     }
 
     /// The submissions that the hand-in's present files and the command's options would give again.
@@ -73,15 +74,14 @@ impl Earlier<'_> {
 
     /// The try with the request's paths and today's texts, if it has the same key.
     fn repeat(&mut self, start: &Program, request: &StoredRequest, key: &str) -> Option<Try> {
-        let mut further_files = request.further_files.clone();
-        let mut used = Vec::new();
-        for (path, text) in further_files.iter_mut().flat_map(|files| &mut files.texts) {
-            let file = search::submitted_as(self.files, &start.file, path)?;
-            *text = file_types::text(self.reader.read(file).ok()?);
-            used.push(file.to_owned());
+        let mut further_files = BTreeMap::new();
+        for path in request.further_files.iter().flat_map(|files| files.texts.keys()) {
+            further_files.insert(path.clone(), search::submitted_as(self.files, &start.file, path)?.to_owned());
         }
+        let source_path = request.further_files.as_ref().and_then(|files| files.source_path.clone());
+        let used = further_files.values().cloned().collect();
         let progress = Progress::SubmittedEarlier;
-        let one = Try { start: start.file.clone(), further_files, used, progress, ..Try::default() };
+        let one = Try { start: start.file.clone(), source_path, further_files, used, progress, ..Try::default() };
         (self.key(&one)? == key).then_some(one)
     }
 }

@@ -107,12 +107,16 @@ impl HandIn {
                 let has_result = project.results().next().is_some();
                 let next = &mut project.tries[index];
                 let is_new = matches!(std::mem::replace(&mut next.progress, Progress::Refused), Progress::Untried);
-                let further = next.further_files.take();
                 let Some(program) = self.programs.iter().find(|program| program.file == next.start) else { continue };
-                let submitted = if has_result && is_new && !submitter.is_supported(program, further.as_ref()).await? {
-                    Err(Skip::Refused("these files need a current `judge-relay judger`".to_owned()))
-                } else {
-                    submitter.submit(program, further.as_ref(), &mut reader).await?
+                let submitted = match next.read_further_files(&mut reader) {
+                    Err(why) => Err(Skip::Refused(why.to_string())),
+                    Ok(further) => {
+                        if has_result && is_new && !submitter.is_supported(program, further.as_ref()).await? {
+                            Err(Skip::Refused("these files need a current `judge-relay judger`".to_owned()))
+                        } else {
+                            submitter.submit(program, further.as_ref(), &mut reader).await?
+                        }
+                    }
                 };
                 match submitted {
                     Ok(receipt) => {

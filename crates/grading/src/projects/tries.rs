@@ -2,6 +2,7 @@
 //! until one is accepted. The best try is its one result.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use judge_relay_protocol::Verdict;
@@ -10,12 +11,17 @@ use judge_relay_protocol::problem::scoring::Points;
 
 use super::doubts::Doubt;
 use super::graded::Graded;
+use crate::download::file_types;
+use crate::download::zips::{ReadError, Reader};
 
-/// One way to submit a program.
+/// One way to submit a program. It holds no texts, because the tries of all hand-ins wait at the same time.
 #[derive(Default)]
 pub struct Try {
     pub start: PathBuf,
-    pub further_files: Option<FurtherFiles>,
+    /// The path of the start in the submission, unless it gets the usual name.
+    pub source_path: Option<String>,
+    /// The other files to submit, by their paths in the submission.
+    pub further_files: BTreeMap<String, PathBuf>,
     /// The other files of the hand-in that it has, with the copies of the problem's files.
     pub used: Vec<PathBuf>,
     pub extent: Extent,
@@ -47,6 +53,15 @@ pub enum Progress {
 }
 
 impl Try {
+    /// `None` if the start is submitted alone.
+    pub fn read_further_files(&self, reader: &mut Reader) -> Result<Option<FurtherFiles>, ReadError> {
+        let mut texts = BTreeMap::new();
+        for (path, file) in &self.further_files {
+            texts.insert(path.clone(), file_types::text(reader.read(file)?));
+        }
+        Ok(FurtherFiles::new(self.source_path.clone(), texts))
+    }
+
     pub fn result(&self) -> Option<&Graded> {
         match &self.progress {
             Progress::Ended(result) => Some(result),

@@ -1,9 +1,8 @@
-//! Reads the files of one try, as far as a submission can have them.
+//! Chooses the files of one try, as far as a submission can have them.
 
 use std::collections::BTreeMap;
 
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
-use judge_relay_protocol::problem::FurtherFiles;
 use judge_relay_protocol::problem::further_files::{check_path, check_source_path};
 use judge_relay_protocol::problem::included::FILES_MAX;
 
@@ -39,7 +38,7 @@ pub(super) fn assemble(
     let names = all.clone().map(|file| files[*file].name.as_str());
     let root = names.chain(program.roots.union(&rest.roots).copied()).fold(folder(&source.name), common_folder);
 
-    let mut texts = BTreeMap::new();
+    let mut further_files = BTreeMap::new();
     let mut used = Vec::new();
     let mut unfit = BTreeMap::new();
     let mut bytes = file_types::text(read(&source.path)?).len();
@@ -48,9 +47,9 @@ pub(super) fn assemble(
         let path = &file.name[root.len()..];
         let text = if program.sources.contains(index) {
             Ok(file_types::text(read(&file.path)?))
-        } else if texts.contains_key(path) {
+        } else if further_files.contains_key(path) {
             continue;
-        } else if texts.len() + 1 >= FILES_MAX {
+        } else if further_files.len() + 1 >= FILES_MAX {
             Err(Unfit::OverLimit)
         } else if check_path(language, path).is_err() {
             Err(Unfit::Path)
@@ -62,7 +61,7 @@ pub(super) fn assemble(
                 used.push(file.path.clone());
                 if !starts.given(*start).is_some_and(|given| given.has_copy(path, &text)) {
                     bytes += text.len();
-                    texts.insert(path.to_owned(), text);
+                    further_files.insert(path.to_owned(), file.path.clone());
                 }
             }
             // A binary file without an extension is the student's compiled program.
@@ -77,8 +76,9 @@ pub(super) fn assemble(
     }
     // The judger gives the start its usual name if no command can take its own, such as `-1.py`.
     let source_path = Some(&source.name[root.len()..]).filter(|path| check_source_path(language, path).is_ok());
-    let further_files = FurtherFiles::new(source_path.map(str::to_owned), texts);
-    Ok(Assembly { result: Try { start: source.path.clone(), further_files, used, ..Try::default() }, unfit })
+    let source_path = source_path.map(str::to_owned);
+    let result = Try { start: source.path.clone(), source_path, further_files, used, ..Try::default() };
+    Ok(Assembly { result, unfit })
 }
 
 fn fitting_text(content: Result<Vec<u8>, ReadError>, free_bytes: usize) -> Result<String, Unfit> {

@@ -40,9 +40,9 @@ fn plan(texts: Files<'_>) -> Plan {
 
 /// Each try as its paths, the start first.
 fn describe<'a>(tries: impl Iterator<Item = &'a Try>) -> String {
-    let paths = |one: &Try| match &one.further_files {
-        None => one.start.display().to_string(),
-        Some(files) => files.source_path.iter().chain(files.texts.keys()).cloned().collect::<Vec<_>>().join(" "),
+    let paths = |one: &Try| match one.further_files.len() {
+        0 => one.start.display().to_string(),
+        _ => one.source_path.iter().chain(one.further_files.keys()).cloned().collect::<Vec<_>>().join(" "),
     };
     tries.map(paths).collect::<Vec<_>>().join(" | ")
 }
