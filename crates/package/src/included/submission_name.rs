@@ -61,11 +61,13 @@ pub fn find<'a>(tree: &'a Tree, language: &str, files: &Files) -> Result<Option<
     Ok(candidates.first().copied())
 }
 
-/// The modules that strings in triple quotes import or name as files. A driver may run such a string, as doctest does.
+/// The modules that strings in triple quotes import, quote or name as files. A driver may run such a string.
 fn named_in_text_blocks(language: &str, source: &str) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for block in tokenizer::scan(language, source).iter().filter(|token| token.is_text_block()) {
         names.extend(python_modules(block.content()));
+        let quoted = block.text.lines().flat_map(|line| line.split(['"', '\'']).skip(1));
+        names.extend(quoted.map(|string| stem_of(string).to_owned()));
         let words = block.content().split(|character: char| !tokenizer::is_in_word(character) && character != '.');
         names.extend(words.filter_map(|word| word.trim_end_matches('.').strip_suffix(".py")).map(str::to_owned));
     }

@@ -105,6 +105,7 @@ fn the_jurys_file_names_the_submission() {
         ("# Tests solution.py.\nimport tools, triple as solution", "tools ann/triple", "triple.py"),
         ("'''Tests the `solution`.'''\nimport triple", "triple", "triple.py"),
         ("'''>>> import solution'''", "ann", "solution.py"),
+        ("'''>>> run_module('solution')'''", "ann", "solution.py"),
         ("module = __import__('triple')", "triple", "triple.py"),
         ("import heapq\ntry: import solution", "heapq", "solution.py"),
         ("os.system('python3 solution.py <in')", "ann", "solution.py"),
