@@ -40,6 +40,7 @@ pub struct Submission<'a> {
     further: BTreeMap<&'a str, &'a str>,
 }
 
+#[derive(Clone)]
 pub struct Layout {
     /// The path of the start.
     pub source: String,

@@ -191,11 +191,7 @@ impl<'a> Request<'a> {
         let drops_mark = self.defaults != Defaults::Heng || !table.compile.is_empty();
         let without_mark = self.text.strip_prefix('\u{feff}').filter(|_| drops_mark);
         let source = self.source_name(&placeholders);
-        let mut compile = placeholders.fill_all(&table.compile);
-        if self.language.name == "c" && self.names_own_header() {
-            // If a system header hides the problem's, C would take each of its functions to return an int.
-            compile.push("-Werror=implicit-function-declaration".to_owned());
-        }
+        let compile = self.compile_command(&placeholders);
         let run_name =
             if compile.is_empty() { source.clone() } else { format!("{folder}{PROGRAM}{}", table.program_suffix) };
         Ok(Recipe {
@@ -406,7 +402,36 @@ impl<'a> Request<'a> {
         python::needs_package(self.text).then(|| path.replace('/', "."))
     }
 
+    /// Only the compiler knows which sources a program needs, so each other choice gets all retries too.
     fn retries(&self, first: &[String]) -> Result<Vec<Retry>, String> {
+        let mut retries = self.retries_of_same_sources(first)?;
+        let Some(layout) = self.layout else { return Ok(retries) };
+        // The author may have given up a source whose only include is in a comment.
+        let names = self.names_in_includes();
+        let mut fewer = layout.compiled.clone();
+        fewer.retain(|path| !names.contains(layout::name(path)));
+        // An `#if` may have turned the includes of the pasted sources off.
+        let more: Vec<String> = layout.compiled.iter().chain(&layout.pasted).cloned().collect();
+        for compiled in [fewer, more].into_iter().filter(|compiled| *compiled != layout.compiled) {
+            let other = Layout { compiled, ..layout.clone() };
+            let request = Request { layout: Some(&other), ..*self };
+            let compile = request.compile_command(&request.placeholders(request.table())?);
+            retries.push(Retry::new(compile.clone(), ""));
+            retries.extend(request.retries_of_same_sources(&compile)?);
+        }
+        Ok(retries)
+    }
+
+    fn compile_command(&self, placeholders: &Placeholders<'_>) -> Vec<String> {
+        let mut compile = placeholders.fill_all(&self.table().compile);
+        if self.language.name == "c" && self.names_own_header() {
+            // If a system header hides the problem's, C would take each of its functions to return an int.
+            compile.push("-Werror=implicit-function-declaration".to_owned());
+        }
+        compile
+    }
+
+    fn retries_of_same_sources(&self, first: &[String]) -> Result<Vec<Retry>, String> {
         let template = &self.table().compile;
         let mut placeholders = self.placeholders(&self.language.tables.long_form)?;
         let older = placeholders.fill_all(template);
@@ -421,29 +446,15 @@ impl<'a> Request<'a> {
             names_own_header: self.names_own_header() && !hides_header,
         };
         let texts: Vec<&str> = self.further_files().map(|(_, text)| text).chain([self.text]).collect();
-        let mut retries = commands.retries(&texts.join("\n"), self.adaptation().as_ref());
-        if let Some(layout) = self.layout.filter(|layout| !layout.pasted.is_empty()) {
-            // An `#if` may have turned the includes of these sources off.
-            let mut placeholders = self.placeholders(self.table())?;
-            placeholders.sources.extend_from_slice(&layout.pasted);
-            retries.push(Retry::new(placeholders.fill_all(template), ""));
-        }
-        let unused = self.included_in_comments();
-        if !unused.is_empty() {
-            let mut placeholders = self.placeholders(self.table())?;
-            placeholders.sources.retain(|source| !unused.contains(source));
-            retries.push(Retry::new(placeholders.fill_all(template), ""));
-        }
-        Ok(retries)
+        Ok(commands.retries(&texts.join("\n"), self.adaptation().as_ref()))
     }
 
-    /// The sources whose only `#include` is a line of a block comment. Their author may have given them up.
-    fn included_in_comments(&self) -> Vec<String> {
-        let Some(Layout { compiled, .. }) = self.layout else { return Vec::new() };
-        let lines = self.further_files().map(|(_, text)| text).chain([self.text]).flat_map(str::lines);
+    /// The file names in lines with `#include`, even within block comments.
+    fn names_in_includes(&self) -> BTreeSet<String> {
+        let lines =
+            self.further_files().map(|(_, text)| text).chain([self.text, self.included_text]).flat_map(str::lines);
         let includes = lines.filter(|line| line.contains("include")).flat_map(c_includes);
-        let names: BTreeSet<String> = includes.map(|path| layout::name(&path).to_owned()).collect();
-        compiled.iter().filter(|path| names.contains(layout::name(path))).cloned().collect()
+        includes.map(|path| layout::name(&path).to_owned()).collect()
     }
 
     fn names_own_header(&self) -> bool {

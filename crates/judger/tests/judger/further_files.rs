@@ -193,6 +193,9 @@ fn compiled(rig: &Rig) {
     }
     let main = format!("/*\n#include \"old.c\"\n*/\n{MAIN_C}");
     rig.expect(&program("c", &[("main.c", &main), ("util.c", TRIPLE_C), ("old.c", TRIPLE_C)]), "Accepted");
+    // This also needs its function main renamed.
+    let given_up = program("c", &[("mine.c", &main), ("util.c", TRIPLE_C), ("old.c", "mistake")]);
+    rig.expect(&beside(given_up, "solution.c", &[("main.c", MAIN_C)]), "Accepted");
 
     // Only the further file differs, so a kept program would be accepted again.
     rig.expect(&program("c", &[("main.c", MAIN_C), ("util.c", TRIPLE_C)]), "Accepted");
