@@ -8,6 +8,9 @@ use judge_relay_protocol::heng::request::{
 };
 use judge_relay_protocol::heng::result::{CasesDecision, FinishOutcome, parse_finish, parse_update};
 use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials, received_canonical, sign};
+use judge_relay_protocol::languages::BUILT_IN_LANGUAGES;
+use judge_relay_protocol::tokenizer::imports::{c_includes, python_modules};
+use judge_relay_protocol::tokenizer::{rewrite, scan};
 use judge_relay_protocol::{CallbackKind, Destination, Generation, JudgeId, SubmissionId, connection_string};
 use judge_relay_stream::{BufferedFinish, Entry, EventOut, JudgeRequested, Undecodable};
 use serde_json::Value as Theirs;
@@ -236,6 +239,26 @@ pub fn connection_string(data: &[u8]) {
     let pairs = parameters.iter().map(|(name, value)| connection_string::pair(name, &String::from_utf8_lossy(value)));
     let text = pairs.collect::<Vec<_>>().join(" ");
     assert_eq!(connection_string::parse(&text).unwrap_or_default(), parameters);
+}
+
+/// In every language, the tokens cover the source in order, and rewriting it keeps the line numbers.
+pub fn tokenizer(data: &[u8]) {
+    let source = String::from_utf8_lossy(data).into_owned();
+    let is_blank = |text: &str| text.chars().all(|character| character.is_whitespace() || character == '\u{feff}');
+    for language in BUILT_IN_LANGUAGES {
+        let mut end = 0;
+        for token in scan(language.name, &source) {
+            assert!(is_blank(&source[end..token.start]));
+            assert!(!token.text.is_empty() && token.text.contains(token.content()));
+            assert_eq!(token.text, &source[token.start..token.end()]);
+            end = token.end();
+        }
+        assert!(is_blank(&source[end..]));
+        let rewritten = rewrite(language.name, &source, |literal| literal.text);
+        assert_eq!(rewritten.matches('\n').count(), source.matches('\n').count());
+    }
+    assert!(c_includes(&source).iter().all(|path| source.contains(path)));
+    assert!(python_modules(&source).is_empty() || source.contains("import"));
 }
 
 fn entry(fields: impl IntoIterator<Item = (&'static str, impl Into<Vec<u8>>)>) -> Entry {

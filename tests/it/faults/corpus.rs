@@ -16,13 +16,14 @@ mod checks;
 type Check = fn(&[u8]);
 
 /// Every target and its check.
-const TARGETS: [(&str, Check); 7] = [
+const TARGETS: [(&str, Check); 8] = [
     ("callback_body", checks::callback_body),
     ("callback_url", checks::callback_url),
     ("connection_string", checks::connection_string),
     ("submit_body", checks::submit_body),
     ("stream_entry", checks::stream_entry),
     ("javascript", checks::javascript),
+    ("tokenizer", checks::tokenizer),
     ("package", crate::problems::package::properties::package),
 ];
 
