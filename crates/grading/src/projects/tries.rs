@@ -31,6 +31,8 @@ pub struct Try {
 /// Which files a try has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Extent {
+    /// Only the sources that the search has found, in case the data is what an earlier run has saved.
+    NoData,
     /// Those that the search has found.
     #[default]
     Found,
@@ -104,8 +106,10 @@ impl Project {
             let tries = self.tries.iter().filter(|one| one.start == *start && one.extent == extent);
             tries.filter_map(Try::result).any(Graded::has_compiled)
         };
-        let may_help = |Try { start, extent, .. }: &Try| {
-            *extent != Extent::AllData || (compiles(start, Extent::Found) && !compiles(start, Extent::Whole))
+        let may_help = |Try { start, extent, .. }: &Try| match extent {
+            Extent::NoData => compiles(start, Extent::Found),
+            Extent::AllData => compiles(start, Extent::Found) && !compiles(start, Extent::Whole),
+            Extent::Found | Extent::OwnFolder | Extent::Whole => true,
         };
         self.tries.iter().position(|one| matches!(one.progress, Progress::Untried) && may_help(one))
     }

@@ -10,7 +10,7 @@ use crate::download::paths::file_name;
 use crate::hand_ins::skip::Skip;
 use crate::projects::doubts::{self, Doubt, Kind, Unfit};
 use crate::projects::starts::{Candidate, Choice, Starts};
-use crate::projects::tries::{Project, Try};
+use crate::projects::tries::{Extent, Project, Try};
 use crate::projects::uses::Used;
 use crate::projects::{names, whole};
 
@@ -49,6 +49,7 @@ impl<'a> Planner<'a, '_> {
         } else {
             self.name_untried(&mut drafts[0], &all_starts);
         }
+        drafts.iter_mut().for_each(|draft| self.add_without_data(draft));
         let unused = self.account_for_the_rest(&drafts);
         let project = |draft: Draft<'_>| Project { doubts: self.doubts(&draft, &unused), tries: draft.tries };
         Plan { projects: drafts.into_iter().map(project).collect(), skipped: self.skipped }
@@ -133,6 +134,18 @@ impl<'a> Planner<'a, '_> {
                     draft.tries.push(Try { extent, ..result });
                 }
             }
+        }
+    }
+
+    /// The judger may run a start in its subfolder, where it finds saved data that it would not find from the top.
+    fn add_without_data(&mut self, draft: &mut Draft<'a>) {
+        let Candidate { start, program } = &draft.candidates[0];
+        let sources = Candidate { start: *start, program: program.only(|file| program.sources.contains(file)) };
+        if draft.tries[0].source_path.as_ref().is_some_and(|path| path.contains('/'))
+            && let Ok(Assembly { result, .. }) = assemble(self.starts, &sources, &Used::default(), self.read)
+            && result.further_files.len() < draft.tries[0].further_files.len()
+        {
+            draft.tries.push(Try { extent: Extent::NoData, ..result });
         }
     }
 

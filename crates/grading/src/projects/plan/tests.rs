@@ -336,6 +336,13 @@ fn the_whole_project_is_tried_next() {
     assert_eq!(tries(&[("a.rs", ""), ("1.txt", "")]), "a.rs");
 }
 
+#[test]
+fn a_start_in_a_subfolder_is_tried_without_data() {
+    let with = |module| tries(&[("src/a.py", "import lib.b\nopen('save.txt')"), ("src/save.txt", ""), (module, "")]);
+    assert_eq!(with("lib/b.py"), "src/a.py lib/b.py src/save.txt | src/a.py lib/b.py");
+    assert_eq!(with("src/lib/b.py"), "a.py lib/b.py save.txt");
+}
+
 /// Plans `other` beside so many numbered files.
 fn with_many(count: usize, (extension, text): (&str, &str), other: (&str, &str)) -> Plan {
     let names: Vec<String> = (1..=count).map(|number| format!("{number}.{extension}")).collect();
