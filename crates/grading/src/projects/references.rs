@@ -279,6 +279,11 @@ impl References {
         self.languages.contains(&"python")
     }
 
+    /// Whether it may import a module whose name it computes.
+    pub fn imports_at_run_time(&self) -> bool {
+        self.imports_modules() && DYNAMIC_IMPORTS.iter().any(|word| self.undeclared.contains(*word))
+    }
+
     /// Whether an import without an extension can mean this file.
     pub fn may_import(&self, name: &str, other: &References) -> bool {
         self.has_language_of(other) || (self.languages.contains(&"javascript") && name.ends_with(".json"))

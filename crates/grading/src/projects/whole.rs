@@ -50,7 +50,8 @@ fn rest<'a>(starts: &Starts<'a>, candidate: &Candidate<'a>, all_starts: &BTreeSe
         shared(&compiled_starts) > shared(&found.sources)
     };
 
-    // A script may run another one by its name.
+    // A script may run another one by its name, or load any as a plugin.
+    let loads_any = found.sources.iter().any(|file| files[*file].references.imports_at_run_time());
     let is_run = |name: &str| {
         let own = file_name(name).to_lowercase();
         let mut strings = found.sources.iter().flat_map(|file| &files[*file].references.strings);
@@ -60,7 +61,7 @@ fn rest<'a>(starts: &Starts<'a>, candidate: &Candidate<'a>, all_starts: &BTreeSe
     let mut whole = found.clone();
     for (index, file) in files.iter().enumerate() {
         let name = file.name.as_str();
-        let is_other_start = is_start(&index) && !is_run(name);
+        let is_other_start = is_start(&index) && !loads_any && !is_run(name);
         if is_other_start || names::may_be_of_tool(name) || starts.has_problems_name(candidate.start, index) {
             continue;
         }

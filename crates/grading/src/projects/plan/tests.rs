@@ -333,6 +333,7 @@ fn the_whole_project_is_tried_next() {
     let named_folder = [("hw/src/a.py", "open('src/' + name)"), ("hw/src/1.txt", "")];
     assert_eq!(tries(&named_folder), "hw/src/a.py | src/a.py src/1.txt");
     assert_eq!(tries(&[("a.py", "system('python3 b.py')"), ("b.py", "f()"), ("c.py", "f()")]), "a.py | a.py b.py");
+    assert_eq!(tries(&[("a.py", "import_module(name)"), ("b.py", "register()")]), "a.py | a.py b.py");
     assert_eq!(tries(&[("a.rs", ""), ("1.txt", "")]), "a.rs");
 }
 
