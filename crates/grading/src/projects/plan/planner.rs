@@ -204,7 +204,12 @@ impl<'a> Planner<'a, '_> {
         let strings = program.sources.iter().flat_map(|file| &files[*file].references.strings);
         let is_input = |name: &&str| names::is_test_data(name) && !name.starts_with("out") && !name.ends_with(".out");
         let named: BTreeSet<&str> = strings.map(|path| file_name(path)).filter(is_input).collect();
-        let is_named = |file: &usize| named.iter().any(|name| file_name(&files[*file].name).eq_ignore_ascii_case(name));
+        let is_named = |file: &usize| {
+            let own = file_name(&files[*file].name).to_lowercase();
+            // A name may have a placeholder, as in "input%d.txt".
+            let fits = |name: &&str| name.find(['{', '%', '$']).map_or(own == *name, |at| own.starts_with(&name[..at]));
+            names::is_test_data(&own) && named.iter().any(fits)
+        };
         let is_left_out = |file: &usize| !files[*file].references.is_source() && !program.sources.contains(file);
         (0..files.len()).filter(is_named).filter(is_left_out).collect()
     }

@@ -358,6 +358,7 @@ fn what_no_try_has_is_named() {
         (with_many(FILES_MAX, ("txt", ""), main), "100.txt, because a submission may have at most 100 files"),
         (with_many(2, ("txt", &"x".repeat(SOURCE_BYTES_MAX / 2)), main), "2.txt, because a submission may have at"),
         (with_many(2, ("dat", "\0"), main), "1.dat, 2.dat, because a submission may have only text"),
+        (plan(&[("a.py", "f('input%d.txt')"), ("input1.txt", "")]), "input1.txt, because test data"),
         (plan(&[main, ("a:b.txt", "")]), "a:b.txt, because"),
         (plan(&[main, ("input.txt", ""), ("output.txt", ""), ("1.in", "")]), "input.txt, because test data"),
     ] {
