@@ -32,6 +32,9 @@ use super::actor::ActorLoops;
 use super::mailbox::Mailbox;
 
 const NAME: &str = "Intake";
+/// A batch may wait for this multiple of a statement's time limit. Large batches run one at a time, so even a sender
+/// below its share can find one running and another ahead of it.
+const BATCH_WAIT_LIMITS: u32 = 2;
 
 /// The callers' side of the actor.
 pub struct Intake {
@@ -77,8 +80,8 @@ impl Intake {
         ActorLoops::new(Policy::new(NAME, Escalation::EndProcess))
     }
 
-    /// Adds the writer to `actor`. It may use all connections of the pool. `limit` bounds the wait in the queue, and
-    /// then each statement.
+    /// Adds the writer to `actor`. It may use all connections of the pool. `limit` bounds each statement, and a single
+    /// submission's wait in the queue.
     pub fn new(pool: Pool, has_backlog: Arc<AtomicBool>, limit: Duration, actor: &mut ActorLoops) -> Intake {
         Intake::with_store(pool, has_backlog, limit, actor)
     }
@@ -100,7 +103,8 @@ impl Intake {
         let _uncommitted = Uncommitted::new(items.len());
         let demand = Demand { party: tenant, user: only_user(items).unwrap_or_default(), cost: items.len() };
         let request = Request { tenant: tenant.to_owned(), items: items.to_vec(), queued_at: Instant::now() };
-        self.mailbox.ask(demand, request, self.limit).await
+        let wait_limit = if items.len() > 1 { self.limit * BATCH_WAIT_LIMITS } else { self.limit };
+        self.mailbox.ask(demand, request, wait_limit).await
     }
 }
 

@@ -6,6 +6,7 @@
 //! The statements in flight divide the [window](super::window) among them. A batch request is committed as a whole, so it
 //! may exceed its part, or even the window. Small requests are then stored beside it.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -15,7 +16,7 @@ use crate::shared::mailbox::WAKE_EVERY;
 
 /// The most submissions that share a statement. One batch request may have more.
 const ROWS_MAX: usize = 128;
-/// After a batch has timed out, similar ones are refused for this multiple of a statement's time limit.
+/// After a batch has timed out, its tenant's similar ones are refused for this multiple of a statement's time limit.
 const REFUSE_FOR_LIMITS: u32 = 6;
 
 /// How long callers wait in order to share a statement.
@@ -57,8 +58,8 @@ pub(super) struct Next {
 /// A statement in flight.
 pub(super) struct Statement {
     rows: usize,
-    /// It is one batch request, with more rows than a shared statement may have.
-    is_large: bool,
+    /// The tenant, if it is one batch request with more rows than a shared statement may have.
+    large_batch_of: Option<String>,
     began: Instant,
     own_time_before: Duration,
 }
@@ -69,7 +70,7 @@ pub(super) enum Ending {
     Failed,
 }
 
-/// The last batch that has timed out.
+/// A tenant's last batch that has timed out.
 struct TooLarge {
     rows: usize,
     /// If nothing was stored since, PostgreSQL may have stalled, and the size may not matter.
@@ -92,7 +93,8 @@ pub(super) struct Pace {
     own_time_at: Instant,
     gathers_until: Option<Instant>,
     stored_at: Option<Instant>,
-    too_large: Option<TooLarge>,
+    /// By tenant, because the rows of another may be quicker to store.
+    too_large: HashMap<String, TooLarge>,
 }
 
 impl Pace {
@@ -109,7 +111,7 @@ impl Pace {
             own_time_at: now,
             gathers_until: None,
             stored_at: None,
-            too_large: None,
+            too_large: HashMap::new(),
         }
     }
 
@@ -155,26 +157,28 @@ impl Pace {
     }
 
     /// Whether a batch would probably time out, and only hold up other requests until then.
-    pub(super) fn is_too_large(&self, rows: usize, now: Instant) -> bool {
+    pub(super) fn is_too_large(&self, tenant: &str, rows: usize, now: Instant) -> bool {
         let is_like =
             |batch: &TooLarge| now < batch.until && rows > batch.rows / 2 && self.stored_at > Some(batch.began);
-        rows / 2 > self.part_of_window() && self.too_large.as_ref().is_some_and(is_like)
+        rows / 2 > self.part_of_window() && self.too_large.get(tenant).is_some_and(is_like)
     }
 
-    pub(super) fn begin(&mut self, rows: usize, now: Instant) -> Statement {
+    /// `tenant` is that of the statement's first request.
+    pub(super) fn begin(&mut self, tenant: &str, rows: usize, now: Instant) -> Statement {
         self.advance_own_time(now);
         self.statements += 1;
         self.rows_in_flight += rows;
         let is_large = rows > self.room();
         self.large_rows += if is_large { rows } else { 0 };
-        Statement { rows, is_large, began: now, own_time_before: self.own_time }
+        let large_batch_of = is_large.then(|| tenant.to_owned());
+        Statement { rows, large_batch_of, began: now, own_time_before: self.own_time }
     }
 
     pub(super) fn end(&mut self, statement: Statement, ending: Ending, now: Instant) {
-        let Statement { rows, is_large, began, own_time_before } = statement;
+        let Statement { rows, large_batch_of, began, own_time_before } = statement;
         self.advance_own_time(now);
         self.statements -= 1;
-        self.large_rows -= if is_large { rows } else { 0 };
+        self.large_rows -= if large_batch_of.is_some() { rows } else { 0 };
         self.rows_in_flight -= rows;
         let took = now - began;
         let batching = self.batching();
@@ -187,8 +191,10 @@ impl Pace {
             }
             Ending::Failed if took >= self.limit => {
                 self.window.timed_out();
-                if is_large {
-                    self.too_large = Some(TooLarge { rows, began, until: now + self.limit * REFUSE_FOR_LIMITS });
+                if let Some(tenant) = large_batch_of {
+                    self.too_large.retain(|_, batch| now < batch.until);
+                    self.too_large
+                        .insert(tenant, TooLarge { rows, began, until: now + self.limit * REFUSE_FOR_LIMITS });
                 }
             }
             Ending::Failed => {}
@@ -228,7 +234,7 @@ mod tests {
             let mut pace = Pace { has_backlog, ..Pace::new(3, LIMIT, now) };
             pace.window.rows = 3 * ROWS_MAX;
             for _ in 0..running {
-                pace.begin(1, now);
+                pace.begin("a", 1, now);
             }
             assert_eq!(wait_ms(&pace, requests, now), expected, "{has_backlog} {running} {requests}");
         }
@@ -239,7 +245,7 @@ mod tests {
         let now = Instant::now();
         for (has_backlog, rows, expected) in [(false, 1, 0), (false, 7, 5), (false, 8, 0), (true, 8, 20)] {
             let mut pace = Pace { has_backlog, ..Pace::new(1, LIMIT, now) };
-            let statement = pace.begin(rows, now);
+            let statement = pace.begin("a", rows, now);
             let now = now + Duration::from_millis(50);
             pace.end(statement, Ending::Stored, now);
             assert_eq!(wait_ms(&pace, 1, now), Some(expected), "{has_backlog} {rows}");
@@ -251,7 +257,7 @@ mod tests {
         let now = Instant::now();
         let mut pace = Pace::new(4, LIMIT, now);
         assert!(pace.has_room_for(500));
-        pace.begin(500, now);
+        pace.begin("a", 500, now);
         assert!(pace.has_room_for(pace.room()) && !pace.has_room_for(pace.room() + 1));
     }
 
@@ -259,13 +265,14 @@ mod tests {
     fn a_batch_that_timed_out_is_refused_for_a_while() {
         let began = Instant::now();
         let mut pace = Pace::new(4, LIMIT, began);
-        let [batch, single] = [500, 1].map(|rows| pace.begin(rows, began));
+        let [batch, single] = [500, 1].map(|rows| pace.begin("a", rows, began));
         let now = began + LIMIT;
         pace.end(batch, Ending::Failed, now);
-        assert!(!pace.is_too_large(500, now), "it may have been a stall");
+        assert!(!pace.is_too_large("a", 500, now), "it may have been a stall");
         pace.end(single, Ending::Stored, now);
-        assert!(pace.is_too_large(251, now) && !pace.is_too_large(250, now));
-        assert!(!pace.is_too_large(500, now + LIMIT * REFUSE_FOR_LIMITS));
+        assert!(pace.is_too_large("a", 251, now) && !pace.is_too_large("a", 250, now));
+        assert!(!pace.is_too_large("b", 500, now));
+        assert!(!pace.is_too_large("a", 500, now + LIMIT * REFUSE_FOR_LIMITS));
     }
 
     /// The rows of the last of 20 full statements, and how many have timed out.
@@ -273,7 +280,7 @@ mod tests {
         let mut timeouts = 0;
         for _ in 0..20 {
             let now = pace.own_time_at;
-            let statement = pace.begin(pace.room(), now);
+            let statement = pace.begin("a", pace.room(), now);
             let took = Duration::from_millis(statement_ms + row_ms * statement.rows as u64);
             timeouts += usize::from(took >= LIMIT);
             pace.end(statement, if took < LIMIT { Ending::Stored } else { Ending::Failed }, now + took.min(LIMIT));

@@ -200,6 +200,37 @@ async fn modest_batches_get_in_beside_a_flood() {
     }
 }
 
+/// Sends four batches, one every 3 s, and returns which are stored.
+async fn rare_batches(replica: &Replica, rows: usize) -> Vec<bool> {
+    let send = async |seconds| {
+        sleep(Duration::from_secs(seconds)).await;
+        replica.stores("modest", "", rows).await
+    };
+    join_all([0, 3, 6, 9].map(send)).await
+}
+
+/// The flood's batches take 1.5 s each, and those of the modest tenant 1 s.
+#[actix_web::test]
+async fn rare_batches_get_in_beside_two_floods() {
+    pause();
+    let replica = Replica::start(&Database::new(SERVERS[1]));
+    assert!(replica.stores("a", "ann", 1).await);
+    let batches = load(2, async |_| replica.stores("a", "", 75).await);
+    let singles = load(225, async |_| replica.stores("b", "script", 1).await);
+    let (_, _, stored) = tokio::join!(batches, singles, rare_batches(&replica, 50));
+    assert_eq!(stored, [true; 4]);
+}
+
+#[actix_web::test]
+async fn a_timed_out_batch_keeps_out_no_other_tenant() {
+    pause();
+    let replica = Replica::start(&Database::new(SERVERS[0]));
+    assert!(!replica.stores("a", "", 500).await);
+    assert!(replica.stores("a", "ann", 1).await);
+    assert!(!replica.stores("a", "", 300).await);
+    assert!(replica.stores("b", "", 300).await);
+}
+
 #[actix_web::test]
 async fn a_panic_fails_only_its_request() {
     pause();

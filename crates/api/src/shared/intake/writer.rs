@@ -71,7 +71,8 @@ impl<S: Store> Writer<'_, S> {
         loop {
             let now = Instant::now();
             pace.has_backlog = has_backlog.load(Ordering::Relaxed);
-            while let Some(caller) = mailbox.queue.pop_if(|request| pace.is_too_large(request.items.len(), now)) {
+            let is_too_large = |request: &Request| pace.is_too_large(&request.tenant, request.items.len(), now);
+            while let Some(caller) = mailbox.queue.pop_if(is_too_large) {
                 drop(caller.reply.send(Err(StoreError::overloaded())));
             }
             let requests = mailbox.queue.len();
@@ -86,9 +87,10 @@ impl<S: Store> Writer<'_, S> {
             } else {
                 Vec::new()
             };
-            if !batch.is_empty() {
+            if let Some(first) = batch.first() {
                 in_flight.get_or_insert_with(|| self.handle.hold());
-                let statement = pace.begin(batch.iter().map(|caller| caller.request.items.len()).sum(), now);
+                let rows = batch.iter().map(|caller| caller.request.items.len()).sum();
+                let statement = pace.begin(&first.request.tenant, rows, now);
                 running.push(self.write(batch, statement));
                 continue;
             }
