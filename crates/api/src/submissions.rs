@@ -147,6 +147,10 @@ fn refuse_early(call: &Call<Submit>, body: &str) -> Result<(), ApiError> {
         #[serde(borrow)]
         user_id: &'a RawValue,
     }
+    // Finding the user takes a pass over the whole body.
+    if !call.api.intake.is_flooding(call.tenant()) {
+        return Ok(());
+    }
     // An id may be a number. One with escapes is not recognised here, and is refused by the queue itself.
     let Ok(Sender { user_id }) = serde_json::from_str(body) else { return Ok(()) };
     let user = user_id.get().trim_matches('"');

@@ -98,6 +98,11 @@ impl<Request, Answer> FairQueue<Request, Answer> {
         self.len() == 0
     }
 
+    /// Whether a request of this party has timed out in an overload since the party last had nothing waiting.
+    pub fn is_flooding(&self, party: &str) -> bool {
+        self.state().parties.get(party).is_some_and(|party| party.backlog.is_flooding)
+    }
+
     /// Whether [`push`](FairQueue::push) would take such a request now.
     pub fn has_room(&self, demand: Demand<'_>) -> bool {
         self.state().has_room(demand)

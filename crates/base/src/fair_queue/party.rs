@@ -17,6 +17,8 @@ pub(super) const NEW_USERS_MIN: usize = 16;
 pub(super) struct Party {
     users: Turns<User>,
     pub(super) length: usize,
+    /// Whether a limit was set since the party last had nothing waiting.
+    pub(super) is_flooding: bool,
     /// The users that wait for their first turn.
     new_users: usize,
     new_users_max: Option<usize>,
@@ -108,6 +110,7 @@ impl Party {
 
     /// A waiting request of this user has run out of time, although the queue is being served.
     pub(super) fn limit(&mut self, name: &Arc<str>, before: Served) {
+        self.is_flooding = true;
         self.users.change(name, |user| {
             user.backlog.length_max = Some(((user.turns - before.turns_of_user) / 2).max(1));
             if user.turns == 0 {

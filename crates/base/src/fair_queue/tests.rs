@@ -60,12 +60,15 @@ fn a_flood_is_refused_early_until_it_ends() {
     let flood = fill(&queue, "a", 100);
     serve(&queue, 20);
     assert_eq!(flood[19].expire(), None);
+    assert!(!queue.is_flooding("a"));
     assert_eq!(flood[20].expire(), Some(Refusal::Overloaded));
+    assert!(queue.is_flooding("a"));
     assert!(queue.push("a", 0).is_err() && queue.push("b", 0).is_ok());
     serve(&queue, 75);
     let more = fill(&queue, "a", 100);
     assert_eq!(more.len(), 6, "four wait, and the share is half of twenty");
     serve(&queue, 10);
+    assert!(!queue.is_flooding("a"));
     assert_eq!(fill(&queue, "a", 100).len(), 100);
 }
 

@@ -93,6 +93,11 @@ impl Intake {
         Intake { mailbox, limit }
     }
 
+    /// Whether this tenant sends more than can be stored in time.
+    pub fn is_flooding(&self, tenant: &str) -> bool {
+        self.mailbox.queue.is_flooding(tenant)
+    }
+
     /// Whether a single submission of this user would be queued now.
     pub fn has_room(&self, tenant: &str, user: &str) -> bool {
         self.mailbox.queue.has_room(Demand { party: tenant, user, cost: 1 })
