@@ -73,7 +73,10 @@ impl Watchdog {
 
     /// Watches one arbiter's thread from now on, until the arbiter stops.
     pub fn watch(&self, name: impl Into<String>, arbiter: &ArbiterHandle) {
-        arbiter.spawn(beat(self.register(name.into()), self.beat_period()));
+        let beats = beat(self.register(name.into()), self.beat_period());
+        // A task of the arbiter waits behind all others that are ready, which can take a minute with thousands of
+        // connections and little processor time. A task of its runtime waits only for a few dozen of them.
+        arbiter.spawn_fn(move || drop(tokio::runtime::Handle::current().spawn(beats)));
     }
 
     /// Watches standard error under the name `log`. If its reader stalls, every thread that logs is stuck, also those
@@ -160,6 +163,29 @@ mod tests {
             reports.extend(find_stuck(&mut list).into_iter().map(|name| (look, name)));
         }
         assert_eq!(reports, [(LOOKS_PER_LIMIT, "stuck".to_owned())]);
+    }
+
+    #[test]
+    fn a_busy_thread_beats_between_its_tasks() {
+        let watchdog = Watchdog::start(Duration::from_millis(8), |_: &str| {}).unwrap();
+        let seen = actix::System::new().block_on(async {
+            watchdog.watch("busy", &actix::Arbiter::current());
+            let pulse = Arc::clone(&lock(&watchdog.watched)[0].pulse);
+            let mut tasks = tokio::task::JoinSet::new();
+            while pulse.beats.load(Ordering::Relaxed) == 0 {
+                tokio::task::yield_now().await;
+            }
+            for _ in 0..500 {
+                let pulse = Arc::clone(&pulse);
+                tasks.spawn_local(async move {
+                    // This stands for work that keeps the thread busy.
+                    std::thread::sleep(Duration::from_micros(200));
+                    pulse.beats.load(Ordering::Relaxed)
+                });
+            }
+            tasks.join_all().await
+        });
+        assert!(seen.iter().min() < seen.iter().max(), "the beat has waited for all tasks");
     }
 
     #[test]
