@@ -39,7 +39,13 @@ fn get(path: &str) -> String {
 
 #[actix::test]
 async fn refused_submissions_are_reported_in_sum() {
-    let variables = [("JUDGE_RELAY_DATABASE_CONNECTIONS", "7"), PRODUCTION_TIMEOUTS];
+    let variables = [
+        ("JUDGE_RELAY_DATABASE_CONNECTIONS", "7"),
+        // All 300 clients connect before the first sends its token, which can take seconds on a busy machine.
+        ("JUDGE_RELAY_ANONYMOUS_CONNECTIONS", "1000"),
+        ("JUDGE_RELAY_ANONYMOUS_TIMEOUT_MS", "600000"),
+        PRODUCTION_TIMEOUTS,
+    ];
     let service = TestApp::builder().variables(&variables).log("warn").serve().await;
     service.database.execute(SLOW_INSERTS).await;
     let began = Instant::now();
@@ -60,15 +66,17 @@ async fn refused_submissions_are_reported_in_sum() {
     let counted = format!("http_refused_total{{cause=\"overloaded\",request=\"submission\"}} {}\n", refused.get());
     until_metric(&service, &counted).await;
     let log = until_contains("(overloaded: ", async || service.log()).await;
-    // One line in 10 s for each cause: the overload, and statements that time out.
-    let lines_max = 2 * (began.elapsed().as_secs() / 10 + 1);
-    assert!(log.matches("submissions answered with 503").count() as u64 <= lines_max, "{log}");
+    // Other causes and other requests have lines of their own.
+    let lines = log.lines().filter(|line| line.contains("(overloaded: ") && !line.contains("other than submissions"));
+    let lines_max = began.elapsed().as_secs() / 10 + 1;
+    assert!(lines.count() as u64 <= lines_max, "{log}");
 }
 
 #[actix::test]
 async fn a_batch_that_takes_too_long_is_told_to_be_smaller() {
-    let service = TestApp::builder().variables(&[PRODUCTION_TIMEOUTS]).serve().await;
-    service.database.execute(SLOW_INSERTS).await;
+    // With the timeouts of production, a busy machine could also fail the reads that come before the batch.
+    let service = TestApp::builder().serve().await;
+    service.database.execute(&SLOW_INSERTS.replace("pg_sleep(0.02)", "pg_sleep(0.2)")).await;
     let items: Vec<Value> = (0..200).map(|key| with("/idempotency_key", json!(key.to_string()))).collect();
     let answer = service.act(ADMIN_TOKEN, "/v1/submissions:batch", &json!({ "items": items })).await;
     assert!(answer.problem(503)["detail"].as_str().unwrap().contains("in smaller batches"), "{answer:?}");
