@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{PRODUCT, actor_files, assert_none, sources};
 
-/// The actors that interpret items in Rust, with the calls that catch an item's panic.
+/// The actors that interpret items in Rust, with calls that catch an item's panic.
 const CATCHING: &[(&str, &[&str])] = &[
     ("intake", &["catch_item(statement)"]),
     ("shared_reader", &["catch_item(read(&keys))"]),
@@ -15,18 +15,10 @@ const CATCHING: &[(&str, &[&str])] = &[
     ),
     ("callback_verifier", &["catch_item(async { parse_finish(&body)", "catch_item(async { shared.note_progress("]),
     ("result_applier", &["isolation::limited(pool,", "catch_item(async { parse_finish(&finish.body)"]),
-    ("webhook_sender", &["catch_item(self.step(", "catch_item(self.post(", "catch_item(async { report."]),
+    ("webhook_sender", &["catch_item(self.post(", "catch_item(async { report."]),
     ("pel_reaper", &["catch_item(self.inspect_and_take("]),
     ("reconciler", &["isolation::limited(&engine.pool,"]),
-    (
-        "rejudge_runner",
-        &[
-            "catch_item(async { prepare(",
-            "caught(step(engine, &batch",
-            "caught(step(engine, &replay",
-            "caught(shadows::",
-        ],
-    ),
+    ("rejudge_runner", &["catch_item(async { prepare(", "suspended.step(replay.id", "caught(shadows::"]),
     ("verification_runner", &["catch_item(verify::advance(", "catch_item(step(session"]),
     ("job_scheduler", &["catch_item(task.run("]),
 ];

@@ -1,5 +1,6 @@
 //! What one process of the service is made of, without its loops.
 
+use std::cell::Cell;
 use std::net::TcpListener;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
@@ -185,6 +186,19 @@ pub(super) fn engine_with(config: &Arc<Config>, short: &[Timer]) -> Arc<Engine> 
 /// An engine without memory on the same pools: only what dies with a process is new.
 pub fn reborn(engine: &Engine, instance: Uuid) -> Arc<Engine> {
     Arc::new(Engine::new(Arc::clone(&engine.config), engine.pool.clone(), engine.streams.clone(), instance))
+}
+
+/// An engine that panics once, when it asks for its second connection. In a pass, the first one finds the items.
+pub fn panicking_at_first_item(engine: &Engine) -> Arc<Engine> {
+    thread_local!(static CONNECTIONS: Cell<usize> = const { Cell::new(0) });
+    fn count_connection() -> Arc<str> {
+        CONNECTIONS.set(CONNECTIONS.get() + 1);
+        assert_ne!(CONNECTIONS.get(), 2, "a bug");
+        Arc::default()
+    }
+    CONNECTIONS.set(0);
+    let pool = engine.pool.limited(engine.pool.size(), count_connection);
+    Arc::new(Engine::new(Arc::clone(&engine.config), pool, engine.streams.clone(), engine.instance))
 }
 
 /// The two actors behind the callback endpoint.

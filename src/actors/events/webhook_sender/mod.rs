@@ -13,7 +13,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, anyhow};
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_operations::events::payloads::{self, Event};
 use judge_relay_protocol::webhook::TEST_EVENT;
@@ -28,6 +28,7 @@ use uuid::Uuid;
 
 use self::client::{Client, Request};
 use crate::actors::Engine;
+use crate::actors::isolation::Suspended;
 use crate::actors::periodic::{Periodic, Schedule};
 
 /// The actor's name.
@@ -51,6 +52,7 @@ pub struct WebhookSender {
     finished: HashMap<Uuid, Vec<Finished>>,
     /// Without any endpoint, wake-ups before this time cause no query.
     unused_until: Instant,
+    suspended: Suspended,
 }
 
 impl Periodic for WebhookSender {
@@ -77,9 +79,15 @@ impl Periodic for WebhookSender {
 
         let (mut rest, mut failure) = (POLL, None);
         for (endpoint, seconds) in schedule {
+            if self.suspended.contains(endpoint) {
+                continue;
+            }
             let wait = seconds.map_or(POLL, |seconds| Duration::try_from_secs_f64(seconds).unwrap_or_default());
             if wait.is_zero() || self.finished.contains_key(&endpoint) {
-                let stepped = catch_item(self.step(endpoint)).await.unwrap_or_else(|panic| Err(panic.into()));
+                let caught = catch_item(self.step(endpoint)).await;
+                let stepped = caught.unwrap_or_else(|panic| {
+                    Err(anyhow!("webhook {endpoint}: {}", self.suspended.add(endpoint, &panic)))
+                });
                 failure = failure.or(stepped.err());
                 rest = Duration::ZERO;
             }
@@ -100,7 +108,15 @@ impl WebhookSender {
             judge_relay_http_client::resolve,
         ));
         let (requests, running, finished) = Default::default();
-        WebhookSender { engine, client, requests, running, finished, unused_until: Instant::now() }
+        WebhookSender {
+            engine,
+            client,
+            requests,
+            running,
+            finished,
+            unused_until: Instant::now(),
+            suspended: Suspended::default(),
+        }
     }
 
     async fn step(&mut self, id: Uuid) -> anyhow::Result<()> {

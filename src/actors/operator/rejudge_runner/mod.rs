@@ -19,7 +19,7 @@ use judge_relay_store::operator::rejudge_batches::{repeats, shadows};
 use judge_relay_supervision::Progress;
 
 use crate::actors::Engine;
-use crate::actors::isolation::caught;
+use crate::actors::isolation::{Suspended, caught};
 use crate::actors::periodic::{Periodic, Schedule};
 
 /// The actor's name.
@@ -44,6 +44,7 @@ pub struct RejudgeRunner {
     page: u32,
     /// The passes since the last one that found work or rested.
     empty_passes: i64,
+    suspended: Suspended,
 }
 
 /// What a pass has found.
@@ -61,7 +62,7 @@ impl Visit {
 
 impl RejudgeRunner {
     pub fn new(engine: Arc<Engine>) -> RejudgeRunner {
-        RejudgeRunner { engine, page: 0, empty_passes: 0 }
+        RejudgeRunner { engine, page: 0, empty_passes: 0, suspended: Suspended::default() }
     }
 }
 
@@ -71,7 +72,7 @@ impl Periodic for RejudgeRunner {
     async fn pass(&mut self) -> anyhow::Result<Progress> {
         let page = self.page;
         self.page = page.wrapping_add(1);
-        let visit = pass_over(&self.engine, page).await?;
+        let visit = pass_over(&self.engine, page, &mut self.suspended).await?;
         self.empty_passes += 1;
         if !visit.has_moved && self.empty_passes < visit.pages {
             return Ok(Progress::Little(NEXT_PAGE_AFTER));
@@ -83,25 +84,25 @@ impl Periodic for RejudgeRunner {
 
 /// One pass over the first page, for callers that drive the passes themselves.
 pub async fn pass(engine: &Engine) -> anyhow::Result<Progress> {
-    Ok(pass_over(engine, 0).await?.progress())
+    Ok(pass_over(engine, 0, &mut Suspended::default()).await?.progress())
 }
 
 /// One pass over a page of batches and one over the replays, even if the first fails.
-async fn pass_over(engine: &Engine, page: u32) -> anyhow::Result<Visit> {
-    let batches = batches(engine, page).await;
-    let replays = replays::pass(engine).await;
+async fn pass_over(engine: &Engine, page: u32, suspended: &mut Suspended) -> anyhow::Result<Visit> {
+    let batches = batches(engine, page, suspended).await;
+    let replays = replays::pass(engine, suspended).await;
     let mut visit = batches?;
     visit.has_moved |= replays?;
     Ok(visit)
 }
 
 /// One step of every batch, so that a long one does not delay a short one. A batch that fails does not stop the others.
-async fn batches(engine: &Engine, page: u32) -> anyhow::Result<Visit> {
+async fn batches(engine: &Engine, page: u32, suspended: &mut Suspended) -> anyhow::Result<Visit> {
     let open = work::open(&engine.pool, BATCHES, page).await?;
     let mut visit = Visit { has_moved: false, pages: open.iter().map(|batch| batch.pages).max().unwrap_or(1) };
     let mut error = None;
     for batch in open {
-        match caught(step(engine, &batch)).await {
+        match suspended.step(batch.id, step(engine, &batch)).await {
             Ok(has_moved) => visit.has_moved |= has_moved,
             Err(failed) => error = error.or(Some(anyhow::anyhow!("batch {}: {failed}", batch.id))),
         }

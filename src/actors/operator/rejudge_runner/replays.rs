@@ -6,7 +6,7 @@ use judge_relay_store::events::own_events::replay as own;
 
 use super::NAME;
 use crate::actors::Engine;
-use crate::actors::isolation::caught;
+use crate::actors::isolation::Suspended;
 
 /// Replays looked at in one pass.
 const REPLAYS: i32 = 20;
@@ -21,10 +21,10 @@ const SETTLED_TOGETHER: i32 = 5_000;
 
 /// One step of every replay, so that a long one does not delay a short one; true when there may be more to do at once.
 /// A replay that fails does not stop the others.
-pub(super) async fn pass(engine: &Engine) -> anyhow::Result<bool> {
+pub(super) async fn pass(engine: &Engine, suspended: &mut Suspended) -> anyhow::Result<bool> {
     let (mut moved, mut error) = (false, None);
     for replay in work::open(&engine.pool, REPLAYS).await? {
-        match caught(step(engine, &replay)).await {
+        match suspended.step(replay.id, step(engine, &replay)).await {
             Ok(has_moved) => moved |= has_moved,
             Err(failed) => error = error.or(Some(anyhow::anyhow!("replay {}: {failed}", replay.id))),
         }

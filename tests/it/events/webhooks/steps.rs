@@ -1,8 +1,12 @@
 //! The delivery rules on a real database, step by step. The test plays the replicas and makes up the answers; nothing is sent.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use chrono::DateTime;
+use judge_relay::actors::events::webhook_sender::WebhookSender;
+use judge_relay::actors::periodic::Periodic;
+use judge_relay_base::tls;
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::webhook::delivery::{DeliveryOutcome, DeliveryRules};
 use judge_relay_store::events::webhooks::WebhookAttempt;
@@ -12,7 +16,9 @@ use judge_relay_store::events::webhooks::sending::{self, Finished, Sender};
 use judge_relay_store::events::{consumer_lag, event_log};
 use uuid::Uuid;
 
+use crate::harness::app::TestApp;
 use crate::harness::database::TestDatabase;
+use crate::harness::process::panicking_at_first_item;
 
 const HOUR: Duration = Duration::from_secs(3_600);
 const TARGET: Target<'static> = Target { tenant: "t", name: "hook", by: "test" };
@@ -311,4 +317,21 @@ async fn new_events_go_before_repeats_and_replays_but_not_within_an_aggregate() 
         endpoint.play(&[(&format!("{last}=200"), next)]).await;
         last = next;
     }
+}
+
+#[actix::test]
+async fn an_endpoint_that_panics_holds_up_no_other() {
+    let app = TestApp::builder().by_hand().await;
+    let pool = &app.database.pool;
+    for tenant in ["a", "b"] {
+        let create = EndpointChange::Create(WebhookSettings::default());
+        endpoints::change(pool, Target { tenant, ..TARGET }, &create).await.unwrap();
+        // The endpoint has not asked for this type, so its step sends nothing.
+        super::log_events(&app.database.client, tenant, "SubmissionJudging").await;
+    }
+    let mut sender = WebhookSender::new(panicking_at_first_item(app.engine()), Arc::new(tls::system_client_config()));
+    assert!(sender.pass().await.unwrap_err().to_string().contains("a bug"));
+    sender.pass().await.unwrap();
+    let schedule = sending::schedule(pool).await.unwrap();
+    assert_eq!(schedule.iter().filter(|(_, seconds)| *seconds == Some(0.0)).count(), 1, "{schedule:?}");
 }

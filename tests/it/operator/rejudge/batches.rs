@@ -14,6 +14,7 @@ use uuid::Uuid;
 
 use crate::harness::app::{ByHand, TestApp};
 use crate::harness::engine::with_source;
+use crate::harness::process::panicking_at_first_item;
 use crate::harness::seed::TENANT;
 use crate::harness::sweep::{cut_points, polled};
 use crate::harness::wait::Wait;
@@ -352,4 +353,17 @@ async fn waiting_batches_hide_no_other() {
     for rests in [false, false, true] {
         assert_eq!(runner.pass().await.unwrap() == Progress::Idle, rests);
     }
+}
+
+#[actix::test]
+async fn a_batch_that_panics_holds_up_no_other() {
+    let relay = &TestApp::builder().by_hand().await;
+    for problem in ["a", "b"] {
+        relay.submit_item(NewSubmission { problem_id: problem.to_owned(), ..with_source("") }).await;
+        make(relay, for_problem(problem), Some(PATCH), 1).await;
+    }
+    let mut runner = RejudgeRunner::new(panicking_at_first_item(relay.engine()));
+    assert!(runner.pass().await.unwrap_err().to_string().contains("a bug"));
+    runner.pass().await.unwrap();
+    assert_eq!(relay.database.rows("select state from rejudge_items").await, ["begun"]);
 }
