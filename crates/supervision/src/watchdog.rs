@@ -76,7 +76,8 @@ impl Watchdog {
         let beats = beat(self.register(name.into()), self.beat_period());
         // A task of the arbiter waits behind all others that are ready, which can take a minute with thousands of
         // connections and little processor time. A task of its runtime waits only for a few dozen of them.
-        arbiter.spawn_fn(move || drop(tokio::runtime::Handle::current().spawn(beats)));
+        #[expect(clippy::disallowed_methods, reason = "a timer that cannot panic and ends with its thread")]
+        arbiter.spawn_fn(move || drop(tokio::spawn(beats)));
     }
 
     /// Watches standard error under the name `log`. If its reader stalls, every thread that logs is stuck, also those
