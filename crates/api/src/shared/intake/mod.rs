@@ -33,8 +33,8 @@ use super::mailbox::Mailbox;
 
 const NAME: &str = "Intake";
 /// A batch may wait for this multiple of a statement's time limit. Large batches run one at a time, so even a sender
-/// below its share can find one running and another ahead of it.
-const BATCH_WAIT_LIMITS: u32 = 2;
+/// below its share can have two of them ahead, and the single submissions between them.
+const BATCH_WAIT_LIMITS: u32 = 3;
 
 /// The callers' side of the actor.
 pub struct Intake {

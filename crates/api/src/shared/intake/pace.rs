@@ -193,8 +193,8 @@ impl Pace {
                 self.window.timed_out();
                 if let Some(tenant) = large_batch_of {
                     self.too_large.retain(|_, batch| now < batch.until);
-                    self.too_large
-                        .insert(tenant, TooLarge { rows, began, until: now + self.limit * REFUSE_FOR_LIMITS });
+                    let until = now + self.limit * REFUSE_FOR_LIMITS;
+                    self.too_large.insert(tenant, TooLarge { rows, began, until });
                 }
             }
             Ending::Failed => {}

@@ -184,6 +184,7 @@ impl Stages<'_> {
     async fn flood_of_batches(&self, capacity: f64) -> anyhow::Result<()> {
         let size = (capacity * BATCH_SECONDS) as usize;
         self.record.fault(&format!("batches of {size} arrive at twice the capacity")).await?;
+        let began = Instant::now();
         let (outcomes, ()) = tokio::join!(
             at_rate(2.0 / BATCH_SECONDS, self.duration(), async || self.traffic.submit_batch(FLOODER, size).await),
             self.others_must_succeed("beside batches"),
@@ -192,7 +193,7 @@ impl Stages<'_> {
         if stored == 0 {
             self.record.violation("no batch was stored".to_owned());
         }
-        let unused = 1.0 - stored as f64 / (capacity * self.parameters.size.seconds);
+        let unused = 1.0 - stored as f64 / (capacity * began.elapsed().as_secs_f64());
         self.record.speed_at_most("batches: below the capacity", 100.0 * unused.max(0.0), 20.0, "%");
         Ok(())
     }
