@@ -106,7 +106,8 @@ async fn new_points_of_a_problem_change_no_imported_maximum() {
     import(&database, &["p;WA;35;"], &[]);
     upload_by_command(&database, "p", &[("1", "1")], &["--points", "80"]);
     assert_eq!(outcome(&import(&database, &["p;WA;35;"], &["--update"])), "1 unchanged");
-    for (row, counted) in [("p;RE;35;", "35 40"), ("p;RE;41;", "41 80"), ("p;RE;41;50", "41 50")] {
+    let steps = [("p;RE;35;", "35 40"), ("p;RE;41;", "41 80"), ("p;RE;50;100", "50 100"), ("p;RE;40;", "40 80")];
+    for (row, counted) in steps {
         import(&database, &[row], &["--update"]);
         assert_eq!(database.row(COUNTED).await, counted);
     }

@@ -71,8 +71,8 @@ updated as (
         score = coalesce(item.score, case when item.verdict = locked.verdict then s.score end),
         max_score = case
             when item.score is null and item.verdict = locked.verdict then s.max_score
-            -- The problem's points may have changed since the first import.
-            when not item.is_max_given and item.score <= s.max_score then s.max_score
+            -- The problem's points may have changed since the first import. Only a new score is on their scale.
+            when not item.is_max_given and item.score = s.score then s.max_score
             else item.max_score
         end,
         updated_at = greatest(s.updated_at, item.judged_at)
