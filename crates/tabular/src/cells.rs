@@ -132,7 +132,8 @@ impl Dialect {
         let is_escape = |c: &char| *c == separator || "\\Nnrt0bvf\"\r\n".contains(*c);
         // JSON shows it best: by its first quote if the cell is quoted, and otherwise by the quotes in its strings.
         let has_bare_json = has_cell("{");
-        if has_cell("\"{\"\"") || !escaped.iter().all(is_escape) || has_bare_json && escaped.contains(&'"') {
+        let doubles_quotes = has_cell("\"{\"\"") || self.has_unescaped_program(sample);
+        if doubles_quotes || !escaped.iter().all(is_escape) || has_bare_json && escaped.contains(&'"') {
             return Some(Escapes::None);
         }
         if has_cell("\"{\\\"") || cells().any(|cell| cell == "\\N") {
@@ -144,6 +145,22 @@ impl Dialect {
         }
         let is_from_mysql = if has_bare_json { sample.contains("\\\\\"") } else { cells().any(|cell| cell == "NULL") };
         (is_from_mysql || escaped.iter().all(|c| *c == '\\')).then_some(Escapes::Backslash)
+    }
+
+    /// Is the sample valid CSV up to a cell with several lines and doubled quotes? A writer that escapes with
+    /// backslashes has no such cell.
+    fn has_unescaped_program(self, mut sample: &str) -> bool {
+        while !sample.is_empty() {
+            let record = self.split_exactly(sample);
+            if record.has_unclosed_quote || record.has_bare_quote {
+                return false;
+            }
+            if record.cells.iter().any(|cell| cell.contains('\n') && cell.replace("\\\"", "").contains('"')) {
+                return true;
+            }
+            sample = &sample[record.length..];
+        }
+        false
     }
 
     /// What the quotes in a sample mean. `rows` without a quoted cell came before it.

@@ -100,3 +100,24 @@ async fn an_update_leaves_a_submission_outdated() {
     assert_eq!(programs(&database).await[0].source, "second");
     assert_eq!(outcome(&import(&scored.replace("first", "second"))), "1 unchanged");
 }
+
+#[tokio::test]
+async fn guessed_escapes_damage_no_source() {
+    let database = TestDatabase::fresh().await;
+    upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await;
+    let import = |id: u32, separator: &str, contest: &str, cell: &str| {
+        let header = "id,user,problem,verdict,submitted_at,contest,language,source";
+        let file = format!("{header}\n{id},ann,p,WA,1700000000,{contest},py,\"{cell}\"\n").replace(',', separator);
+        warnings(&import_file(&database.stores.database_url, &file, &["--with-sources"]))
+    };
+    let source = "a = \\\n1\nprint(\"a\\n\")\n";
+    // CSV with the nulls of tools that escape with backslashes.
+    assert_eq!(import(1, ",", "\\N", &source.replace('"', "\"\"")), json!({}));
+    assert_eq!(import(2, "\t", "NULL", &source.replace('"', "\"\"")), json!({}));
+    // MySQL's INTO OUTFILE, with and without a null that shows its escapes.
+    let escaped = source.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\\n");
+    assert_eq!(import(3, ",", "\\N", &escaped), json!({}));
+    assert_eq!(import(4, ",", "7", "a = 1\\\nprint(a)\\\n"), json!({"source_escaped": 1}));
+    let stored: Vec<String> = programs(&database).await.into_iter().map(|program| program.source).collect();
+    assert_eq!(stored, [source; 3]);
+}

@@ -82,16 +82,24 @@ impl SourceReader<'_> {
 
 fn source(row: &Row) -> Result<&str, WarningKind> {
     let source = row.get("source").ok_or(WarningKind::NoSource)?;
-    let mut outside_strings = source.split(['"', '\'', '`']).step_by(2);
     if row.has_invalid_bytes("source") {
         Err(WarningKind::SourceEncoding)
     } else if source.len() > SOURCE_BYTES_MAX {
         Err(WarningKind::SourceTooLarge)
-    } else if !source.contains('\n') && outside_strings.any(|code| code.contains("\\n")) {
+    } else if has_escaped_line_breaks(source) {
         Err(WarningKind::SourceEscaped)
     } else if serde_json::from_str::<Vec<IgnoredAny>>(source).is_ok() {
         Err(WarningKind::SourceIsList)
     } else {
         Ok(source)
     }
+}
+
+/// MySQL's `INTO OUTFILE` puts a backslash before each line break. Other tools write `\n` in its place.
+fn has_escaped_line_breaks(source: &str) -> bool {
+    if let Some((whole_lines, _)) = source.rsplit_once('\n') {
+        return whole_lines.split('\n').all(|line| line.ends_with('\\'));
+    }
+    let mut outside_strings = source.split(['"', '\'', '`']).step_by(2);
+    outside_strings.any(|code| code.contains("\\n"))
 }

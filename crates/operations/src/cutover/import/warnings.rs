@@ -68,7 +68,7 @@ impl WarningKind {
             Self::NoSource => "source left out: it is missing; add it, or map it with --column source=HEADER",
             Self::SourceEncoding => "source left out: it is not valid in the file's encoding; check --encoding",
             Self::SourceEscaped => {
-                "source left out: it has \\n for its line breaks; pass --escapes backslash, or export JSON with \
+                "source left out: its line breaks are escaped; pass --escapes backslash, or export JSON with \
                  mysql --raw or psql -At"
             }
             Self::SourceIsList => "source left out: it is a JSON list, but must be the text of one file",
