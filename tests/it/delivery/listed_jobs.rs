@@ -4,7 +4,7 @@ use chrono::TimeDelta;
 use judge_relay_operations::reports::status::{Facts, NoticeCode};
 use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::roster::{Poll, Response};
-use judge_relay_protocol::link::FREE_ATTEMPTS;
+use judge_relay_protocol::link::{DEFERRED, FREE_ATTEMPTS};
 use judge_relay_store::delivery::controller;
 use judge_relay_store::delivery::submissions::NewSubmission;
 use judge_relay_store::operator::dead_letters::TenantScope;
@@ -108,12 +108,14 @@ async fn an_unanswered_post_is_settled() {
     }
 }
 
-/// Gives the submission with the only live attempt so many attempts in all.
+/// Gives the submission with the only live attempt so many attempts in all, and 60 deferred ones besides.
 async fn add_attempts(database: &TestDatabase, total: i64) {
     let insert = format!(
-        "insert into judge_attempts (judge_id, submission_id, generation, state, close_reason, finished_at, deadline_at)
-         select gen_random_uuid(), submission_id, generation, 'closed', 'door', now(), now()
-         from judge_attempts, generate_series(2, {total}) where finished_at is null"
+        "insert into judge_attempts
+             (judge_id, submission_id, generation, state, close_reason, finished_at, deadline_at, http_status)
+         select gen_random_uuid(), submission_id, generation, 'closed', 'door', now(), now(),
+             case when n > {total} then {DEFERRED} end
+         from judge_attempts, generate_series(2, {total} + 60) as n where finished_at is null"
     );
     database.execute(&insert).await;
 }
@@ -132,6 +134,23 @@ async fn a_failing_link_spends_no_budget() {
         database.record(&attempt, outcome, Some(503)).await;
         let read = format!("select attempts_used from submissions where id = '{id}' and state = 'pending'");
         assert_eq!(database.row(&read).await, used);
+    }
+}
+
+#[tokio::test]
+async fn a_repair_ends_a_deferral() {
+    let database = TestDatabase::fresh().await;
+    let id = database.submit_all(&[with_source("")]).await[0];
+    let attempt = database.begin(&[database.entry(id).await]).await.remove(0);
+    add_attempts(&database, 1).await;
+    database.record(&attempt, SendOutcome::Deferred(String::new()), Some(DEFERRED)).await;
+    let failure = json!({"link": "downloads", "error": "403", "is_lasting": true});
+    let waits = "select available_at > now() + interval '30 min' from outbox_events where cause = 'door'";
+    for (failures, expected) in [(json!([]), "t"), (json!([failure]), "t"), (json!([failure]), "t"), (json!([]), "f")] {
+        let status = json!({"start_id": "a", "sandboxes": [{"languages": ["c"]}], "link_failures": failures});
+        let now = controller::read(&database.pool).await.unwrap().now;
+        controller::store_judgers(&database.pool, &poll_of(vec![status]), now).await.unwrap();
+        assert_eq!(database.row(waits).await, expected);
     }
 }
 

@@ -7,7 +7,7 @@ use diesel_async::{AsyncConnection, RunQueryDsl};
 use judge_relay_protocol::controller::lost::Lost;
 use judge_relay_protocol::controller::starts::Succession;
 use judge_relay_protocol::controller::{ControllerModel, Time};
-use judge_relay_protocol::link::FREE_ATTEMPTS;
+use judge_relay_protocol::link::{DEFERRED, FREE_ATTEMPTS};
 use judge_relay_protocol::retry::{Backoff, Retry};
 use judge_relay_protocol::submission::Budget;
 use judge_relay_protocol::{Generation, JudgeId, OutboxCause, SubmissionId};
@@ -87,6 +87,7 @@ pub async fn find(
         sent_before = lost.sent_before,
         unanswered_before = lost.unanswered_before,
         free_attempts = FREE_ATTEMPTS,
+        deferred = i32::from(DEFERRED),
         jobs = jobs()
     );
     let rows: Vec<((Uuid, Uuid, i32), Time, bool)> = statement.load(&mut pool.get().await?).await?;

@@ -8,6 +8,7 @@
 -- `sent_before`: jobs are proven lost if they were sent before this time, once their POST has ended
 -- `unanswered_before`: jobs are lost if their POST ended without an answer before this time
 -- `free_attempts`: such a loss is proven while the judging has had at most this many attempts
+-- `deferred`: attempts with this HTTP status are not among them
 
 select judge_id, submission_id, generation, started_at, is_proven
 from (
@@ -19,7 +20,9 @@ from (
                 or state = 'ambiguous' and answered_at < {unanswered_before} and {free_attempts} >= (
                     select count(*)
                     from judge_attempts
-                    where submission_id = job.submission_id and generation = job.generation
+                    where submission_id = job.submission_id
+                        and generation = job.generation
+                        and http_status is distinct from {deferred}
                 ),
             false
         ) as is_proven

@@ -1,7 +1,8 @@
 -- Closes attempts whose POST failed. Returns those whose generation is still open, with the numbers of counted
--- attempts and of all attempts.
+-- attempts, of all attempts without the earlier deferrals, and of those deferrals.
 --
 -- `messages`: answer texts
+-- `deferred`: the HTTP status of a deferral
 
 with closed as (
     update judge_attempts a
@@ -20,11 +21,13 @@ with closed as (
     returning a.judge_id, a.submission_id, a.generation
 )
 
-select
-    closed.judge_id,
-    s.attempts_used,
-    (select count(*) from judge_attempts where submission_id = s.id and generation = s.generation) as attempts
+select closed.judge_id, s.attempts_used, history.total - history.deferrals as attempts, history.deferrals
 from closed
 cross join lateral (select * from submissions where id = closed.submission_id offset 0) s
+cross join lateral (
+    select count(*) as total, count(*) filter (where http_status = {deferred}) as deferrals
+    from judge_attempts
+    where submission_id = s.id and generation = s.generation
+) history
 where s.generation = closed.generation
     and s.state in ('pending', 'judging')
