@@ -31,8 +31,12 @@ async fn what_harms_contestants_comes_first_and_the_counts_reconcile_at_the_end(
     let database = TestDatabase::fresh().await;
     let (status, code) = json_of(&database, &["status", "--json"]);
     assert_eq!((first_problem(&status), code), ("No process of the service runs", 1), "{status}");
-    heartbeat(&database.pool, Uuid::new_v4(), "pod-1").await.unwrap();
     database.submit_all(&[new_submission("waits")]).await;
+    // On a slow machine, the waiting submission would become a stall.
+    database.execute("update lanes set updated_at = now() + interval '1 hour'").await;
+    let instance = Uuid::new_v4();
+    let beat = async || heartbeat(&database.pool, instance, "pod-1").await.unwrap();
+    beat().await;
     let well = run(&database, &["status"]);
     let text = String::from_utf8(well.stdout).unwrap();
     assert!(well.status.success() && text.starts_with("Nothing needs attention."), "{text}");
@@ -40,14 +44,17 @@ async fn what_harms_contestants_comes_first_and_the_counts_reconcile_at_the_end(
     assert!(text.ends_with(ends), "{text}");
 
     database.execute("update lanes set paused = true where name = 'contest'").await;
+    beat().await;
     let (noted, code) = json_of(&database, &["status", "--json"]);
     assert_eq!((first_problem(&noted), code), ("Lane contest is paused; waiting in it: 0", 0), "{noted}");
     database.parked(new_submission("parked")).await;
+    beat().await;
     let (urgent, code) = json_of(&database, &["status", "--json"]);
     assert_eq!((codes(&urgent), code), (vec!["lane_paused", "dead_letters"], 1), "{urgent}");
     assert_eq!(urgent["problems"][1]["text"], "1 dead letters need an operator");
     // No contestant waits for the lane of rejudges.
     database.execute("update lanes set paused = (name = 'rejudge')").await;
+    beat().await;
     assert_eq!(codes(&json_of(&database, &["status", "--json"]).0), ["dead_letters", "lane_paused"]);
 }
 

@@ -28,6 +28,7 @@ use crate::judger::PrivateJudger;
 pub(super) const SLOTS: usize = 2;
 pub(super) const CORRECT: &str = "print(1) # verdict: accepted";
 const SMALL_PROBLEM: &str = "small";
+const ACTIVE: &str = "select roster -> 'active' ->> 'start_id' from controller_reports";
 const LARGE_BYTES: usize = 96 << 10;
 /// With SIGXFSZ ignored, a write beyond the limit on file sizes fails. A small file system would need root.
 const SURVIVE_FULL_DISK: &str = r#"trap '' XFSZ; exec "$0" judger"#;
@@ -114,6 +115,12 @@ impl<'a> Installation<'a> {
         self.until(HAS_STANDBY).await
     }
 
+    /// Stops the standby, and waits until the judger with this start id is active.
+    pub async fn hand_back_to(&mut self, start_id: &str) -> anyhow::Result<()> {
+        self.standby.terminate().await?;
+        self.until(&format!("({ACTIVE}) = '{start_id}'")).await
+    }
+
     pub fn inject(&self, fault: Fault) -> anyhow::Result<()> {
         let (proxy, start, sender) = match fault.link {
             Link::Jobs => (&self.to_judger, "POST", None),
@@ -181,8 +188,9 @@ impl<'a> Installation<'a> {
         Ok(urgent.map(|notice| ["code", "text"].map(|field| notice[field].as_str().unwrap_or("")).join(": ")).collect())
     }
 
-    pub async fn active(&self) -> anyhow::Result<Vec<String>> {
-        self.environment.database.ask("select roster -> 'active' ->> 'start_id' from controller_reports").await
+    /// The start id of the active judger.
+    pub async fn active(&self) -> anyhow::Result<String> {
+        self.environment.database.ask(ACTIVE).await?.pop().context("no judger is active")
     }
 
     pub async fn count(&self, condition: &str) -> anyhow::Result<f64> {

@@ -8,9 +8,10 @@ mod table;
 
 use std::time::Duration;
 
-use anyhow::ensure;
+use anyhow::{bail, ensure};
 use futures_util::{StreamExt, stream};
 use judge_relay_fake_controller::Random;
+use serde_json::Value;
 use tokio::sync::Mutex;
 
 use self::installation::{CORRECT, Installation};
@@ -38,6 +39,7 @@ const SHORT_CELLS: usize = 3;
 const CELLS_AT_ONCE: usize = 8;
 /// The service lets a standby take over once it has been unchanged for this long.
 const STANDBY_SETTLES: Duration = Duration::from_secs(10);
+const EARLY_TAKEOVERS_MAX: u32 = 3;
 
 /// The names of the rows, and of the cells.
 pub(super) fn variants() -> Vec<&'static str> {
@@ -88,16 +90,14 @@ async fn run_cell(cell: &Cell, parameters: &DrillParameters<'_>, starting: &Mute
         Situation::Harmless(harmless) => harmless::run(harmless, &mut installation).await?,
         Situation::Fault(fault) => {
             without_standby(fault, &installation).await?;
-            installation.start_standby().await?;
-            tokio::time::sleep(STANDBY_SETTLES).await;
-            with_standby(fault, &installation).await?;
+            with_standby(fault, &mut installation).await?;
         }
     }
     installation.examine().await
 }
 
 async fn without_standby(fault: Fault, installation: &Installation<'_>) -> anyhow::Result<()> {
-    begin(fault, installation, "without a standby").await?;
+    begin(fault, installation, installation.prepare_large().await?, "without a standby").await?;
     let is_named = async || {
         let urgent = installation.urgent_notices().await?;
         let names_link = |notice: &String| fault.link.phrases().iter().any(|phrase| notice.contains(phrase));
@@ -108,9 +108,12 @@ async fn without_standby(fault: Fault, installation: &Installation<'_>) -> anyho
     recover(installation, "recovery").await
 }
 
-async fn with_standby(fault: Fault, installation: &Installation<'_>) -> anyhow::Result<()> {
+async fn with_standby(fault: Fault, installation: &mut Installation<'_>) -> anyhow::Result<()> {
     let first = installation.active().await?;
-    let large = begin(fault, installation, "beside a standby").await?;
+    let large = installation.prepare_large().await?;
+    add_standby(installation, &first).await?;
+    let installation = &*installation;
+    let large = begin(fault, installation, large, "beside a standby").await?;
     let is_judged = async || {
         ensure!(installation.active().await? != first, "the standby has not taken over");
         ensure!(installation.count(&format!("id = '{large}' and state = 'judged'")).await? > 0.0, "no verdict");
@@ -120,9 +123,23 @@ async fn with_standby(fault: Fault, installation: &Installation<'_>) -> anyhow::
     recover(installation, "recovery after the takeover").await
 }
 
-/// Returns the id of a submission that meets the fault.
-async fn begin(fault: Fault, installation: &Installation<'_>, what: &str) -> anyhow::Result<String> {
-    let large = installation.prepare_large().await?;
+/// A busy host can stall the first judger until the standby rightly takes over. That misses a limit of speed, and the
+/// roles are restored, because only the first judger's links can fail.
+async fn add_standby(installation: &mut Installation<'_>, first: &str) -> anyhow::Result<()> {
+    for takeovers in 0..=EARLY_TAKEOVERS_MAX {
+        installation.start_standby().await?;
+        tokio::time::sleep(STANDBY_SETTLES).await;
+        if installation.active().await? == first {
+            installation.record.speed_at_most("takeovers before the fault", f64::from(takeovers), 0.0, "");
+            return Ok(());
+        }
+        installation.hand_back_to(first).await?;
+    }
+    bail!("the standby keeps taking over without a fault")
+}
+
+/// Returns the id of the large submission, which meets the fault.
+async fn begin(fault: Fault, installation: &Installation<'_>, large: Value, what: &str) -> anyhow::Result<String> {
     installation.record.fault(what).await?;
     installation.inject(fault)?;
     installation.submit(large).await
