@@ -5,7 +5,7 @@ use std::path::Path;
 use flate2::Compression;
 
 use crate::flat_zip::Packer;
-use crate::tree::Tree;
+use crate::tree::{Tree, entry_names};
 use crate::{Error, Input};
 
 /// The most bytes that are unpacked in all. A small zip can hold thousands of large files.
@@ -20,6 +20,11 @@ pub struct Archive {
 impl Archive {
     pub fn open(zip: &Path) -> Result<Archive, Error> {
         Ok(Archive { tree: Tree::open(Input::Local(zip.to_owned()))?, unpacked_bytes: 0 })
+    }
+
+    /// Unlike [`Archive::paths`], these include folders and hidden files, and are not cleaned.
+    pub fn entries(zip: &Path) -> Result<Vec<String>, Error> {
+        entry_names(Input::Local(zip.to_owned()))
     }
 
     /// The relative path of each file, with `/` between its folders.

@@ -10,6 +10,7 @@ use judge_relay_grading::hand_ins::files::{Found, Program};
 use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_grading::projects::doubts::{self, Doubt};
 use judge_relay_grading::projects::graded::Graded;
+use judge_relay_grading::projects::inventory::Inventory;
 use judge_relay_grading::projects::plan::Plan;
 use judge_relay_grading::projects::tries::{Progress, Project};
 use judge_relay_operations::delivery::submissions::submit::Receipt;
@@ -45,7 +46,7 @@ pub(super) async fn judge_all(submitter: &Submitter<'_>, found: Found) -> Outcom
             queue.push_back(hand_in);
             continue;
         }
-        let judged = conclude(submitter.session, hand_in.plan).await?;
+        let judged = conclude(submitter.session, hand_in.plan, &hand_in.inventory).await?;
         for one in judged.graded {
             let outcome = one.verdict.clone().unwrap_or_else(|| format!("{} as {}", hand_in.states[&one.id], one.id));
             let note = if one.is_unchanged { " (unchanged)" } else { "" };
@@ -72,8 +73,10 @@ async fn submit_first_tries(submitter: &Submitter<'_>, found: &Found) -> Outcome
             report_at = Instant::now() + PROGRESS_INTERVAL;
         }
         let files = found.hand_ins.get(&programs[0].user).map_or(&[][..], Vec::as_slice);
+        let inventory = Inventory::read(submitter.folder, &programs[0], files);
         let plan = submitter.plan(programs, files).await?;
-        let mut hand_in = HandIn { programs: programs.to_vec(), plan, pending: Vec::new(), states: HashMap::new() };
+        let mut hand_in =
+            HandIn { programs: programs.to_vec(), inventory, plan, pending: Vec::new(), states: HashMap::new() };
         hand_in.submit_next_tries(submitter).await?;
         queue.push_back(hand_in);
     }
@@ -83,6 +86,7 @@ async fn submit_first_tries(submitter: &Submitter<'_>, found: &Found) -> Outcome
 struct HandIn {
     /// The files that may be a start.
     programs: Vec<Program>,
+    inventory: Inventory,
     plan: Plan,
     /// At most one for each program.
     pending: Vec<Pending>,
@@ -157,7 +161,11 @@ impl HandIn {
 }
 
 /// The results of one hand-in whose tries have ended. An accepted submission settles all its doubts.
-async fn conclude(session: Session<'_>, Plan { projects, mut skipped }: Plan) -> Outcome<Judged> {
+async fn conclude(
+    session: Session<'_>,
+    Plan { projects, mut skipped }: Plan,
+    inventory: &Inventory,
+) -> Outcome<Judged> {
     let is_accepted = projects.iter().any(Project::is_accepted);
     let mut graded = Vec::new();
     let mut unsettled = Vec::new();
@@ -172,6 +180,10 @@ async fn conclude(session: Session<'_>, Plan { projects, mut skipped }: Plan) ->
             let tried_starts: Vec<PathBuf> = project.results().map(|one| one.program.file.clone()).collect();
             project.doubts.extend(notes_of_judger(session, &best).await?);
             unsettled.extend(doubts::unsettled(project.doubts, &tried_starts, &mut best));
+            if unsettled.is_empty() && graded.len() < doubts::REPORTED_MAX {
+                let note = inventory.note(&project.tries, &best);
+                best.notes.extend(note);
+            }
         }
         graded.push(best);
     }

@@ -32,7 +32,7 @@ pub(super) struct Submitter<'a> {
     pub session: Session<'a>,
     arguments: &'a Arguments,
     /// The folder of all hand-ins.
-    folder: &'a Path,
+    pub folder: &'a Path,
     extensions: Extensions,
     lanes: Vec<String>,
     languages: LanguageNames,

@@ -2,6 +2,7 @@
 
 pub mod doubts;
 pub mod graded;
+pub mod inventory;
 mod names;
 pub mod plan;
 pub mod problem_files;

@@ -28,6 +28,9 @@ const BUILD_FILES: &str = r"(?ix)
         | gradle\.properties | package-lock\.json | requirements\.txt | pyvenv\.cfg | thumbs\.db | desktop\.ini ) $
     | \. (?: a | bat | bluej | cbp | cmake | cmd | ctxt | d | depend | dev | dll | exe | filters | gradle | iml | layout
         | lock | mf | o | pdb | \w+proj | sh | sln | user | identifier ) $";
+/// What editors, file managers, version control and compilers leave behind.
+const LITTER: &str = r"(?x) \.(?:class|pyc) $ | (?:^|/) (?: __MACOSX | __pycache__ | cmake-build- | nbproject
+    | \. (?: _ | DS_Store | classpath | git | idea | keep | project | settings | vs ) )";
 /// The name with a time is Blackboard's receipt.
 const DOCUMENTS: &str = r"(?ix) (?:^|/) (?: readme | licen[cs]e ) [^/]* $ | \d{4}(?:-\d\d){5}\.txt $
     | \. (?: css | docx? | drawio | gif | html? | ico | ipynb | jpe?g | md | mov | mp[34] | od[pst] | pages | pdf | png
@@ -37,7 +40,7 @@ const TEST: &str = r"(?:^|/)(?i:test)|[_.-](?i:tests?|tester|spec)[\d_./-]|(?:Te
 const TEST_DATA: &str =
     r"(?ix) (?:^|/) (?: input | output | sample | test | (?:in|out)[\d_.-] ) [^/]* $ | \.(?:in|inp|out|ans) $";
 
-const PATTERNS: [&str; 7] = [OF_TOOLS, OF_WEB_REPORTS, MAYBE_OF_TOOLS, BUILD_FILES, DOCUMENTS, TEST, TEST_DATA];
+const PATTERNS: [&str; 8] = [OF_TOOLS, OF_WEB_REPORTS, MAYBE_OF_TOOLS, BUILD_FILES, LITTER, DOCUMENTS, TEST, TEST_DATA];
 static COMPILED: LazyLock<Vec<Regex>> = LazyLock::new(|| PATTERNS.into_iter().flat_map(Regex::new).collect());
 
 pub(super) fn is_of_tool(name: &str) -> bool {
@@ -66,6 +69,11 @@ pub(super) fn is_test_data(name: &str) -> bool {
 pub(super) fn may_be_data(name: &str, beside: &str) -> bool {
     let others = [OF_WEB_REPORTS, BUILD_FILES, DOCUMENTS, TEST, TEST_DATA];
     !is_archive(Path::new(name)) && !others.iter().any(|pattern| matches(pattern, own_part(name, beside)))
+}
+
+/// Whether the lack of this file or folder may explain a failure. A folder ends with `/`.
+pub(super) fn may_be_needed(name: &str) -> bool {
+    !is_archive(Path::new(name)) && ![BUILD_FILES, LITTER, DOCUMENTS].iter().any(|pattern| matches(pattern, name))
 }
 
 /// The folders that the file shares with the path `beside` tell nothing, because a project may be named `Test1`.

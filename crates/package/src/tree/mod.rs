@@ -296,6 +296,12 @@ fn below<'a, T>(map: &'a BTreeMap<String, T>, folder: &str) -> impl Iterator<Ite
     from.take_while(move |(path, _)| path.starts_with(folder))
 }
 
+/// The names in a zip as they are written, also those of folders and hidden files.
+pub fn entry_names(input: Input) -> Result<Vec<String>, Error> {
+    let (_, entries) = listing::list(input)?;
+    Ok(entries.into_iter().map(|(name, _)| name).collect())
+}
+
 /// What file managers and version control leave behind. `.timelimit` is DOMjudge's, however it is spelt.
 fn is_hidden(name: &str) -> bool {
     (name.starts_with('.') && !matches!(name.to_lowercase().as_str(), ".timelimit" | ".timelimit.txt"))

@@ -234,6 +234,21 @@ pub(super) async fn an_unfair_zero_is_explained(site: &TestApp<Processes>) {
     assert!(text.contains("check bob: echo.py was judged without level1.txt, because"), "{text}");
 }
 
+pub(super) async fn a_crash_names_what_was_left_out(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    let source = format!("open('.env')\n{RIGHT}");
+    assignment.write("ann/echo.py", &source);
+    assignment.write("ann/.env", "");
+    assignment.write("bob.zip", zip_of(&[("hw/echo.py", source.as_str()), ("hw/.env", "")]));
+    assignment.write("cy/echo.py", WRONG);
+    assignment.write("cy/.gitignore", "");
+    let text = assignment.grade_with_exit_code(0, &[]);
+    for user in ["ann", "bob"] {
+        assert!(text.contains(&format!("check {user}: echo.py was judged without .env;")), "{text}");
+    }
+    assert!(!text.contains("check cy"), "{text}");
+}
+
 pub(super) async fn a_driver_gets_the_file_that_it_asks_for(site: &TestApp<Processes>) {
     let driver = ("include/python/main.py", "from solution import echo\necho()");
     let problem = zip_of(&[("1.in", "a\n"), ("1.out", "a a\n"), driver]);
