@@ -74,7 +74,7 @@ async fn submit_first_tries(submitter: &Submitter<'_>, found: &Found) -> Outcome
         }
         let files = found.hand_ins.get(&programs[0].user).map_or(&[][..], Vec::as_slice);
         let inventory = Inventory::read(submitter.folder, &programs[0], files);
-        let plan = submitter.plan(programs, files).await?;
+        let plan = submitter.plan(programs, files, &inventory).await?;
         let mut hand_in =
             HandIn { programs: programs.to_vec(), inventory, plan, pending: Vec::new(), states: HashMap::new() };
         hand_in.submit_next_tries(submitter).await?;
@@ -128,7 +128,9 @@ impl HandIn {
                         break;
                     }
                     Err(why) if has_result => {
-                        let sentence = format!("the program was not tried with {}: {why}", doubts::list(&next.used));
+                        let files =
+                            if next.used.is_empty() { "its folders".to_owned() } else { doubts::list(&next.used) };
+                        let sentence = format!("the program was not tried with {files}: {why}");
                         project.doubts.push(Doubt::note(program, &sentence));
                     }
                     Err(why) => _ = self.plan.skipped.insert(next.start.clone(), why),

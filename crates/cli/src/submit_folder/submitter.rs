@@ -6,6 +6,7 @@ use judge_relay_grading::download::file_types::{self, Extensions};
 use judge_relay_grading::download::zips::{self, Reader};
 use judge_relay_grading::hand_ins::files::Program;
 use judge_relay_grading::hand_ins::skip::Skip;
+use judge_relay_grading::projects::inventory::Inventory;
 use judge_relay_grading::projects::plan::{Counting, Plan};
 use judge_relay_grading::projects::problem_files::ProblemFiles;
 use judge_relay_grading::projects::search::Search;
@@ -59,18 +60,18 @@ impl<'a> Submitter<'a> {
     }
 
     /// `programs` are those of the hand-in's `paths` that may be a start; there is at least one.
-    pub async fn plan(&self, programs: &[Program], paths: &[PathBuf]) -> Outcome<Plan> {
+    pub async fn plan(&self, programs: &[Program], paths: &[PathBuf], inventory: &Inventory) -> Outcome<Plan> {
         let folder = self.folder;
         let first = &programs[0];
         let mut plan = Plan::default();
-        if paths.len() == 1 {
+        if paths.len() == 1 && inventory.folders.iter().all(|path| first.file.starts_with(path)) {
             plan.projects.push(Project::of(Try { start: first.file.clone(), ..Try::default() }));
             return Ok(plan);
         }
         let mut reader = Reader::default();
         let counting = if self.arguments.has_pattern() { Counting::EachProgram } else { Counting::OneProgram };
         let search = Search { folder, extensions: &self.extensions, language: self.arguments.language.as_deref() };
-        let files = search.read(programs, paths, &mut reader);
+        let files = search.read(programs, paths, &inventory.folders, &mut reader);
         match &files {
             Ok(files) => {
                 plan = Plan::of(&first.user, files, &self.problem, counting, &mut |path| reader.read(path));

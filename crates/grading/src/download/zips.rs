@@ -11,6 +11,8 @@ use judge_relay_protocol::job::SOURCE_BYTES_MAX;
 
 /// A source may shrink when it is converted to UTF-8.
 const FILE_BYTES_MAX: usize = 4 * SOURCE_BYTES_MAX;
+/// A submission has a folder only if a file is in it. This file need not exist, and reads as empty.
+pub const FOLDER_MARKER: &str = "judge-relay-empty-folder";
 
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
@@ -49,6 +51,9 @@ pub struct Reader(BTreeMap<PathBuf, Archive>);
 
 impl Reader {
     pub fn read(&mut self, file: &Path) -> Result<Vec<u8>, ReadError> {
+        if file.ends_with(FOLDER_MARKER) {
+            return Ok(Vec::new());
+        }
         let Some((zip, member)) = split(file) else { return read_from_disk(file) };
         let archive = match self.0.entry(zip.to_owned()) {
             Entry::Occupied(entry) => entry.into_mut(),

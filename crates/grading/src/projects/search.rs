@@ -5,13 +5,14 @@ use std::path::{Path, PathBuf};
 
 use judge_relay_protocol::languages::canonical_language;
 use judge_relay_protocol::problem::further_files::folders_of;
+use judge_relay_protocol::tokenizer;
 
 use super::names;
 use super::references::References;
 use super::uses::nearness;
 use crate::download::file_types::{self, Extensions};
 use crate::download::paths::{file_name, folder, stem};
-use crate::download::zips::{self, Reader};
+use crate::download::zips::{self, FOLDER_MARKER, Reader};
 use crate::hand_ins::files::Program;
 use crate::hand_ins::original_names;
 
@@ -50,12 +51,14 @@ impl Search<'_> {
         &self,
         programs: &[Program],
         paths: &[PathBuf],
+        folders: &BTreeSet<PathBuf>,
         reader: &mut Reader,
     ) -> Result<Vec<File>, TooManySources> {
         let starts: BTreeSet<&PathBuf> = programs.iter().map(|program| &program.file).collect();
         let mut files = Vec::new();
         let mut sources = 0;
         let mut bytes = 0;
+        let mut named: BTreeSet<String> = BTreeSet::new();
         let name_of = |path: &PathBuf| original_names::within_hand_in(self.folder, &programs[0], path);
         let all_names: Vec<String> = paths.iter().map(name_of).collect();
         let marks = all_names.iter().filter(|name| names::marks_web_report(name));
@@ -80,14 +83,31 @@ impl Search<'_> {
                     return Err(TooManySources);
                 }
                 references = References::of(&canonical_language(language), &text);
+                let strings = tokenizer::strings(&canonical_language(language), &text);
+                named.extend(strings.iter().flat_map(|string| string.split('/')).map(str::to_owned));
             }
             files.push(File { path: path.clone(), name, start_language, references });
         }
         if programs[0].own_folder.is_none() {
             remove_upload_numbers(&mut files);
         }
+        // The program may write into a folder that it names, and of which no file is submitted.
+        let filled = filled_folders(&files, &name_of(&programs[0].file));
+        for path in folders.iter().map(|path| path.join(FOLDER_MARKER)) {
+            let name = name_of(&path);
+            let parent = folder(&name).trim_end_matches('/');
+            if named.contains(file_name(parent)) && !filled.contains(parent) && !name.contains("__MACOSX/") {
+                files.push(File { path, name, start_language: None, references: References::default() });
+            }
+        }
         Ok(files)
     }
+}
+
+/// The folders that have a source or data of the program at `start`.
+fn filled_folders(files: &[File], start: &str) -> BTreeSet<String> {
+    let parts = files.iter().filter(|file| file.references.is_source() || names::may_be_data(&file.name, start));
+    parts.flat_map(|file| folders_of(&file.name)).map(str::to_owned).collect()
 }
 
 /// The file that an earlier submission from this start had under `path`. 0.7.0 put `src/` before some paths.

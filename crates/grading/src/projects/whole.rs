@@ -10,6 +10,7 @@ use super::starts::{Candidate, Starts};
 use super::tries::Extent;
 use super::uses::Used;
 use crate::download::paths::{common_folder, file_name, folder};
+use crate::download::zips::FOLDER_MARKER;
 
 /// What each further try adds to the candidate's files. `all_starts` are the candidates of the whole hand-in.
 pub(super) fn additions<'a>(
@@ -66,7 +67,8 @@ fn rest<'a>(starts: &Starts<'a>, candidate: &Candidate<'a>, all_starts: &BTreeSe
             continue;
         }
         if !file.references.is_source() {
-            whole.data.extend(names::may_be_data(name, &start.name).then_some(index));
+            let is_data = file.path.ends_with(FOLDER_MARKER) || names::may_be_data(name, &start.name);
+            whole.data.extend(is_data.then_some(index));
             continue;
         }
         let has_language = file.references.has_language_of(&start.references)

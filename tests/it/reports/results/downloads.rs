@@ -64,6 +64,7 @@ async fn downloads_are_graded() {
             &hand_ins::an_accepted_project_keeps_its_key,
             &hand_ins::several_tries_give_one_result,
             &hand_ins::an_unfair_zero_is_explained,
+            &hand_ins::a_project_keeps_its_folders,
             &hand_ins::a_crash_names_what_was_left_out,
             &hand_ins::a_driver_gets_the_file_that_it_asks_for,
             &hand_ins::submissions_without_a_file_are_named,

@@ -249,6 +249,21 @@ pub(super) async fn a_crash_names_what_was_left_out(site: &TestApp<Processes>) {
     assert!(!text.contains("check cy"), "{text}");
 }
 
+pub(super) async fn a_project_keeps_its_folders(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    let source = format!("open('saves/last.txt', 'w')\n{RIGHT}");
+    assignment.write("ann/echo.py", &source);
+    fs::create_dir(assignment.folder.path().join("download/ann/saves")).unwrap();
+    assignment.write("bob.zip", zip_of(&[("hw/src/echo.py", source.as_str()), ("hw/saves/.gitkeep", "")]));
+    assignment.write("cy/echo.py", &source);
+    assignment.write("cy/saves/output1.txt", "old");
+    assignment.write("dee/echo.py", &source);
+    let report = assignment.report(&[]);
+    assert_eq!(solved(&report), json!([["ann", 1], ["bob", 1], ["cy", 1], ["dee", 0]]));
+    assert_eq!(report["submissions"][0]["uses"], json!([]));
+    assert!(assignment.grade_with_exit_code(0, &[]).contains("0 submitted, 4 unchanged"));
+}
+
 pub(super) async fn a_driver_gets_the_file_that_it_asks_for(site: &TestApp<Processes>) {
     let driver = ("include/python/main.py", "from solution import echo\necho()");
     let problem = zip_of(&[("1.in", "a\n"), ("1.out", "a a\n"), driver]);

@@ -1,6 +1,7 @@
 //! Chooses the files of one try, as far as a submission can have them.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
 use judge_relay_protocol::problem::further_files::{check_path, check_source_path};
@@ -9,7 +10,7 @@ use judge_relay_protocol::problem::included::FILES_MAX;
 use super::Read;
 use crate::download::file_types;
 use crate::download::paths::{common_folder, file_name, folder};
-use crate::download::zips::ReadError;
+use crate::download::zips::{FOLDER_MARKER, ReadError};
 use crate::projects::doubts::Unfit;
 use crate::projects::starts::{Candidate, Starts};
 use crate::projects::tries::Try;
@@ -39,7 +40,7 @@ pub(super) fn assemble(
     let root = names.chain(program.roots.union(&rest.roots).copied()).fold(folder(&source.name), common_folder);
 
     let mut further_files = BTreeMap::new();
-    let mut used = Vec::new();
+    let mut used: Vec<PathBuf> = Vec::new();
     let mut unfit = BTreeMap::new();
     let mut bytes = file_types::text(read(&source.path)?).len();
     for index in all.filter(|file| *file != start) {
@@ -74,6 +75,7 @@ pub(super) fn assemble(
     if !rest.sources.iter().chain(&rest.data).all(is_used) {
         return Ok(Assembly { unfit, ..assemble(starts, candidate, &rest.only(is_used), read)? });
     }
+    used.retain(|file| !file.ends_with(FOLDER_MARKER));
     // The judger gives the start its usual name if no command can take its own, such as `-1.py`.
     let source_path = Some(&source.name[root.len()..]).filter(|path| check_source_path(language, path).is_ok());
     let source_path = source_path.map(str::to_owned);
