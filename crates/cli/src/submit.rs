@@ -47,9 +47,9 @@ pub(super) struct Arguments {
     /// Whose program it is. Required with --problem, except for a folder.
     #[arg(long, value_name = "ID", requires = "problem")]
     user: Option<String>,
-    /// The learning platform whose download FILE is, as a zip or unpacked. It may be anonymous.
+    /// FILE is a download from this learning platform, zipped or unpacked. It may be anonymous.
     ///
-    /// The paths then tell the users, and the command prints the grade of each hand-in. The exit code is 1 if a hand-in
+    /// Its paths identify the users, and the command prints the grade of each hand-in. The exit code is 1 if a hand-in
     /// gets no grade, or may have got too low a grade.
     #[arg(long, value_enum, ignore_case = true, requires = "problem", conflicts_with = "user")]
     pub(super) platform: Option<Platform>,

@@ -24,8 +24,8 @@ impl Namesake {
     pub fn describe(&self) -> String {
         let Namesake { user, renamed } = self;
         format!(
-            "{renamed} has no hand-in here, and may have the same name in Moodle. In the results, this one counts for \
-             {user}. With the whole course's worksheet as --gradebook, students of one name get their numbers"
+            "this hand-in counts for {user}, but may be from {renamed}. To tell them apart, pass the whole course's \
+             worksheet as --gradebook"
         )
     }
 }

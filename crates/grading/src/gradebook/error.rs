@@ -30,7 +30,7 @@ pub enum GradebookError {
 pub enum SheetError {
     #[error(transparent)]
     Unreadable(#[from] judge_relay_tabular::Error),
-    #[error("no file can be filled for {0}; leave out --gradebook and --grades")]
+    #[error("gradebooks are not supported for {0}; leave out --gradebook and --grades")]
     Unsupported(&'static str),
     #[error("line {line} repeats the number of {student}; keep one row")]
     RepeatedNumber { line: u64, student: String },

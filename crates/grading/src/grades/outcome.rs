@@ -31,7 +31,7 @@ pub enum NoGrade {
     Outdated,
     #[error("the submission is excluded")]
     Excluded,
-    #[error("its path has no number")]
+    #[error("its path has no student number, so no gradebook row matches")]
     NoNumber,
     #[error("no student is number {0}")]
     NoRow(u64),

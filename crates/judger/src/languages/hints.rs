@@ -61,9 +61,9 @@ impl Hint {
             }
             Hint::Toolchain(text) => text,
             Hint::SeveralReaders => &format!(
-                "{WORKS_ELSEWHERE} it can create more than one Scanner or reader on System.in. Here the input comes \
-                 from a file, and the first one reads ahead and leaves nothing for the next. Create one, and use it \
-                 everywhere."
+                "{WORKS_ELSEWHERE} it seems to create more than one Scanner or reader on System.in. Here the input \
+                 comes from a file, and the first one reads ahead and leaves nothing for the next. Create one, and \
+                 use it everywhere."
             ),
             Hint::HiddenClass { package, class } => &format!(
                 "your class {class} ({class}.java) {HIDES_LIBRARY} java.{package}.{class} from the problem's code. \

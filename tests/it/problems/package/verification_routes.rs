@@ -76,7 +76,7 @@ async fn concurrent_steps_submit_once_and_a_timeout_cancels() {
         assert_eq!(database.row(OPEN).await, "0");
     }
     let report = verify::read(session, id).await.unwrap();
-    assert!(report.solutions[1].message.as_ref().unwrap().contains("before its turn"), "{report:?}");
+    assert!(report.solutions[1].message.as_ref().unwrap().contains("timed out before"), "{report:?}");
     assert!(report.finished && !report.passed && report.solutions.len() == 2, "{report:?}");
     assert_eq!(database.rows("select state from submissions").await, ["cancelled", "cancelled"]);
 }

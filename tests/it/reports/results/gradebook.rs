@@ -136,7 +136,7 @@ pub(super) async fn moodle_gets_its_files_back(site: &TestApp<Processes>) {
     teacher.upload(&next_week, "a").await;
     teacher.write("all.zip", zip_of(&[(path("Ann Lee_24", "a.py"), RIGHT), (path("Zoë Wu_22", "a.py"), RIGHT)]));
     let text = teacher.grade_problem(&next_week, 0, "all.zip --platform moodle");
-    assert!(text.contains("check Ann Lee: Ann Lee_B has no hand-in") && !text.contains("check Zoë"), "{text}");
+    assert!(text.contains("for Ann Lee, but may be from Ann Lee_B") && !text.contains("check Zoë"), "{text}");
     teacher.write("sheet.csv", worksheet(&[(22, "Zoë Wu", ""), (23, "Ann Lee", ""), (24, "Ann Lee", "")]));
     let text = teacher.grade_problem(&next_week, 0, MOODLE);
     assert!(text.contains("Ann Lee (24): accepted") && text.contains("this student as Ann Lee."), "{text}");

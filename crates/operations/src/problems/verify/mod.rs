@@ -91,7 +91,7 @@ fn reason_for_wait(room: &Room, tenant: &str, lane: &str) -> Option<String> {
                 "this verification waits while version {version} of problem {problem_id} is verified; stop that if \
                  you no longer need it"
             ),
-            None => "this verification waits for one of another tenant".to_owned(),
+            None => "this verification waits for another tenant's verification".to_owned(),
         },
     })
 }

@@ -20,7 +20,8 @@ use crate::{OperationError, Outcome, Session};
 
 /// The most trials whose result one step reads. Each may have ten megabytes.
 const ENDINGS_MAX: usize = 20;
-const HAD_NO_TURN: &str = "the time was up before its turn; raise the timeout, and check that the lane is not paused";
+const HAD_NO_TURN: &str = "the verification timed out before this solution was judged; raise the timeout, and \
+                           check that the lane is not paused";
 
 /// Takes the next step of a verification of any tenant, if there is one. Several processes may call it at once.
 pub async fn advance(session: Session<'_>, id: Uuid) -> Outcome<()> {
