@@ -14,7 +14,7 @@ use super::recent_programs::RecentPrograms;
 use crate::cache::{Cache, ENTRY_BYTES_MIN};
 use crate::content::Content;
 use crate::languages::Language;
-use crate::sandbox::{Command, File, LOCAL, Outcome, Sandbox, SandboxError};
+use crate::sandbox::{Command, File, Outcome, Sandbox, SandboxError};
 
 /// Checkers, interactors and known good programs.
 const PROGRAMS_MAX: u64 = 40;
@@ -86,23 +86,14 @@ impl Runner {
 
     /// Fails unless the sandbox's store can take so many more bytes.
     pub async fn check_room(&self, bytes: usize) -> Result<(), SandboxError> {
-        self.put(&Bytes::from(vec![b'.'; bytes]).into()).await.map(drop)
-    }
-
-    async fn put(&self, content: &Content) -> Result<File, SandboxError> {
-        match self.sandbox.put(content).await {
-            Err(SandboxError::Failed(why)) if self.name != LOCAL && self.sandbox.check().await.is_ok() => {
-                Err(SandboxError::UploadFailed { bytes: content.size, why })
-            }
-            result => result,
-        }
+        self.sandbox.put(&Bytes::from(vec![b'.'; bytes]).into()).await.map(drop)
     }
 
     /// The content as a file of the sandbox, which keeps it for later jobs.
     pub(super) async fn upload(&self, content: &Content) -> Result<Rc<File>, SandboxError> {
         let renew = async |cached| match cached {
             Some(file) => Ok((file, content.size)),
-            None => Ok((Rc::new(self.put(content).await?), content.size)),
+            None => Ok((Rc::new(self.sandbox.put(content).await?), content.size)),
         };
         self.uploads.get(&content.hash, renew).await
     }

@@ -100,8 +100,15 @@ impl Sandbox for GoJudge {
     }
 
     async fn put(&self, content: &Content) -> Result<File, SandboxError> {
-        let _reservation = memory::reserve(2 * content.size).await;
-        Ok(self.hold(self.upload(UPLOAD, content).await?))
+        let reservation = memory::reserve(2 * content.size).await;
+        let uploaded = self.upload(UPLOAD, content).await;
+        drop(reservation);
+        match uploaded {
+            Err(SandboxError::Failed(why)) if self.check().await.is_ok() => {
+                Err(SandboxError::UploadFailed { bytes: content.size, why })
+            }
+            uploaded => Ok(self.hold(uploaded?)),
+        }
     }
 
     async fn get(&self, file: &File, bytes_max: u64) -> Result<Beginning, SandboxError> {
