@@ -114,7 +114,8 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     let judger_heard_at = report.as_ref().filter(|report| report.sandboxes.is_some()).map(|report| report.at);
     let starts_in_order = report.as_ref().is_none_or(|report| report.waiting.is_none());
     let jobs = in_flight::count(pool, true, model.started_until.filter(|_| starts_in_order)).await?;
-    let (held, observer_error) = sql_file!("status.sql").get_result(&mut pool.get().await?).await?;
+    let (held, observer_error, postgres_started_at): (i64, Option<String>, DateTime<Utc>) =
+        sql_file!("status.sql").get_result(&mut pool.get().await?).await?;
     let missing_languages: Vec<String> =
         judger_heard_at.iter().flat_map(|at| roster.evidence.missing_languages(*at)).cloned().collect();
     let has_deferred_jobs =
@@ -122,10 +123,12 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     let since = model.outage().and_then(|outage| outage.changed_at);
     let lasted = elapsed(since.unwrap_or(now), now);
     let is_long_ago = |at| elapsed(at, now) >= NO_JUDGER_AFTER;
+    // No callback is recorded while PostgreSQL is down.
+    let silent_since = model.last_heard_at.map(|at| at.max(postgres_started_at));
     let nothing_starts = model.reserve.has_updates()
         && usize::try_from(jobs.lanes.values().sum::<i64>()) == Ok(jobs.unstarted.len())
         && jobs.unstarted.iter().any(|job| job.answered_at.is_some_and(is_long_ago))
-        && model.last_heard_at.is_none_or(is_long_ago);
+        && silent_since.is_none_or(is_long_ago);
     Ok(ControllerStatus {
         now,
         state: model.state(),

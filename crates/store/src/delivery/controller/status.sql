@@ -1,4 +1,5 @@
--- Returns the number of held intents (up to 100,000), and the error of the last poll if that is recent.
+-- Returns the number of held intents (up to 100,000), the error of the last poll if that is recent, and when
+-- PostgreSQL started.
 
 select
     (
@@ -18,4 +19,5 @@ select
         select error
         from controller_reports
         where polled_at > clock_timestamp() - interval '1 minute'
-    )
+    ),
+    pg_postmaster_start_time()
