@@ -72,6 +72,8 @@ impl Harmless {
         match self {
             Harmless::BrokenChecker => alarm.starts_with("checker_failing"),
             Harmless::PostgresRestart => ["postgres_", "no_replica"].iter().any(|code| alarm.starts_with(code)),
+            // The lock does make statements time out.
+            Harmless::LockedFiles => alarm.starts_with("postgres_slow"),
             _ => false,
         }
     }
