@@ -18,13 +18,6 @@ pub const FREE_ATTEMPTS: i64 = 100;
 /// Failures count against a judger once they span this time.
 const LASTING_AFTER: Duration = Duration::from_secs(8);
 
-/// How long a job waits after [`DEFERRED`]: a minute more for each earlier time, up to an hour. The jobs that the
-/// judger holds notice a repair, which ends the wait.
-pub fn wait_after_deferrals(earlier: i64) -> Duration {
-    let minutes = (earlier.unsigned_abs() + 1).min(60);
-    Duration::from_secs(60 * minutes)
-}
-
 /// A step of a job that can fail on one judger and work on another, whatever the program does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -142,11 +135,6 @@ mod tests {
         ] {
             assert_eq!(ServiceResponse::of(status, body.as_bytes()), expected, "{body}");
         }
-    }
-
-    #[test]
-    fn deferrals_become_rarer() {
-        assert_eq!([0, 1, 59, 60].map(|earlier| wait_after_deferrals(earlier).as_secs()), [60, 120, 3600, 3600]);
     }
 
     #[test]

@@ -137,23 +137,6 @@ async fn a_failing_link_spends_no_budget() {
     }
 }
 
-#[tokio::test]
-async fn a_repair_ends_a_deferral() {
-    let database = TestDatabase::fresh().await;
-    let id = database.submit_all(&[with_source("")]).await[0];
-    let attempt = database.begin(&[database.entry(id).await]).await.remove(0);
-    add_attempts(&database, 1).await;
-    database.record(&attempt, SendOutcome::Deferred(String::new()), Some(DEFERRED)).await;
-    let failure = json!({"link": "downloads", "error": "403", "is_lasting": true});
-    let waits = "select available_at > now() + interval '30 min' from outbox_events where cause = 'door'";
-    for (failures, expected) in [(json!([]), "t"), (json!([failure]), "t"), (json!([failure]), "t"), (json!([]), "f")] {
-        let status = json!({"start_id": "a", "sandboxes": [{"languages": ["c"]}], "link_failures": failures});
-        let now = controller::read(&database.pool).await.unwrap().now;
-        controller::store_judgers(&database.pool, &poll_of(vec![status]), now).await.unwrap();
-        assert_eq!(database.row(waits).await, expected);
-    }
-}
-
 #[actix::test]
 async fn a_blocked_result_is_not_overdue() {
     with_held_jobs("1", async |relay| {

@@ -128,12 +128,6 @@ impl Roster {
         self.active.as_ref().map(|active| &*active.start_id)
     }
 
-    /// Did the active judger's last status show a failing link, however long ago that was?
-    pub fn has_failing_link(&self) -> bool {
-        let record = self.active().and_then(|active| self.evidence.judgers.get(active));
-        record.is_some_and(|record| record.failing.is_some())
-    }
-
     /// Can it stay stored in place of `next` while the judge is idle? They may differ only by a few seconds in their
     /// times. Each judger is compared by itself, because one replica may be the only one that reaches it.
     pub fn can_stand_for(&self, next: &Roster) -> bool {

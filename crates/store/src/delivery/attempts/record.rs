@@ -6,7 +6,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::limit::Start;
 use judge_relay_protocol::controller::{Time, elapsed};
-use judge_relay_protocol::link::{DEFERRED, FREE_ATTEMPTS, wait_after_deferrals};
+use judge_relay_protocol::link::{DEFERRED, FREE_ATTEMPTS};
 use judge_relay_protocol::retry::{Retry, RetryPlace};
 use judge_relay_protocol::submission::AttemptState;
 use judge_relay_protocol::{Generation, JudgeId, OutboxCause, SubmissionId};
@@ -23,6 +23,8 @@ use crate::{Pool, StoreResult};
 
 /// The wait of a refused job while the active judger lacks a language, or a proxy fails.
 const DEFERRAL: Retry = Retry::after(Duration::from_secs(5));
+/// The wait of a job whose test data the judger cannot get. The jobs that it holds notice a repair sooner.
+const DATA_DEFERRAL: Retry = Retry::after(Duration::from_secs(60));
 
 /// A POST that ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,7 +76,6 @@ row! {
         judge_id: Uuid,
         attempts_used: i32,
         attempts: i64,
-        deferrals: i64,
     }
 }
 
@@ -108,7 +109,7 @@ async fn record_failed(
     let closed: Vec<ClosedAttempt> = statement.load(connection).await?;
     let mut again = Vec::new();
     let mut parks = Vec::new();
-    for ClosedAttempt { judge_id, attempts_used, attempts, deferrals } in closed {
+    for ClosedAttempt { judge_id, attempts_used, attempts } in closed {
         let Some(sent) = sent.iter().find(|sent| sent.judge_id.0 == judge_id) else { continue };
         let submission = sent.submission.0;
         let used = attempts_used.unsigned_abs();
@@ -118,7 +119,7 @@ async fn record_failed(
             SendOutcome::Unavailable(_) => {
                 again.extend(Requeue::at_once(&[submission], OutboxCause::NotSent, BudgetChange::Refund))
             }
-            SendOutcome::Deferred(_) => again.push(refunded(Retry::after(wait_after_deferrals(deferrals)))),
+            SendOutcome::Deferred(_) => again.push(refunded(DATA_DEFERRAL)),
             SendOutcome::Intercepted(_) if attempts <= FREE_ATTEMPTS => again.push(refunded(DEFERRAL)),
             SendOutcome::Failed(_) | SendOutcome::Intercepted(_) if used < most => {
                 // The controller is healthy, so this request will probably fail again. Even its first retry queues

@@ -1,5 +1,5 @@
 -- Closes attempts whose POST failed. Returns those whose generation is still open, with the numbers of counted
--- attempts, of all attempts without the earlier deferrals, and of those deferrals.
+-- attempts and of all attempts without the earlier deferrals.
 --
 -- `messages`: answer texts
 -- `deferred`: the HTTP status of a deferral
@@ -21,13 +21,15 @@ with closed as (
     returning a.judge_id, a.submission_id, a.generation
 )
 
-select closed.judge_id, s.attempts_used, history.total - history.deferrals as attempts, history.deferrals
+select
+    closed.judge_id,
+    s.attempts_used,
+    (
+        select count(*)
+        from judge_attempts
+        where submission_id = s.id and generation = s.generation and http_status is distinct from {deferred}
+    ) as attempts
 from closed
 cross join lateral (select * from submissions where id = closed.submission_id offset 0) s
-cross join lateral (
-    select count(*) as total, count(*) filter (where http_status = {deferred}) as deferrals
-    from judge_attempts
-    where submission_id = s.id and generation = s.generation
-) history
 where s.generation = closed.generation
     and s.state in ('pending', 'judging')

@@ -226,11 +226,7 @@ pub async fn store_judgers(pool: &Pool, poll: &Poll, at: Time) -> StoreResult<Ch
             let before = report_of(report).unwrap_or_default();
             let changed_at = before.starts.changed_at;
             let mut roster = roster_of(roster, evidence);
-            let had_failing_link = roster.has_failing_link();
             let report = before.with_poll(&mut roster, poll, at, now);
-            if had_failing_link && !roster.has_failing_link() {
-                sql_file!("release_deferred.sql").execute(connection).await?;
-            }
             if let Some(response) = roster.active().and_then(|active| poll.of(active)) {
                 // With the report, because that makes the unconfirmed jobs of unanswered POSTs lost.
                 listed_jobs::confirm_waiting(connection, &response.status).await?;
