@@ -8,7 +8,7 @@ use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::further_files::is_compiled;
 
 use super::graded::Graded;
-use super::tries::Try;
+use super::tries::{Extent, Try};
 use super::{doubts, names};
 use crate::download::paths::composed;
 use crate::download::zips;
@@ -74,7 +74,9 @@ impl Inventory {
     pub fn note(&self, tries: &[Try], best: &Graded) -> Option<String> {
         let start = &best.program.file;
         let judged = || tries.iter().filter(|one| one.start == *start && one.result().is_some());
-        let has_crashed = judged().filter_map(Try::result).any(|result| result.has_verdict(Verdict::RuntimeError));
+        // A program that needs its data is expected to crash without it.
+        let with_data = judged().filter(|one| one.extent != Extent::NoData);
+        let has_crashed = with_data.filter_map(Try::result).any(|result| result.has_verdict(Verdict::RuntimeError));
         let has_failed = has_crashed || best.has_verdict(Verdict::CompileError);
         if best.has_points() || !has_failed {
             return None;

@@ -207,7 +207,10 @@ impl<'a> Planner<'a, '_> {
         let is_named = |file: &usize| {
             let own = file_name(&files[*file].name).to_lowercase();
             // A name may have a placeholder, as in "input%d.txt".
-            let fits = |name: &&str| name.find(['{', '%', '$']).map_or(own == *name, |at| own.starts_with(&name[..at]));
+            let fits = |name: &&str| match name.find(['{', '%', '$']) {
+                Some(at) => own.starts_with(&name[..at]) && own.rsplit('.').next() == name.rsplit('.').next(),
+                None => own == *name,
+            };
             names::is_test_data(&own) && named.iter().any(fits)
         };
         let is_left_out = |file: &usize| !files[*file].references.is_source() && !program.sources.contains(file);
