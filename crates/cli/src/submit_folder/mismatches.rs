@@ -1,6 +1,7 @@
 //! Where the results differ from the folder: submissions that count without a file, and files that do not count.
 
 use std::collections::HashSet;
+use std::path::Path;
 
 use judge_relay_grading::projects::graded::Graded;
 use judge_relay_operations::common::shell;
@@ -41,8 +42,9 @@ impl<'a> Mismatches<'a> {
         Ok(Mismatches { tenant: session.tenant, earlier, others, excluded })
     }
 
-    pub fn paragraphs(&self) -> Vec<String> {
-        [self.earlier_text(), self.others_text(), self.excluded_text()].into_iter().flatten().collect()
+    /// `path_of` gives the path by which the teacher knows a file.
+    pub fn paragraphs(&self, path_of: impl Fn(&Path) -> String) -> Vec<String> {
+        [self.earlier_text(), self.others_text(), self.excluded_text(path_of)].into_iter().flatten().collect()
     }
 
     fn earlier_text(&self) -> Option<String> {
@@ -72,8 +74,8 @@ impl<'a> Mismatches<'a> {
         })
     }
 
-    fn excluded_text(&self) -> Option<String> {
-        let row = |one: &&Graded| vec![one.id.to_string(), one.program.file.display().to_string()];
+    fn excluded_text(&self, path_of: impl Fn(&Path) -> String) -> Option<String> {
+        let row = |one: &&Graded| vec![one.id.to_string(), path_of(&one.program.file)];
         (!self.excluded.is_empty()).then(|| {
             format!(
                 "note: files that do not count, because their submissions are excluded: {}.\n{}\n\
@@ -135,7 +137,7 @@ mod tests {
         };
         let others = (0..=OTHERS_SHOWN).map(submission).collect();
         let mismatches = Mismatches { tenant: "night school", earlier: Vec::new(), others, excluded: Vec::new() };
-        let text = mismatches.paragraphs().concat();
+        let text = mismatches.paragraphs(|file| file.display().to_string()).concat();
         assert_eq!(text.matches("pending").count(), OTHERS_SHOWN);
         assert!(text.contains("--json lists them all"), "{text}");
         let command = format!("judge-relay exclude --tenant='night school' {}", Uuid::nil());

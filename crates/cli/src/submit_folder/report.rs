@@ -62,7 +62,7 @@ impl Report<'_> {
         let mut json = self.json();
         json["unexplained_submissions"] = mismatches.unexplained_json();
         json["results"] = json!(results);
-        let mismatches = Vec::from_iter(mismatches.paragraphs().iter().map(|text| self.download.shown(text)));
+        let mismatches = mismatches.paragraphs(|file| self.shown(file));
         if self.layout.is_some() {
             let rows: Vec<Row> = outcomes.iter().map(Row::of).collect();
             let remark = (!mismatches.is_empty()).then(|| ONLY_RESULTS.to_owned());
