@@ -147,11 +147,15 @@ class HeldRequests(unittest.IsolatedAsyncioTestCase):
     """The server answers only the list of languages, and holds every other request."""
 
     async def asyncSetUp(self) -> None:
+        # Debug mode records a stack trace for each callback, which takes most of these tests' time.
+        asyncio.get_running_loop().set_debug(False)
         self.held = asyncio.Semaphore(0)
         server = await asyncio.start_server(self.serve, "127.0.0.1", backlog=200)
         self.addCleanup(server.close)
         url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
-        self.relay = await self.enterAsyncContext(AsyncRelay(url, "token", timeout_seconds=math.inf))
+        # The server would count a try that has timed out as one more held request.
+        relay = AsyncRelay(url, "token", timeout_seconds=math.inf, connect_seconds=math.inf)
+        self.relay = await self.enterAsyncContext(relay)
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if b"/v1/languages" in await reader.readline():

@@ -57,7 +57,8 @@ class App(unittest.IsolatedAsyncioTestCase):
         not_listening = self.enterContext(socket.socket())
         not_listening.bind(("127.0.0.1", 0))
         for url in [f"http://127.0.0.1:{not_listening.getsockname()[1]}", os.environ["RELAY"]]:
-            self.readme.relay = await self.enterAsyncContext(AsyncRelay(url, "wrong", retry_seconds=0))
+            relay = AsyncRelay(url, "wrong", retry_seconds=0, timeout_seconds=120, connect_seconds=120)
+            self.readme.relay = await self.enterAsyncContext(relay)
             with self.assertLogs(level="ERROR"):
                 self.assertEqual((await self.client.get(f"/verdicts/{uuid.uuid4()}")).status_code, 503)
 
