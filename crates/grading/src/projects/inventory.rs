@@ -140,4 +140,18 @@ mod tests {
         assert_eq!(note("a.py .env", "wrong_answer", 0.0), None);
         assert_eq!(note("a.py .env", "runtime_error", 5.0), None);
     }
+
+    #[test]
+    fn a_crash_without_data_gets_no_note() {
+        let mut inventory = Inventory::default();
+        inventory.add(Path::new("ann"), Path::new("ann/.env"), false);
+        let ended = |extent, verdict: &str| {
+            let result = Graded { verdict: Some(verdict.to_owned()), ..Graded::default() };
+            Try { extent, progress: Progress::Ended(Box::new(result)), ..Try::default() }
+        };
+        for (crashed, has_note) in [(Extent::NoData, false), (Extent::Whole, true)] {
+            let tries = [ended(Extent::Found, "wrong_answer"), ended(crashed, "runtime_error")];
+            assert_eq!(inventory.note(&tries, tries[0].result().unwrap()).is_some(), has_note, "{crashed:?}");
+        }
+    }
 }

@@ -368,6 +368,11 @@ fn what_no_try_has_is_named() {
 }
 
 #[test]
+fn a_printed_text_names_no_test_data() {
+    assert!(doubts_of(&plan(&[("a.py", "print('test%d' % 1)"), ("test1.txt", "")])).is_empty());
+}
+
+#[test]
 fn many_programs_get_one_try_each() {
     let with = |count| with_many(count, ("py", "f()"), ("a.txt", "")).projects.remove(0);
     assert_eq!(with(PROGRAMS_MAX).tries.len(), 2);
