@@ -41,6 +41,12 @@ test("a refusal, a bad argument and an abort are not repeated", { timeout: 50_00
   await assert.rejects(next, { name: "AbortError" });
 });
 
+test("a missing URL or token is named", () => {
+  const unset = process.env.NO_SUCH_VARIABLE as string;
+  assert.throws(() => new Relay("http://127.0.0.1", unset), /the token must be a string, not undefined/);
+  assert.throws(() => new Relay(unset, "token"), /the URL must be a string, not undefined/);
+});
+
 test("only authentic and recent webhooks pass", () => {
   const [secret, text] = [`whsec_${"A".repeat(32)}`, '{"id": "判"}'];
   const headers = (at = new Date()) => ({

@@ -18,6 +18,7 @@ PROGRAM = {"language": "python", "source": "print(1)"}
 # The arguments of each method, and the answers that it needs.
 CALLS: dict[str, tuple[dict[str, Any], list[Any]]] = {
     "submit": ({"key": "k", "submission": PROGRAM}, [{"id": "1"}]),
+    "submit_many": ({"submissions": [("k", PROGRAM)]}, [{"items": [{"status": 202, "submission": {"id": "1"}}]}]),
     "run": ({"program": PROGRAM}, [{"id": "1", "state": "running"}, {"state": "finished"}]),
     "start_run": ({"program": PROGRAM, "wait": 2}, [{"id": "1"}]),
     "wait_for_run": ({"run": {"id": "1", "state": "pending"}}, [{"state": "failed"}]),
@@ -30,6 +31,11 @@ CALLS: dict[str, tuple[dict[str, Any], list[Any]]] = {
         {"submission_id": "1", "timeout": 999},
         [{"state": "pending", "version": "v"}, {"state": "of_a_later_version"}],
     ),
+    "wait_for_verdicts": (
+        {"submission_ids": ["1", "2"], "timeout": 999, "on_progress": Mock()},
+        [{"items": [{"id": "2", "state": "parked"}, {"id": "1", "state": "pending"}]}, {}, {"state": "judged"}],
+    ),
+    "submissions": ({"user_id": "ann"}, [{"items": [], "next": "n"}, {"items": [{"id": "1"}]}]),
     "find": ({"external_id": "1"}, [{"items": [{"id": "1"}]}]),
     "cancel": ({"submission_id": "1"}, [{"id": "1"}]),
     "rejudge": ({"key": "k", "submission_id": "1", "reason": "appeal", "priority": "high"}, [{"generation": 2}]),
@@ -108,6 +114,19 @@ class Both(unittest.IsolatedAsyncioTestCase):
                 self.assertRaisesRegex(ValueError, "timeout_seconds", kind, url, "token", timeout_seconds=seconds)
                 self.assertRaisesRegex(ValueError, "connect_seconds", kind, url, "token", connect_seconds=seconds)
             self.assertEqual(kind(url, "token", connect_seconds=9).http.timeout.connect, 9)
+
+    def test_a_missing_url_or_token_is_named(self) -> None:
+        for kind in Relay, AsyncRelay:
+            self.assertRaisesRegex(TypeError, "the token must", kind, "http://127.0.0.1", None)
+            self.assertRaisesRegex(TypeError, "the URL must", kind, None, "token")
+
+    async def test_an_item_beyond_the_batch_limit_fails_alone(self) -> None:
+        for relay in self.relays:
+            answer_with(relay, [httpx.Response(413), httpx.Response(413)])
+            [refusal] = await first_result(relay, "submit_many", submissions=[("a", PROGRAM)])
+            self.assertEqual(refusal.status, 413)
+            with self.assertRaises(RelayError):
+                await first_result(relay, "submit_many", submissions=[("a", PROGRAM), ("b", PROGRAM)])
 
     async def test_temporary_failures_are_repeated(self) -> None:
         for relay in self.relays:

@@ -1,6 +1,7 @@
 """The requests behind the methods of both clients. Nothing here does I/O.
 
-A call is a generator: it yields each request, is sent the JSON of the answer, and returns the method's result.
+A call is a generator: it yields each request, is sent the JSON of the answer or thrown its RelayError, and returns the
+method's result.
 """
 
 import math
@@ -39,6 +40,7 @@ from .schema import (
 Result = TypeVar("Result")
 Call = Generator[Request, Any, Result]
 
+UNFINISHED = {SubmissionState.PENDING, SubmissionState.JUDGING}
 _WAIT_SECONDS = 30
 _UPLOAD_SECONDS = 600
 
@@ -87,7 +89,7 @@ def submission(submission_id: str, wait: int, version: str | None) -> Call[Submi
 def wait_for_verdict(submission_id: str, timeout: float) -> Call[SubmissionAnswer]:
     deadline = time.monotonic() + timeout
     current = yield from submission(submission_id, wait=0, version=None)
-    while current["state"] in {SubmissionState.PENDING, SubmissionState.JUDGING}:
+    while current["state"] in UNFINISHED:
         left = deadline - time.monotonic()
         if left <= 0:
             raise TimeoutError(f"submission {submission_id} has no verdict after {timeout} s")

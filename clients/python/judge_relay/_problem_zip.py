@@ -3,18 +3,21 @@
 import io
 import os
 import stat
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
-ProblemFiles = str | os.PathLike[str] | Sequence[tuple[str | bytes, str | bytes]]
+ProblemFiles = str | os.PathLike[str] | Mapping[str, str | bytes] | Sequence[tuple[str | bytes, str | bytes]]
 
 
 def problem_zip(files: ProblemFiles) -> bytes:
-    """The zip of a folder, or of inputs and outputs as 1.in, 1.out and so on. A file is taken for a zip already."""
+    """The zip of a folder, of texts by name, or of pairs as 1.in, 1.out and so on. A file is taken for a zip."""
     buffer = io.BytesIO()
     with ZipFile(buffer, "w", ZIP_DEFLATED, strict_timestamps=False) as archive:
-        if not isinstance(files, str | os.PathLike):
+        if isinstance(files, Mapping):
+            for name, content in files.items():
+                archive.writestr(name, content)
+        elif not isinstance(files, str | os.PathLike):
             for number, (given, expected) in enumerate(files, 1):
                 archive.writestr(f"{number}.in", given)
                 archive.writestr(f"{number}.out", expected)

@@ -2,14 +2,15 @@
 
 import math
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Self, cast
 
 import httpx
 
-from . import _calls
+from . import _calls, _many
 from ._calls import Call, Result
 from ._errors import RelayError
+from ._many import KeyedSubmission, Progress
 from ._problem_zip import ProblemFiles, problem_zip
 from ._transport import CONNECT_SECONDS, RETRY_SECONDS, TIMEOUT_SECONDS, Request, Retries, answer_in, client_options
 from .schema import (
@@ -64,6 +65,10 @@ class Relay:
         """Submits once per `key`, however often it is called. Derive the key from a row that you have committed."""
         return self._perform(_calls.submit(key, submission))
 
+    def submit_many(self, submissions: Iterable[KeyedSubmission]) -> list[AcceptedSubmission | RelayError]:
+        """Submits pairs of key and body in batches. Returns what `submit` would return for each, or its refusal."""
+        return self._perform(_many.submit_many(submissions))
+
     def run(self, program: RunBody) -> Run:
         """Runs a program on your inputs or a problem's samples, and returns once it has finished or failed."""
         return self._perform(_calls.run(program))
@@ -89,7 +94,7 @@ class Relay:
         return self._perform(_calls.languages())
 
     def upload_problem(self, problem_id: str, files: ProblemFiles, **options: str | int | bool) -> UploadedProblem:
-        """Uploads a folder, a zip, or pairs of input and output, whose cases are named from 1. Needs an operator."""
+        """Uploads a folder, a zip, texts by file name, or pairs of input and output, named from 1. Needs an operator."""
         archive = problem_zip(files)
         return self._perform(_calls.upload_problem(problem_id, archive, options))
 
@@ -100,6 +105,24 @@ class Relay:
     def wait_for_verdict(self, submission_id: str, *, timeout: float = math.inf) -> SubmissionAnswer:
         """Returns the submission once it is judged, parked or cancelled. Raises TimeoutError after `timeout` s."""
         return self._perform(_calls.wait_for_verdict(submission_id, timeout))
+
+    def wait_for_verdicts(
+        self, submission_ids: Iterable[str], *, timeout: float = math.inf, on_progress: Progress | None = None
+    ) -> list[SubmissionSummary]:
+        """Returns the submissions in the given order, once each is judged, parked or cancelled.
+
+        `on_progress` gets how many are known to have ended, and the total. Raises TimeoutError after `timeout` s.
+        """
+        return self._perform(_many.wait_for_verdicts(submission_ids, timeout, on_progress))
+
+    def submissions(self, **filters: str | int | list[str]) -> Iterator[SubmissionSummary]:
+        """Yields the submissions that match the filters of GET /v1/submissions, newest first. `from` is `from_`."""
+        while True:
+            page = self._perform(_many.submissions_page(filters))
+            yield from page["items"]
+            if (after := page.get("next")) is None:
+                return
+            filters["after"] = after
 
     def find(self, external_id: str) -> SubmissionSummary | None:
         """The newest submission with this id of yours."""
@@ -160,18 +183,22 @@ class Relay:
                 save(after)
 
     def _perform(self, call: Call[Result]) -> Result:
-        answer = None
-        while True:
-            try:
-                request = call.send(answer)
-            except StopIteration as end:
-                return cast(Result, end.value)
-            answer = self._send(request)
+        try:
+            request = next(call)
+            while True:
+                try:
+                    answer = self._send(request)
+                except RelayError as error:
+                    request = call.throw(error)
+                else:
+                    request = call.send(answer)
+        except StopIteration as end:
+            return cast(Result, end.value)
 
     def _send(self, request: Request) -> Any:
         retries = Retries(request, self.retry_seconds)
-        prepared = request.build(self.http)
         while True:
+            prepared = retries.request.build(self.http)
             try:
                 return answer_in(self.http.send(prepared))
             except (httpx.TransportError, RelayError) as failure:

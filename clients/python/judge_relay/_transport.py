@@ -1,12 +1,13 @@
 """How both clients send a request: its time limits and its retry rules. Nothing here does I/O."""
 
+import json
 import logging
 import math
 import random
 import time
-from collections.abc import Mapping
-from dataclasses import dataclass, field
-from typing import Any
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any, Self
 
 import httpx
 
@@ -24,6 +25,9 @@ _log = logging.getLogger("judge_relay")
 
 def client_options(url: str, token: str, timeout_seconds: float, connect_seconds: float) -> dict[str, Any]:
     """The arguments of an httpx client."""
+    for name, text in {"URL": url, "token": token}.items():
+        if text is None:
+            raise TypeError(f"the {name} must be a string, not None; is its environment variable set?")
     timeout = _limit("timeout_seconds", timeout_seconds)
     connect = _limit("connect_seconds", min(connect_seconds, timeout_seconds))
     return {
@@ -41,6 +45,12 @@ def _limit(name: str, seconds: float) -> float | None:
     return None if math.isinf(seconds) else seconds
 
 
+def encoded(value: object) -> bytes:
+    """JSON in UTF-8. Half of a surrogate pair becomes an escape, so that the service can name its field."""
+    text = json.dumps(value, ensure_ascii=False, separators=(",", ":"), allow_nan=False)
+    return text.encode(errors="backslashreplace")
+
+
 @dataclass(frozen=True)
 class Request:
     """A request to the service. Query parameters that are None are left out."""
@@ -48,7 +58,7 @@ class Request:
     method: str
     path: str
     query: Mapping[str, Any] = field(default_factory=dict)
-    headers: Mapping[str, str] | None = None
+    headers: Mapping[str, str] = field(default_factory=dict)
     json: object = None
     content: bytes | None = None
     # The time that the request may take in addition to the client's timeout and its own parameter `wait`.
@@ -63,15 +73,35 @@ class Request:
             timeout.read += extension
         if timeout.write is not None:
             timeout.write += extension
+        # httpx raises for a text that is not ASCII. As bytes it reaches the service, which names the rule.
+        headers = {name.encode(): text.encode(errors="surrogatepass") for name, text in self.headers.items()}
+        document = self.document()
+        if document is not None:
+            headers[b"Content-Type"] = b"application/json"
         return http.build_request(
-            self.method,
-            self.path,
-            params=query,
-            headers=self.headers,
-            json=self.json,
-            content=self.content,
-            timeout=timeout,
+            self.method, self.path, params=query, headers=headers, content=document or self.content, timeout=timeout
         )
+
+    def document(self) -> bytes | None:
+        """The body, if it is JSON."""
+        return None if self.json is None else encoded(self.json)
+
+    def lighter(self) -> Self:
+        """What is sent after a 503."""
+        return self
+
+
+@dataclass(frozen=True)
+class Batch(Request):
+    """A request with encoded items. Its answer may cover only the first ones."""
+
+    items: Sequence[bytes] = ()
+
+    def document(self) -> bytes:
+        return b'{"items":[' + b",".join(self.items) + b"]}"
+
+    def lighter(self) -> Self:
+        return replace(self, items=self.items[: math.ceil(len(self.items) / 2)])
 
 
 def answer_in(response: httpx.Response) -> Any:
@@ -82,10 +112,10 @@ def answer_in(response: httpx.Response) -> Any:
 
 
 class Retries:
-    """Decides whether and when one request is repeated."""
+    """Decides whether and when one request is repeated. `request` is what the next try sends."""
 
     def __init__(self, request: Request, retry_seconds: float) -> None:
-        self._request = request
+        self.request = request
         self._deadline = math.inf if request.outlasts_outages else time.monotonic() + retry_seconds
         self._backoff = 0.2
 
@@ -99,5 +129,7 @@ class Retries:
             raise failure
         if time.monotonic() + delay > self._deadline:
             raise failure
-        _log.warning("%s %s is repeated in %.1f s: %r", self._request.method, self._request.path, delay, failure)
+        _log.warning("%s %s is repeated in %.1f s: %r", self.request.method, self.request.path, delay, failure)
+        if isinstance(failure, RelayError) and failure.status == 503:
+            self.request = self.request.lighter()
         return delay

@@ -2,6 +2,7 @@
 import { STATUS_CODES } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import createClient, { type Client } from "openapi-fetch";
+import { awaitAll, isUnfinished, nextBatch, type Progress } from "./many.js";
 import { type ProblemFiles, problemZip } from "./problem-zip.js";
 import type { components, paths } from "./schema.js";
 
@@ -17,6 +18,8 @@ export type EventOf<Type extends keyof Payloads> = Event & { type: Type; data: P
 export type UploadOptions = paths["/v1/admin/problems/{problem_id}"]["put"]["parameters"]["query"];
 export type RejudgeOptions = Pick<Schemas["RejudgeBody"], "reason" | "priority">;
 export type ResultFilters = paths["/v1/results"]["get"]["parameters"]["query"];
+export type SubmissionFilters = Routes["/v1/submissions"]["get"]["parameters"]["query"];
+type SubmissionBody = Schemas["SourceSubmissionBody"] | Schemas["SubmissionBody"];
 
 /** The OpenAPI document has the parameter `external_id` as a list. A single id makes the same request. */
 type WithSingleId<Part> = {
@@ -44,6 +47,13 @@ export interface FeedOptions {
   details?: boolean;
   judging?: boolean;
   /** Ends the loop, which then throws an AbortError. */
+  signal?: AbortSignal;
+}
+
+export interface WaitOptions {
+  /** Gets how many submissions are known to have ended, and the total. */
+  onProgress?: Progress;
+  /** Ends the wait with an error. */
   signal?: AbortSignal;
 }
 
@@ -82,6 +92,11 @@ export class Relay {
     token: string,
     private readonly options: RelayOptions = {},
   ) {
+    for (const [name, text] of Object.entries({ URL: url, token })) {
+      if (text === undefined || text === null) {
+        throw new TypeError(`the ${name} must be a string, not ${text}; is its environment variable set?`);
+      }
+    }
     if (!/^https?:$/.test(new URL(url).protocol)) throw new TypeError("the URL must begin with http:// or https://");
     this.timeoutSeconds = Number(options.timeoutSeconds ?? 15);
     if (!(this.timeoutSeconds > 0)) {
@@ -95,9 +110,31 @@ export class Relay {
   }
 
   /** Submits once per `key`, however often it is called. Derive the key from a row that you have committed. */
-  submit(key: string, body: Schemas["SourceSubmissionBody"] | Schemas["SubmissionBody"]) {
+  submit(key: string, body: SubmissionBody) {
     const params = { header: { "Idempotency-Key": key } };
     return this.send((signal) => this.api.POST("/v1/submissions", { params, body, signal }));
+  }
+
+  /** Submits pairs of key and body in batches. Returns what `submit` would return for each, or its refusal. */
+  async submitMany(submissions: Iterable<readonly [key: string, body: SubmissionBody]>) {
+    const all = Array.from(submissions, ([key, body]) => ({ ...body, idempotency_key: key }));
+    const outcomes: (Schemas["AcceptedSubmission"] | RelayError)[] = [];
+    while (outcomes.length < all.length) {
+      let items = nextBatch(all, outcomes.length);
+      const post = async (signal: AbortSignal) => {
+        const answer = await this.api.POST("/v1/submissions:batch", { body: { items }, signal });
+        if (answer.response.status === 503) items = items.slice(0, Math.ceil(items.length / 2));
+        return answer;
+      };
+      try {
+        outcomes.push(...(await this.send(post)).items.map(outcomeOf));
+      } catch (error) {
+        // An item that is too large for any batch is sent alone.
+        if (items.length > 1 || !(error instanceof RelayError && error.isRefusal)) throw error;
+        outcomes.push(error);
+      }
+    }
+    return outcomes;
   }
 
   /** Runs a program on your inputs or a problem's samples, and returns once it has finished or failed. */
@@ -137,7 +174,7 @@ export class Relay {
     return (await this.send((signal) => this.api.GET("/v1/languages", { signal }))).items;
   }
 
-  /** Uploads a folder, a zip, or pairs of input and output, whose cases are named from 1. Needs an operator. */
+  /** Uploads a folder, a zip, texts by file name, or pairs of input and output, named from 1. Needs an operator. */
   async uploadProblem(id: string, files: ProblemFiles, options: UploadOptions = {}) {
     const zip = await problemZip(files);
     const request = {
@@ -164,9 +201,31 @@ export class Relay {
       const params = { path: { id }, query };
       const read = (signal: AbortSignal) => this.api.GET("/v1/submissions/{id}", { params, signal });
       const submission: Schemas["SubmissionAnswer"] = await this.send(read, query.wait, undefined, stop);
-      if (submission.state !== "pending" && submission.state !== "judging") return submission;
+      if (!isUnfinished(submission)) return submission;
       query = { wait: 30, version: submission.version };
     }
+  }
+
+  /** Returns the submissions in the given order, once each is judged, parked or cancelled. */
+  waitForVerdicts(ids: Iterable<string>, { onProgress, signal: stop }: WaitOptions = {}) {
+    const page = (after?: string) => this.submissionsPage({ after }, stop);
+    const one = (id: string, wait: number) => {
+      const params = { path: { id }, query: { wait } };
+      return this.send((signal) => this.api.GET("/v1/submissions/{id}", { params, signal }), wait, undefined, stop);
+    };
+    return awaitAll([...ids], { page, one }, onProgress);
+  }
+
+  /** Yields the matching submissions from all pages, newest first. */
+  async *submissions(filters: SubmissionFilters = {}): AsyncGenerator<Schemas["SubmissionSummary"], void> {
+    // A query cannot hold an empty list, and without the filter everything would match.
+    if (Array.isArray(filters.external_id) && filters.external_id.length === 0) return;
+    let { after } = filters;
+    do {
+      const page = await this.submissionsPage({ ...filters, after });
+      yield* page.items;
+      after = page.next ?? undefined;
+    } while (after);
   }
 
   /** The newest submission with this id of yours. */
@@ -237,6 +296,11 @@ export class Relay {
     }
   }
 
+  private submissionsPage(filters: SubmissionFilters, stop?: AbortSignal): Promise<Schemas["SubmissionList"]> {
+    const params = { query: { limit: 200, ...filters } };
+    return this.send((signal) => this.api.GET("/v1/submissions", { params, signal }), 0, undefined, stop);
+  }
+
   private async send<T>(
     call: (signal: AbortSignal) => Promise<{ data?: T; error?: unknown; response: Response }>,
     waitSeconds = 0,
@@ -286,6 +350,13 @@ function sendingWith(ownFetch: Fetch): (request: Request) => Promise<Response> {
       throw isTemporary(failure) ? failure : new TypeError("fetch failed", { cause: failure });
     }
   };
+}
+
+/** What `submit` would have returned or thrown. */
+function outcomeOf({ status, submission, problem }: Schemas["BatchItemAnswer"]) {
+  // The caller does not know the item's place in its batch.
+  for (const field of problem?.problems ?? []) field.path = field.path.replace(/^\$\.items\[\d+\]/, "$");
+  return submission ?? new RelayError(status, problem);
 }
 
 /** The broken rules of a problem document, or else its explanation. */

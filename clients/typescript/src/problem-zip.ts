@@ -3,20 +3,25 @@ import { constants, readdir, readFile, readlink, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { type Zippable, zipSync } from "fflate";
 
-/** The path of a folder or zip, or the input and the expected output of each case. */
-export type ProblemFiles = string | readonly (readonly [string | Uint8Array, string | Uint8Array])[];
+type Content = string | Uint8Array;
+/** The path of a folder or zip, the files' contents by name, or the input and the expected output of each case. */
+export type ProblemFiles = string | Readonly<Record<string, Content>> | readonly (readonly [Content, Content])[];
 
 const UNIX_LINK = { os: 3, attrs: (constants.S_IFLNK | 0o777) << 16 };
 
-/** The zip of a folder, or of inputs and outputs as 1.in, 1.out and so on. A file is taken for a zip already. */
+/** The zip of a folder, of texts by name, or of pairs as 1.in, 1.out and so on. A file is taken for a zip. */
 export async function problemZip(files: ProblemFiles): Promise<Uint8Array> {
   if (typeof files === "string") {
     return (await stat(files)).isDirectory() ? zipSync(await entriesOf(files)) : readFile(files);
   }
   const entries: Zippable = {};
-  for (const [index, [input, output]] of files.entries()) {
-    entries[`${index + 1}.in`] = Buffer.from(input);
-    entries[`${index + 1}.out`] = Buffer.from(output);
+  if (Array.isArray(files)) {
+    for (const [index, [input, output]] of files.entries()) {
+      entries[`${index + 1}.in`] = Buffer.from(input);
+      entries[`${index + 1}.out`] = Buffer.from(output);
+    }
+  } else {
+    for (const [name, content] of Object.entries(files)) entries[name] = Buffer.from(content);
   }
   return zipSync(entries);
 }
