@@ -1,6 +1,7 @@
 //! Opens one connection to a Redis server or a Sentinel.
 //!
-//! redis-rs takes no certificate verifier of ours. So TLS is set up here, by the same rules as for PostgreSQL.
+//! bb8-redis connects plain TCP and Unix sockets. It takes no certificate verifier of ours, so TLS is set up here, by
+//! the same rules as for PostgreSQL.
 
 use std::io;
 use std::net::SocketAddr;
@@ -14,18 +15,16 @@ use judge_relay_base::dns::Dns;
 use judge_relay_base::tls::StoreTls;
 use redis::aio::MultiplexedConnection;
 use redis::{ConnectionAddr, ConnectionInfo, RedisResult};
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::pki_types::ServerName;
 
-/// For TCP, TLS and the login. redis-rs has the same limit for a Unix socket.
+/// For TCP, TLS and the login. bb8-redis has the same limit.
 const LOGIN_LIMIT: Duration = Duration::from_secs(1);
 
-/// The task that reads and writes a TCP connection. Dropping it closes the socket, even if a reply is outstanding.
-/// It is empty for a Unix socket, where redis-rs owns that task.
+/// The task that reads and writes a TLS connection. Dropping it closes the socket, even if a reply is outstanding.
+/// It is empty without TLS, where the connection owns that task and ends it in the same way.
 pub(super) type Driver = JoinSet<()>;
 
 /// The addresses of a server; none for a Unix socket. The lookup is no part of the time limits for connecting.
@@ -39,35 +38,46 @@ pub(super) async fn look_up(server: &ConnectionInfo, dns: &Dns) -> Result<Vec<So
 }
 
 /// Connects to one of the server's `addresses` and logs in. The connection works as long as its driver is kept.
+/// All addresses are tried at once, so that a silent one causes no delay.
 pub(super) async fn connect(
     server: &ConnectionInfo,
     addresses: &[SocketAddr],
     tls: &StoreTls,
 ) -> RedisResult<(MultiplexedConnection, Driver)> {
-    if addresses.is_empty() {
-        return Ok((RedisConnectionManager::new(server.clone())?.connect().await?, Driver::new()));
+    match server.addr() {
+        ConnectionAddr::TcpTls { host, .. } => {
+            let connecting = connect_with_tls(server, host, addresses, tls);
+            tokio::time::timeout(LOGIN_LIMIT, connecting).await.map_err(io::Error::from)?
+        }
+        ConnectionAddr::Tcp(..) => Ok((connect_to_any(server, addresses).await?, Driver::new())),
+        _ => Ok((RedisConnectionManager::new(server.clone())?.connect().await?, Driver::new())),
     }
-    let exchange = async {
-        // All addresses are tried at once, so that a silent one causes no delay.
-        let (stream, _) = select_ok(addresses.iter().map(|address| Box::pin(TcpStream::connect(*address)))).await?;
-        match server.addr() {
-            ConnectionAddr::TcpTls { host, .. } => log_in(server, handshake(host, stream, tls).await?).await,
-            _ => log_in(server, stream).await,
+}
+
+/// bb8-redis gets IP addresses, so it asks no name server. The first address that answers decides, also with a refusal
+/// of the login: the timeout of a silent address must not hide a wrong password.
+async fn connect_to_any(server: &ConnectionInfo, addresses: &[SocketAddr]) -> RedisResult<MultiplexedConnection> {
+    let answer_of = async |address: SocketAddr| {
+        let resolved = server.clone().set_addr(ConnectionAddr::Tcp(address.ip().to_string(), address.port()));
+        match RedisConnectionManager::new(resolved)?.connect().await {
+            Err(error) if error.is_io_error() => Err(error),
+            answer => Ok(answer),
         }
     };
-    tokio::time::timeout(LOGIN_LIMIT, exchange).await.map_err(io::Error::from)?
+    let (answer, _) = select_ok(addresses.iter().copied().map(answer_of).map(Box::pin)).await?;
+    answer
 }
 
-async fn handshake(host: &str, stream: TcpStream, tls: &StoreTls) -> io::Result<TlsStream<TcpStream>> {
+async fn connect_with_tls(
+    server: &ConnectionInfo,
+    host: &str,
+    addresses: &[SocketAddr],
+    tls: &StoreTls,
+) -> RedisResult<(MultiplexedConnection, Driver)> {
+    let (socket, _) = select_ok(addresses.iter().map(|address| Box::pin(TcpStream::connect(*address)))).await?;
     let config = tls.client_config().map_err(|error| io::Error::other(format!("{error:#}")))?;
     let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-    TlsConnector::from(Arc::new(config)).connect(name, stream).await
-}
-
-async fn log_in(
-    server: &ConnectionInfo,
-    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-) -> RedisResult<(MultiplexedConnection, Driver)> {
+    let stream = TlsConnector::from(Arc::new(config)).connect(name, socket).await?;
     let (connection, task) =
         MultiplexedConnection::new_with_config(server.redis_settings(), stream, Default::default()).await?;
     let mut driver = Driver::new();
