@@ -74,6 +74,7 @@ const ONLY_IN: &[(&str, &[&str], &str)] = &[
         ],
         "the controller is called in one place",
     ),
+    ("callbacks.keys.verify(", &["src/actors/delivery/callback_verifier/"], "CallbackVerifier checks the callbacks"),
     ("hyper_util::", &["crates/http-client/"], "connections to foreign hosts are made in one place"),
 ];
 

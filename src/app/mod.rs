@@ -29,10 +29,9 @@ use judge_relay_supervision::{Registry, Watchdog, exit_process_hook, exit_stuck_
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use self::callback_endpoint::CallbackEndpoint;
 pub use self::startup::Unsupported;
 use crate::actors::Engine;
-use crate::actors::delivery::callback_verifier::CallbackVerifier;
+use crate::actors::delivery::callback_verifier::{CallbackCheck, CallbackVerifier};
 use crate::app::pools::Pools;
 
 /// A thread that makes no progress for this long ends the process.
@@ -146,7 +145,7 @@ impl App {
     }
 
     fn server(&self, api: web::Data<Api>) -> anyhow::Result<actix_web::dev::Server> {
-        let endpoint = web::Data::new(CallbackEndpoint::new(Arc::clone(&self.config), self.verifier.clone()));
+        let check = web::Data::new(CallbackCheck::new(Arc::clone(&self.config), self.verifier.clone()));
         let panels = web::Data::new(judge_relay_dashboard::Panels::default());
         let for_connections = api.clone();
         let watchdog = Arc::downgrade(&self.watchdog);
@@ -155,10 +154,10 @@ impl App {
             if let Some(watchdog) = watchdog.upgrade() {
                 watchdog.watch("http", &Arbiter::current());
             }
-            let (api, endpoint, panels) = (api.clone(), endpoint.clone(), panels.clone());
+            let (api, check, panels) = (api.clone(), check.clone(), panels.clone());
             WebApp::new()
                 .wrap(actix_web::middleware::from_fn(judge_relay_api::limit_anonymous))
-                .configure(|service| callback_endpoint::configure(service, endpoint))
+                .configure(|service| callback_endpoint::configure(service, check))
                 .configure(|service| judge_relay_dashboard::configure(service, panels))
                 .configure(|service| judge_relay_api::configure(service, api))
         });

@@ -9,13 +9,13 @@ use actix::{Addr, Arbiter};
 use actix_web::dev::ServerHandle;
 use actix_web::{App, HttpServer, web};
 use judge_relay::actors::Engine;
-use judge_relay::actors::delivery::callback_verifier::{self, CallbackVerifier};
+use judge_relay::actors::delivery::callback_verifier::{self, CallbackCheck, CallbackVerifier};
 use judge_relay::actors::delivery::judge_dispatcher::{self, DispatcherState, JudgeDispatcher};
 use judge_relay::actors::delivery::result_applier::{self, ApplyQueue, BufferReader, ResultApplier};
 use judge_relay::actors::delivery::stream_publisher::{self, StreamPublisher};
 use judge_relay::actors::delivery::{controller_monitor, outbox_poller};
 use judge_relay::actors::recovery::pel_reaper;
-use judge_relay::app::callback_endpoint::{self, CallbackEndpoint};
+use judge_relay::app::callback_endpoint;
 use judge_relay_config::Config;
 use judge_relay_controller::Controller;
 use judge_relay_store::db::pool::PoolOptions;
@@ -213,10 +213,10 @@ pub(super) fn front(engine: &Arc<Engine>, registry: &Registry) -> Addr<CallbackV
 }
 
 pub(super) fn serve(listener: TcpListener, config: &Arc<Config>, verifier: Addr<CallbackVerifier>) -> ServerHandle {
-    let endpoint = web::Data::new(CallbackEndpoint::new(Arc::clone(config), verifier));
+    let check = web::Data::new(CallbackCheck::new(Arc::clone(config), verifier));
     let server = HttpServer::new(move || {
-        let endpoint = endpoint.clone();
-        App::new().configure(|service| callback_endpoint::configure(service, endpoint))
+        let check = check.clone();
+        App::new().configure(|service| callback_endpoint::configure(service, check))
     });
     let server = server.workers(1).disable_signals().listen(listener).expect("it listens").run();
     let handle = server.handle();

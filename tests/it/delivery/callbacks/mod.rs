@@ -11,6 +11,7 @@ use judge_relay_protocol::{CallbackKind, SubmissionId};
 use crate::harness::app::{ByHand, TestApp, post_to};
 use crate::harness::database::{connect, rows};
 use crate::harness::seed::{CASES, finish_body};
+use crate::harness::socket::{Socket, status_of};
 use crate::harness::wait::Wait;
 
 /// Status and body of an answer.
@@ -86,6 +87,10 @@ async fn whatever_is_wrong_with_an_address_the_answer_is_the_same_404_and_nothin
     }
     assert_eq!(relay.standing(id).await, "judging 1 ∅");
     assert_eq!(relay.database.row("select count(*) from results").await, "0");
+    // The answer does not wait for the body, which never comes here.
+    let (base, route) = path.split_at(path.find("/heng/").unwrap());
+    let head = format!("POST {route}?{g}&{k}&t={flipped} HTTP/1.1\r\nhost: relay\r\ncontent-length: 100\r\n\r\n");
+    assert_eq!(status_of(&Socket::open(base, &head).await.head().await), 404);
     // The stores are not even asked.
     relay.postgresql.hang();
     relay.redis.hang();

@@ -15,7 +15,7 @@ use actix_web::web::Data;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use judge_relay::actors::Engine;
-use judge_relay::actors::delivery::callback_verifier::{self, CallbackVerifier};
+use judge_relay::actors::delivery::callback_verifier::{self, CallbackCheck, CallbackVerifier};
 use judge_relay::actors::delivery::controller_monitor::ControllerMonitor;
 use judge_relay::actors::delivery::judge_dispatcher::{self, JudgeDispatcher};
 use judge_relay::actors::delivery::outbox_poller::OutboxPoller;
@@ -31,7 +31,7 @@ use judge_relay::actors::recovery::pel_reaper::PelReaper;
 use judge_relay::actors::recovery::reconciler::Reconciler;
 use judge_relay::actors::upkeep::counter_keeper::CounterKeeper;
 use judge_relay::actors::upkeep::retention_sweeper::RetentionSweeper;
-use judge_relay::app::callback_endpoint::{self, CallbackEndpoint};
+use judge_relay::app::callback_endpoint;
 use judge_relay_controller::Controller;
 use judge_relay_supervision::{ActorHandle, Escalation, PassPolicy, Policy, Registry};
 
@@ -185,10 +185,9 @@ impl Replica {
         nursery.periodic(&engine, |engine| Heartbeat::new(engine.instance, engine.pool.clone()));
         nursery.periodic(&engine, GaugeCollector::new);
         nursery.periodic(&engine, Steward::factory(nursery.registry.clone()));
-        let endpoint = Data::new(CallbackEndpoint::new(Arc::clone(&engine.config), verifier));
-        let app = Rc::new(
-            init_service(App::new().configure(|service| callback_endpoint::configure(service, endpoint))).await,
-        );
+        let check = Data::new(CallbackCheck::new(Arc::clone(&engine.config), verifier));
+        let app =
+            Rc::new(init_service(App::new().configure(|service| callback_endpoint::configure(service, check))).await);
         let endpoint: Endpoint = Rc::new(move |request: TestRequest| {
             let (app, call) = (Rc::clone(&app), Rc::clone(&calls));
             let answer = async move {

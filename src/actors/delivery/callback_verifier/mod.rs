@@ -1,12 +1,14 @@
-//! CallbackVerifier: stores an authentic callback before it is answered. The endpoint has already checked the URL's
-//! signature, and ResultApplier decides the effect on the submission.
+//! CallbackVerifier: verifies a callback, and stores it before it is answered. ResultApplier decides its effect on the
+//! submission.
 //!
 //! Boundary: the answer to a callback; the judge gets a 2xx only for a finish that is stored.
-//! Takes: `VerifyCallback`, which requires a valid signature.
+//! Takes: every callback. `check` refuses a forged one, and sends an authentic one as `VerifyCallback`.
 //! Leaves: a finish that ResultApplier has applied. If that fails or takes too long, the finish is buffered in the
 //! `results` stream. The answer follows either.
 //! If it dies here: the judge gets no 2xx and retries within 70 seconds.
 //! Poison: an authentic but unreadable body is recorded as a system error of its attempt, and answered 2xx.
+
+mod check;
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -31,6 +33,7 @@ use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, 
 use sha2::{Digest, Sha256};
 use tokio::time::Instant;
 
+pub use self::check::CallbackCheck;
 use crate::actors::delivery::result_applier::ResultApplier;
 use crate::actors::{ApplyResult, CallbackNews, Effect, Engine, NotStored, Stored, VerifyCallback, Wake, policy};
 
