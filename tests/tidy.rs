@@ -4,6 +4,8 @@
 
 #[path = "tidy/alerts.rs"]
 mod alerts;
+#[path = "tidy/boundaries.rs"]
+mod boundaries;
 #[path = "it/harness/generated.rs"]
 mod generated;
 #[path = "tidy/guarantees.rs"]

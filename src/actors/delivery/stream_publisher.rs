@@ -1,6 +1,6 @@
 //! StreamPublisher: appends leased rows to Redis and marks them as published. OutboxPoller chooses the rows.
 //!
-//! Boundary: PostgreSQL → Redis; Redis has the entry, but its row is not yet marked as published.
+//! Boundary: the entry is in Redis, but the row is not yet marked.
 //! Takes: a `PublishBatch` of leased rows.
 //! Leaves: stream entries, and `published_at` where the fence still matches.
 //! If it dies here: the leases expire, and the rows are appended again. The deduplication key suppresses the copies. If

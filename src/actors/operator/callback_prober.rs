@@ -1,6 +1,6 @@
 //! CallbackProber: tests whether `BASE_URL` leads to this service. A probe can take seconds, so it shares no pass with other work.
 //!
-//! Boundary: `BASE_URL` → this service's callback endpoint.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: a timer of five minutes, or of ten seconds after a failure.
 //! Leaves: the result in the status, in a gauge and in the log.
 //! If it dies here: it probes again; the status keeps the last result.

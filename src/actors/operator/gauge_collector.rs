@@ -1,6 +1,6 @@
 //! GaugeCollector: exports the state of tables and streams as metrics. It changes nothing.
 //!
-//! Boundary: state of the stores → metrics.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: counts and ages of tables and streams.
 //! Leaves: gauges, and `collector_up`. A gauge that could not be read is absent, never stale.
 //! If it dies here: the gauges that it was reading are gone and `collector_up` is 0 until the next pass.

@@ -1,6 +1,6 @@
 //! HealthReporter: finds out whether the stores accept writes, and reports to the metrics and the other processes.
 //!
-//! Boundary: a store that fails → a cause that people can read.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: one probe of each store, one of the other hosts of PostgreSQL, and the submissions that this process has refused.
 //! Leaves: the causes in memory, in gauges, and in whichever store still takes them.
 //! If it dies here: the next pass probes again.

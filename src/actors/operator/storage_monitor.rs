@@ -1,6 +1,6 @@
 //! StorageMonitor: measures replication slots, tables and the disk.
 //!
-//! Boundary: what fills PostgreSQL's disk → metrics and status problems.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: PostgreSQL's statistics, and the file system's if the disk is on this machine.
 //! Leaves: gauges, and a sample per minute in `storage_samples`. After a failure the gauges are absent, not stale.
 //! If it dies here: the next pass measures again.

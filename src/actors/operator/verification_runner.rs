@@ -1,6 +1,6 @@
 //! VerificationRunner: takes the steps of the verifications of problems, so that no request has to wait for one.
 //!
-//! Boundary: one request to verify → the trials of several stages, and their results.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: the unfinished rows of `verifications`.
 //! Leaves: the trials of a stage submitted, or their results recorded, in one transaction with the row.
 //! If it dies here: the row is unchanged, and any replica takes the same step.

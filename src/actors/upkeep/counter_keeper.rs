@@ -1,7 +1,7 @@
 //! CounterKeeper: adds the deltas of verdicts to the counters of problems and users, and folds the reconciliation
 //! counts. No other work waits for it.
 //!
-//! Boundary: counted in a verdict's transaction → summed.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: the rows of `counter_moves` and `ledger_moves`.
 //! Leaves: `problem_stats`, `user_stats`, `scope_user_stats` and `first_accepts` with them, in one transaction; `ledger` in another.
 //! If it dies here: the next pass of any process sums what is still there. The `…_now` views are not affected.

@@ -1,6 +1,6 @@
 //! RetentionSweeper: deletes expired data in small batches. It keeps unfinished work and everything that it depends on.
 //!
-//! Boundary: clean-up.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: finished rows and `events` entries that are older than their retention period.
 //! Leaves: those rows and entries deleted.
 //! If it dies here: the next pass continues; each deletion is independent.

@@ -1,6 +1,6 @@
 //! SearchIndexer: keeps the search index up to date, and yields to judging. No other work waits for it.
 //!
-//! Boundary: a submission was written or deleted → the search shows it.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: the rows of `submission_changes`, and names that are not indexed.
 //! Leaves: up to 1,000 of them in the index and out of the queue, in one transaction.
 //! If it dies here: the rows are still queued, and the next step of any process or search takes them.

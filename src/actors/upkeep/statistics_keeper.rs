@@ -1,6 +1,6 @@
 //! StatisticsKeeper: computes throughput, latency and failures per stage. No other work waits for it.
 //!
-//! Boundary: history → statistics.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: the rows that attempts, results and dead letters have left since the last time.
 //! Leaves: counts and histograms by the minute, and their watermark, in one transaction. On a new installation also
 //! PostgreSQL's own statistics of the tables, as soon as there are rows.

@@ -1,6 +1,6 @@
 //! SharedReader: reads the submissions that many requests ask for with one statement.
 //!
-//! Boundary: a read has begun, and its requests have no response yet.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: requests for a submission, its live status or PostgreSQL's time, from each party in turn.
 //! Leaves: an answer for each caller, and nothing in PostgreSQL.
 //! If it dies here: the requests of its statements get 503, and it starts again with the same queues.

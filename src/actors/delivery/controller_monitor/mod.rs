@@ -1,7 +1,7 @@
 //! ControllerMonitor: probes the judge with the check request, reads its status, chooses the active judger, and
 //! ends obsolete jobs.
 //!
-//! Boundary: the judge's condition → the shared model.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: the start of the process, idle periods, POSTs that timed out, outages whose probe is due, and one poll a
 //! second: of all replicas together with heng-controller, and of each with `judge-relay judger`.
 //! Leaves: `unreachable` or `rejecting` set or cleared, the judge's report, the roster of judgers, this replica's route

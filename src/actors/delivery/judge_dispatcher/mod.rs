@@ -1,7 +1,7 @@
 //! JudgeDispatcher: POSTs each requested judging to the judge, once unless the outcome is unknown. It applies no
 //! verdict.
 //!
-//! Boundary: Redis → the judge; after a crash it is unknown whether the POST arrived.
+//! Boundary: the POST may or may not have reached the judge.
 //! Takes: entries of the lanes' streams, one permit each, and entries that the PelReaper took over.
 //! Leaves: the attempt row, the POST, its outcome on the row; then the entry is acked and deleted.
 //! If it dies here: the entry stays pending; its next reader closes an attempt that was being sent and sends a new one.

@@ -1,6 +1,6 @@
 //! OutboxPoller: leases the outbox rows that are due, and hands them to StreamPublisher.
 //!
-//! Boundary: the claim, which decides which replica may publish a row, and until when.
+//! Boundary: a row is leased, but not yet in Redis.
 //! Takes: due rows of `outbox_events`, in fair order, as many as `admission` allows.
 //! Leaves: the rows leased (owner, fence, deadline) and a `PublishBatch` on its way.
 //! If it dies here: the leases run out and the rows are claimed again under a higher fence.

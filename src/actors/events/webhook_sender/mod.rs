@@ -1,6 +1,6 @@
 //! WebhookSender: delivers the events of the event log to the tenants' endpoints. It does not use Redis.
 //!
-//! Boundary: the event log → a receiver, which may have an event whose answer was lost.
+//! Boundary: the request may or may not have reached the receiver.
 //! Takes: new events, due deliveries and test events.
 //! Leaves: a lease before each request, and the result after it.
 //! If it dies here: the lease ends, and any replica sends the event again with the same id.

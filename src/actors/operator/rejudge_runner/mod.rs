@@ -1,6 +1,6 @@
 //! RejudgeRunner: executes rejudge batches and event replays in small steps. It decides no verdict and sends nothing.
 //!
-//! Boundary: one operator command → many rejudges or replayed events.
+//! Boundary: a batch is only partly done.
 //! Takes: unfinished batches and replays: first their selection, then as many waiting items as their limit allows.
 //! Leaves: the selection copied into items; new generations or requeued events, committed with their items' state.
 //! If it dies here: the next pass continues from the batch's rows; an item is started and marked atomically.

@@ -1,6 +1,6 @@
 //! CallbackSender: delivers each job's callbacks in order, and repeats the last one until the service confirms it.
 //!
-//! Boundary: the judger to the service; the request may have arrived.
+//! Boundary: the callback may or may not have reached the service.
 //! Takes: `Callback` from JobScheduler, and `ProbeService` and `DropResult` from the HTTP server.
 //! Leaves: nothing once the service has confirmed a callback.
 //! If it dies here: it keeps its callbacks and sends them again; the service ignores duplicates.

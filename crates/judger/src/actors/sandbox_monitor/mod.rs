@@ -1,6 +1,6 @@
 //! SandboxMonitor: finds the sandboxes, checks each every second, and runs the self-tests of its languages.
 //!
-//! Boundary: a sandbox's condition becomes JobScheduler's knowledge of it.
+//! Boundary: none; repeating its work is harmless.
 //! Takes: the addresses of `--sandbox`, and the due self-tests from JobScheduler.
 //! Leaves: `Found`, `Checked` and `Tested` for JobScheduler.
 //! If it dies here: it checks again, and an unfinished self-test is still due.
