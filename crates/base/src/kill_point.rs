@@ -7,7 +7,7 @@
 /// A kill point, named after the step that was just completed or is in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KillPoint {
-    /// A submission is checked, and not committed.
+    /// A submission is checked, and not written. One statement writes and commits it, so no point lies between the two.
     Checked,
     /// A submission is committed, and not answered.
     Submitted,
@@ -71,7 +71,7 @@ impl KillPoint {
     /// The name and a description.
     pub const fn names(self) -> (&'static str, &'static str) {
         match self {
-            KillPoint::Checked => ("checked", "before a submission's commit"),
+            KillPoint::Checked => ("checked", "after a submission's check, before it is written"),
             KillPoint::Submitted => ("submitted", "after a submission's commit, before its 202"),
             KillPoint::Claiming => ("claiming", "in the middle of a claim"),
             KillPoint::Claimed => ("claimed", "after the claim, before XADD"),
