@@ -209,6 +209,20 @@ async fn no_new_migration_stops_writes_while_it_reads_a_large_table() {
     }
 }
 
+/// diesel's command line sends each file as one query, in a transaction unless its `metadata.toml` forbids that.
+#[tokio::test]
+async fn diesel_can_run_every_migration() {
+    let database = TestDatabase::fresh().await;
+    database.execute("drop schema public cascade; create schema public").await;
+    for Migration { name, sql } in ALL {
+        let path = format!("{}/migrations/{name}/metadata.toml", env!("CARGO_MANIFEST_DIR"));
+        let is_bare = std::fs::read_to_string(path).is_ok_and(|text| text.contains("run_in_transaction = false"));
+        let query = if is_bare { (*sql).to_owned() } else { format!("begin; {sql}\n; commit") };
+        let outcome = database.client.batch_execute(&query).await;
+        assert!(outcome.is_ok(), "{name}: {outcome:?}; see \"Write a migration\" in docs/internals/database.md");
+    }
+}
+
 #[tokio::test]
 async fn the_diesel_table_of_a_back_end_is_left_alone() {
     let postgres = PrivatePostgres::start(&StoreOptions::disposable()).unwrap();
