@@ -6,10 +6,10 @@ use actix::Message;
 use bytes::Bytes;
 use judge_relay_protocol::callback_url::AuthenticCallback;
 use judge_relay_protocol::controller::answer::RequestFault;
-use judge_relay_protocol::controller::limit::News;
-use judge_relay_protocol::fair_order::JudgerLoad;
-use judge_relay_protocol::named_enum;
+use judge_relay_protocol::flow::Publishing;
+use judge_relay_protocol::flow::limit::News;
 use judge_relay_protocol::submission::Applied;
+use judge_relay_protocol::{JudgeId, named_enum};
 use judge_relay_store::delivery::judge_results::Incoming;
 use judge_relay_store::delivery::outbox::{FoundRow, Leased};
 use judge_relay_stream::Entry;
@@ -126,8 +126,8 @@ pub trait Receives<M: Notice> {
 #[rtype(result = "()")]
 pub struct CallbackNews {
     pub news: News,
-    /// The number of attempts that the transaction ended.
-    pub ended: usize,
+    /// The attempts that the transaction ended.
+    pub ended: Vec<JudgeId>,
 }
 
 /// What the ControllerMonitor has found; `None` means that requests work.
@@ -148,10 +148,7 @@ pub struct DispatcherStatus {
     pub own_fault: Option<RequestFault>,
     /// The dispatcher sends no job, because of its own fault or that of the shared model.
     pub is_blocked: bool,
-    /// The limit on unstarted jobs.
-    pub limit: usize,
-    /// `None` unless the judge lists its jobs and chooses among them.
-    pub judger: Option<JudgerLoad>,
+    pub publishing: Publishing,
     /// Jobs of any replica were in flight at the last count.
     pub has_jobs: bool,
 }

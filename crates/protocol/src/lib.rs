@@ -16,6 +16,7 @@ pub mod deadline;
 pub mod controller;
 
 pub mod fair_order;
+pub mod flow;
 pub mod shares;
 
 pub mod outgoing;

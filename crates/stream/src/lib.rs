@@ -117,6 +117,11 @@ impl Streams {
         self.prefixed(destination.as_str())
     }
 
+    /// The destination whose stream has this key.
+    pub fn destination(&self, key: &str) -> Destination {
+        Destination::named(key.strip_prefix(&self.prefixed("")).unwrap_or(key))
+    }
+
     fn prefixed(&self, name: &str) -> String {
         format!("{}:{name}", self.prefix)
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use diesel_async::SimpleAsyncConnection;
 use judge_relay::actors::recovery::reconciler::Reconciler;
 use judge_relay_protocol::Destination;
-use judge_relay_protocol::fair_order::Admission;
+use judge_relay_protocol::flow::Admission;
 use judge_relay_store::Pool;
 use judge_relay_store::db::sql::Sql;
 use judge_relay_store::delivery::outbox::{Claim, Leased, Lines, REFRESH_ROWS};

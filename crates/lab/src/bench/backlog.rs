@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use judge_relay_protocol::Destination;
-use judge_relay_protocol::fair_order::Admission;
+use judge_relay_protocol::flow::Admission;
 use judge_relay_store::Pool;
 use judge_relay_store::db::migrations;
 use judge_relay_store::delivery::outbox::{self, Claim, Lines, Published};

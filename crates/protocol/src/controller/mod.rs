@@ -5,10 +5,8 @@
 pub mod answer;
 pub mod failed_posts;
 pub mod failures;
-pub mod limit;
 pub mod lost;
 pub mod lost_judgers;
-pub mod places;
 pub mod refusal;
 pub mod report;
 pub mod roster;
@@ -16,7 +14,6 @@ pub mod stall;
 pub mod starts;
 #[cfg(test)]
 mod tests;
-pub mod waiting_jobs;
 
 use std::time::Duration;
 
@@ -26,9 +23,9 @@ use utoipa::ToSchema;
 
 use self::answer::RequestFault;
 use self::failures::Failures;
-use self::limit::{News, Reserve};
-use self::places::Places;
 use super::retry::Backoff;
+use crate::flow::limit::{News, Reserve};
+use crate::flow::places::Places;
 use crate::named_enum;
 
 /// A time of the database's clock.
@@ -51,7 +48,7 @@ pub fn elapsed(then: Time, now: Time) -> Duration {
 }
 
 /// Did it happen less than `span` ago? A time far ahead was written before the clock jumped back, and is not recent.
-fn is_recent(then: Option<Time>, span: Duration, now: Time) -> bool {
+pub(crate) fn is_recent(then: Option<Time>, span: Duration, now: Time) -> bool {
     then.is_some_and(|then| elapsed(then, now).max(elapsed(now, then)) < span)
 }
 

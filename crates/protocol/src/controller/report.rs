@@ -10,8 +10,8 @@ use utoipa::ToSchema;
 use super::lost_judgers::{LostJudgers, REMEMBERED};
 use super::roster::{Poll, Roster};
 use super::starts::{Starts, Succession};
-use super::waiting_jobs::WaitingJobs;
 use super::{Time, elapsed, is_recent};
+use crate::flow::waiting_jobs::WaitingJobs;
 use crate::job::Feature;
 use crate::judger_status::{JudgerStatus, KIND, KnownLanguage, SandboxStatus, ServiceProbe};
 

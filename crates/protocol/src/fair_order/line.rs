@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 use super::queue::Queue;
-use super::{Admission, FairTag, QueueRead, ReadRow};
+use super::{FairTag, QueueRead, ReadRow};
+use crate::flow::Admission;
 use crate::{Destination, OutboxCause};
 
 /// The most rows that one round of reads looks for.

@@ -1,9 +1,9 @@
 //! Which waiting rows leave the outbox next.
 //!
 //! The rows of a destination that have the same *fair tag* form a *queue*, in the order of their ids. In a lane, the
-//! tag names a user. The queues take turns in a [`Line`], as far as an [`Admission`] lets them.
+//! tag names a user. The queues take turns in a [`Line`], as far as an
+//! [`Admission`](crate::flow::Admission) lets them.
 
-mod admission;
 mod line;
 mod queue;
 #[cfg(test)]
@@ -11,7 +11,6 @@ mod tests;
 
 use serde::Deserialize;
 
-pub use self::admission::{Admission, JudgerLoad, UserJobs};
 pub use self::line::{Choice, Line, Rank, WaitingRow};
 pub use self::queue::{QueueRead, ReadRow};
 
@@ -26,7 +25,7 @@ impl FairTag {
     /// The tag of events that are published for the first time. Replayed ones have a higher tag.
     const LIVE_EVENTS: FairTag = FairTag(0);
 
-    fn user(self) -> FairTag {
+    pub(crate) fn user(self) -> FairTag {
         FairTag(self.0 % FairTag::BEHIND)
     }
 }

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use super::admission::{BLOCKED_MAX, QUICK_STARTS_MAX};
 use super::line::REACH_MAX;
 use super::*;
+use crate::flow::admission::{BLOCKED_MAX, QUICK_STARTS_MAX};
+use crate::flow::{Admission, UserJobs};
 
 /// A line with its table. A row's id is its number in the order of arrival.
 #[derive(Default)]

@@ -21,7 +21,7 @@ use bytes::Bytes;
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_config::Config;
 use judge_relay_protocol::callback_url::AuthenticCallback;
-use judge_relay_protocol::controller::limit::News;
+use judge_relay_protocol::flow::limit::News;
 use judge_relay_protocol::heng::result::{UpdateState, parse_finish, parse_update};
 use judge_relay_protocol::{CallbackKind, JudgeId};
 use judge_relay_store::delivery::attempts;
@@ -171,7 +171,7 @@ impl VerifierState {
     }
 
     fn report(&self, news: News) {
-        self.engine.addresses.callback_news.tell(CallbackNews { news, ended: 0 });
+        self.engine.addresses.callback_news.tell(CallbackNews { news, ended: Vec::new() });
     }
 
     /// Keeps an attempt's newest progress in memory, so that it never delays a finish.

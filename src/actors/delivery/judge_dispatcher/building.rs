@@ -90,8 +90,8 @@ impl DispatcherState {
     }
 
     fn envelope(&self, attempt: &ToSend, stream: &str) -> Envelope {
-        let capacity = self.capacity.borrow();
-        let lane = capacity.lanes.iter().find(|lane| self.key_of(lane) == stream);
+        let refreshed = self.refreshed.borrow();
+        let lane = refreshed.lanes.iter().find(|lane| self.key_of(lane) == stream);
         let origin = Origin {
             // A hidden submission, such as a shadow or a run, shares the cached downloads of its owner.
             tenant: owner_of_submission(&attempt.tenant).to_owned(),

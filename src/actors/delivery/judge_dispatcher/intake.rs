@@ -5,13 +5,13 @@
 use std::sync::Arc;
 
 use judge_relay_protocol::Destination;
+use judge_relay_protocol::flow::{LaneBounds, Quota};
 use judge_relay_store::delivery::lanes::Lane;
 use judge_relay_stream::Entry;
 use judge_relay_supervision::Progress;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use super::free_places::FreePlaces;
 use super::{Batch, DispatcherState};
 
 /// The fewest free permits for which a batch is read while others are in flight. A small batch costs as much as a large
@@ -24,9 +24,9 @@ const BATCH_MAX: usize = 64;
 pub(super) async fn pass(state: &DispatcherState, batches: &mpsc::Sender<Batch>) -> anyhow::Result<Progress> {
     let Some(batch) = state.take().await? else {
         // Nothing wakes the dispatcher when a lane is resumed.
-        let capacity = state.capacity.borrow();
-        let is_paused = capacity.lanes.iter().any(|lane| lane.paused);
-        return Ok(if capacity.has_jobs() || is_paused { Progress::Done } else { Progress::Idle });
+        let refreshed = state.refreshed.borrow();
+        let is_paused = refreshed.lanes.iter().any(|lane| lane.paused);
+        return Ok(if refreshed.has_jobs || is_paused { Progress::Done } else { Progress::Idle });
     };
     batches.send(batch).await.map_err(|_| anyhow::anyhow!("the batch handler has stopped"))?;
     Ok(Progress::More)
@@ -36,14 +36,15 @@ impl DispatcherState {
     /// Reads as many entries as there are permits for; none when there is nothing to do or nothing may be done.
     pub(super) async fn take(&self) -> anyhow::Result<Option<Batch>> {
         self.refresh().await?;
-        let lanes: Vec<Lane> = self.capacity.borrow().lanes.iter().filter(|lane| !lane.paused).cloned().collect();
-        let mut places = self.places(&lanes);
-        places.total = places.total.min(self.free_permits());
+        let lanes: Vec<Lane> = self.refreshed.borrow().lanes.iter().filter(|lane| !lane.paused).cloned().collect();
+        let bounds: Vec<LaneBounds<'_>> = lanes.iter().map(Lane::bounds).collect();
+        let mut quota = self.flow.borrow_mut().to_send(&bounds);
+        quota.total = quota.total.min(self.free_permits());
         let is_blocked = self.faults.borrow().blocking().is_some();
         if is_blocked {
-            places.total = places.total.min(usize::from(self.faults.borrow().is_trial_due()));
+            quota.total = quota.total.min(usize::from(self.faults.borrow().is_trial_due()));
         }
-        let requested = places.total;
+        let requested = quota.total;
         if requested == 0 || self.engine.awaits_decision() || !self.controller.has_route() {
             return Ok(None);
         }
@@ -51,8 +52,7 @@ impl DispatcherState {
             return Ok(None);
         };
         let own = self.reread(&lanes, requested).await?;
-        let entries =
-            self.mark_in_flight(if own.is_empty() { self.read_by_weight(&lanes, places).await? } else { own });
+        let entries = self.mark_in_flight(if own.is_empty() { self.read_by_weight(&lanes, quota).await? } else { own });
         if entries.is_empty() {
             return Ok(None);
         }
@@ -72,13 +72,13 @@ impl DispatcherState {
     }
 
     /// Reads new entries. A lane's unused share goes to the others, until every lane has been read.
-    async fn read_by_weight(&self, lanes: &[Lane], mut places: FreePlaces) -> anyhow::Result<Vec<Entry>> {
+    async fn read_by_weight(&self, lanes: &[Lane], mut quota: Quota) -> anyhow::Result<Vec<Entry>> {
         let weights: Vec<u32> = lanes.iter().map(|lane| lane.weight.unsigned_abs()).collect();
         let mut entries = Vec::new();
         loop {
-            // Plan on copies: only entries that were really read use up a turn and a slot.
+            // Plan on copies: only entries that were really read use up a turn and the quota.
             let mut turns = self.turns.borrow().clone();
-            let mut left = places.clone();
+            let mut left = quota.clone();
             let mut requested = vec![0; lanes.len()];
             while let Some(lane) = turns.give(&weights, |lane| left.has_one_for(lane)) {
                 left.take(lane);
@@ -91,10 +91,10 @@ impl DispatcherState {
             let count = |key: String| read.iter().filter(|entry| entry.key == key).count();
             let mut received: Vec<usize> = lanes.iter().map(|lane| count(self.key_of(lane))).collect();
             for lane in (0..lanes.len()).filter(|lane| received[*lane] < requested[*lane]) {
-                places.close(lane);
+                quota.close(lane);
             }
             while let Some(lane) = self.turns.borrow_mut().give(&weights, |lane| received[lane] > 0) {
-                places.take(lane);
+                quota.take(lane);
                 received[lane] -= 1;
             }
             entries.extend(read);

@@ -8,8 +8,8 @@
 //! Poison: a request that a healthy judge rejects is parked with the answer; an entry that cannot be read is a dead
 //! letter.
 //!
-//! `intake` reads entries, as many as `capacity` and `free_places` allow. `sending` takes each batch through its steps,
-//! with the requests of `building`. `notices` handles the messages of other actors.
+//! `intake` reads entries, as many as [`Flow`] allows, which `refresh` keeps up to date. `sending` takes each batch
+//! through its steps, with the requests of `building`. `notices` handles the messages of other actors.
 //!
 //! An entry has these states, which `pending_list` keeps:
 //!
@@ -36,15 +36,14 @@
 //! * An attempt is committed before its POST, and the outcome of the POST before the entry is acked.
 //! * An entry that its batch has not acked is read again, or taken over by a PelReaper if its lane was paused then. One
 //!   that needs a newer version stays in flight instead, until the PelReaper of such a replica takes it.
-//! * An entry takes a place in `capacity` from when it is read, and frees it if it gets no attempt.
+//! * [`Flow`] counts an entry as a job from when it is read, until it turns out to get no attempt.
 //! * No cell is borrowed across an await. What a cell held before an await may be outdated after it.
 
 mod building;
-mod capacity;
-mod free_places;
 mod intake;
 mod notices;
 mod pending_list;
+mod refresh;
 mod sending;
 
 use std::cell::RefCell;
@@ -57,15 +56,16 @@ use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_controller::Controller;
+use judge_relay_protocol::flow::Flow;
 use judge_relay_protocol::shares::Turns;
 use judge_relay_store::delivery::attempts::AttemptRules;
 use judge_relay_stream::Entry;
 use judge_relay_supervision::{ActorHandle, CheckedPolicy, Escalation, PassLoop, PolicyError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-use self::capacity::Capacity;
 use self::notices::Faults;
 use self::pending_list::PendingList;
+use self::refresh::Refreshed;
 use crate::actors::{Dispatch, Engine, Wake, policy};
 
 /// The actor's name.
@@ -104,9 +104,10 @@ pub struct DispatcherState {
     /// One permit for each POST that may be in progress.
     permits: Arc<Semaphore>,
     pending: RefCell<PendingList>,
-    capacity: RefCell<Capacity>,
+    flow: RefCell<Flow>,
+    refreshed: RefCell<Refreshed>,
     faults: RefCell<Faults>,
-    /// Which lane gets the next slot.
+    /// Which lane sends the next job.
     turns: RefCell<Turns>,
 }
 
@@ -125,7 +126,8 @@ impl DispatcherState {
             controller,
             rules,
             pending: RefCell::new(PendingList::at_start()),
-            capacity: RefCell::default(),
+            flow: RefCell::new(Flow::new(pace.in_flight)),
+            refreshed: RefCell::default(),
             faults: RefCell::default(),
             turns: RefCell::default(),
             engine,
@@ -143,12 +145,15 @@ impl DispatcherState {
     /// Marks entries as in flight, and drops those that already are.
     fn mark_in_flight(&self, entries: Vec<Entry>) -> Vec<Entry> {
         let mut pending = self.pending.borrow_mut();
-        let mut capacity = self.capacity.borrow_mut();
         let fresh: Vec<Entry> = entries.into_iter().filter(|entry| pending.hold(entry)).collect();
         for entry in &fresh {
-            capacity.take(&entry.key);
+            self.flow.borrow_mut().read(&self.lane_of(entry));
         }
         fresh
+    }
+
+    fn lane_of(&self, entry: &Entry) -> String {
+        self.engine.streams.destination(&entry.key).lane().unwrap_or_default().to_owned()
     }
 }
 

@@ -51,18 +51,16 @@ impl DispatcherState {
     /// that missed it or restarted soon knows again.
     pub(super) fn report_status(&self) {
         let faults = self.faults.borrow();
-        let capacity = self.capacity.borrow();
         self.engine.addresses.dispatcher_status.tell(&DispatcherStatus {
             own_fault: faults.own.clone(),
             is_blocked: faults.blocking().is_some(),
-            limit: capacity.limit,
-            judger: capacity.judger.clone(),
-            has_jobs: capacity.has_jobs(),
+            publishing: self.flow.borrow().to_publish(),
+            has_jobs: self.refreshed.borrow().has_jobs,
         });
     }
 
     pub fn note_callbacks(&self, CallbackNews { news, ended }: CallbackNews) {
-        self.capacity.borrow_mut().note_callbacks(news, ended);
+        self.flow.borrow_mut().heard(news, &ended);
     }
 
     pub fn note_fault(&self, notice: ControllerFault) {

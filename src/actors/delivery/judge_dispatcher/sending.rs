@@ -80,7 +80,7 @@ impl DispatcherState {
         for entry in entries {
             match JudgeRequested::read(entry) {
                 Ok(requested) => {
-                    if let Some(clock) = self.capacity.borrow().database_clock {
+                    if let Some(clock) = self.refreshed.borrow().database_clock {
                         METRICS.stream_delay_seconds.observe(clock.since(requested.occurred_ms).as_secs_f64());
                     }
                     requests.push((entry, request(entry, &requested)));
@@ -99,14 +99,14 @@ impl DispatcherState {
         Decoded { requests, too_new }
     }
 
-    /// Updates the capacity: an entry with an attempt keeps its place, and any other entry frees it.
+    /// Tells flow control which entries have got an attempt.
     fn count_begun(&self, entries: &[Entry], requests: &[(&Entry, JudgingRequest)], begun: &[Option<Begun>]) {
         for entry in entries {
             let attempt = requests.iter().zip(begun).find_map(|((source, _), begun)| match begun {
                 Some(Begun::Send(to_send)) if std::ptr::eq(*source, entry) => Some(to_send.judge_id),
                 _ => None,
             });
-            self.capacity.borrow_mut().begun(&entry.key, attempt);
+            self.flow.borrow_mut().sent(&self.lane_of(entry), attempt);
         }
     }
 
@@ -158,7 +158,7 @@ impl DispatcherState {
         let recorded = self.record(&sent).await;
         KillPoint::Recorded.pass();
         for rejected in sent.iter().filter(|sent| !sent.outcome.is_in_flight()) {
-            self.capacity.borrow_mut().rejected(rejected.judge_id);
+            self.flow.borrow_mut().refused(rejected.judge_id);
         }
         let settled: Vec<&Entry> =
             entries.into_iter().zip(recorded).filter_map(|(entry, is_recorded)| is_recorded.then_some(entry)).collect();
@@ -242,7 +242,7 @@ impl DispatcherState {
         let http_status = answer.status();
         METRICS.dispatch_seconds.observe(took.as_secs_f64());
         if answer == Answer::Accepted {
-            self.capacity.borrow_mut().accepted(read_at.elapsed());
+            self.flow.borrow_mut().accepted(read_at.elapsed());
             if let Some(fault) = known_fault.filter(|fault| fault.status.is_some()) {
                 self.clear_fault(&fault).await;
             }

@@ -17,7 +17,7 @@ use actix::Addr;
 use judge_relay_base::kill_point::KillPoint;
 use judge_relay_config::Config;
 use judge_relay_protocol::Destination;
-use judge_relay_protocol::fair_order::{Admission, JudgerLoad};
+use judge_relay_protocol::flow::{Admission, Flow, Publishing};
 use judge_relay_protocol::shares::{Claimant, share};
 use judge_relay_store::StoreResult;
 use judge_relay_store::delivery::outbox::{Claim, Leased, Lines};
@@ -44,10 +44,8 @@ pub struct OutboxPoller {
     /// A pass is changing `lines`. This stays set if the pass fails in its claim or is cancelled. The lines may then
     /// have lost rows, so the next pass begins a new scan.
     is_changing_lines: bool,
-    /// The dispatcher's limit on unstarted jobs.
-    limit: usize,
-    /// See [`DispatcherStatus::judger`].
-    judger: Option<JudgerLoad>,
+    /// As JudgeDispatcher last reported it.
+    publishing: Publishing,
     /// Counts the claims, to rotate the lane that goes first when a batch is too small for all.
     turn: usize,
     last_batch: LastBatch,
@@ -79,8 +77,7 @@ impl Periodic for OutboxPoller {
 
 impl Receives<DispatcherStatus> for OutboxPoller {
     fn receive(&mut self, status: DispatcherStatus) {
-        self.limit = status.limit;
-        self.judger = status.judger;
+        self.publishing = status.publishing;
     }
 }
 
@@ -94,12 +91,11 @@ impl OutboxPoller {
     /// An actor that publishes through `publisher`.
     pub fn new(engine: Arc<Engine>, publisher: Addr<StreamPublisher>) -> OutboxPoller {
         OutboxPoller {
+            publishing: Flow::new(engine.config.pace.in_flight).to_publish(),
             engine,
             publisher,
             lines: Lines::default(),
             is_changing_lines: false,
-            limit: 0,
-            judger: None,
             turn: 0,
             last_batch: LastBatch::Succeeded,
             throttle: Throttle::default(),

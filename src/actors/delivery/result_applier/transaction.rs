@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use judge_relay_base::jitter;
 use judge_relay_base::telemetry::METRICS;
-use judge_relay_protocol::controller::limit::{News, Start};
+use judge_relay_protocol::flow::limit::{News, Start};
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::delivery::dead_letters::DeadEntry;
 use judge_relay_store::delivery::judge_results::{self, Incoming, ResultRules, Via};
@@ -76,7 +76,9 @@ impl ApplyQueue {
         let addresses = &self.engine.addresses;
         let has_starts = !done.starts.is_empty();
         let news = News { bare_verdicts, starts: done.starts, ..News::default() };
-        addresses.callback_news.tell(CallbackNews { news, ended });
+        let effective = incoming.iter().zip(&done.applied).filter(|(_, applied)| applied.has_effect());
+        let finished = effective.map(|(finish, _)| finish.judge_id).collect();
+        addresses.callback_news.tell(CallbackNews { news, ended: finished });
         if has_starts || ended > 0 {
             addresses.dispatcher.wake();
         }

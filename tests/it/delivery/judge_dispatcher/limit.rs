@@ -15,9 +15,9 @@ fn limited() -> Builder {
 }
 
 /// Jobs in flight, and how many of them have not started.
-async fn counts(relay: &TestApp<ByHand>) -> (i64, usize) {
-    let jobs = in_flight::count(&relay.database.pool, false, None).await.unwrap();
-    (jobs.lanes.values().sum(), relay.controller().await.unstarted)
+async fn counts(relay: &TestApp<ByHand>) -> (usize, usize) {
+    let count = in_flight::count(&relay.database.pool).await.unwrap();
+    (count.jobs.len(), relay.controller().await.unstarted)
 }
 
 async fn call_back(relay: &TestApp<ByHand>, id: SubmissionId, kind: CallbackKind) {

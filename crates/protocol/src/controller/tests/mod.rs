@@ -7,11 +7,11 @@ use uuid::Uuid;
 
 use super::answer::{Answer, Latency, Response, SendOutcome};
 use super::failures::{CheckedSubmission, FailedChecker, JudgeFailure};
-use super::limit::{Bounds, Room, Start, Unstarted};
 use super::lost::{Lost, Watch};
 use super::refusal::RefusalCode;
 use super::report::{SystemStatus, read_judger_status};
 use super::*;
+use crate::flow::limit::{Bounds, Room, Start, Unstarted};
 use crate::{SubmissionId, Verdict};
 
 const BOUNDS: Bounds = Bounds { reserve_min: 1, cap: 512 };

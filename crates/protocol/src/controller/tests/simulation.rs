@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use crate::controller::limit::{Bounds, News, Room, Start, Unstarted};
 use crate::controller::report::SystemStatus;
 use crate::controller::{ControllerModel, Time, elapsed};
+use crate::flow::limit::{Bounds, News, Room, Start, Unstarted};
 use crate::random::Random;
 
 const TICK: Duration = Duration::from_millis(10);

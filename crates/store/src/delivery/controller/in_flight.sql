@@ -1,10 +1,9 @@
--- Counts the jobs in flight by lane and lists those that have not started, as JSON for `InFlight`.
---
--- `with_unstarted`: whether to list unstarted jobs
--- `started_until`: leave out unstarted jobs that were answered before this time, or null
+-- Lists the jobs in flight, oldest first, as JSON for `Count`.
 
-with job as materialized (
-    select judge_id, s.lane, s.tenant, s.user_id, started_at as sent_at, answered_at, progress_at
+with job as (
+    select
+        judge_id, s.lane, user_tag(s.tenant, s.user_id) as user, started_at as sent_at, answered_at,
+        progress_at is not null as has_started
     from (
         {jobs}
     ) a
@@ -13,38 +12,5 @@ with job as materialized (
     where deadline_at > clock_timestamp()
 )
 
-select json_build_object(
-    'at', clock_timestamp(),
-    'lanes', (
-        select coalesce(json_object_agg(lane, jobs), json_build_object())
-        from (select lane, count(*) as jobs from job group by 1) l
-    ),
-    'lane_of', (
-        select coalesce(json_object_agg(judge_id, lane), json_build_object())
-        from job
-        where {with_unstarted} and progress_at is null
-    ),
-    'active_users', (
-        select coalesce(json_object_agg(lane, users), json_build_object())
-        from (
-            select lane, array_agg(user_tag(tenant, user_id)) as users
-            from job
-            where {with_unstarted} and progress_at is not null
-            group by 1
-        ) l
-    ),
-    'unstarted', (
-        select coalesce(json_agg(u order by sent_at), '[]')
-        from (
-            select judge_id, sent_at, answered_at
-            from job
-            where {with_unstarted}
-                and progress_at is null
-                and sent_at <= clock_timestamp()
-                -- A POST that hangs, or whose sender died, must not block the others. It counts as answered after a
-                -- second.
-                and least(answered_at, sent_at + interval '1 second')
-                    >= coalesce({started_until}::timestamptz, '-infinity')
-        ) u
-    )
-)::text
+select json_build_object('at', clock_timestamp(), 'jobs', coalesce(json_agg(job order by sent_at), '[]'))::text
+from job

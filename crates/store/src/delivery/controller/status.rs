@@ -113,7 +113,8 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     let roster = super::roster(pool).await?;
     let judger_heard_at = report.as_ref().filter(|report| report.sandboxes.is_some()).map(|report| report.at);
     let starts_in_order = report.as_ref().is_none_or(|report| report.waiting.is_none());
-    let jobs = in_flight::count(pool, true, model.started_until.filter(|_| starts_in_order)).await?;
+    let count = in_flight::count(pool).await?;
+    let unstarted = count.unstarted(model.started_until.filter(|_| starts_in_order));
     let (held, observer_error, postgres_started_at): (i64, Option<String>, DateTime<Utc>) =
         sql_file!("status.sql").get_result(&mut pool.get().await?).await?;
     let missing_languages: Vec<String> =
@@ -126,8 +127,8 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     // No callback is recorded while PostgreSQL is down.
     let silent_since = model.last_heard_at.map(|at| at.max(postgres_started_at));
     let nothing_starts = model.reserve.has_updates()
-        && usize::try_from(jobs.lanes.values().sum::<i64>()) == Ok(jobs.unstarted.len())
-        && jobs.unstarted.iter().any(|job| job.answered_at.is_some_and(is_long_ago))
+        && count.jobs.len() == unstarted.len()
+        && unstarted.iter().any(|job| job.answered_at.is_some_and(is_long_ago))
         && silent_since.is_none_or(is_long_ago);
     Ok(ControllerStatus {
         now,
@@ -146,7 +147,7 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
             None => nothing_starts && !model.requests.is_active(),
         },
         updates_missing: !model.reserve.has_updates(),
-        unstarted: jobs.unstarted.len(),
+        unstarted: unstarted.len(),
         lost_judgers: report.as_ref().and_then(|report| report.lost_judgers),
         queued: report.as_ref().map(|report| report.queued),
         undelivered: report.as_ref().map(|report| report.undelivered),

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_base::kill_point::KillPoint;
-use judge_relay_protocol::controller::limit::Start;
+use judge_relay_protocol::flow::limit::Start;
 use judge_relay_protocol::heng::result::{FinishOutcome, JudgeReport};
 use judge_relay_protocol::retry::Backoff;
 use judge_relay_protocol::submission::{Applied, AttemptState, Budget, Finish, State, finish as decide};

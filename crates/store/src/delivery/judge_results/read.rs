@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Verdict;
-use judge_relay_protocol::controller::limit::Start;
 use judge_relay_protocol::controller::{Time, elapsed};
+use judge_relay_protocol::flow::limit::Start;
 use judge_relay_protocol::heng::request::JudgeRequest;
 use judge_relay_protocol::submission::{AttemptState, Lifecycle};
 use uuid::Uuid;

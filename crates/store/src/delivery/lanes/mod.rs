@@ -5,6 +5,7 @@ use chrono::{DateTime, Utc};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Destination;
+use judge_relay_protocol::flow::LaneBounds;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -34,6 +35,14 @@ impl Lane {
     pub fn destination(&self) -> Destination {
         Destination::of_lane(&self.name)
     }
+
+    pub fn bounds(&self) -> LaneBounds<'_> {
+        lane_bounds(&self.name, self.in_flight_cap, self.reserve)
+    }
+}
+
+fn lane_bounds(name: &str, cap: Option<i32>, reserve: i32) -> LaneBounds<'_> {
+    LaneBounds { name, cap: cap.map(|cap| cap.unsigned_abs() as usize), reserve: reserve.unsigned_abs() as usize }
 }
 
 /// The streams of all lanes, in their configured order.

@@ -5,7 +5,8 @@ use std::time::Duration;
 use diesel_async::RunQueryDsl;
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::Destination;
-use judge_relay_protocol::fair_order::{Admission, Choice, QueueRead, ReadRow};
+use judge_relay_protocol::fair_order::{Choice, QueueRead, ReadRow};
+use judge_relay_protocol::flow::Admission;
 use uuid::Uuid;
 
 use super::{DestinationLine, Leased, LeasedRow, Lines, bigint, milliseconds};

@@ -11,7 +11,8 @@ mod under_way;
 use std::time::Duration;
 
 use diesel_async::RunQueryDsl;
-use judge_relay_protocol::fair_order::{Admission, FairTag};
+use judge_relay_protocol::fair_order::FairTag;
+use judge_relay_protocol::flow::Admission;
 use judge_relay_protocol::{Destination, Fence, Generation};
 use uuid::Uuid;
 

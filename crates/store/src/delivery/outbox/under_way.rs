@@ -1,7 +1,8 @@
 //! What has become of the intents that left a lane last.
 
 use diesel_async::RunQueryDsl;
-use judge_relay_protocol::fair_order::{FairTag, JudgerLoad, UserJobs};
+use judge_relay_protocol::fair_order::FairTag;
+use judge_relay_protocol::flow::{JudgerLoad, UserJobs};
 
 use super::bigint;
 use crate::db::sql::{row, sql_file};

@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::limit::{AT_ONCE, News, Start};
-use super::{Time, elapsed};
+use crate::controller::{Time, elapsed};
 
 /// The peak fades with this time constant.
 const MEMORY: Duration = Duration::from_secs(60);
@@ -38,7 +38,7 @@ impl Places {
     }
 
     /// `started_until`: when the newest job that had called back before these news was sent.
-    pub(super) fn hear(&mut self, news: &News, started_until: Option<Time>, now: Time) {
+    pub(crate) fn hear(&mut self, news: &News, started_until: Option<Time>, now: Time) {
         if news.running as f64 > self.faded_peak(now) {
             (self.peak, self.peak_at) = (news.running, Some(now));
         }

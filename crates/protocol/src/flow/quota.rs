@@ -2,9 +2,9 @@
 
 /// The free places of this replica.
 #[derive(Clone, Debug)]
-pub(super) struct FreePlaces {
+pub struct Quota {
     /// The places of all lanes together.
-    pub(super) total: usize,
+    pub total: usize,
     /// The places that the limit on unstarted jobs leaves.
     pub(super) under_limit: usize,
     /// The part of `under_limit` that no lane's reserve keeps.
@@ -25,15 +25,15 @@ pub(super) struct LanePlaces {
     pub(super) own_queue: usize,
 }
 
-impl FreePlaces {
-    pub(super) fn has_one_for(&self, lane: usize) -> bool {
+impl Quota {
+    pub fn has_one_for(&self, lane: usize) -> bool {
         let lane = self.lanes[lane];
         let fits_caps = lane.under_cap > 0 && lane.kept + self.common_under_cap > 0;
         let fits_limit = self.under_limit > 0 && lane.kept + self.common_under_limit > 0;
         self.total > 0 && fits_caps && (fits_limit || lane.own_queue > 0)
     }
 
-    pub(super) fn take(&mut self, lane: usize) {
+    pub fn take(&mut self, lane: usize) {
         let lane = &mut self.lanes[lane];
         if lane.kept == 0 {
             self.common_under_cap = self.common_under_cap.saturating_sub(1);
@@ -46,7 +46,7 @@ impl FreePlaces {
     }
 
     /// Gives the lane no further place in this pass, because its stream is empty.
-    pub(super) fn close(&mut self, lane: usize) {
+    pub fn close(&mut self, lane: usize) {
         self.lanes[lane].under_cap = 0;
     }
 }

@@ -9,8 +9,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::report::SystemStatus;
-use super::{ControllerModel, Time, elapsed, is_recent};
+use crate::controller::report::SystemStatus;
+use crate::controller::{ControllerModel, Time, elapsed, is_recent};
 
 /// A job that waits no longer than this has started at once. The reserve holds work for this long.
 pub(super) const AT_ONCE: Duration = Duration::from_millis(150);
@@ -84,7 +84,7 @@ impl Reserve {
     }
 
     /// Grows by one for each job that started at once, and never exceeds what the rate of starts needs.
-    pub(super) fn adapt(&mut self, news: &News, send_time: Duration, now: Time) {
+    pub(crate) fn adapt(&mut self, news: &News, send_time: Duration, now: Time) {
         if news.has_update {
             (self.update_at, self.bare_verdicts) = (Some(now), 0);
         } else if !is_recent(self.update_at, PAUSE, now) {
@@ -119,7 +119,7 @@ impl Reserve {
 }
 
 /// The settings that bound the limit.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct Bounds {
     /// The smallest reserve.
     pub reserve_min: usize,

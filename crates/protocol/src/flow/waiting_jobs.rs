@@ -19,7 +19,7 @@ pub struct WaitingJobs {
 }
 
 impl WaitingJobs {
-    pub(super) fn after(before: Option<&WaitingJobs>, jobs: &[HeldJob]) -> WaitingJobs {
+    pub(crate) fn after(before: Option<&WaitingJobs>, jobs: &[HeldJob]) -> WaitingJobs {
         let mut waiting = WaitingJobs::default();
         for job in jobs {
             let was_blocked = before.is_some_and(|before| before.blocked.contains(&job.id));
