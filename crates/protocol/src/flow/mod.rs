@@ -9,6 +9,8 @@ mod count;
 pub mod limit;
 pub mod places;
 mod quota;
+#[cfg(test)]
+mod tests;
 pub mod waiting_jobs;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};

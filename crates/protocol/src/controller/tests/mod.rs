@@ -1,7 +1,5 @@
 //! The rules of the model, one by one.
 
-mod simulation;
-
 use serde_json::json;
 use uuid::Uuid;
 

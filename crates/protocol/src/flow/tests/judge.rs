@@ -1,0 +1,114 @@
+//! A simulated judge.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use uuid::Uuid;
+
+use super::{Case, Kind};
+use crate::controller::Time;
+use crate::controller::report::SystemStatus;
+use crate::fair_order::FairTag;
+use crate::job::Features;
+use crate::judger_status::{HeldJob, JobState, JudgerStatus, SandboxStatus};
+use crate::random::Random;
+
+const BLOCKED_MAX: usize = 16;
+const SLOW_UPDATE: Duration = Duration::from_millis(200);
+
+#[derive(Clone, Copy, Debug)]
+pub struct Job {
+    pub id: Uuid,
+    pub lane: usize,
+    pub user: FairTag,
+    /// The problem, if its test data is missing.
+    pub broken_problem: Option<u32>,
+    pub published_at: Time,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Callback {
+    Update,
+    Finish,
+}
+
+#[derive(Default)]
+pub struct Judge {
+    pub queue: VecDeque<Job>,
+    pub blocked: Vec<Job>,
+    pub busy_slots: usize,
+    callbacks: BTreeMap<(Time, Callback, Uuid), Job>,
+    /// By user, the jobs in a slot.
+    running: BTreeMap<FairTag, usize>,
+}
+
+impl Judge {
+    /// Returns false if it defers the job.
+    pub fn accept(&mut self, job: Job) -> bool {
+        if job.broken_problem.is_none() {
+            self.queue.push_back(job);
+        } else if self.blocked.iter().filter(|held| held.broken_problem == job.broken_problem).count() < BLOCKED_MAX {
+            self.blocked.push(job);
+        } else {
+            return false;
+        }
+        true
+    }
+
+    pub fn next_callback(&mut self, now: Time) -> Option<(Callback, Job)> {
+        let ((_, callback, _), job) = self.callbacks.first_entry().filter(|first| first.key().0 <= now)?.remove_entry();
+        if callback == Callback::Finish {
+            self.busy_slots -= 1;
+            self.running.entry(job.user).and_modify(|jobs| *jobs -= 1);
+        }
+        Some((callback, job))
+    }
+
+    /// Gives a free slot to a job. The judger prefers users who have none.
+    pub fn start_next(&mut self, case: &Case, random: &mut Random, now: Time) -> Option<Job> {
+        if self.busy_slots == case.slots {
+            return None;
+        }
+        let has_no_slot = |job: &Job| self.running.get(&job.user).is_none_or(|jobs| *jobs == 0);
+        let preferred = if case.judge == Kind::Judger { self.queue.iter().position(has_no_slot) } else { None };
+        let job = self.queue.remove(preferred.unwrap_or(0))?;
+        self.busy_slots += 1;
+        *self.running.entry(job.user).or_default() += 1;
+
+        let preparing = case.preparing[random.below(case.preparing.len() as u64) as usize];
+        let prepared_at = now + Duration::from_secs_f64(preparing * (0.9 + 0.2 * random.fraction()));
+        let finish_at = prepared_at + Duration::from_secs_f64(case.judging * (0.5 + random.fraction()));
+        let update_at = if random.happens(case.slow_updates) { prepared_at + SLOW_UPDATE } else { prepared_at };
+        if case.has_updates && update_at < finish_at {
+            self.callbacks.insert((update_at, Callback::Update, job.id), job);
+        }
+        self.callbacks.insert((finish_at, Callback::Finish, job.id), job);
+        Some(job)
+    }
+
+    pub fn report(&self, case: &Case, before: Option<&SystemStatus>, now: Time) -> Option<SystemStatus> {
+        let mut report = before.cloned().unwrap_or_default();
+        match case.judge {
+            Kind::Heng => None,
+            Kind::ObservedHeng => {
+                report.at = now;
+                report.queued = self.queue.len();
+                Some(report)
+            }
+            Kind::Judger => Some(report.with_judger(self.status(case), now, now)),
+        }
+    }
+
+    fn status(&self, case: &Case) -> JudgerStatus {
+        let queued = self.queue.iter().map(|job| HeldJob { id: job.id, state: JobState::Queued });
+        let blocked = self.blocked.iter().map(|job| HeldJob { id: job.id, state: JobState::Blocked });
+        JudgerStatus {
+            features: Features::all(),
+            queued: self.queue.len() + self.blocked.len(),
+            running: self.busy_slots,
+            jobs: queued.chain(blocked).collect(),
+            sandboxes: vec![SandboxStatus { slots: case.slots, load: self.busy_slots, ..SandboxStatus::default() }],
+            ..JudgerStatus::default()
+        }
+    }
+}
