@@ -126,7 +126,7 @@ pub trait Receives<M: Notice> {
 #[rtype(result = "()")]
 pub struct CallbackNews {
     pub news: News,
-    /// The attempts that the transaction ended.
+    /// The jobs whose finish it has stored.
     pub ended: Vec<JudgeId>,
 }
 

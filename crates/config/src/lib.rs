@@ -20,7 +20,7 @@ pub use events::{EventsConfig, events_config};
 use judge_relay_base::telemetry::logging;
 use judge_relay_protocol::callback_url::CallbackKeys;
 use judge_relay_protocol::deadline::DeadlinePolicy;
-use judge_relay_protocol::flow::limit::Bounds;
+use judge_relay_protocol::flow::Bounds;
 use judge_relay_protocol::heng::request::callback_host_problem;
 use judge_relay_protocol::heng::signing::{Credentials, path_of};
 use judge_relay_protocol::retry::Backoff;
@@ -335,7 +335,7 @@ fn read_pace(reader: &mut Reader<'_>) -> Pace {
         dedup_ttl: reader.duration("JUDGE_RELAY_DEDUP_TTL_MS", 10_000, 86_400_000),
         poll: reader.duration("JUDGE_RELAY_POLL_MS", 10, 60_000),
         in_flight: Bounds {
-            reserve_min: reader.number("JUDGE_RELAY_RESERVE_MIN", 1, 100_000),
+            limit_min: reader.number("JUDGE_RELAY_RESERVE_MIN", 1, 100_000),
             cap: reader.number("JUDGE_RELAY_IN_FLIGHT_CAP", 1, 100_000),
         },
         lost_after: reader.duration("JUDGE_RELAY_LOST_AFTER_MS", 500, 86_400_000).min(floor),

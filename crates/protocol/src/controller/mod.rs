@@ -24,8 +24,8 @@ use utoipa::ToSchema;
 use self::answer::RequestFault;
 use self::failures::Failures;
 use super::retry::Backoff;
-use crate::flow::limit::{News, Reserve};
-use crate::flow::places::Places;
+use crate::flow::limit::{Limit, News};
+use crate::flow::slots::SlotEstimate;
 use crate::named_enum;
 
 /// A time of the database's clock.
@@ -136,9 +136,11 @@ pub struct ControllerModel {
     /// Recent system errors.
     pub failures: Failures,
     /// How many unstarted jobs the judge gets.
-    pub reserve: Reserve,
+    #[serde(rename = "reserve")]
+    pub limit: Limit,
     /// How many jobs the workers take at once.
-    pub places: Places,
+    #[serde(rename = "places")]
+    pub slots: SlotEstimate,
     /// The check request gets this status although jobs are accepted, so it is no fault. A proxy may replace error answers.
     pub harmless_status: Option<u16>,
     /// The last check request that passed was answered by `judge-relay judger`, not by heng-controller.
@@ -211,13 +213,13 @@ impl ControllerModel {
         }
     }
 
-    /// Records the callbacks that a replica has received. `send_time` is how long that replica needs to send a job.
-    pub fn hear(&mut self, news: &News, send_time: Duration, now: Time) {
+    /// Records the callbacks that a replica has received.
+    pub fn hear(&mut self, news: &News, now: Time) {
         self.last_heard_at = Some(now);
-        self.places.hear(news, self.started_until, now);
+        self.slots.hear(news, self.started_until, now);
         self.started_until = self.started_until.max(news.starts.iter().map(|start| start.sent_at).max());
         self.callbacks.end(now);
         self.failures.forget_old(now);
-        self.reserve.adapt(news, send_time, now);
+        self.limit.adapt(news, now);
     }
 }

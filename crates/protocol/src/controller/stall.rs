@@ -59,7 +59,7 @@ impl Activity {
         // The judger limits the time of each step, and repeats the updates of a long one. Of heng-controller's jobs,
         // only the deadlines are known.
         let is_in_step = match judger {
-            Some(_) => is_busy && !model.reserve.has_updates(),
+            Some(_) => is_busy && !model.limit.has_updates(),
             None => is_busy || self.running_until > Some(now),
         };
         // The judger also repeats the updates of jobs that have lost their slot.

@@ -77,7 +77,7 @@ pub struct Choice {
 impl Choice {
     pub fn new(admission: Admission) -> Choice {
         Choice {
-            reach: admission.room.min(REACH_MAX),
+            reach: admission.rows.min(REACH_MAX),
             admission,
             chosen: Vec::new(),
             next: Place { rank: Rank::Retry, ticket: 0 },
@@ -90,9 +90,9 @@ impl Choice {
         std::mem::take(&mut self.chosen)
     }
 
-    /// Makes room for other rows in place of chosen ones that could not be leased.
+    /// Admits other rows instead of chosen ones that could not be leased.
     pub fn replace(&mut self, rows: usize) {
-        self.admission.room += rows;
+        self.admission.rows += rows;
     }
 }
 
@@ -133,7 +133,7 @@ impl Line {
 
     /// Gives turns until it needs more rows, and returns the reads for those. No reads: the choice is complete.
     pub fn choose(&mut self, choice: &mut Choice) -> Vec<QueueRead> {
-        while choice.admission.room > 0
+        while choice.admission.rows > 0
             && let Some((&place, &tag)) = self.order.range(choice.next..).next()
         {
             if self.needs_read(tag, choice) {

@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::line::REACH_MAX;
 use super::*;
-use crate::flow::admission::{BLOCKED_MAX, QUICK_STARTS_MAX};
+use crate::flow::admission::QUICK_STARTS_MAX;
 use crate::flow::{Admission, UserJobs};
 
 /// A line with its table. A row's id is its number in the order of arrival.
@@ -53,8 +53,8 @@ impl Outbox {
     }
 }
 
-fn jobs(user: i64, under_way: usize) -> UserJobs {
-    UserJobs { user: FairTag(user), under_way, quick_starts: 0, blocked: 0, has_started_job: false }
+fn jobs(user: i64, waiting: usize) -> UserJobs {
+    UserJobs { user: FairTag(user), waiting, quick_starts: 0, blocked: 0, has_running_job: false }
 }
 
 #[test]
@@ -103,7 +103,7 @@ fn delayed_rows_hide_nothing() {
 }
 
 #[test]
-fn newcomers_pass_users_with_a_job_under_way() {
+fn newcomers_pass_users_with_a_waiting_job() {
     let mut outbox = Outbox::default();
     for user in 1..=3 {
         outbox.add(user, 10, Rank::Ordinary);
@@ -113,10 +113,10 @@ fn newcomers_pass_users_with_a_job_under_way() {
 }
 
 #[test]
-fn further_jobs_take_no_place() {
-    let users = [jobs(1, 5), UserJobs { has_started_job: true, ..jobs(2, 1) }, jobs(3, 1)];
+fn only_first_jobs_count() {
+    let users = [jobs(1, 5), UserJobs { has_running_job: true, ..jobs(2, 1) }, jobs(3, 1)];
     let admission = Admission::to_judger(2, 0, &users);
-    assert_eq!(admission.room, 1);
+    assert_eq!(admission.rows, 1);
     assert!(!admission.allows(FairTag(FairTag::BEHIND + 2)));
 }
 
@@ -133,10 +133,11 @@ fn quick_starts_and_idle_slots_admit_more() {
 }
 
 #[test]
-fn many_blocked_jobs_hold_only_their_user() {
-    let users = [UserJobs { blocked: BLOCKED_MAX, ..jobs(1, 0) }, UserJobs { blocked: BLOCKED_MAX + 1, ..jobs(2, 0) }];
+fn blocked_jobs_hold_only_their_user() {
+    let users = [UserJobs { blocked: 4, ..jobs(1, 0) }, UserJobs { blocked: 5, ..jobs(2, 0) }];
     let admission = Admission::to_judger(2, 4, &users);
     assert_eq!([1, 2, 3].map(|user| admission.allows(FairTag(user))), [true, false, true]);
+    assert_eq!(admission.rows, 6);
 }
 
 #[test]

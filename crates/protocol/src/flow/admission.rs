@@ -1,139 +1,148 @@
-//! How many rows may leave a line now, in all and for each user.
+//! How many jobs a lane may publish, in all and for each user.
 //!
-//! Nobody can overtake in a stream, and `judge-relay judger` can choose only among the jobs that it has. So few jobs
-//! may be *under way*: published, but not yet started.
+//! Nobody can overtake in a stream, and `judge-relay judger` can choose only among the jobs that it has. So the backlog
+//! stays in PostgreSQL, and few jobs are *waiting*: published, but not yet started.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use uuid::Uuid;
+
+use super::CountedJob;
+use super::jobs::State;
 use crate::fair_order::FairTag;
-use crate::flow::waiting_jobs::WaitingJobs;
 
-/// The most further jobs under way that a user can earn by quick starts. They wait in the judger if that user's jobs
-/// turn slow, so they must be a small part of the in-flight cap.
+/// A lane's stream holds at most this many times the limit.
+const STREAM_FACTOR: usize = 4;
+/// In a lane, this many times the limit may be first jobs. The limit covers the time that a job needs from the stream
+/// to the judger, and a job from the outbox needs about twice as long.
+const FIRST_JOBS_FACTOR: usize = 2;
+/// This many times the limit may have left a stream since the last count.
+const UNCOUNTED_FACTOR: usize = 8;
+/// The most further waiting jobs that a user can earn by quick starts. They stay in the judger if that user's jobs turn
+/// slow, so they must be a small part of the cap.
 pub(crate) const QUICK_STARTS_MAX: usize = 32;
-/// A user with more jobs than this that wait for their language gets no turn. Many such jobs would stop the whole lane.
-pub(crate) const BLOCKED_MAX: usize = 8;
-
-/// A window holds at most this many entries for each job of the in-flight limit. It is small because the order of a
-/// stream is fixed: a new user's submission cannot overtake the entries in it.
-const WINDOW_PER_JOB: usize = 4;
-/// The smallest window that a lane's weight can give it, so that a lane of little weight does not need a round trip per
-/// entry.
-const WINDOW_MIN: usize = 16;
-/// The places of [`Admission::to_judger`] for each job of the in-flight limit. The limit covers the time that a job
-/// needs from the stream to the judger, and a job from the outbox needs about twice as long.
-const PLACES_PER_JOB: usize = 2;
-/// For each place, this many intents may have left the stream since the dispatcher's last count.
-const UNCOUNTED_PER_PLACE: usize = 4;
 
 /// What OutboxPoller needs to know of the flow.
 #[derive(Clone, Debug)]
 pub struct Publishing {
     pub(super) cap: usize,
     pub(super) limit: usize,
-    /// `None` unless the judge lists its jobs and chooses among them.
-    pub judger: Option<JudgerLoad>,
+    /// `None` unless the judge chooses among its jobs.
+    pub judger: Option<Arc<JudgerLoad>>,
 }
 
-impl Publishing {
-    /// How many entries a stream gets that has `entries`. Its lane has `weight` of all `weights`.
-    pub fn refill(&self, entries: usize, weight: usize, weights: usize) -> usize {
-        let twice_its_share = (2 * self.cap * weight).div_ceil(weights);
-        let window = twice_its_share.max(WINDOW_MIN).min(WINDOW_PER_JOB * self.limit);
-        let free = window.saturating_sub(entries);
-        // A window is refilled only when it is half empty, which keeps claims large.
-        if 2 * free < window { 0 } else { free }
-    }
-
-    /// How many of a lane's last intents may still be under way, if its stream has `entries`.
-    pub fn recent_intents(&self, entries: usize) -> usize {
-        let idle_slots = self.judger.as_ref().map_or(0, |load| load.idle_slots);
-        entries + UNCOUNTED_PER_PLACE * PLACES_PER_JOB * self.limit + idle_slots
-    }
-
-    /// A judge that starts its jobs in order needs no rule here: the dispatcher keeps its queue short.
-    pub fn admission(&self, users: &[UserJobs]) -> Admission {
-        match &self.judger {
-            Some(load) => Admission::to_judger(PLACES_PER_JOB * self.limit, load.idle_slots, users),
-            None => Admission::of_any(usize::MAX),
-        }
-    }
-}
-
-/// The judger's jobs at the dispatcher's last count.
-#[derive(Clone, Debug, Default)]
+/// The judger's jobs at the last count.
+#[derive(Debug, Default)]
 pub struct JudgerLoad {
-    pub waiting: WaitingJobs,
-    /// By lane, the users who have a started job.
+    pub queued: Vec<Uuid>,
+    pub blocked: Vec<Uuid>,
+    /// By lane, the users who have a running job.
     pub active_users: BTreeMap<String, BTreeSet<FairTag>>,
-    pub idle_slots: usize,
+    idle_slots: usize,
+}
+
+impl JudgerLoad {
+    pub(super) fn new(jobs: &[(&CountedJob, State)], idle_slots: usize) -> JudgerLoad {
+        let mut load = JudgerLoad { idle_slots, ..JudgerLoad::default() };
+        for (job, state) in jobs {
+            match state {
+                State::Queued => load.queued.push(job.judge_id),
+                State::Blocked => load.blocked.push(job.judge_id),
+                State::Running => drop(load.active_users.entry(job.lane.clone()).or_default().insert(job.user)),
+                State::Read | State::Ended => {}
+            }
+        }
+        load
+    }
 }
 
 /// What has become of one user's latest turns in a lane.
 #[derive(Clone, Copy, Debug)]
 pub struct UserJobs {
     pub user: FairTag,
-    /// Blocked jobs are not included.
-    pub under_way: usize,
+    /// Without the blocked ones.
+    pub waiting: usize,
+    /// Jobs that wait for a busy sandbox, because the idle slots lack their language.
+    pub blocked: usize,
     /// Jobs that were published within the last second, and have started or ended.
     pub quick_starts: usize,
-    /// Jobs that wait in the judger for their language.
-    pub blocked: usize,
-    pub has_started_job: bool,
+    pub has_running_job: bool,
 }
 
+impl Publishing {
+    /// How many entries fit into a stream that has `entries`. None until it is half empty, which keeps claims large.
+    pub fn refill(&self, entries: usize) -> usize {
+        let length = (STREAM_FACTOR * self.limit).min(self.cap);
+        if 2 * entries > length { 0 } else { length - entries }
+    }
+
+    /// How many of a lane's last published jobs may wait although the count lacks them.
+    pub fn uncounted(&self, entries: usize) -> usize {
+        entries + UNCOUNTED_FACTOR * self.limit + self.judger.as_ref().map_or(0, |load| load.idle_slots)
+    }
+
+    /// What a lane may publish. Only a judge that chooses needs `users`: otherwise the dispatcher keeps its queue short.
+    pub fn admission(&self, entries: usize, users: &[UserJobs]) -> Admission {
+        match &self.judger {
+            Some(load) => Admission::to_judger(FIRST_JOBS_FACTOR * self.limit, load.idle_slots, users),
+            None => Admission::of_any(usize::MAX),
+        }
+        .at_most(self.refill(entries))
+    }
+}
+
+/// The outbox rows that may leave a line now.
 #[derive(Clone, Debug)]
 pub struct Admission {
-    /// The rows of all users together.
-    pub room: usize,
-    /// The rows of each user.
-    allowances: BTreeMap<FairTag, usize>,
-    /// The rows of a user who is not in `allowances`.
-    usual_allowance: usize,
+    /// Of all users together.
+    pub rows: usize,
+    rows_by_user: BTreeMap<FairTag, usize>,
+    /// For a user who is not in `rows_by_user`.
+    rows_of_newcomer: usize,
 }
 
 impl Admission {
     /// This many rows, of any users.
-    pub fn of_any(room: usize) -> Admission {
-        Admission { room, allowances: BTreeMap::new(), usual_allowance: usize::MAX }
+    pub fn of_any(rows: usize) -> Admission {
+        Admission { rows, rows_by_user: BTreeMap::new(), rows_of_newcomer: usize::MAX }
     }
 
-    /// Each user may have one job under way, and more while jobs start quickly or slots are idle.
+    /// Each user may have one waiting job, and more while jobs start quickly or slots are idle.
     ///
-    /// `places` users may have their only job under way. A user's further jobs take no place: the judger lets others
-    /// pass them, so they can wait there for long.
-    pub(crate) fn to_judger(places: usize, idle_slots: usize, users: &[UserJobs]) -> Admission {
-        let spare_slots = idle_slots.saturating_sub(users.iter().map(|jobs| jobs.under_way).sum());
-        let taken_places = users.iter().filter(|jobs| jobs.under_way == 1 && !jobs.has_started_job).count();
-        let usual_allowance = 1 + spare_slots;
-        let allowance = |jobs: &UserJobs| {
-            let allowed = usual_allowance + jobs.quick_starts.min(QUICK_STARTS_MAX);
-            if jobs.blocked > BLOCKED_MAX { 0 } else { allowed.saturating_sub(jobs.under_way) }
+    /// A *first job* is the only job of its user. Only those count towards `first_jobs_max`: the judger lets other users
+    /// pass the further ones, so they can wait there for long.
+    pub(crate) fn to_judger(first_jobs_max: usize, idle_slots: usize, users: &[UserJobs]) -> Admission {
+        let spare_slots = idle_slots.saturating_sub(users.iter().map(|jobs| jobs.waiting).sum());
+        let first_jobs = users.iter().filter(|jobs| jobs.waiting == 1 && !jobs.has_running_job).count();
+        let rows_of_newcomer = 1 + spare_slots;
+        let rows_of = |jobs: &UserJobs| {
+            (rows_of_newcomer + jobs.quick_starts.min(QUICK_STARTS_MAX)).saturating_sub(jobs.waiting + jobs.blocked)
         };
         Admission {
-            room: places.saturating_sub(taken_places) + spare_slots,
-            allowances: users.iter().map(|jobs| (jobs.user, allowance(jobs))).collect(),
-            usual_allowance,
+            rows: first_jobs_max.saturating_sub(first_jobs) + spare_slots,
+            rows_by_user: users.iter().map(|jobs| (jobs.user, rows_of(jobs))).collect(),
+            rows_of_newcomer,
         }
     }
 
-    /// The same, with room for at most this many rows.
+    /// The same, with at most this many rows in all.
     pub fn at_most(&self, rows: usize) -> Admission {
-        Admission { room: self.room.min(rows), ..self.clone() }
+        Admission { rows: self.rows.min(rows), ..self.clone() }
     }
 
     /// Counts a row that leaves this queue.
     pub fn admit(&mut self, tag: FairTag) {
-        let allowance = self.allowances.entry(tag.user()).or_insert(self.usual_allowance);
-        *allowance = allowance.saturating_sub(1);
-        self.room = self.room.saturating_sub(1);
+        let of_user = self.rows_by_user.entry(tag.user()).or_insert(self.rows_of_newcomer);
+        *of_user = of_user.saturating_sub(1);
+        self.rows = self.rows.saturating_sub(1);
     }
 
     pub(crate) fn allows(&self, tag: FairTag) -> bool {
-        self.allowances.get(&tag.user()) != Some(&0)
+        self.rows_by_user.get(&tag.user()) != Some(&0)
     }
 
     pub(crate) fn held_users(&self) -> impl Iterator<Item = FairTag> {
-        self.allowances.keys().copied().filter(|user| !self.allows(*user))
+        self.rows_by_user.keys().copied().filter(|user| !self.allows(*user))
     }
 }

@@ -1,88 +1,47 @@
-//! How many jobs the dispatcher may send: PostgreSQL's last count, adjusted for this process's later POSTs and
-//! callbacks.
+//! Flow control: how many jobs each lane may publish and send.
 //!
-//! Two bounds apply. The *cap* is configured, and bounds all jobs at the judge. The *limit* adapts to the judge's
-//! speed, and bounds the jobs that have not started. The *model* is what all replicas know about the judge.
+//! * A *slot* runs one job at the judge.
+//! * A *cap* is the most jobs at the judge, started or not. There is one for all lanes, and a lane may have its own.
+//! * A lane's *reserve* is a number of jobs that the other lanes leave to it under the cap.
+//! * The *limit* is how many jobs may wait at the judge while all slots are busy. It follows the judge's speed.
+//!
+//! JudgeDispatcher owns a [`Flow`], and tells it what happens to each job. It sends the [`Quota`] that results, and
+//! passes [`Publishing`] to OutboxPoller. `docs/internals/fair-order.md` has worked examples.
 
 pub(crate) mod admission;
 mod count;
+mod jobs;
 pub mod limit;
-pub mod places;
 mod quota;
+pub mod slots;
 #[cfg(test)]
 mod tests;
 pub mod waiting_jobs;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
 use std::time::Duration;
-
-use uuid::Uuid;
 
 pub use self::admission::{Admission, JudgerLoad, Publishing, UserJobs};
 pub use self::count::{Count, CountedJob};
-use self::limit::{Bounds, News, Room, Start, Unstarted};
-use self::quota::LanePlaces;
+use self::jobs::{Jobs, State};
+use self::limit::News;
+use self::quota::LaneQuota;
 pub use self::quota::Quota;
-use self::waiting_jobs::WaitingJobs;
 use crate::JudgeId;
-use crate::controller::ControllerModel;
 use crate::controller::report::SystemStatus;
+use crate::controller::{ControllerModel, Time};
 
-/// The most job starts that are kept while PostgreSQL is unavailable. The next count includes the dropped ones.
-const STARTS_MAX: usize = 20_000;
-/// A lane stops once jobs that wait for their language take this part of the global cap, so that other lanes go on.
-const BLOCKED_PART: usize = 4;
-/// A lane's jobs that are queued in the judger may exceed the limit by this part of the global cap. OutboxPoller
-/// normally admits far fewer, and those must not wait in the stream, where the judger cannot choose among them.
-const QUEUED_PART: usize = 4;
+/// The jobs that count under a cap.
+const AT_JUDGE: &[State] = &[State::Read, State::Queued, State::Blocked, State::Running];
+/// Beyond the limit, one lane's waiting jobs may take one in so many of the cap. Admission normally keeps them far
+/// below that, unless many users' quick jobs turn slow.
+const LANE_PART: usize = 4;
 
-/// The dispatcher's view of lanes and jobs.
-#[derive(Debug, Default)]
-pub struct Flow {
-    bounds: Bounds,
-    /// The limit on unstarted jobs, as last read.
-    limit: usize,
-    replicas: usize,
-    /// `ended` and `taken` when the last count began.
-    before_count: (i64, HashMap<String, Taken>),
-    /// Jobs in flight by lane, as counted.
-    counted: HashMap<String, i64>,
-    /// By stream: entries that were read here and are not in that count.
-    taken: HashMap<String, Taken>,
-    /// Attempts that ended here since that count.
-    ended: i64,
-    /// The free places under the limit on unstarted jobs; none while only the cap applies.
-    room: Option<Room>,
-    /// `None` unless the judge lists its jobs and chooses among them.
-    judger: Option<JudgerLoad>,
-    /// The stream of each job that had not started at the count, or was sent since.
-    streams: HashMap<Uuid, String>,
-    /// Jobs that were sent or rejected since `room` was last brought up to date. They wait here, because a count that
-    /// is under way may or may not include them.
-    changes: Vec<JobChange>,
-    /// Jobs that started since `room` was last brought up to date.
-    starts: Vec<Start>,
-    /// Callbacks that are not yet in the model; `None` if there were none.
-    news: Option<News>,
-    /// The shortest time from reading an entry to the judge's answer, since the model was last written.
-    shortest_send_time: Option<Duration>,
-    /// The send time that was last written to the model.
-    written_send_time: Duration,
-}
-
-/// What happened to a job of this replica.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum JobChange {
-    Sent(JudgeId),
-    Rejected(JudgeId),
-}
-
-/// The entries of one stream that this replica has read, without and with an attempt. They count from when they are
-/// read: the next pass may come before their attempts begin.
-#[derive(Clone, Copy, Debug, Default)]
-struct Taken {
-    unbegun: i64,
-    begun: i64,
+/// The settings of flow control.
+#[derive(Clone, Copy, Debug)]
+pub struct Bounds {
+    pub limit_min: usize,
+    pub cap: usize,
 }
 
 /// What an operator has set for a lane.
@@ -93,186 +52,183 @@ pub struct LaneBounds<'a> {
     pub reserve: usize,
 }
 
+/// What all replicas share, as it was read for a count.
+#[derive(Clone, Copy, Debug)]
+pub struct Shared<'a> {
+    pub model: &'a ControllerModel,
+    /// The judge's last status, however old.
+    pub report: Option<&'a SystemStatus>,
+    /// Those that are not paused.
+    pub lanes: &'a [LaneBounds<'a>],
+    pub replicas: usize,
+}
+
+/// One replica's view of all jobs: PostgreSQL's last count, and the events that it has seen since.
+#[derive(Debug)]
+pub struct Flow {
+    bounds: Bounds,
+    jobs: Jobs,
+    counted_at: Time,
+    running_at_count: usize,
+    cap: usize,
+    limit: usize,
+    /// As the judger reports them, or estimated.
+    slots: usize,
+    /// `None` unless the judge chooses among its jobs. Then the limit applies to each lane, otherwise to all together.
+    judger: Option<Arc<JudgerLoad>>,
+    /// The other replicas' share of what was free at the count. They are assumed to send as many jobs.
+    sent_elsewhere: usize,
+    /// How many of the jobs that they have sent since the count have called back here, and so are in `jobs` now.
+    seen_here: usize,
+    /// Nothing starts, so one job may exceed the limit.
+    may_probe: bool,
+    /// Callbacks that are not yet in the shared model.
+    news: Option<News>,
+    /// The shortest time from reading an entry to the judge's response, since the news were last taken.
+    new_send_time: Option<Duration>,
+    send_time: Duration,
+}
+
+/// The events.
 impl Flow {
     pub fn new(bounds: Bounds) -> Flow {
-        Flow { bounds, ..Flow::default() }
-    }
-
-    /// Counts an entry that was read from this stream.
-    pub fn read(&mut self, stream: &str) {
-        self.taken.entry(stream.to_owned()).or_default().unbegun += 1;
-    }
-
-    /// Notes the attempt of an entry that was read, or that the entry gets none.
-    pub fn sent(&mut self, stream: &str, attempt: Option<JudgeId>) {
-        if let Some(taken) = self.taken.get_mut(stream) {
-            taken.unbegun -= 1;
-            taken.begun += i64::from(attempt.is_some());
+        Flow {
+            bounds,
+            jobs: Jobs::default(),
+            counted_at: Time::default(),
+            running_at_count: 0,
+            cap: bounds.cap,
+            limit: bounds.limit_min,
+            slots: 0,
+            judger: None,
+            sent_elsewhere: 0,
+            seen_here: 0,
+            may_probe: false,
+            news: None,
+            new_send_time: None,
+            send_time: Duration::ZERO,
         }
-        self.streams.extend(attempt.map(|judge_id| (judge_id.0, stream.to_owned())));
-        self.changes.extend(attempt.map(JobChange::Sent));
     }
 
-    /// Notes that a job reached the judge this long after its entry was read.
+    /// An entry was read from the lane's stream. It counts as a job from now on.
+    pub fn read(&mut self, lane: &str) {
+        self.may_probe = false;
+        self.jobs.read(lane);
+    }
+
+    /// An entry that was read is sent as this attempt, or needs none.
+    pub fn sent(&mut self, lane: &str, attempt: Option<JudgeId>) {
+        self.jobs.sent(lane, attempt.map(|judge_id| judge_id.0));
+    }
+
+    /// The judge has accepted a job this long after its entry was read.
     pub fn accepted(&mut self, took: Duration) {
-        self.shortest_send_time = Some(self.shortest_send_time.map_or(took, |shortest| shortest.min(took)));
+        self.new_send_time = Some(self.new_send_time.map_or(took, |shortest| shortest.min(took)));
     }
 
-    /// Returns the news and the send time for the model, and starts a new measurement. Without a new one, the last time stays.
-    pub fn take_news(&mut self) -> Option<(News, Duration)> {
-        let mut news = self.news.take()?;
-        news.running = self.room.as_ref().map_or(0, |room| room.running);
-        if let Some(shortest) = self.shortest_send_time.take() {
-            self.written_send_time = shortest;
-        }
-        Some((news, self.written_send_time))
-    }
-
-    /// Frees the place of a job that the judge did not take.
     pub fn refused(&mut self, judge_id: JudgeId) {
-        self.changes.push(JobChange::Rejected(judge_id));
-        self.ended += 1;
+        self.jobs.advance(judge_id.0, State::Ended);
     }
 
-    /// Notes what callbacks have reported, and how many attempts they have ended.
+    /// Callbacks to this replica have shown that jobs have started or ended.
     pub fn heard(&mut self, news: News, ended: &[JudgeId]) {
-        let ended = ended.len();
-        self.ended += i64::try_from(ended).unwrap_or_default();
-        if let Some(room) = &mut self.room {
-            room.finished(ended);
-        }
-        let all = self.news.get_or_insert_default();
-        all.has_update |= news.has_update;
-        all.bare_verdicts = all.bare_verdicts.saturating_add(news.bare_verdicts);
-        if self.starts.len() < STARTS_MAX {
-            self.starts.extend(&news.starts);
-            all.starts.extend(news.starts);
-        }
-    }
-
-    /// The free places of one lane. `cap` is the global cap.
-    fn places_of(&self, lane: &LaneBounds<'_>, cap: usize) -> LanePlaces {
-        let stream = lane.name;
-        let taken = self.taken.get(stream).copied().unwrap_or_default();
-        let jobs = self.counted.get(lane.name).copied().unwrap_or(0) + taken.unbegun + taken.begun;
-        let mut places = LanePlaces {
-            under_cap: lane.cap.map_or(cap, |own| own.saturating_sub(positive(jobs))),
-            kept: lane.reserve.saturating_sub(positive(jobs)),
-            own_queue: 0,
-        };
-        if let (Some(room), Some(JudgerLoad { waiting, .. })) = (&self.room, &self.judger) {
-            let own_jobs = || self.streams.iter().filter(|(_, key)| *key == stream).map(|(judge_id, _)| *judge_id);
-            let queued = own_jobs().filter(|judge_id| room.is_queued(*judge_id)).count() + positive(taken.unbegun);
-            let limit = self.limit + cap / QUEUED_PART;
-            places.own_queue = limit.saturating_sub(queued).div_ceil(self.replicas.max(1));
-            if own_jobs().filter(|judge_id| waiting.blocked.contains(judge_id)).count() > cap / BLOCKED_PART {
-                places.under_cap = 0;
+        for start in &news.starts {
+            self.may_probe = false;
+            if self.jobs.has(start.judge_id) {
+                self.jobs.advance(start.judge_id, State::Running);
+            } else if start.sent_at > self.counted_at {
+                self.seen_here += 1;
+                self.jobs.advance(start.judge_id, State::Running);
             }
         }
-        places
+        for judge_id in ended {
+            self.jobs.advance(judge_id.0, State::Ended);
+        }
+        self.news.get_or_insert_default().add(news);
     }
 
-    /// Were jobs of any replica in flight at the last count?
-    pub fn has_jobs(&self) -> bool {
-        self.counted.values().any(|count| *count > 0)
+    /// What the shared model has yet to learn from this replica.
+    pub fn take_news(&mut self) -> Option<News> {
+        let news = self.news.take()?;
+        self.send_time = self.new_send_time.take().unwrap_or(self.send_time);
+        Some(News { running: self.running_at_count, send_time: self.send_time, ..news })
     }
-}
 
-fn positive(count: i64) -> usize {
-    usize::try_from(count).unwrap_or(0)
-}
-
-impl Flow {
-    /// The result of a count includes all earlier changes. Changes during the count stay counted here.
+    /// PostgreSQL is asked for a count. Its result will include all earlier events, and perhaps some later ones.
     pub fn begin_count(&mut self) {
-        self.catch_up();
-        self.before_count = (self.ended, self.taken.clone());
+        self.jobs.begin_count();
     }
 
-    pub fn counted(&mut self, count: &Count, model: &ControllerModel, report: Option<&SystemStatus>, replicas: usize) {
-        self.limit = model.limit(self.bounds, count.at);
-        self.replicas = replicas;
-        let is_limited = self.limit < self.bounds.cap;
-        let current = report.filter(|report| report.is_fresh(count.at) && !model.callbacks.is_active());
-        let waiting = current.and_then(|report| report.waiting.clone());
-        // Only where jobs start in order does a start show that all earlier ones have left the queue.
-        let unstarted = count.unstarted(model.started_until.filter(|_| waiting.is_none()));
-        let unstarted = unstarted
-            .into_iter()
-            .map(|job| Unstarted { judge_id: job.judge_id, sent_at: job.sent_at, answered_at: job.answered_at })
-            .collect();
-        let (ended, taken) = std::mem::take(&mut self.before_count);
-        self.ended -= ended;
-        for (stream, taken) in taken {
-            self.taken.entry(stream).or_default().begun -= taken.begun;
-        }
-        self.room =
-            is_limited.then(|| Room::new(model, self.limit, unstarted, count.jobs.len(), report, replicas, count.at));
-        self.streams.retain(|judge_id, _| self.changes.contains(&JobChange::Sent(JudgeId(*judge_id))));
-        self.counted.clear();
-        let mut active_users = BTreeMap::<String, BTreeSet<_>>::new();
-        for job in &count.jobs {
-            *self.counted.entry(job.lane.clone()).or_default() += 1;
-            if job.has_started {
-                active_users.entry(job.lane.clone()).or_default().insert(job.user);
-            } else {
-                self.streams.insert(job.judge_id, job.lane.clone());
-            }
-        }
-        let slots = current.and_then(|report| report.slots()).unwrap_or(0);
-        self.judger = self.room.as_ref().zip(waiting).map(|(room, waiting)| JudgerLoad {
-            waiting: WaitingJobs { queued: room.queued().collect(), ..waiting },
-            active_users,
-            idle_slots: slots.saturating_sub(room.running),
-        });
-    }
+    pub fn counted(&mut self, count: &Count, shared: Shared<'_>) {
+        let Shared { model, lanes, replicas, .. } = shared;
+        let report = shared.report.filter(|report| report.is_fresh(count.at) && !model.callbacks.is_active());
+        let jobs = count.with_states(model, report);
+        self.jobs.counted(&jobs);
+        self.counted_at = count.at;
+        self.running_at_count = self.jobs.in_all(&[State::Running]);
 
-    /// Applies this replica's POSTs and the observed starts to `room`.
-    fn catch_up(&mut self) {
-        let changes = std::mem::take(&mut self.changes);
-        let starts = std::mem::take(&mut self.starts);
-        let Some(room) = &mut self.room else { return };
-        for change in changes {
-            match change {
-                JobChange::Sent(judge_id) => room.sent(judge_id.0),
-                JobChange::Rejected(judge_id) => {
-                    room.release(judge_id.0);
-                }
-            }
-        }
-        starts.iter().for_each(|start| room.started(start));
-    }
+        // Without updates nobody knows which jobs wait, so only the cap applies.
+        let is_blind = !model.limit.has_updates() && !model.callbacks.is_active();
+        let limit = if is_blind { self.cap } else { model.limit.size(count.at) };
+        self.limit = limit.max(self.bounds.limit_min).min(self.cap);
+        // A limit above one already stands for jobs that are being prepared.
+        let estimate = (model.slots.to_fill(self.running_at_count, count.at) + 1).saturating_sub(self.limit);
+        self.slots = report.and_then(SystemStatus::slots).unwrap_or(estimate);
 
-    /// The limit on unstarted jobs.
+        let chooses = report.is_some_and(|report| report.waiting.is_some()) && self.limit < self.cap;
+        self.judger = chooses.then(|| Arc::new(JudgerLoad::new(&jobs, self.idle_slots())));
+        self.may_probe = count::needs_probe(&jobs, model, report, count.at);
+
+        self.sent_elsewhere = 0;
+        self.seen_here = 0;
+        let free = self.to_send(lanes).unreserved;
+        self.sent_elsewhere = free - free.div_ceil(replicas.max(1));
+    }
+}
+
+/// The numbers.
+impl Flow {
     pub fn limit(&self) -> usize {
         self.limit
     }
 
     pub fn to_publish(&self) -> Publishing {
-        Publishing { cap: self.bounds.cap, limit: self.limit.max(self.bounds.reserve_min), judger: self.judger.clone() }
+        Publishing { cap: self.cap, limit: self.limit, judger: self.judger.clone() }
     }
 
-    /// The free slots for these lanes. Finished jobs are not tracked per lane, so a lane with its own cap regains their
-    /// slots only at the next count.
-    pub fn to_send(&mut self, lanes: &[LaneBounds<'_>]) -> Quota {
-        self.catch_up();
-        let cap = self.bounds.cap;
-        let unbegun: i64 = self.taken.values().map(|taken| taken.unbegun).sum();
-        let begun: i64 = self.taken.values().map(|taken| taken.begun).sum();
-        let under_cap = cap.saturating_sub(positive(self.counted.values().sum::<i64>() + unbegun + begun - self.ended));
-        let under_limit =
-            |kept| self.room.as_ref().map_or(cap, |room| room.free(kept).saturating_sub(positive(unbegun)));
-        let lanes: Vec<LanePlaces> = lanes.iter().map(|lane| self.places_of(lane, cap)).collect();
-        let kept: usize = lanes.iter().map(|lane| lane.kept).sum();
-        let own_queues: usize = lanes.iter().map(|lane| lane.own_queue).sum();
-        let replicas = self.replicas.max(1);
-        Quota {
-            total: under_limit(0).saturating_add(own_queues).min(under_cap.div_ceil(replicas)),
-            under_limit: under_limit(0),
-            // Lane reserves keep the same part of the limit free as of the cap.
-            common_under_limit: under_limit(kept * self.limit / cap / replicas),
-            common_under_cap: under_cap.saturating_sub(kept),
-            lanes,
+    /// How many entries this replica may read and send now. `lanes` are those that are not paused.
+    pub fn to_send(&self, lanes: &[LaneBounds<'_>]) -> Quota {
+        let lanes: Vec<LaneQuota> = lanes.iter().map(|lane| self.to_send_in(lane)).collect();
+        let reserved: usize = lanes.iter().map(|lane| lane.reserved).sum();
+        let under_cap = self.free_under(self.cap, AT_JUDGE);
+        let mut quota = Quota { total: under_cap, unreserved: under_cap.saturating_sub(reserved), lanes };
+        if self.judger.is_none() {
+            let under_limit = self.free_under(self.limit + self.idle_slots(), &[State::Read, State::Queued]);
+            // Reserves keep the same share of the limit as of the cap.
+            let unreserved = under_limit.saturating_sub(reserved * self.limit / self.bounds.cap);
+            let probe = usize::from(self.may_probe);
+            quota.total = quota.total.min(under_limit.max(probe));
+            quota.unreserved = quota.unreserved.min(unreserved.max(probe));
         }
+        quota
+    }
+
+    fn to_send_in(&self, lane: &LaneBounds<'_>) -> LaneQuota {
+        let jobs = self.jobs.in_lane(lane.name, AT_JUDGE);
+        let mut total = lane.cap.unwrap_or(usize::MAX).saturating_sub(jobs);
+        if self.judger.is_some() {
+            let waiting = self.jobs.in_lane(lane.name, &[State::Read, State::Queued, State::Blocked]);
+            total = total.min((self.limit + self.idle_slots() + self.cap / LANE_PART).saturating_sub(waiting));
+        }
+        LaneQuota { total, reserved: lane.reserve.saturating_sub(jobs) }
+    }
+
+    /// What is left of `bound` beside all replicas' jobs in these states.
+    fn free_under(&self, bound: usize, states: &[State]) -> usize {
+        (bound + self.seen_here).saturating_sub(self.jobs.in_all(states) + self.sent_elsewhere)
+    }
+
+    fn idle_slots(&self) -> usize {
+        self.slots.saturating_sub(self.jobs.in_all(&[State::Running]))
     }
 }

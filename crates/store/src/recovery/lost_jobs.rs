@@ -81,7 +81,7 @@ pub async fn find(
         overtaken_before = lost.overtaken_before,
         deadline_before = lost.deadline_before,
         accepted_before = lost.accepted_before,
-        has_updates = model.reserve.has_updates(),
+        has_updates = model.limit.has_updates(),
         skipped = column(skipped, |submission| submission.0),
         limit,
         sent_before = lost.sent_before,

@@ -38,7 +38,7 @@ impl DispatcherState {
         self.refresh().await?;
         let lanes: Vec<Lane> = self.refreshed.borrow().lanes.iter().filter(|lane| !lane.paused).cloned().collect();
         let bounds: Vec<LaneBounds<'_>> = lanes.iter().map(Lane::bounds).collect();
-        let mut quota = self.flow.borrow_mut().to_send(&bounds);
+        let mut quota = self.flow.borrow().to_send(&bounds);
         quota.total = quota.total.min(self.free_permits());
         let is_blocked = self.faults.borrow().blocking().is_some();
         if is_blocked {

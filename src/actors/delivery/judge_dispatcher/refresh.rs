@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use judge_relay_base::telemetry::METRICS;
 use judge_relay_protocol::controller::ControllerModel;
+use judge_relay_protocol::flow::Shared;
 use judge_relay_store::StoreResult;
 use judge_relay_store::db::clock::DatabaseClock;
 use judge_relay_store::delivery::controller::{self, in_flight};
@@ -58,11 +59,11 @@ impl DispatcherState {
     /// Writes the news of callbacks to the model, if there are any, and returns the model.
     async fn sync_model(&self) -> StoreResult<ControllerModel> {
         let news = self.flow.borrow_mut().take_news();
-        let Some((news, send_time)) = news else {
+        let Some(news) = news else {
             return Ok(controller::read(&self.engine.pool).await?.model);
         };
         controller::change(&self.engine.pool, |model, now| {
-            model.hear(&news, send_time, now);
+            model.hear(&news, now);
             model.clone()
         })
         .await
@@ -76,7 +77,8 @@ impl DispatcherState {
         self.flow.borrow_mut().begin_count();
         let began = Instant::now();
         let count = in_flight::count(&engine.pool).await?;
-        self.flow.borrow_mut().counted(&count, model, report.as_ref(), replicas);
+        let open: Vec<_> = lanes.iter().filter(|lane| !lane.paused).map(Lane::bounds).collect();
+        self.flow.borrow_mut().counted(&count, Shared { model, report: report.as_ref(), lanes: &open, replicas });
 
         METRICS.controller_unstarted_limit.set(self.flow.borrow().limit() as f64);
         for lane in lanes {

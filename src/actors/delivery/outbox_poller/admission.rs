@@ -19,16 +19,14 @@ impl OutboxPoller {
         let waiting: Vec<&DestinationLine> = self.lines.lanes().filter(|lane| !lane.line.is_empty()).collect();
         let destinations: Vec<Destination> = waiting.iter().map(|lane| lane.destination.clone()).collect();
         let lengths = self.engine.streams.lengths(&destinations).await?;
-        let weights: usize = self.lines.lanes().map(|lane| lane.weight as usize).sum();
         let mut lanes = Vec::new();
         for (lane, entries) in waiting.into_iter().zip(lengths) {
             let mut users = Vec::new();
             if let Some((name, load)) = lane.destination.lane().zip(self.publishing.judger.as_ref()) {
-                let intents = self.publishing.recent_intents(entries);
+                let intents = self.publishing.uncounted(entries);
                 users = outbox::jobs_by_user(&self.engine.pool, name, intents, load).await?;
             }
-            let refill = self.publishing.refill(entries, lane.weight as usize, weights);
-            let admission = self.publishing.admission(&users).at_most(refill);
+            let admission = self.publishing.admission(entries, &users);
             lanes.push(WaitingLane { destination: lane.destination.clone(), weight: lane.weight, admission });
         }
         Ok(lanes)

@@ -157,7 +157,7 @@ impl OutboxPoller {
         let mut events = Some((Destination::EVENTS, Admission::of_any(left)));
         loop {
             let claimants: Vec<_> =
-                lanes.iter().map(|lane| Claimant { weight: lane.weight, wants: lane.admission.room }).collect();
+                lanes.iter().map(|lane| Claimant { weight: lane.weight, wants: lane.admission.rows }).collect();
             let shares = share(left, &claimants, turn);
             let mut admissions = Vec::from_iter(events.take());
             for (lane, share) in lanes.iter().zip(&shares).filter(|(_, share)| **share > 0) {
@@ -174,7 +174,7 @@ impl OutboxPoller {
                 own.iter().for_each(|row| lane.admission.admit(row.fair_tag));
                 left = left.saturating_sub(own.len());
                 if own.len() < share {
-                    lane.admission.room = 0;
+                    lane.admission.rows = 0;
                 }
             }
             rows.iter().for_each(|_| KillPoint::Claiming.pass());

@@ -76,8 +76,7 @@ impl ApplyQueue {
         let addresses = &self.engine.addresses;
         let has_starts = !done.starts.is_empty();
         let news = News { bare_verdicts, starts: done.starts, ..News::default() };
-        let effective = incoming.iter().zip(&done.applied).filter(|(_, applied)| applied.has_effect());
-        let finished = effective.map(|(finish, _)| finish.judge_id).collect();
+        let finished = incoming.iter().map(|finish| finish.judge_id).collect();
         addresses.callback_news.tell(CallbackNews { news, ended: finished });
         if has_starts || ended > 0 {
             addresses.dispatcher.wake();

@@ -27,7 +27,7 @@ use super::speed;
 #[derive(Clone, Copy, Debug)]
 enum Scenario {
     Priority(Backlog),
-    /// The backlog of `Priority` without an in-flight limit: the baseline of the judgers' idle share.
+    /// The backlog of `Priority` without a limit on waiting jobs: the baseline of the judgers' idle share.
     Unlimited(Backlog),
     BadRequests,
     BrokenChecker {

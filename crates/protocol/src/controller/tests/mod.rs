@@ -9,10 +9,7 @@ use super::lost::{Lost, Watch};
 use super::refusal::RefusalCode;
 use super::report::{SystemStatus, read_judger_status};
 use super::*;
-use crate::flow::limit::{Bounds, Room, Start, Unstarted};
 use crate::{SubmissionId, Verdict};
-
-const BOUNDS: Bounds = Bounds { reserve_min: 1, cap: 512 };
 
 fn seconds(seconds: f64) -> Duration {
     Duration::from_secs_f64(seconds)
@@ -62,7 +59,7 @@ fn a_state_ends_only_when_what_failed_succeeds() {
     assert_eq!(model.state(), Availability::Unreachable);
     model.checked(None, false, CHECKS, at(1.0));
     assert_eq!(model.state(), Availability::Silent);
-    model.hear(&News::default(), Duration::ZERO, at(2.0));
+    model.hear(&News::default(), at(2.0));
     assert_eq!(model.state(), Availability::Failing);
     model.verdict(at(3.0));
     assert!(model.is_available_since(at(3.0)) && !model.is_available_since(at(2.5)));
@@ -201,79 +198,6 @@ fn a_status_of_the_check_is_harmless_if_it_comes_before_and_after_an_accepted_jo
     assert_eq!([429, 504].map(|status| page(status).unwrap().status), [None, None]);
 }
 
-/// For five seconds from `from` on, this many jobs start every quarter of a second after this wait. Returns the limit then.
-fn run(model: &mut ControllerModel, from: f64, starts: usize, wait: f64) -> usize {
-    let news = News { has_update: true, starts: vec![start(0, from, wait, 0.0); starts], ..News::default() };
-    (1..=20).for_each(|step| model.hear(&news, seconds(0.005), at(from + f64::from(step) / 4.0)));
-    model.limit(BOUNDS, at(from + 5.0))
-}
-
-#[test]
-fn the_reserve_grows_while_jobs_start_at_once_and_shrinks_when_they_wait() {
-    let mut model = ControllerModel::default();
-    assert_eq!(run(&mut model, 0.0, 1, 0.0), 1, "a trickle needs no more");
-    assert_eq!(run(&mut model, 5.0, 32, 0.5), 1, "jobs that wait add nothing");
-    assert_eq!(run(&mut model, 10.0, 32, 0.01), 21);
-    assert_eq!(model.limit(BOUNDS, at(20.0)), 1, "nothing starts any more");
-    assert_eq!(run(&mut model, 15.0, 4, 1.0), 3);
-    assert_eq!(model.limit(Bounds { reserve_min: 9, ..BOUNDS }, at(20.0)), 9);
-}
-
-fn start(id: u128, sent: f64, waited: f64, since_finish: f64) -> Start {
-    Start {
-        judge_id: Uuid::from_u128(id),
-        sent_at: at(sent),
-        waited: seconds(waited),
-        since_finish: seconds(since_finish),
-    }
-}
-
-fn unstarted(sent: &[f64]) -> Vec<Unstarted> {
-    (0..)
-        .zip(sent)
-        .map(|(id, sent)| Unstarted { judge_id: Uuid::from_u128(id), sent_at: at(*sent), answered_at: Some(at(*sent)) })
-        .collect()
-}
-
-#[test]
-fn each_start_makes_room_once_also_for_a_job_of_another_replica() {
-    let mut room = Room::new(&ControllerModel::default(), 1, unstarted(&[0.0]), 1, None, 2, at(1.0));
-    for (id, sent, free) in [(7, 0.5, 0), (0, 0.0, 1), (0, 0.0, 1), (8, 1.5, 2), (8, 1.5, 2)] {
-        room.started(&start(id, sent, 0.0, 0.0));
-        assert_eq!(room.free(0), free);
-    }
-    assert_eq!(Room::new(&ControllerModel::default(), 9, unstarted(&[0.0]), 1, None, 2, at(1.0)).free(0), 4);
-}
-
-#[test]
-fn when_nothing_starts_single_jobs_go_beyond_the_limit_unless_the_queue_is_known() {
-    let free = |sent: &[f64], report: Option<&SystemStatus>, second| {
-        Room::new(&ControllerModel::default(), 1, unstarted(sent), sent.len(), report, 1, at(second)).free(0)
-    };
-    let mut sent = vec![0.0];
-    for second in (1..200).map(f64::from) {
-        sent.extend(vec![second; free(&sent, None, second)]);
-    }
-    assert_eq!(sent, [0.0, 2.0, 8.0, 32.0, 92.0, 152.0]);
-    assert_eq!(
-        Room::new(&ControllerModel::default(), 3, unstarted(&[0.0]), 1, None, 1, at(9.0)).free(2),
-        1,
-        "also past lane reserves"
-    );
-    assert_eq!(
-        free(&[0.0], Some(&report(5, 5, 0, &SystemStatus::default(), 9.0)), 9.0),
-        1,
-        "the queue may be other clients'"
-    );
-    assert_eq!(free(&[0.0], Some(&report(1, 1, 0, &SystemStatus::default(), 9.0)), 9.0), 0);
-    assert_eq!(free(&[0.0], Some(&report(1, 0, 0, &SystemStatus::default(), 0.5)), 1.0), 1);
-    assert_eq!(
-        free(&[0.7], Some(&report(1, 0, 0, &SystemStatus::default(), 0.5)), 1.0),
-        0,
-        "the report is older than the job"
-    );
-}
-
 #[test]
 fn nothing_is_lost_while_callbacks_are_late() {
     let mut model = ControllerModel { started_until: Some(at(90.0)), ..ControllerModel::default() };
@@ -376,38 +300,4 @@ fn two_judgers_at_once_are_noticed_and_make_no_job_lost_again_and_again() {
     }
     report = judger(&report, "b", 0.0, 0, 30.0);
     assert_eq!((report.starts.are_concurrent(at(30.0)), report.empty_at), (false, Some(at(30.0))));
-}
-
-#[test]
-fn each_free_slot_of_the_judger_gets_one_job_beyond_the_limit() {
-    let report = judger(&SystemStatus::default(), "a", 0.0, 0, 1.0);
-    let room = |running, replicas, second| {
-        Room::new(&ControllerModel::default(), 1, Vec::new(), running, Some(&report), replicas, at(second))
-    };
-    assert_eq!([room(0, 1, 1.0), room(3, 1, 1.0), room(9, 1, 1.0)].map(|room| room.free(0)), [5, 2, 1]);
-    assert_eq!([room(0, 2, 1.0), room(0, 1, 13.0)].map(|room| room.free(0)), [3, 1], "shared, and only while fresh");
-    let mut room = room(0, 1, 1.0);
-    (0..5).for_each(|id| room.sent(Uuid::from_u128(id)));
-    for id in 0..4 {
-        room.started(&start(id, 1.0, 0.0, 0.0));
-        assert_eq!(room.free(0), 0, "the slot is taken now");
-    }
-}
-
-#[test]
-fn blocked_jobs_take_no_room() {
-    let jobs = unstarted(&[0.0, 0.1]);
-    let listing = |before: &SystemStatus, states: [&str; 2]| {
-        let listed = [0, 1].map(|index| json!({"id": jobs[index].judge_id, "state": states[index]}));
-        let status = json!({"features": ["jobs"], "queued": 2, "jobs": listed, "sandboxes": [{"slots": 1}]});
-        before.with_judger(serde_json::from_value(status).unwrap(), at(9.0), at(9.0))
-    };
-    let free = |report: &SystemStatus| {
-        Room::new(&ControllerModel::default(), 1, jobs.clone(), 2, Some(report), 1, at(9.0)).free(0)
-    };
-    let queued = listing(&SystemStatus::default(), ["queued", "queued"]);
-    assert_eq!(free(&queued), 0);
-    let blocked = listing(&queued, ["blocked", "blocked"]);
-    assert_eq!(free(&blocked), 2, "the slot and the reserve");
-    assert_eq!(free(&listing(&blocked, ["queued", "running"])), 1, "the reserve");
 }

@@ -1,14 +1,14 @@
 //! The properties of flow control, in seeded simulations.
 
 mod judge;
+mod rules;
 mod simulation;
 
 use std::ops::Range;
 use std::time::Duration;
 
 use self::simulation::{Figures, simulate};
-use super::LaneBounds;
-use super::limit::Bounds;
+use super::{Bounds, LaneBounds};
 use crate::random::Random;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,7 +71,7 @@ const PLAIN: Case = Case {
     judge: Kind::Heng,
     slots: 64,
     replicas: 1,
-    bounds: Bounds { reserve_min: 1, cap: 512 },
+    bounds: Bounds { limit_min: 1, cap: 512 },
     lanes: [CONTEST, PRACTICE],
     users: [0, 20],
     preparing: &[0.0],
@@ -120,7 +120,6 @@ fn slots_stay_busy_and_nobody_starves() {
 }
 
 #[test]
-#[should_panic = "Figures"]
 fn caps_and_reserves_hold() {
     for seed in 0..30 {
         let case = Case {
@@ -148,7 +147,7 @@ fn the_queue_stays_short_if_updates_are_late() {
             let is_late = preparing[0] > 0.0;
             Case { slots, preparing, judging, seconds: 120.0, ..PLAIN }.expect(|found| {
                 found.busy_share >= if is_late { 0.95 } else { 0.97 }
-                    && found.longest_queue <= slots + 2 * usize::from(is_late)
+                    && found.longest_queue <= slots + usize::from(is_late)
             });
         }
     }

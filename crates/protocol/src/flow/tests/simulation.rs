@@ -13,7 +13,7 @@ use crate::controller::report::SystemStatus;
 use crate::controller::{ControllerModel, Time, elapsed};
 use crate::fair_order::FairTag;
 use crate::flow::limit::{News, Start};
-use crate::flow::{Count, CountedJob, Flow, Publishing, UserJobs};
+use crate::flow::{Count, CountedJob, Flow, Publishing, Shared, UserJobs};
 use crate::random::Random;
 use crate::shares::Turns;
 
@@ -187,8 +187,8 @@ impl World<'_> {
     fn refresh(&mut self, replica: &mut Replica, ticks_since_begin: usize) {
         match ticks_since_begin {
             0 => {
-                if let Some((news, send_time)) = replica.flow.take_news() {
-                    self.model.hear(&news, send_time, self.now);
+                if let Some(news) = replica.flow.take_news() {
+                    self.model.hear(&news, self.now);
                 }
                 replica.flow.begin_count();
             }
@@ -199,20 +199,25 @@ impl World<'_> {
     }
 
     fn end_count(&self, replica: &mut Replica) {
-        replica.flow.counted(&replica.count, &self.model, self.report.as_ref(), self.case.replicas);
+        let shared = Shared {
+            model: &self.model,
+            report: self.report.as_ref(),
+            lanes: &self.case.lanes,
+            replicas: self.case.replicas,
+        };
+        replica.flow.counted(&replica.count, shared);
         replica.publishing = replica.flow.to_publish();
     }
 
     fn publish(&mut self, publishing: &Publishing, lane: usize) {
-        let weights: u32 = WEIGHTS.iter().sum();
-        let refill = publishing.refill(self.lanes[lane].stream.len(), WEIGHTS[lane] as usize, weights as usize);
-        if refill == 0 || self.lanes[lane].line.is_empty() {
+        let entries = self.lanes[lane].stream.len();
+        if publishing.refill(entries) == 0 || self.lanes[lane].line.is_empty() {
             return;
         }
-        let mut admission = publishing.admission(&self.jobs_by_user(publishing, lane)).at_most(refill);
+        let mut admission = publishing.admission(entries, &self.jobs_by_user(publishing, lane));
         let Lane { line, stream, .. } = &mut self.lanes[lane];
         let mut skipped = 0;
-        while admission.room > 0 && skipped < line.len() {
+        while admission.rows > 0 && skipped < line.len() {
             let user = line[0];
             line.rotate_left(1);
             if !admission.allows(user) {
@@ -231,20 +236,20 @@ impl World<'_> {
         }
     }
 
-    /// What `under_way.sql` returns.
+    /// What `user_jobs.sql` returns.
     fn jobs_by_user(&self, publishing: &Publishing, lane: usize) -> Vec<UserJobs> {
         let Some(load) = &publishing.judger else { return Vec::new() };
         let mut users = BTreeMap::new();
         let mut add = |job: &Job, field: fn(&mut UserJobs) -> &mut usize| {
-            let has_started_job = self.started.get(&job.user).is_some_and(|jobs| *jobs > 0);
-            let none = UserJobs { user: job.user, under_way: 0, quick_starts: 0, blocked: 0, has_started_job };
+            let has_running_job = self.started.get(&job.user).is_some_and(|jobs| *jobs > 0);
+            let none = UserJobs { user: job.user, waiting: 0, quick_starts: 0, blocked: 0, has_running_job };
             *field(users.entry(job.user).or_insert(none)) += 1;
         };
         for job in self.lanes[lane].stream.iter().chain(self.unstarted.values()).filter(|job| job.lane == lane) {
-            if load.waiting.blocked.contains(&job.id) {
+            if load.blocked.contains(&job.id) {
                 add(job, |user| &mut user.blocked);
             } else {
-                add(job, |user| &mut user.under_way);
+                add(job, |user| &mut user.waiting);
             }
         }
         for job in self.recent.iter().filter(|job| job.lane == lane && elapsed(job.published_at, self.now) <= SECOND) {

@@ -24,7 +24,7 @@ row! {
 pub async fn read(pool: &Pool, now: Time) -> StoreResult<Option<Stall>> {
     let CurrentModel { model, .. } = super::read(pool).await?;
     let report = super::report(pool).await?.filter(|report| report.is_fresh(now));
-    let statement = sql_file!("stall.sql", has_updates = model.reserve.has_updates(), jobs = in_flight::jobs());
+    let statement = sql_file!("stall.sql", has_updates = model.limit.has_updates(), jobs = in_flight::jobs());
     let ActivityRow { resumed_at, last_result_at, sent_since, has_accepted_job, running_until, error } =
         statement.get_result(&mut pool.get().await?).await?;
     let activity = Activity { resumed_at, last_result_at, sent_since, has_accepted_job, running_until, error };

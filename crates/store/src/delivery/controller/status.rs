@@ -126,7 +126,7 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     let is_long_ago = |at| elapsed(at, now) >= NO_JUDGER_AFTER;
     // No callback is recorded while PostgreSQL is down.
     let silent_since = model.last_heard_at.map(|at| at.max(postgres_started_at));
-    let nothing_starts = model.reserve.has_updates()
+    let nothing_starts = model.limit.has_updates()
         && count.jobs.len() == unstarted.len()
         && unstarted.iter().any(|job| job.answered_at.is_some_and(is_long_ago))
         && silent_since.is_none_or(is_long_ago);
@@ -146,7 +146,7 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
             Some(report) => !report.has_judger(),
             None => nothing_starts && !model.requests.is_active(),
         },
-        updates_missing: !model.reserve.has_updates(),
+        updates_missing: !model.limit.has_updates(),
         unstarted: unstarted.len(),
         lost_judgers: report.as_ref().and_then(|report| report.lost_judgers),
         queued: report.as_ref().map(|report| report.queued),

@@ -6,7 +6,7 @@
 mod claim;
 mod lines;
 mod scan;
-mod under_way;
+mod user_jobs;
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ use uuid::Uuid;
 pub use self::claim::Claim;
 pub use self::lines::{DestinationLine, Lines, REFRESH_ROWS};
 pub use self::scan::{FoundRow, Scan};
-pub use self::under_way::jobs_by_user;
+pub use self::user_jobs::jobs_by_user;
 use crate::db::sql::{column, row, sql, sql_file};
 use crate::{Pool, StoreResult};
 

@@ -1,7 +1,7 @@
-//! How many jobs the judgers take at once, as far as callbacks show it.
+//! An estimate of heng-controller's slots, as far as callbacks show them.
 //!
-//! A judger fetches the test data before its first update, so a job without a callback may wait in the queue or hold a place. The jobs
-//! that are known to hold one are a lower bound of the places, and their peak comes close to it.
+//! A judger fetches the test data before its first update, so a job without a callback may wait in the queue or hold a slot. The jobs
+//! that are known to hold one are a lower bound of the slots, and their peak comes close to it.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::controller::{Time, elapsed};
 
 /// The peak fades with this time constant.
 const MEMORY: Duration = Duration::from_secs(60);
-/// Only more jobs than the peak can show that there are more places. If there are none, half as many jobs as places are queued.
+/// Only more jobs than the peak can show that there are more slots. If there are none, half as many jobs as slots are queued.
 const HEADROOM: f64 = 1.5;
 /// Judgers may have left, and lost jobs raise the peak. So it is believed only up to this multiple of the jobs that run now.
 const BELIEVED: usize = 4;
@@ -21,18 +21,18 @@ const SIGN: usize = 16;
 /// The evidence exceeds what is needed by at most this.
 const SURPLUS: usize = 16 * SIGN;
 
-/// What is known of the places.
+/// What is known of the slots.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Places {
+pub struct SlotEstimate {
     peak: usize,
     peak_at: Option<Time>,
-    /// That jobs hold a place before their first update. A slow callback looks the same, and the more jobs run, the more callbacks are
+    /// That jobs hold a slot before their first update. A slow callback looks the same, and the more jobs run, the more callbacks are
     /// slow: so it has to exceed the peak.
     evidence: usize,
 }
 
-impl Places {
+impl SlotEstimate {
     fn faded_peak(&self, now: Time) -> f64 {
         self.peak_at.map_or(0.0, |at| self.peak as f64 * (-elapsed(at, now).div_duration_f64(MEMORY)).exp())
     }
@@ -51,9 +51,9 @@ impl Places {
         }
     }
 
-    /// How many jobs are needed to fill all places. Zero while judgers report each start at once: then the reserve is enough.
+    /// How many jobs are needed to fill all slots. Zero while judgers report each start at once: then the limit is enough.
     pub(super) fn to_fill(&self, running: usize, now: Time) -> usize {
-        let places = ((self.faded_peak(now) * HEADROOM) as usize).min(BELIEVED * (running + 1));
-        if self.evidence > self.peak { places } else { 0 }
+        let slots = ((self.faded_peak(now) * HEADROOM) as usize).min(BELIEVED * (running + 1));
+        if self.evidence > self.peak { slots } else { 0 }
     }
 }

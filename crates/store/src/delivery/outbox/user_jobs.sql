@@ -5,7 +5,7 @@
 --
 -- `intents`: how many of its last published intents to read
 -- `queued`: attempts that were queued in the judger; their intents may be older
--- `blocked`: attempts that wait for their language
+-- `blocked`: attempts that wait for a busy sandbox with their language
 
 with turn as (
     (
@@ -25,7 +25,7 @@ job as (
         s.tenant, s.user_id,
         t.published_at > clock_timestamp() - interval '1 second' and a.is_blocked is not true as is_recent,
         (s.state = 'pending' and s.last_sequence = t.sequence or not a.has_started and not a.is_blocked) is true
-            as is_under_way,
+            as is_waiting,
         a.is_blocked and not a.has_started as is_blocked,
         a.has_started is true as has_started
     from (select submission_id, max(sequence) as sequence, max(published_at) as published_at from turn group by 1) t
@@ -43,9 +43,9 @@ job as (
 
 select
     user_tag(tenant, user_id) as fair_tag,
-    count(*) filter (where is_under_way) as under_way,
-    count(*) filter (where is_recent and not is_under_way) as quick_starts,
+    count(*) filter (where is_waiting) as waiting,
+    count(*) filter (where is_recent and not is_waiting) as quick_starts,
     count(*) filter (where is_blocked) as blocked,
-    bool_or(has_started) as has_started_job
+    bool_or(has_started) as has_running_job
 from job
 group by tenant, user_id

@@ -1,0 +1,217 @@
+//! The rules of flow control, one by one.
+
+use std::time::Duration;
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::{CONTEST, PLAIN, PRACTICE};
+use crate::JudgeId;
+use crate::controller::report::SystemStatus;
+use crate::controller::{ControllerModel, Time};
+use crate::fair_order::FairTag;
+use crate::flow::limit::{News, Start};
+use crate::flow::{Bounds, Count, CountedJob, Flow, LaneBounds, Shared};
+
+fn at(second: f64) -> Time {
+    Time::default() + Duration::from_secs_f64(1e9 + second)
+}
+
+fn id(number: usize) -> JudgeId {
+    JudgeId(Uuid::from_u128(number as u128))
+}
+
+fn start(number: usize, sent: f64, waited: f64) -> Start {
+    let waited = Duration::from_secs_f64(waited);
+    Start { judge_id: id(number).0, sent_at: at(sent), waited, since_finish: Duration::ZERO }
+}
+
+fn started(flow: &mut Flow, number: usize, sent: f64) {
+    flow.heard(News { starts: vec![start(number, sent, 0.0)], ..News::default() }, &[]);
+}
+
+fn send(flow: &mut Flow, number: usize) {
+    flow.read(PRACTICE.name);
+    flow.sent(PRACTICE.name, Some(id(number)));
+}
+
+/// The report at second 9 of a judger whose jobs have these states.
+fn judger(before: &SystemStatus, slots: usize, states: &[&str]) -> SystemStatus {
+    let jobs: Vec<_> = states.iter().enumerate().map(|(job, state)| json!({"id": id(job).0, "state": state})).collect();
+    let status = json!({"features": ["jobs"], "queued": 1, "jobs": jobs, "sandboxes": [{"slots": slots}]});
+    before.with_judger(serde_json::from_value(status).unwrap(), at(9.0), at(9.0))
+}
+
+fn heng(queued: usize, second: f64) -> SystemStatus {
+    let mut report = SystemStatus::default();
+    report.queued = queued;
+    report.at = at(second);
+    report
+}
+
+/// What a count finds. The jobs are numbered from 0, and belong to the lane of practice.
+#[derive(Clone)]
+struct Situation<'a> {
+    bounds: Bounds,
+    /// When each unstarted job was sent.
+    unstarted: &'a [f64],
+    running: usize,
+    report: Option<SystemStatus>,
+    lanes: [LaneBounds<'a>; 2],
+    replicas: usize,
+    second: f64,
+}
+
+const EMPTY: Situation<'_> = Situation {
+    bounds: PLAIN.bounds,
+    unstarted: &[],
+    running: 0,
+    report: None,
+    lanes: [CONTEST, PRACTICE],
+    replicas: 1,
+    second: 9.0,
+};
+
+impl Situation<'_> {
+    fn with_limit(self, limit_min: usize) -> Self {
+        Situation { bounds: Bounds { limit_min, ..self.bounds }, ..self }
+    }
+
+    fn count(&self, flow: &mut Flow) {
+        let job = |number| {
+            let sent_at = at(self.unstarted.get(number).copied().unwrap_or(0.0));
+            CountedJob {
+                judge_id: id(number).0,
+                lane: PRACTICE.name.to_owned(),
+                user: FairTag(1),
+                sent_at,
+                answered_at: Some(sent_at),
+                has_started: number >= self.unstarted.len(),
+            }
+        };
+        let count = Count { at: at(self.second), jobs: (0..self.unstarted.len() + self.running).map(job).collect() };
+        let model = &ControllerModel::default();
+        flow.counted(
+            &count,
+            Shared { model, report: self.report.as_ref(), lanes: &self.lanes, replicas: self.replicas },
+        );
+    }
+
+    fn flow(&self) -> Flow {
+        let mut flow = Flow::new(self.bounds);
+        self.count(&mut flow);
+        flow
+    }
+
+    /// What each lane could send if the other had nothing.
+    fn to_send_with(&self, flow: &Flow) -> [usize; 2] {
+        [0, 1].map(|lane| {
+            let mut quota = flow.to_send(&self.lanes);
+            std::iter::from_fn(|| quota.has_one_for(lane).then(|| quota.take(lane))).count()
+        })
+    }
+
+    fn to_send(&self) -> [usize; 2] {
+        self.to_send_with(&self.flow())
+    }
+}
+
+#[test]
+fn the_limit_follows_the_starts() {
+    let mut model = ControllerModel::default();
+    // For five seconds, so many jobs start every quarter of a second after this wait.
+    let mut limit_after = |from: f64, starts: usize, wait: f64| {
+        let starts = vec![start(0, from, wait); starts];
+        let news = News { has_update: true, starts, send_time: Duration::from_millis(5), ..News::default() };
+        (1..=20).for_each(|step| model.hear(&news, at(from + f64::from(step) / 4.0)));
+        model.limit.size(at(from + 5.0))
+    };
+    assert_eq!(limit_after(0.0, 1, 0.0), 1, "a trickle needs no more");
+    assert_eq!(limit_after(5.0, 32, 0.5), 1, "jobs that wait add nothing");
+    assert_eq!(limit_after(10.0, 32, 0.01), 21);
+    assert_eq!(limit_after(15.0, 4, 1.0), 3);
+    assert_eq!(limit_after(20.0, 0, 0.0), 1, "nothing starts any more");
+}
+
+#[test]
+fn a_start_counts_once_on_any_replica() {
+    let situation = Situation { unstarted: &[8.0], replicas: 2, ..EMPTY };
+    let mut flow = situation.flow();
+    for (job, sent, free) in [(7, 8.5, 0), (0, 8.0, 1), (0, 8.0, 1), (8, 9.5, 2), (8, 9.5, 2)] {
+        started(&mut flow, job, sent);
+        assert_eq!(situation.to_send_with(&flow), [free; 2]);
+    }
+    assert_eq!(situation.with_limit(9).to_send(), [4; 2], "half of what is free");
+}
+
+#[test]
+fn events_during_a_count_count_once() {
+    let situation = Situation { bounds: Bounds { limit_min: 5, ..EMPTY.bounds }, ..EMPTY };
+    for listed in [&[][..], &[8.0], &[8.0, 8.0]] {
+        let mut flow = situation.flow();
+        flow.begin_count();
+        send(&mut flow, 0);
+        send(&mut flow, 1);
+        flow.refused(id(1));
+        flow.read(PRACTICE.name);
+        Situation { unstarted: listed, ..situation.clone() }.count(&mut flow);
+        assert_eq!(situation.to_send_with(&flow), [3; 2], "{listed:?}");
+    }
+}
+
+#[test]
+fn single_jobs_probe_for_lost_ones() {
+    let free = |unstarted: &[f64], report, second| Situation { unstarted, report, second, ..EMPTY }.to_send()[1];
+    let mut sent = vec![0.0];
+    for second in (1..200).map(f64::from) {
+        sent.extend(vec![second; free(&sent, None, second)]);
+    }
+    assert_eq!(sent, [0.0, 2.0, 8.0, 32.0, 92.0, 152.0]);
+    assert_eq!(free(&[0.0], Some(heng(5, 9.0)), 9.0), 1, "the queue may be other clients'");
+    assert_eq!(free(&[0.0], Some(heng(1, 9.0)), 9.0), 0);
+    assert_eq!(free(&[0.0], Some(heng(0, 0.5)), 1.0), 1);
+    assert_eq!(free(&[0.7], Some(heng(0, 0.5)), 1.0), 0, "the report is older than the job");
+    let lanes = [LaneBounds { reserve: 400, ..CONTEST }, PRACTICE];
+    assert_eq!(Situation { unstarted: &[0.0], lanes, ..EMPTY }.with_limit(3).to_send(), [2, 1], "also past a reserve");
+}
+
+#[test]
+fn a_reserve_keeps_its_share_of_the_limit() {
+    let lanes = [LaneBounds { reserve: 128, ..CONTEST }, PRACTICE];
+    assert_eq!(Situation { lanes, ..EMPTY }.with_limit(20).to_send(), [20, 15]);
+    assert_eq!(Situation { lanes, running: 380, ..EMPTY }.with_limit(20).to_send(), [20, 4]);
+}
+
+#[test]
+fn each_lane_may_have_jobs_waiting_in_the_judger() {
+    let to_send = |waiting: usize, state: &str, running: usize| {
+        let report = Some(judger(&SystemStatus::default(), 4, &vec![state; waiting]));
+        Situation { unstarted: &vec![0.0; waiting], running, report, ..EMPTY }.to_send()
+    };
+    assert_eq!(to_send(0, "queued", 1), [132, 132], "the limit, three idle slots, and a quarter of the cap");
+    assert_eq!(to_send(128, "queued", 4), [129, 1]);
+    assert_eq!(to_send(129, "queued", 4), [129, 0]);
+    assert_eq!(to_send(129, "blocked", 4), [129, 0]);
+}
+
+#[test]
+fn blocked_jobs_leave_idle_slots_to_others() {
+    let load = |report: &SystemStatus| {
+        let flow = Situation { unstarted: &[0.0, 0.1], report: Some(report.clone()), ..EMPTY }.flow();
+        let load = flow.to_publish().judger.unwrap();
+        (load.queued.len(), load.blocked.len())
+    };
+    let queued = judger(&SystemStatus::default(), 1, &["queued", "queued"]);
+    assert_eq!(load(&queued), (2, 0));
+    let blocked = judger(&queued, 1, &["blocked", "blocked"]);
+    assert_eq!(load(&blocked), (0, 2));
+    assert_eq!(load(&judger(&blocked, 1, &["queued", "running"])), (0, 1));
+}
+
+#[test]
+fn a_stream_is_refilled_when_half_empty() {
+    let refills =
+        |limit, entries: [usize; 3]| entries.map(|entries| EMPTY.with_limit(limit).flow().to_publish().refill(entries));
+    assert_eq!(refills(5, [0, 10, 11]), [20, 10, 0]);
+    assert_eq!(refills(129, [0, 256, 257]), [512, 256, 0]);
+}
