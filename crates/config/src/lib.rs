@@ -336,7 +336,7 @@ fn read_pace(reader: &mut Reader<'_>) -> Pace {
         poll: reader.duration("JUDGE_RELAY_POLL_MS", 10, 60_000),
         in_flight: Bounds {
             limit_min: reader.number("JUDGE_RELAY_RESERVE_MIN", 1, 100_000),
-            cap: reader.number("JUDGE_RELAY_IN_FLIGHT_CAP", 1, 100_000),
+            cap: reader.optional_number("JUDGE_RELAY_IN_FLIGHT_CAP", 1, 100_000),
         },
         lost_after: reader.duration("JUDGE_RELAY_LOST_AFTER_MS", 500, 86_400_000).min(floor),
         budget: Budget {

@@ -104,6 +104,10 @@ impl<'a> Reader<'a> {
         }
     }
 
+    pub(super) fn optional_number(&mut self, name: &'static str, least: usize, most: usize) -> Option<usize> {
+        (!self.text(name).is_empty()).then(|| self.number(name, least, most))
+    }
+
     pub(super) fn factor(&mut self, name: &'static str, least: f64, most: f64) -> f64 {
         let text = self.text(name);
         match text.parse::<f64>() {

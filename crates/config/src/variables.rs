@@ -153,7 +153,11 @@ const JUDGE: &[Variable] = &[
         "80000",
         "a job without a callback is lost this long after a later job started; capped at JUDGE_RELAY_DEADLINE_FLOOR_MS",
     ),
-    optional("JUDGE_RELAY_IN_FLIGHT_CAP", "512", "most jobs at the judge, started or not, all replicas together"),
+    optional(
+        "JUDGE_RELAY_IN_FLIGHT_CAP",
+        "",
+        "most jobs at the judge, started or not, all replicas together; if unset, 512 or twice the judger's slots",
+    ),
     optional(
         "JUDGE_RELAY_CONTROLLER_TIMEOUT_MS",
         "5000",

@@ -37,6 +37,8 @@ wording! {
     LaneIsPaused "通道 {} 已暂停；等待中：{}"
     LaneIsPausedAdvice "恢复之前，其中的提交不会被评测。"
     BacklogIsOld "通道 {} 中最早的提交已等待发送 {}"
+    CapLeavesSlotsIdle "有提交在等待，槽位却空闲：`JUDGE_RELAY_IN_FLIGHT_CAP` 允许 {} 个任务，其中通道预留 {} 个，而评测后端有 {} 个槽位"
+    GlobalCapAdvice "请在所有副本上将该变量设为槽位数的两倍，或减少预留。使用自带的评测机时，也可以不设置该变量。"
     JudgingStalls "评测已有 {} 没有进展：{}{}"
     StallInLane "评测后端空闲，但通道 {} 中的提交未被发送"
     StallInSending "任务已发送，但评测后端未确认"

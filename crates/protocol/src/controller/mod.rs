@@ -141,6 +141,8 @@ pub struct ControllerModel {
     /// How many jobs the workers take at once.
     #[serde(rename = "places")]
     pub slots: SlotEstimate,
+    /// The cap of the replica that last had a callback. Only the status reads it.
+    pub cap: Option<usize>,
     /// The check request gets this status although jobs are accepted, so it is no fault. A proxy may replace error answers.
     pub harmless_status: Option<u16>,
     /// The last check request that passed was answered by `judge-relay judger`, not by heng-controller.
@@ -216,6 +218,7 @@ impl ControllerModel {
     /// Records the callbacks that a replica has received.
     pub fn hear(&mut self, news: &News, now: Time) {
         self.last_heard_at = Some(now);
+        self.cap = Some(news.cap);
         self.slots.hear(news, self.started_until, now);
         self.started_until = self.started_until.max(news.starts.iter().map(|start| start.sent_at).max());
         self.callbacks.end(now);

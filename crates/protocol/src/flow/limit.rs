@@ -52,6 +52,8 @@ pub struct News {
     pub running: usize,
     /// How long the replica needs to send a job.
     pub send_time: Duration,
+    /// The replica's cap for all lanes.
+    pub cap: usize,
 }
 
 impl News {

@@ -31,6 +31,10 @@ use crate::JudgeId;
 use crate::controller::report::SystemStatus;
 use crate::controller::{ControllerModel, Time};
 
+/// The cap, unless it is set or the judger has many slots.
+const USUAL_CAP: usize = 512;
+/// A cap that is not set is at least this many times the judger's slots, so that jobs can also wait there.
+const CAP_PER_SLOT: usize = 2;
 /// The jobs that count under a cap.
 const AT_JUDGE: &[State] = &[State::Read, State::Queued, State::Blocked, State::Running];
 /// Beyond the limit, one lane's waiting jobs may take one in so many of the cap. Admission normally keeps them far
@@ -41,7 +45,13 @@ const LANE_PART: usize = 4;
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
     pub limit_min: usize,
-    pub cap: usize,
+    pub cap: Option<usize>,
+}
+
+impl Bounds {
+    fn smallest_cap(self) -> usize {
+        self.cap.unwrap_or(USUAL_CAP)
+    }
 }
 
 /// What an operator has set for a lane.
@@ -97,7 +107,7 @@ impl Flow {
             jobs: Jobs::default(),
             counted_at: Time::default(),
             running_at_count: 0,
-            cap: bounds.cap,
+            cap: bounds.smallest_cap(),
             limit: bounds.limit_min,
             slots: 0,
             judger: None,
@@ -151,7 +161,7 @@ impl Flow {
     pub fn take_news(&mut self) -> Option<News> {
         let news = self.news.take()?;
         self.send_time = self.new_send_time.take().unwrap_or(self.send_time);
-        Some(News { running: self.running_at_count, send_time: self.send_time, ..news })
+        Some(News { running: self.running_at_count, send_time: self.send_time, cap: self.cap, ..news })
     }
 
     /// PostgreSQL is asked for a count. Its result will include all earlier events, and perhaps some later ones.
@@ -167,6 +177,9 @@ impl Flow {
         self.counted_at = count.at;
         self.running_at_count = self.jobs.in_all(&[State::Running]);
 
+        // An old report counts too, so that a judger that is late with its status is not starved.
+        let last_slots = shared.report.filter(|_| model.is_judger).and_then(SystemStatus::slots).unwrap_or(0);
+        self.cap = self.bounds.cap.unwrap_or(USUAL_CAP.max(last_slots.saturating_mul(CAP_PER_SLOT)));
         // Without updates nobody knows which jobs wait, so only the cap applies.
         let is_blind = !model.limit.has_updates() && !model.callbacks.is_active();
         let limit = if is_blind { self.cap } else { model.limit.size(count.at) };
@@ -204,8 +217,8 @@ impl Flow {
         let mut quota = Quota { total: under_cap, unreserved: under_cap.saturating_sub(reserved), lanes };
         if self.judger.is_none() {
             let under_limit = self.free_under(self.limit + self.idle_slots(), &[State::Read, State::Queued]);
-            // Reserves keep the same share of the limit as of the cap.
-            let unreserved = under_limit.saturating_sub(reserved * self.limit / self.bounds.cap);
+            // Reserves keep the same share of the limit as of the cap, before it grows.
+            let unreserved = under_limit.saturating_sub(reserved * self.limit / self.bounds.smallest_cap());
             let probe = usize::from(self.may_probe);
             quota.total = quota.total.min(under_limit.max(probe));
             quota.unreserved = quota.unreserved.min(unreserved.max(probe));

@@ -1,8 +1,10 @@
-//! The notices about waiting work: a paused lane, and a backlog or a stall that no other notice explains.
+//! The notices about waiting work: a paused lane, a cap that leaves slots idle, and a backlog or a stall that no other
+//! notice explains.
 
 use chrono::TimeDelta;
-use judge_relay_protocol::controller::Availability;
+use judge_relay_protocol::controller::report::Judger;
 use judge_relay_protocol::controller::stall::{Stage, Stall};
+use judge_relay_protocol::controller::{Availability, Time};
 use judge_relay_store::delivery::lanes::LaneReport;
 
 use super::{Facts, Harm, Notice, NoticeCode as C, StatusText as T, is_unhealthy};
@@ -10,20 +12,25 @@ use crate::common::phrase::{Argument, Phrase};
 
 /// A backlog is reported when its oldest submission has waited this long.
 const OLD_AFTER: TimeDelta = TimeDelta::minutes(2);
+/// The cap is blamed for idle slots when a submission has waited this long.
+const CAPPED_AFTER: TimeDelta = TimeDelta::seconds(10);
 /// Every lane waits while one of these actors fails.
 const SENDERS: [&str; 3] = ["OutboxPoller", "StreamPublisher", "JudgeDispatcher"];
 
 /// `found` has the notices about the stores, the replicas and the judge.
 pub(super) fn problems(facts: &Facts, found: &[Notice]) -> Vec<Notice> {
     let stall = facts.stall.as_ref().filter(|_| !found.iter().any(explains_stall));
-    let is_explained = has_outage(facts) || facts.stall.is_some();
+    let is_stopped = has_outage(facts) || facts.stall.is_some();
+    let capped = facts.controller.cap.zip(facts.controller.judgers.as_deref()).filter(|_| !is_stopped);
+    let capped = capped.and_then(|(cap, workers)| idle_under_cap(cap, workers, &facts.lanes, facts.now));
+    let is_explained = is_stopped || capped.is_some();
     let of_lane = |lane: &LaneReport| {
         let notice = if lane.paused { paused(lane) } else { old(facts, lane).filter(|_| !is_explained)? };
         // No contestant waits for the lane of rejudges.
         let harm = if lane.name == "rejudge" { Harm::Nobody } else { notice.harm };
         Some(Notice { harm, ..notice.on("lanes") })
     };
-    facts.lanes.iter().filter_map(of_lane).chain(stall.map(|stall| stalled(facts, stall))).collect()
+    facts.lanes.iter().filter_map(of_lane).chain(capped).chain(stall.map(|stall| stalled(facts, stall))).collect()
 }
 
 fn paused(lane: &LaneReport) -> Notice {
@@ -43,6 +50,21 @@ fn old(facts: &Facts, lane: &LaneReport) -> Option<Notice> {
         T::BacklogAdvice
     };
     Some(Notice::new(C::BacklogOld, T::BacklogIsOld, values, advice))
+}
+
+/// The notice if the cap, less the unused reserves, is below the judge's slots while submissions wait.
+fn idle_under_cap(cap: usize, workers: &[Judger], lanes: &[LaneReport], now: Time) -> Option<Notice> {
+    let slots: usize = workers.iter().map(|worker| worker.capacity).sum();
+    let busy: usize = workers.iter().map(|worker| worker.load).sum();
+    let open = || lanes.iter().filter(|lane| !lane.paused);
+    let reserved: i64 = open().map(|lane| (i64::from(lane.reserve) - lane.in_flight).max(0)).sum();
+    let usable = cap.saturating_sub(reserved.unsigned_abs() as usize);
+    let has_waited = |lane: &LaneReport| lane.waiting_since.is_some_and(|since| now - since > CAPPED_AFTER);
+    let has_work = open().any(|lane| has_waited(lane) && !lane.is_at_cap());
+    (usable.max(busy) < slots && has_work).then(|| {
+        let values = [Argument::count(cap), Argument::count(reserved), Argument::count(slots)];
+        Notice::new(C::BacklogOld, T::CapLeavesSlotsIdle, values, T::GlobalCapAdvice).on("lanes")
+    })
 }
 
 fn stalled(facts: &Facts, stall: &Stall) -> Notice {
@@ -76,4 +98,43 @@ fn has_outage(facts: &Facts) -> bool {
         || facts.stores.stops_judging()
         || facts.blocked_replicas().count() == facts.processes.len()
         || actors.any(|actor| SENDERS.contains(&&*actor.name) && is_unhealthy(actor))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_binding_cap_is_named() {
+        let now = Time::default() + OLD_AFTER;
+        let waiting = LaneReport {
+            name: "default".to_owned(),
+            weight: 1,
+            in_flight_cap: None,
+            reserve: 0,
+            paused: false,
+            updated_at: now,
+            waiting: 9,
+            in_flight: 4,
+            waiting_since: Some(now - CAPPED_AFTER - TimeDelta::seconds(1)),
+        };
+        let with = |change: fn(&mut LaneReport)| {
+            let mut lane = waiting.clone();
+            change(&mut lane);
+            lane
+        };
+        for (cap, load, lane, is_named) in [
+            (7, 4, with(|_| {}), true),
+            (8, 4, with(|_| {}), false),
+            (7, 8, with(|_| {}), false),
+            (8, 4, with(|lane| lane.reserve = 5), true),
+            (7, 4, with(|lane| lane.paused = true), false),
+            (7, 4, with(|lane| lane.in_flight_cap = Some(4)), false),
+            (7, 4, with(|lane| lane.waiting_since = Some(lane.updated_at - CAPPED_AFTER)), false),
+        ] {
+            let workers = [Judger { name: String::new(), capacity: 8, load }];
+            let notice = idle_under_cap(cap, &workers, std::slice::from_ref(&lane), now);
+            assert_eq!(notice.is_some(), is_named, "{cap}, {load}, {lane:?}");
+        }
+    }
 }

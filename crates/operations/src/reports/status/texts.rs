@@ -36,6 +36,10 @@ crate::common::phrase::texts! {
     LaneIsPaused "Lane {} is paused; waiting in it: {}"
     LaneIsPausedAdvice "Its submissions are not judged until it is resumed."
     BacklogIsOld "The oldest submission in lane {} has waited for {} to be sent"
+    CapLeavesSlotsIdle "Submissions wait while slots are idle: JUDGE_RELAY_IN_FLIGHT_CAP allows {} jobs, of which lanes \
+        reserve {}, but the judge has {} slots"
+    GlobalCapAdvice "Set that variable to twice the slots on all replicas, or lower the reserves. With the included \
+        judger, you can also unset it."
     JudgingStalls "Judging has made no progress for {}: {}{}"
     StallInLane "the judge is idle, but submissions in lane {} are not sent"
     StallInSending "jobs are sent, but the judge does not confirm them"

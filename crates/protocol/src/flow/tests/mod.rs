@@ -71,7 +71,7 @@ const PLAIN: Case = Case {
     judge: Kind::Heng,
     slots: 64,
     replicas: 1,
-    bounds: Bounds { limit_min: 1, cap: 512 },
+    bounds: Bounds { limit_min: 1, cap: None },
     lanes: [CONTEST, PRACTICE],
     users: [0, 20],
     preparing: &[0.0],
@@ -123,7 +123,7 @@ fn slots_stay_busy_and_nobody_starves() {
 fn caps_and_reserves_hold() {
     for seed in 0..30 {
         let case = Case {
-            bounds: Bounds { cap: 12, ..PLAIN.bounds },
+            bounds: Bounds { cap: Some(12), ..PLAIN.bounds },
             slots: 32,
             judging: 0.5,
             seconds: 12.0,
@@ -176,7 +176,6 @@ fn a_few_slow_updates_are_no_preparation() {
 }
 
 #[test]
-#[should_panic = "Figures"]
 fn thousands_of_slots_are_used() {
     for (slots, replicas) in [(1_000, 3), (5_000, 1)] {
         let tick = Duration::from_millis(50);

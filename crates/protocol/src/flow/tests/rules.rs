@@ -90,7 +90,8 @@ impl Situation<'_> {
             }
         };
         let count = Count { at: at(self.second), jobs: (0..self.unstarted.len() + self.running).map(job).collect() };
-        let model = &ControllerModel::default();
+        let is_judger = self.report.as_ref().is_some_and(|report| report.slots().is_some());
+        let model = &ControllerModel { is_judger, ..ControllerModel::default() };
         flow.counted(
             &count,
             Shared { model, report: self.report.as_ref(), lanes: &self.lanes, replicas: self.replicas },
@@ -180,6 +181,20 @@ fn a_reserve_keeps_its_share_of_the_limit() {
     let lanes = [LaneBounds { reserve: 128, ..CONTEST }, PRACTICE];
     assert_eq!(Situation { lanes, ..EMPTY }.with_limit(20).to_send(), [20, 15]);
     assert_eq!(Situation { lanes, running: 380, ..EMPTY }.with_limit(20).to_send(), [20, 4]);
+}
+
+#[test]
+fn an_unset_cap_grows_with_the_slots() {
+    let to_send = |slots, cap, second| {
+        let report = Some(judger(&SystemStatus::default(), slots, &[]));
+        let lanes = [LaneBounds { reserve: 128, ..CONTEST }, PRACTICE];
+        Situation { bounds: Bounds { limit_min: 9_999, cap }, report, lanes, second, ..EMPTY }.to_send()
+    };
+    assert_eq!(to_send(256, None, 9.0), [512, 384]);
+    assert_eq!(to_send(257, None, 9.0), [514, 386]);
+    assert_eq!(to_send(1_000, None, 9.0), [2_000, 1_872], "the reserve stays 128 jobs");
+    assert_eq!(to_send(1_000, None, 99.0), [1_628, 1_500], "a late status: the reserve keeps 128/512 of the limit");
+    assert_eq!(to_send(1_000, Some(512), 9.0), [512, 384]);
 }
 
 #[test]

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::Case;
 use super::judge::{Callback, Job, Judge};
+use super::{Case, Kind};
 use crate::JudgeId;
 use crate::controller::report::SystemStatus;
 use crate::controller::{ControllerModel, Time, elapsed};
@@ -123,7 +123,7 @@ impl World<'_> {
             recent: VecDeque::new(),
             lost: VecDeque::new(),
             finished_at: Time::default(),
-            model: ControllerModel::default(),
+            model: ControllerModel { is_judger: case.judge == Kind::Judger, ..ControllerModel::default() },
             report: None,
             judge: Judge::default(),
         }

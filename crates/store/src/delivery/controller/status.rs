@@ -104,6 +104,9 @@ pub struct ControllerStatus {
     /// Whether the judge is `judge-relay judger`.
     #[serde(skip)]
     pub is_judger: bool,
+    /// The most jobs that the replicas let the judge have.
+    #[serde(skip)]
+    pub cap: Option<usize>,
 }
 
 /// Reads the status.
@@ -164,6 +167,7 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         sandboxes: report.as_ref().and_then(|report| report.sandboxes.clone()),
         waiting_languages: report.as_ref().map(|report| report.waiting_languages.clone()).unwrap_or_default(),
         is_judger: model.is_judger,
+        cap: model.cap,
         judgers: report.map(|report| report.judgers),
         observer_error,
     })
