@@ -20,6 +20,7 @@ use judge_relay_http_client::{ExchangeError, HttpClient, read_whole, send, trust
 use judge_relay_protocol::controller::answer::{Answer, Forbidden, Latency, RequestFault, Response};
 use judge_relay_protocol::controller::refusal::{REFUSAL_HEADER, RefusalCode};
 use judge_relay_protocol::controller::report::read_judger_status;
+use judge_relay_protocol::flow::deferral::{MISSING_HEADER, Missing};
 use judge_relay_protocol::heng::request::with_callback_urls;
 use judge_relay_protocol::heng::signing::{Credentials, Unsigned};
 use judge_relay_protocol::job::{self, Callbacks, FEATURES_HEADER, Feature, Features, Job, Origin};
@@ -315,6 +316,8 @@ impl Controller {
         let (status, retry_after) = (response.status().as_u16(), retry_after(response.headers()));
         let refusal = response.headers().get(REFUSAL_HEADER);
         let refusal = refusal.map(|code| code.to_str().unwrap_or_default().parse().unwrap_or(RefusalCode::Invalid));
+        let missing = response.headers().get(MISSING_HEADER).and_then(|number| number.to_str().ok()?.parse().ok());
+        let missing = missing.map(Missing);
         let is_judger = response.headers().contains_key(START_ID_HEADER);
         // Other answers may come from a proxy while the judger is down.
         if is_judger || matches!(status, 201 | 400) {
@@ -325,7 +328,7 @@ impl Controller {
             201 => Bytes::new(),
             _ => read_whole(response.into_body(), ANSWER_BYTES_MAX, config.timeout).await.unwrap_or_default(),
         };
-        Ok((Response { status, text: storable(&body), retry_after, refusal }, body))
+        Ok((Response { status, text: storable(&body), retry_after, refusal, missing }, body))
     }
 
     fn client(&self) -> Result<HttpClient, ExchangeError> {

@@ -7,6 +7,7 @@ use url::form_urlencoded;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use crate::flow::deferral::Missing;
 use crate::job::Features;
 use crate::link::{Link, LinkFailure};
 
@@ -121,6 +122,9 @@ pub struct HeldJob {
     /// The id of the attempt.
     pub id: Uuid,
     pub state: JobState,
+    /// What it lacks, if it is stuck. A judger of 0.8.0 does not say.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missing: Option<Missing>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

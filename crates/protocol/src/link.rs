@@ -10,7 +10,7 @@ pub const NOT_STORED: &str = "not stored, send again";
 pub const NO_SUCH_CALLBACK: &str = "no such callback";
 /// How the type of each error of the service's API begins.
 pub const ERROR_TYPE_PREFIX: &str = "urn:judge-relay:";
-/// The judger's status for a job that must be sent again later, because too many already wait for the same test data.
+/// The judger's status for a job that must be sent again later, because it [cannot start](crate::flow::deferral).
 pub const DEFERRED: u16 = 424;
 /// So many attempts of a judging may fail on their way to the judger without spending its budget: five minutes or more.
 /// The bound parks a job that a filter refuses for its content. Deferred attempts are not counted.

@@ -4,6 +4,8 @@
 
 use std::time::Duration;
 
+use crate::flow::deferral::Missing;
+
 /// Where a retry waits in its lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RetryPlace {
@@ -13,6 +15,8 @@ pub enum RetryPlace {
     New,
     /// Behind all first attempts, also those that arrive later.
     Behind,
+    /// Outside its user's queue until this is repaired, and then at its previous position.
+    Deferred(Missing),
 }
 
 /// When a submission is due again, and where it waits.

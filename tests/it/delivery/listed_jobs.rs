@@ -2,14 +2,18 @@
 
 use chrono::TimeDelta;
 use judge_relay_operations::reports::status::{Facts, NoticeCode};
+use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::roster::{Poll, Response};
+use judge_relay_protocol::flow::deferral::Missing;
 use judge_relay_protocol::link::{DEFERRED, FREE_ATTEMPTS};
 use judge_relay_store::delivery::controller;
+use judge_relay_store::delivery::outbox::deferred;
 use judge_relay_store::delivery::submissions::NewSubmission;
 use judge_relay_store::operator::dead_letters::TenantScope;
 use judge_relay_store::recovery::crash_suspects;
 use serde_json::{Value, json};
+use uuid::Uuid;
 
 use crate::harness::app::{ByHand, TestApp};
 use crate::harness::command::run;
@@ -43,10 +47,11 @@ fn poll_of(statuses: Vec<Value>) -> Poll {
     Poll { responses: statuses.into_iter().map(response).collect(), ..Poll::default() }
 }
 
-/// Reports all jobs in this state, and returns how many more the dispatcher sends then.
-async fn send_beside(relay: &TestApp<ByHand>, state: &str) -> usize {
+/// Reports that all jobs wait, perhaps for a repair, and returns how many more the dispatcher sends then.
+async fn send_beside(relay: &TestApp<ByHand>, missing: Option<Missing>) -> usize {
+    let state = if missing.is_some() { "blocked" } else { "queued" };
     let ids = relay.database.rows("select judge_id from judge_attempts where finished_at is null").await;
-    let jobs: Vec<Value> = ids.iter().map(|id| json!({"id": id, "state": state})).collect();
+    let jobs: Vec<Value> = ids.iter().map(|id| json!({"id": id, "state": state, "missing": missing})).collect();
     let dispatcher = relay.process.fresh_dispatcher_state();
     report(relay, json!({"queued": jobs.len(), "jobs": jobs})).await;
     // This pass tells the poller of the report.
@@ -62,34 +67,89 @@ async fn submit_five(relay: &TestApp<ByHand>, lane: &str) {
 }
 
 #[actix::test]
-async fn each_lane_has_its_own_reserve() {
+async fn each_lane_has_its_own_limit() {
     with_held_jobs("1", async |relay| {
         for lane in ["default", "contest"] {
             submit_five(relay, lane).await;
-            assert_eq!(send_beside(relay, "queued").await, 1, "{lane}");
-            assert_eq!(send_beside(relay, "queued").await, 0, "{lane}");
+            assert_eq!(send_beside(relay, None).await, 1, "{lane}");
+            assert_eq!(send_beside(relay, None).await, 0, "{lane}");
         }
     })
     .await;
 }
 
 #[actix::test]
-async fn blocked_jobs_leave_room_for_others() {
+async fn stuck_jobs_hold_up_nobody() {
     with_held_jobs("1", async |relay| {
-        submit_five(relay, "default").await;
-        for sent in [1, 1, 1, 0] {
-            assert_eq!(send_beside(relay, "blocked").await, sent, "up to just over a quarter of the cap");
+        relay.database.submit_all(&[(); 10].map(|()| with_source(""))).await;
+        for _ in 0..10 {
+            assert_eq!(send_beside(relay, Some(Missing(1))).await, 1, "also beyond the cap");
         }
-        submit_five(relay, "contest").await;
-        assert_eq!(send_beside(relay, "blocked").await, 1);
-
-        report(relay, json!({"waiting_languages": {"java": 3}})).await;
-        let whose = TenantScope { tenant: TENANT, include_unowned: false };
-        let problems = Facts::read(&relay.database.pool, whose, Some(0.0)).await.unwrap().problems();
-        let notice = problems.iter().find(|problem| problem.code == NoticeCode::LanguageWaiting).unwrap();
-        assert_eq!(notice.text, "No working sandbox has the language java; jobs waiting: 3");
     })
     .await;
+}
+
+async fn defer(database: &TestDatabase, id: SubmissionId, missing: Missing) {
+    let attempt = database.begin(&[database.entry(id).await]).await.remove(0);
+    database.record(&attempt, SendOutcome::Deferred(String::new(), Some(missing)), Some(DEFERRED)).await;
+}
+
+#[actix::test]
+async fn deferred_jobs_wait_for_their_repair() {
+    with_held_jobs("8", async |relay| {
+        let database = &relay.database;
+        let java = Missing::named("java");
+        let data = Missing::named("data");
+        let ids = database.submit_all(&[(); 3].map(|()| with_source(""))).await;
+        for (id, missing) in ids.iter().zip([java, java, data]) {
+            defer(database, *id, missing).await;
+        }
+        database.execute("update outbox_events set available_at = now() - interval '1 hour'").await;
+        let lacking = async |all: &[Missing]| {
+            let stuck = |missing| json!({"id": Uuid::new_v4(), "state": "blocked", "missing": missing});
+            let jobs: Vec<Value> = all.iter().map(stuck).collect();
+            report(relay, json!({"jobs": jobs, "queued": 1, "waiting_languages": {"java": 3}})).await;
+        };
+        lacking(&[java, data]).await;
+        assert_eq!(resend(relay).await, 0);
+        let whose = TenantScope { tenant: TENANT, include_unowned: false };
+        let problems = Facts::read(&database.pool, whose, Some(0.0)).await.unwrap().problems();
+        let notice = problems.iter().find(|problem| problem.code == NoticeCode::LanguageWaiting).unwrap();
+        assert_eq!(notice.text, "No working sandbox has the language java; jobs waiting: 5");
+        assert!(problems.iter().all(|problem| problem.code != NoticeCode::BacklogOld), "{problems:?}");
+        let shown = run(database, &["submissions", "show", &ids[0].to_string()]);
+        assert!(String::from_utf8_lossy(&shown.stdout).contains("after the repair"), "{shown:?}");
+
+        lacking(&[data]).await;
+        assert_eq!(resend(relay).await, 2);
+        assert_eq!(relay.standing(ids[0]).await, "judging 1 ∅", "the deferral has cost no attempt");
+        controller::change(&database.pool, |model, _| model.is_judger = false).await.unwrap();
+        assert_eq!(resend(relay).await, 1, "another judge gets the rest");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_release_needs_a_later_report_and_is_bounded() {
+    let database = TestDatabase::fresh().await;
+    let pool = &database.pool;
+    let before = controller::read(pool).await.unwrap().now;
+    let id = database.submit_all(&[with_source("")]).await[0];
+    defer(&database, id, Missing(u32::MAX)).await;
+    let copies = format!(
+        "insert into outbox_events
+             (event_id, aggregate_id, aggregate_sequence, generation, destination, event_type, cause, fair_tag)
+         select gen_random_uuid(), aggregate_id, 9 + n, generation, destination, event_type, cause, fair_tag
+         from outbox_events, generate_series(1, {}) n where cause = 'door'",
+        deferred::RELEASED_MAX
+    );
+    database.execute(&copies).await;
+    let awaited = deferred::awaited(pool).await.unwrap();
+    assert_eq!(awaited, [Missing(u32::MAX)]);
+    let after = controller::read(pool).await.unwrap().now;
+    for (seen_at, released) in [(before, 0), (after, deferred::RELEASED_MAX as usize), (after, 1), (after, 0)] {
+        assert_eq!(deferred::release(pool, &awaited, seen_at).await.unwrap(), released);
+    }
 }
 
 #[actix::test]
@@ -126,7 +186,7 @@ async fn a_failing_link_spends_no_budget() {
     for (outcome, attempts, used) in [
         (SendOutcome::Intercepted(String::new()), FREE_ATTEMPTS, "0"),
         (SendOutcome::Intercepted(String::new()), FREE_ATTEMPTS + 1, "1"),
-        (SendOutcome::Deferred(String::new()), FREE_ATTEMPTS + 1, "0"),
+        (SendOutcome::Deferred(String::new(), None), FREE_ATTEMPTS + 1, "0"),
     ] {
         let id = database.submit_all(&[with_source("")]).await[0];
         let attempt = database.begin(&[database.entry(id).await]).await.remove(0);

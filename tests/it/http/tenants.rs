@@ -253,6 +253,7 @@ async fn tenants_get_the_advice_of_an_outage_without_its_error_text() {
             text: json!({"message": message}).to_string(),
             retry_after: None,
             refusal: None,
+            missing: None,
         })
     };
     for answer in [

@@ -15,6 +15,7 @@ use actix_web::{App, HttpRequest, HttpResponse, HttpServer, ResponseError, web};
 use farewell::Farewell;
 use guard::Guard;
 use judge_relay_protocol::controller::refusal::{REFUSAL_HEADER, RefusalCode};
+use judge_relay_protocol::flow::deferral::{MISSING_HEADER, Missing};
 use judge_relay_protocol::heng::json::{Violation, stringify};
 use judge_relay_protocol::heng::request::{Expected, validate};
 use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials};
@@ -58,11 +59,13 @@ struct Rejection {
     message: Value,
     /// Sent with the status 400.
     code: RefusalCode,
+    /// Sent with a deferral.
+    missing: Option<Missing>,
 }
 
 impl Rejection {
     fn new(status: u16, message: impl Into<Value>) -> Rejection {
-        Rejection { status, message: message.into(), code: RefusalCode::Invalid }
+        Rejection { status, message: message.into(), code: RefusalCode::Invalid, missing: None }
     }
 
     fn invalid(problem: impl Into<InvalidJob>) -> Rejection {
@@ -83,6 +86,8 @@ impl ResponseError for Rejection {
             response.insert_header((RETRY_AFTER, 1));
         } else if status == StatusCode::BAD_REQUEST {
             response.insert_header((REFUSAL_HEADER, self.code.as_str()));
+        } else if let Some(Missing(number)) = self.missing {
+            response.insert_header((MISSING_HEADER, number));
         }
         response.json(json!({"statusCode": self.status, "message": self.message, "error": status.canonical_reason()}))
     }
@@ -100,7 +105,11 @@ impl Api {
         let mut status = timeout(ANSWER_LIMIT, self.actors.scheduler.send(GetStatus)).await.ok()?.ok()?;
         let undelivered = self.undelivered().await?;
         status.link_failures.extend(undelivered.failure);
-        status.jobs.extend(undelivered.jobs.iter().map(|id| HeldJob { id: *id, state: JobState::Undelivered }));
+        status.jobs.extend(undelivered.jobs.iter().map(|id| HeldJob {
+            id: *id,
+            state: JobState::Undelivered,
+            missing: None,
+        }));
         Some(JudgerStatus {
             kind: KIND.to_owned(),
             version: judge_relay_base::version::get().to_owned(),
@@ -152,7 +161,9 @@ impl Api {
         match self.actors.scheduler.send(Submit { job, undelivered }).await {
             Ok(Ok(())) => Ok(()),
             Ok(Err(Refusal::Language(reason))) => Err(Rejection::invalid(reason)),
-            Ok(Err(Refusal::NoData)) => Err(Rejection::new(DEFERRED, "the judger cannot get this job's test data now")),
+            Ok(Err(Refusal::Deferred { reason, missing })) => {
+                Err(Rejection { missing: Some(missing), ..Rejection::new(DEFERRED, reason) })
+            }
             Ok(Err(Refusal::NotNow)) | Err(_) => Err(Rejection::not_now()),
         }
     }

@@ -1,6 +1,7 @@
 //! Impaired sandboxes give no wrong verdicts, and failing programs harm no sandbox.
 
 use judge_relay_judger::stand_in::Impairment;
+use judge_relay_protocol::flow::deferral::{MISSING_HEADER, Missing, STUCK_MAX};
 use judge_relay_protocol::judger_status::JobState;
 use serde_json::json;
 
@@ -84,6 +85,12 @@ fn jobs_wait_for_a_broken_toolchain() {
     let later = rig.submit(&three("echo 3"));
     assert_eq!(state(&rig, later), Some(JobState::Blocked));
     assert_eq!(json!(rig.status().waiting_languages), json!({"c": 1, "shell": 2}));
+    for _ in 3..STUCK_MAX {
+        rig.submit(&three("echo 3"));
+    }
+    let deferral = rig.post(&three("echo 3"));
+    let shell = Missing::named("shell").0.to_string();
+    assert_eq!((deferral.word(), deferral.header(MISSING_HEADER)), ("424", Some(&*shell)));
 
     sandbox.server.impair(None);
     assert_eq!([interpreted, compiled, later].map(|job| kinds_of(&rig.result(job))), ["Accepted"; 3]);

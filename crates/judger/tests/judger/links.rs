@@ -1,5 +1,6 @@
 //! Test data and results that fail on their way between the service and the judger.
 
+use judge_relay_protocol::flow::deferral::{MISSING_HEADER, Missing, STUCK_MAX};
 use judge_relay_protocol::link::Link;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -27,14 +28,17 @@ fn jobs_wait_for_their_data_without_a_slot() {
     let rig = judger();
     let data = zip([("a", &b"1"[..])]);
     let job = job_with_data(&rig.web.on("/data", |_| answer(404, "", b"page")), &data);
-    let waiting = [(); 16].map(|()| rig.submit(&job));
+    let waiting = [(); STUCK_MAX].map(|()| rig.submit(&job));
     until_failing(&rig, Link::Downloads, "answers 404");
-    assert_eq!(rig.post(&job).word(), "424");
+    let deferral = rig.post(&job);
+    assert_eq!(deferral.word(), "424");
+    let missing = Missing(deferral.header(MISSING_HEADER).unwrap().parse().unwrap());
+    until(|| rig.status().jobs, |all| all.iter().all(|job| job.missing == Some(missing)));
     rig.expect(&plain(), "Accepted");
     rig.web.file("/data", "page");
     until_failing(&rig, Link::Downloads, "page of a proxy");
     rig.web.file("/data", data);
-    assert_eq!(waiting.map(|job| kinds_of(&rig.result(job))), ["Accepted"; 16]);
+    assert_eq!(waiting.map(|job| kinds_of(&rig.result(job))), ["Accepted"; STUCK_MAX]);
     assert_eq!(rig.status().link_failures, []);
 }
 

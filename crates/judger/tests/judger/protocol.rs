@@ -46,7 +46,7 @@ fn only_fresh_requests_with_the_right_key_are_admitted() {
     assert_eq!(rig.get("/v1/judges").json()["message"], "Cannot GET /v1/judges");
 
     let check = rig.signed("POST", JUDGES, "{}");
-    let response = Response { status: 400, text: check.body.clone(), retry_after: None, refusal: None };
+    let response = Response { status: 400, text: check.body.clone(), retry_after: None, refusal: None, missing: None };
     assert_eq!(Answer::Rejected(response).fault_of_check(), None);
     let (status, other) = (rig.status(), one_slot().status());
     assert_eq!((status.kind.as_str(), check.header(START_ID_HEADER)), (KIND, Some(status.start_id.as_str())));

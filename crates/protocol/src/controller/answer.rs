@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Availability;
 use super::refusal::RefusalCode;
+use crate::flow::deferral::Missing;
 use crate::link::DEFERRED;
 
 /// The longest `Retry-After` that is honoured.
@@ -44,6 +45,8 @@ pub struct Response {
     pub retry_after: Option<Duration>,
     /// The code in its header, if the judge sends one.
     pub refusal: Option<RefusalCode>,
+    /// What a deferred job lacks. A judger of 0.8.0 does not say.
+    pub missing: Option<Missing>,
 }
 
 impl Response {
@@ -135,8 +138,8 @@ pub enum SendOutcome {
     Failed(String),
     /// Something in front of the judger has failed on this request. The attempt counts only if that keeps happening.
     Intercepted(String),
-    /// The judger cannot get the job's test data now. The attempt does not count.
-    Deferred(String),
+    /// The job cannot start now. The attempt does not count.
+    Deferred(String, Option<Missing>),
     /// The request is invalid and would be refused again. The submission is parked.
     Refused(String),
     /// The same, because the judger does not offer its language.
@@ -152,7 +155,7 @@ impl SendOutcome {
             | Self::Unavailable(text)
             | Self::Failed(text)
             | Self::Intercepted(text)
-            | Self::Deferred(text)
+            | Self::Deferred(text, _)
             | Self::Refused(text)
             | Self::LanguageNotOffered(text) => Some(text),
         }
@@ -194,9 +197,10 @@ impl Answer {
         // whether it has restarted.
         let fault = fault.filter(|_| !matches!(self, Answer::Unknown { .. }));
         let is_deferred = self.status() == Some(DEFERRED);
+        let missing = if let Answer::Rejected(response) = &self { response.missing } else { None };
         let is_intercepted = self.link_error().is_some();
         match self.outcome(fault) {
-            SendOutcome::Failed(why) if is_deferred => SendOutcome::Deferred(why),
+            SendOutcome::Failed(why) if is_deferred => SendOutcome::Deferred(why, missing),
             SendOutcome::Failed(why) if is_intercepted => SendOutcome::Intercepted(why),
             outcome => outcome,
         }

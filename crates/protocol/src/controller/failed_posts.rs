@@ -55,7 +55,7 @@ mod tests {
         let start = Instant::now();
         let mut failed = FailedPosts::default();
         for &(second, bytes, status) in posts {
-            let response = Response { status, text: String::new(), retry_after: None, refusal: None };
+            let response = Response { status, text: String::new(), retry_after: None, refusal: None, missing: None };
             let answer = if status == 201 { Answer::Accepted } else { Answer::Rejected(response) };
             failed.note_job(bytes, &answer, start + Duration::from_secs(second));
         }

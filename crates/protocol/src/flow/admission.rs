@@ -37,6 +37,7 @@ pub struct Publishing {
 pub struct JudgerLoad {
     pub queued: Vec<Uuid>,
     pub blocked: Vec<Uuid>,
+    pub stuck: Vec<Uuid>,
     /// By lane, the users who have a running job.
     pub active_users: BTreeMap<String, BTreeSet<FairTag>>,
     idle_slots: usize,
@@ -49,6 +50,7 @@ impl JudgerLoad {
             match state {
                 State::Queued => load.queued.push(job.judge_id),
                 State::Blocked => load.blocked.push(job.judge_id),
+                State::Stuck => load.stuck.push(job.judge_id),
                 State::Running => drop(load.active_users.entry(job.lane.clone()).or_default().insert(job.user)),
                 State::Read | State::Ended => {}
             }
@@ -57,7 +59,7 @@ impl JudgerLoad {
     }
 }
 
-/// What has become of one user's latest turns in a lane.
+/// What has become of one user's latest turns in a lane. Stuck jobs are left out.
 #[derive(Clone, Copy, Debug)]
 pub struct UserJobs {
     pub user: FairTag,

@@ -14,6 +14,8 @@ pub(super) enum State {
     Queued,
     /// It waits for a busy sandbox, because the idle slots lack its language.
     Blocked,
+    /// It cannot go on until a language or a file is repaired.
+    Stuck,
     /// It has left the judge's queue.
     Running,
     /// It is remembered until the next count, because one that is under way may still list it.

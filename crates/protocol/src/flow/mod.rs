@@ -10,6 +10,7 @@
 
 pub(crate) mod admission;
 mod count;
+pub mod deferral;
 mod jobs;
 pub mod limit;
 mod quota;

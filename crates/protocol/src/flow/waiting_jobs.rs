@@ -1,13 +1,14 @@
 //! The jobs that wait in `judge-relay judger`. It does not start them in order, so only its own list can tell.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use super::deferral::Missing;
 use crate::judger_status::{HeldJob, JobState};
 
-/// The jobs that had not started at the judger's last status.
+/// The jobs that had no slot at the judger's last status.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WaitingJobs {
@@ -16,12 +17,15 @@ pub struct WaitingJobs {
     /// These have waited for their language. A job stays here until it starts, although the judger calls it queued
     /// whenever all slots are taken: it would keep other jobs from waiting for the next free slot.
     pub blocked: BTreeSet<Uuid>,
+    /// These cannot go on, whether they have started or not.
+    pub stuck: BTreeMap<Uuid, Missing>,
 }
 
 impl WaitingJobs {
     pub(crate) fn after(before: Option<&WaitingJobs>, jobs: &[HeldJob]) -> WaitingJobs {
         let mut waiting = WaitingJobs::default();
         for job in jobs {
+            waiting.stuck.extend(job.missing.map(|missing| (job.id, missing)));
             let was_blocked = before.is_some_and(|before| before.blocked.contains(&job.id));
             match job.state {
                 JobState::Queued if !was_blocked => waiting.queued.insert(job.id),

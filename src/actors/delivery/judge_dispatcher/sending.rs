@@ -443,7 +443,7 @@ fn outcome_name(outcome: &SendOutcome) -> &'static str {
     match outcome {
         SendOutcome::Accepted => "accepted",
         SendOutcome::Unknown(_) => "ambiguous",
-        SendOutcome::Unavailable(_) | SendOutcome::Intercepted(_) | SendOutcome::Deferred(_) => "door",
+        SendOutcome::Unavailable(_) | SendOutcome::Intercepted(_) | SendOutcome::Deferred(..) => "door",
         SendOutcome::Failed(_) | SendOutcome::Refused(_) | SendOutcome::LanguageNotOffered(_) => "refused",
     }
 }

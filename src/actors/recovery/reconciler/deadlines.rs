@@ -16,7 +16,7 @@ use judge_relay_store::{StoreError, StoreResult};
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::{Engine, NAME, PAGE, found};
+use super::{Engine, NAME, PAGE, deferred, found};
 use crate::actors::isolation;
 
 /// Overdue attempts that one pass ends.
@@ -39,7 +39,7 @@ pub(super) struct Memory {
     /// Submissions whose attempt could not be closed, and until when they are skipped.
     aside: HashMap<SubmissionId, Instant>,
     aside_for: Duration,
-    /// Callbacks or judgers were failing at the last pass, so probe jobs become due.
+    /// Callbacks or judgers were failing at the last pass, or jobs were deferred, so jobs may soon become due.
     pub(super) has_outage: bool,
 }
 
@@ -61,7 +61,7 @@ impl Memory {
     }
 }
 
-/// Gives up lost jobs, releases held submissions, and continues the scan for orphans. Returns the number of submissions affected.
+/// Gives up lost jobs, releases held and deferred submissions, and continues the scan for orphans. Returns the number of submissions affected.
 pub(super) async fn look(engine: &Engine, memory: &mut Memory, listening_for: Duration) -> anyhow::Result<usize> {
     let (pool, pace) = (&engine.pool, &engine.config.pace);
     let report = controller::report(pool).await?;
@@ -82,6 +82,10 @@ pub(super) async fn look(engine: &Engine, memory: &mut Memory, listening_for: Du
         );
     }
     let mut released = release_held(engine, &model).await?;
+    if let Some(jobs) = deferred::release(engine, model.is_judger, &watch).await? {
+        memory.has_outage = true;
+        released += jobs;
+    }
     if model.is_judger {
         released += crash_suspects::release_next(pool).await?;
     }

@@ -8,6 +8,7 @@
 //! Poison: an attempt that cannot be closed, even alone, becomes a dead letter; an exhausted budget parks the submission.
 
 mod deadlines;
+mod deferred;
 mod events;
 mod orphaned;
 mod outbox;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use actix::fut::wrap_future;
 use actix::{AsyncContext, Context, Handler, Message, MessageResult, ResponseActFuture};
 use futures_util::future::join_all;
+use judge_relay_protocol::flow::deferral::Missing;
 use judge_relay_protocol::judger_status::JudgerStatus;
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -35,8 +36,8 @@ pub struct Submit {
 pub enum Refusal {
     /// The judger is draining or full.
     NotNow,
-    /// Too many jobs with the same test data wait for a transfer.
-    NoData,
+    /// The job cannot start, and another one already waits here for the same language or file.
+    Deferred { reason: String, missing: Missing },
     /// No sandbox can judge the request, for this reason.
     Language(InvalidJob),
 }
@@ -54,12 +55,13 @@ impl Handler<Submit> for JobScheduler {
         if let Some(reason) = self.refusal(&job) {
             return Err(Refusal::Language(reason));
         }
-        if self.must_defer(&job) {
-            return Err(Refusal::NoData);
+        let open = OpenJob::new(job);
+        if let Some(deferral) = self.deferral(&open) {
+            return Err(deferral);
         }
         self.accepted += 1;
-        self.schedule.add(self.accepted, &job.spec.origin);
-        self.jobs.insert(self.accepted, OpenJob::new(job));
+        self.schedule.add(self.accepted, &open.job().spec.origin);
+        self.jobs.insert(self.accepted, open);
         self.request_plan(ctx);
         Ok(())
     }

@@ -14,6 +14,7 @@ mod open_job;
 mod probes;
 mod sandbox_state;
 mod status;
+mod stuck;
 mod transfers;
 mod updates;
 

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use judge_relay_protocol::flow::deferral::Missing;
 use judge_relay_protocol::judger_status::{HeldJob, JobState, JudgerStatus, KnownLanguage, SandboxStatus};
 use judge_relay_protocol::link::FailedTries;
 
 use super::sandbox_state::SandboxState;
+use super::stuck::missing_language;
 use super::{JobScheduler, UNRESOLVED};
-use crate::job::AdmittedJob;
 use crate::languages::Language;
 use crate::sandbox::LOCAL;
 
@@ -42,7 +43,7 @@ impl JobScheduler {
         };
         let finishing = self.finishing.values().map(|(job, _)| &**job);
         for job in running.iter().map(|open| open.job()).chain(finishing) {
-            status.jobs.push(HeldJob { id: job.spec.id, state: JobState::Running });
+            status.jobs.push(HeldJob { id: job.spec.id, state: JobState::Running, missing: None });
         }
         let working = || self.sandboxes.values().filter(|state| !state.has_fault());
         let mut candidates: Vec<_> = working().filter(|state| self.load(state) < state.slots).collect();
@@ -50,17 +51,18 @@ impl JobScheduler {
             candidates = working().collect();
         }
         for open in waiting {
-            let missing = missing_language(open.job(), &candidates);
-            if let Some(language) = missing {
+            let awaited_language = missing_language(open.job(), candidates.iter().copied());
+            if let Some(language) = awaited_language {
                 *status.waiting_languages.entry(language.clone()).or_default() += 1;
             }
-            let state = match missing {
+            let state = match awaited_language {
                 _ if open.updates.has_started() => JobState::Yielded,
                 Some(_) => JobState::Blocked,
                 None if self.awaits_transfer(open) => JobState::Blocked,
                 None => JobState::Queued,
             };
-            status.jobs.push(HeldJob { id: open.job().spec.id, state });
+            let missing = self.missing_for(open).map(Missing::named);
+            status.jobs.push(HeldJob { id: open.job().spec.id, state, missing });
         }
         status
     }
@@ -101,12 +103,4 @@ impl JobScheduler {
             is_unused: language.is_optional && !self.sandboxes.values().any(|state| state.has_worked(&language.name)),
         }
     }
-}
-
-/// The language for which the job waits, if none of these sandboxes can judge it.
-fn missing_language<'a>(job: &'a AdmittedJob, sandboxes: &[&SandboxState]) -> Option<&'a String> {
-    if sandboxes.iter().any(|state| state.can_judge(job)) {
-        return None;
-    }
-    job.languages().find(|language| sandboxes.iter().any(|state| state.version(language).is_none()))
 }

@@ -11,7 +11,6 @@ use actix::{ActorFutureExt, AsyncContext, Context};
 use judge_relay_protocol::link::{FailedTries, FailedTry, Link};
 
 use super::{JobScheduler, OpenJob};
-use crate::job::AdmittedJob;
 use crate::judging::Runner;
 use crate::sandbox::{LOCAL, SandboxError};
 use crate::scheduling::JobNumber;
@@ -23,8 +22,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(60);
 const SILENCE_LIMIT_MAX: Duration = Duration::from_secs(40);
 /// A download progresses if it has got further than all earlier tries within this time.
 const PROGRESS_WITHIN: Duration = Duration::from_secs(5);
-/// Further jobs with the same test data wait in the service, so that one problem cannot fill its in-flight cap.
-const WAITING_JOBS_MAX: usize = 16;
+/// The most transfers that are repeated at once. A failing link can leave one for each problem.
+const RETRIES_MAX: usize = 128;
 
 #[derive(Clone)]
 pub enum Transfer {
@@ -85,12 +84,6 @@ impl JobScheduler {
         self.transfer_of(open).is_some()
     }
 
-    pub(super) fn must_defer(&self, job: &AdmittedJob) -> bool {
-        let Some(hash) = job.uploaded_data().filter(|_| !self.transfers.is_empty()) else { return false };
-        let with_same_data = self.jobs.values().filter(|open| open.job().uploaded_data() == Some(hash));
-        with_same_data.filter(|open| self.awaits_transfer(open)).count() >= WAITING_JOBS_MAX
-    }
-
     /// Makes this job wait for a transfer, and with it all jobs that have yet to download the same test data.
     pub(super) fn await_transfer(&mut self, number: JobNumber, transfer: Transfer, failed: FailedTry) {
         let Some(open) = self.jobs.get_mut(&number) else { return };
@@ -118,7 +111,10 @@ impl JobScheduler {
         }
         let needed: BTreeSet<&str> = self.jobs.values().filter_map(OpenJob::needed_transfer).collect();
         self.transfers.retain(|key, _| needed.contains(&**key));
-        for failed in self.transfers.values_mut().filter(|failed| failed.is_due()) {
+        let running = self.transfers.values().filter(|failed| failed.is_running).count();
+        let mut due: Vec<_> = self.transfers.values_mut().filter(|failed| failed.is_due()).collect();
+        due.sort_by_key(|failed| failed.tries.last_at);
+        for failed in due.into_iter().take(RETRIES_MAX.saturating_sub(running)) {
             failed.is_running = true;
             let transfer = failed.transfer.clone();
             let key = transfer.key();

@@ -24,7 +24,7 @@ fn down() -> RequestFault {
 }
 
 fn rejected(status: u16, text: &str) -> Answer {
-    Answer::Rejected(Response { status, text: text.to_owned(), retry_after: None, refusal: None })
+    Answer::Rejected(Response { status, text: text.to_owned(), retry_after: None, refusal: None, missing: None })
 }
 
 /// Does this system error count?
@@ -90,7 +90,7 @@ fn the_check_decides_whose_fault_an_answer_is() {
     assert!(key.cause_after(seconds(9.0)).contains("Redis") && !key.cause_after(seconds(11.0)).contains("Redis"));
     assert!(matches!(rejected(500, "x").outcome(None), SendOutcome::Failed(_)));
     assert!(matches!(rejected(500, "x").outcome_at_judger(None), SendOutcome::Intercepted(_)));
-    assert!(matches!(rejected(424, "x").outcome_at_judger(None), SendOutcome::Deferred(_)));
+    assert!(matches!(rejected(424, "x").outcome_at_judger(None), SendOutcome::Deferred(..)));
     assert!(matches!(rejected(413, "x").outcome_at_judger(None), SendOutcome::Refused(_)));
     assert!(matches!(rejected(500, "x").outcome(Some(&key)), SendOutcome::Unavailable(_)));
     assert!(rejected(504, "x").outcome(Some(&key)).is_in_flight(), "the job may be queued");
@@ -101,7 +101,7 @@ fn the_check_decides_whose_fault_an_answer_is() {
 #[test]
 fn the_text_of_a_refusal_counts_only_without_a_code() {
     let is_for_language = |refusal, text: &str| {
-        let response = Response { status: 400, text: text.to_owned(), retry_after: None, refusal };
+        let response = Response { status: 400, text: text.to_owned(), retry_after: None, refusal, missing: None };
         matches!(Answer::Rejected(response).outcome(None), SendOutcome::LanguageNotOffered(_))
     };
     assert!(is_for_language(Some(RefusalCode::LanguageNotOffered), "reworded") && !is_for_language(None, "reworded"));

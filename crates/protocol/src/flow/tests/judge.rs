@@ -9,11 +9,11 @@ use super::{Case, Kind};
 use crate::controller::Time;
 use crate::controller::report::SystemStatus;
 use crate::fair_order::FairTag;
+use crate::flow::deferral::{Missing, must_defer};
 use crate::job::Features;
 use crate::judger_status::{HeldJob, JobState, JudgerStatus, SandboxStatus};
 use crate::random::Random;
 
-const BLOCKED_MAX: usize = 16;
 const SLOW_UPDATE: Duration = Duration::from_millis(200);
 
 #[derive(Clone, Copy, Debug)]
@@ -32,10 +32,14 @@ pub enum Callback {
     Finish,
 }
 
+fn name_of(problem: u32) -> &'static str {
+    &"abcdefghijklmnopqrstuvwxyz"[problem as usize..][..1]
+}
+
 #[derive(Default)]
 pub struct Judge {
     pub queue: VecDeque<Job>,
-    pub blocked: Vec<Job>,
+    pub stuck: Vec<Job>,
     pub busy_slots: usize,
     callbacks: BTreeMap<(Time, Callback, Uuid), Job>,
     /// By user, the jobs in a slot.
@@ -45,14 +49,14 @@ pub struct Judge {
 impl Judge {
     /// Returns false if it defers the job.
     pub fn accept(&mut self, job: Job) -> bool {
-        if job.broken_problem.is_none() {
+        let Some(problem) = job.broken_problem else {
             self.queue.push_back(job);
-        } else if self.blocked.iter().filter(|held| held.broken_problem == job.broken_problem).count() < BLOCKED_MAX {
-            self.blocked.push(job);
-        } else {
-            return false;
-        }
-        true
+            return true;
+        };
+        let stuck: Vec<&str> = self.stuck.iter().filter_map(|held| held.broken_problem).map(name_of).collect();
+        let is_kept = !must_defer(name_of(problem), &stuck);
+        self.stuck.extend(is_kept.then_some(job));
+        is_kept
     }
 
     pub fn next_callback(&mut self, now: Time) -> Option<(Callback, Job)> {
@@ -100,13 +104,17 @@ impl Judge {
     }
 
     fn status(&self, case: &Case) -> JudgerStatus {
-        let queued = self.queue.iter().map(|job| HeldJob { id: job.id, state: JobState::Queued });
-        let blocked = self.blocked.iter().map(|job| HeldJob { id: job.id, state: JobState::Blocked });
+        let queued = self.queue.iter().map(|job| HeldJob { id: job.id, state: JobState::Queued, missing: None });
+        let stuck = self.stuck.iter().map(|job| HeldJob {
+            id: job.id,
+            state: JobState::Blocked,
+            missing: job.broken_problem.map(Missing),
+        });
         JudgerStatus {
             features: Features::all(),
-            queued: self.queue.len() + self.blocked.len(),
+            queued: self.queue.len() + self.stuck.len(),
             running: self.busy_slots,
-            jobs: queued.chain(blocked).collect(),
+            jobs: queued.chain(stuck).collect(),
             sandboxes: vec![SandboxStatus { slots: case.slots, load: self.busy_slots, ..SandboxStatus::default() }],
             ..JudgerStatus::default()
         }

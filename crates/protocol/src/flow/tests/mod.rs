@@ -194,7 +194,6 @@ fn thousands_of_slots_are_used() {
 }
 
 #[test]
-#[should_panic = "Figures"]
 fn jobs_that_cannot_start_hold_up_none() {
     for (users, broken_jobs_of_each_user, broken_problems) in [(1, 12, 1), (20, 7, 10), (20, 40, 20)] {
         for lane_cap in [None, Some(4)] {

@@ -10,6 +10,7 @@ use crate::JudgeId;
 use crate::controller::report::SystemStatus;
 use crate::controller::{ControllerModel, Time};
 use crate::fair_order::FairTag;
+use crate::flow::deferral::Missing;
 use crate::flow::limit::{News, Start};
 use crate::flow::{Bounds, Count, CountedJob, Flow, LaneBounds, Shared};
 
@@ -221,6 +222,16 @@ fn blocked_jobs_leave_idle_slots_to_others() {
     let blocked = judger(&queued, 1, &["blocked", "blocked"]);
     assert_eq!(load(&blocked), (0, 2));
     assert_eq!(load(&judger(&blocked, 1, &["queued", "running"])), (0, 1));
+}
+
+#[test]
+fn stuck_jobs_count_under_no_cap() {
+    let mut report = judger(&SystemStatus::default(), 4, &["blocked", "yielded", "yielded"]);
+    report.waiting.as_mut().unwrap().stuck.extend([0, 1].map(|job| (id(job).0, Missing(7))));
+    let bounds = Bounds { cap: Some(4), ..EMPTY.bounds };
+    let lanes = [CONTEST, LaneBounds { cap: Some(2), ..PRACTICE }];
+    let situation = Situation { bounds, unstarted: &[0.0], running: 2, report: Some(report), lanes, ..EMPTY };
+    assert_eq!(situation.to_send(), [3, 1]);
 }
 
 #[test]

@@ -246,9 +246,7 @@ impl World<'_> {
             *field(users.entry(job.user).or_insert(none)) += 1;
         };
         for job in self.lanes[lane].stream.iter().chain(self.unstarted.values()).filter(|job| job.lane == lane) {
-            if load.blocked.contains(&job.id) {
-                add(job, |user| &mut user.blocked);
-            } else {
+            if !load.stuck.contains(&job.id) {
                 add(job, |user| &mut user.waiting);
             }
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::{Time, elapsed};
+use judge_relay_protocol::flow::deferral::Missing;
 use judge_relay_protocol::flow::limit::Start;
 use judge_relay_protocol::link::{DEFERRED, FREE_ATTEMPTS};
 use judge_relay_protocol::retry::{Retry, RetryPlace};
@@ -21,10 +22,10 @@ use crate::delivery::outbox::milliseconds;
 use crate::delivery::transitions::{self, BudgetChange, Park, Requeue};
 use crate::{Pool, StoreResult};
 
-/// The wait of a refused job while the active judger lacks a language, or a proxy fails.
-const DEFERRAL: Retry = Retry::after(Duration::from_secs(5));
-/// The wait of a job whose test data the judger cannot get. The jobs that it holds notice a repair sooner.
-const DATA_DEFERRAL: Retry = Retry::after(Duration::from_secs(60));
+/// The wait of a job after a proxy has failed, or a language has just returned.
+const SHORT_WAIT: Retry = Retry::after(Duration::from_secs(5));
+/// The wait of a deferred job, if the judger does not say what it lacks. A replica of 0.8.0 also goes by it.
+const DEFERRAL: Retry = Retry::after(Duration::from_secs(60));
 
 /// A POST that ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -91,10 +92,11 @@ async fn record_failed(
         matches!(sent.outcome, SendOutcome::Refused(_) | SendOutcome::LanguageNotOffered(_))
             && sent.http_status == Some(400)
     };
-    let defers = sent.iter().any(|sent| is_refused(sent)) && controller::awaits_languages(connection).await?;
-    let is_deferred = |sent: &Sent| defers && is_refused(sent);
+    let has_refusal = sent.iter().any(|sent| is_refused(sent));
+    let deferral = if has_refusal { deferral_after_takeover(connection).await? } else { None };
+    let is_deferred = |sent: &Sent| deferral.is_some() && is_refused(sent);
     let reason = |sent: &&Sent| match sent.outcome {
-        SendOutcome::Unavailable(_) | SendOutcome::Intercepted(_) | SendOutcome::Deferred(_) => "door",
+        SendOutcome::Unavailable(_) | SendOutcome::Intercepted(_) | SendOutcome::Deferred(..) => "door",
         _ if is_deferred(sent) => "door",
         _ => "refused",
     };
@@ -119,21 +121,32 @@ async fn record_failed(
             SendOutcome::Unavailable(_) => {
                 again.extend(Requeue::at_once(&[submission], OutboxCause::NotSent, BudgetChange::Refund))
             }
-            SendOutcome::Deferred(_) => again.push(refunded(DATA_DEFERRAL)),
-            SendOutcome::Intercepted(_) if attempts <= FREE_ATTEMPTS => again.push(refunded(DEFERRAL)),
+            SendOutcome::Deferred(_, missing) => again.push(refunded(missing.map_or(DEFERRAL, until_repair))),
+            SendOutcome::Intercepted(_) if attempts <= FREE_ATTEMPTS => again.push(refunded(SHORT_WAIT)),
             SendOutcome::Failed(_) | SendOutcome::Intercepted(_) if used < most => {
                 // The controller is healthy, so this request will probably fail again. Even its first retry queues
                 // behind the others.
                 let retry = Retry { place: RetryPlace::Behind, ..rules.retry.counted_retry(used, most, random) };
                 again.push(Requeue { submission, cause: OutboxCause::NotSent, budget: BudgetChange::Keep, retry });
             }
-            _ if is_deferred(sent) => again.push(refunded(DEFERRAL)),
+            _ if is_deferred(sent) => again.extend(deferral.map(refunded)),
             _ => parks.push(park(sent)),
         }
     }
     transitions::forget_withdrawn(connection, &judge_ids).await?;
     transitions::requeue(connection, &again).await?;
     transitions::park(connection, &parks).await
+}
+
+fn until_repair(missing: Missing) -> Retry {
+    Retry { place: RetryPlace::Deferred(missing), ..DEFERRAL }
+}
+
+/// The wait of a refused job while the active judger lacks a language of the former one, or did so a moment ago.
+async fn deferral_after_takeover(connection: &mut AsyncPgConnection) -> StoreResult<Option<Retry>> {
+    let (evidence, now) = controller::current_evidence(connection).await?;
+    let retry = Missing::after_takeover(&evidence, now).map_or(SHORT_WAIT, until_repair);
+    Ok(evidence.defers_refusals(now).then_some(retry))
 }
 
 fn park(sent: &Sent) -> Park {

@@ -10,7 +10,7 @@ pub mod status;
 use diesel::QueryDsl;
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::report::SystemStatus;
-use judge_relay_protocol::controller::roster::{Poll, Roster};
+use judge_relay_protocol::controller::roster::{Evidence, Poll, Roster};
 use judge_relay_protocol::controller::{ControllerModel, Time};
 use judge_relay_protocol::job::Features;
 use serde_json::{Value, json};
@@ -175,9 +175,15 @@ fn roster_of(roster: Option<Value>, evidence: Option<Value>) -> Roster {
 
 /// Whether the active judger lacks a language that worked before it took over, or did so a moment ago.
 pub async fn awaits_languages(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
+    let (evidence, now) = current_evidence(connection).await?;
+    Ok(evidence.defers_refusals(now))
+}
+
+/// The roster's evidence, and the database's time.
+pub(crate) async fn current_evidence(connection: &mut AsyncPgConnection) -> StoreResult<(Evidence, Time)> {
     let read = sql!("select evidence, clock_timestamp() from controller_reports");
     let (evidence, now): (Option<Value>, Time) = read.get_result(connection).await?;
-    Ok(roster_of(None, evidence).evidence.defers_refusals(now))
+    Ok((roster_of(None, evidence).evidence, now))
 }
 
 /// Begins a short transaction of a monitor. If its replica dies, PostgreSQL releases the locks before the other

@@ -10,6 +10,7 @@ use judge_relay_protocol::controller::lost_judgers::LostJudgers;
 use judge_relay_protocol::controller::report::Judger;
 use judge_relay_protocol::controller::roster::UnreadyStandby;
 use judge_relay_protocol::controller::{Availability, elapsed};
+use judge_relay_protocol::flow::deferral::Missing;
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_protocol::link::LinkFailure;
 use serde::Serialize;
@@ -17,6 +18,7 @@ use utoipa::ToSchema;
 
 use super::in_flight;
 use crate::db::sql::sql_file;
+use crate::delivery::outbox::deferred;
 use crate::{Pool, StoreResult};
 
 /// Without a report, no worker is assumed when nothing runs and a job has waited this long.
@@ -124,6 +126,10 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         judger_heard_at.iter().flat_map(|at| roster.evidence.missing_languages(*at)).cloned().collect();
     let has_deferred_jobs =
         !missing_languages.is_empty() && sql_file!("status_deferred.sql").get_result(&mut pool.get().await?).await?;
+    let mut waiting_languages = report.as_ref().map(|report| report.waiting_languages.clone()).unwrap_or_default();
+    for (language, jobs) in &mut waiting_languages {
+        *jobs += deferred::count(pool, Missing::named(language)).await?;
+    }
     let since = model.outage().and_then(|outage| outage.changed_at);
     let lasted = elapsed(since.unwrap_or(now), now);
     let is_long_ago = |at| elapsed(at, now) >= NO_JUDGER_AFTER;
@@ -165,7 +171,7 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         has_deferred_jobs,
         different_judgers: report.as_ref().is_some_and(|report| report.starts.are_concurrent(now)),
         sandboxes: report.as_ref().and_then(|report| report.sandboxes.clone()),
-        waiting_languages: report.as_ref().map(|report| report.waiting_languages.clone()).unwrap_or_default(),
+        waiting_languages,
         is_judger: model.is_judger,
         cap: model.cap,
         judgers: report.map(|report| report.judgers),

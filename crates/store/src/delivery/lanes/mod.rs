@@ -5,6 +5,7 @@ use chrono::{DateTime, Utc};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::Destination;
+use judge_relay_protocol::fair_order::FairTag;
 use judge_relay_protocol::flow::LaneBounds;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -113,7 +114,7 @@ impl LaneReport {
 }
 
 pub(crate) fn open_intents() -> Sql<'static> {
-    sql_file!("open_intents.sql")
+    sql_file!("open_intents.sql", first_deferred_tag = FairTag::DEFERRED)
 }
 
 pub(crate) fn waiting() -> Sql<'static> {

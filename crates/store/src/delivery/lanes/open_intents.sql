@@ -3,7 +3,8 @@
 --
 -- `is_new` marks the first intent of a judging that was never claimed, so that no attempt can have begun.
 --
--- `due_at` is when the submission began to wait. A retry waits only from the end of its delay.
+-- `due_at` is when the submission began to wait. A retry waits only from the end of its delay, and a deferred
+-- job from the repair.
 --
 -- The order and the limits keep the planner on the indexes. It would otherwise expect many rows and scan the table.
 
@@ -11,7 +12,11 @@
     select
         destination, aggregate_id, generation,
         cause in ('submit', 'rejudge') and claimed_at is null as is_new,
-        case when cause in ('submit', 'rejudge') then occurred_at else available_at end as due_at
+        case
+            when cause in ('submit', 'rejudge') then occurred_at
+            when fair_tag >= {first_deferred_tag} then now() + interval '1 minute'
+            else available_at
+        end as due_at
     from outbox_events
     where destination = lane.destination
         and published_at is null

@@ -110,7 +110,7 @@ impl Lines {
 
     fn locate(&mut self, found: &FoundRow) -> Option<(&mut Line, WaitingRow)> {
         let destination = Destination::named(&found.destination);
-        let tag = FairTag(found.fair_tag);
+        let tag = Some(FairTag(found.fair_tag)).filter(|tag| !tag.is_deferred())?;
         let row = WaitingRow { tag, id: found.event_id, rank: Rank::of(&destination, tag, &found.cause) };
         Some((self.line_mut(&destination)?, row))
     }

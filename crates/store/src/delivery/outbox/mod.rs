@@ -4,6 +4,7 @@
 //! released, superseded or quarantined.
 
 mod claim;
+pub mod deferred;
 mod lines;
 mod scan;
 mod user_jobs;

@@ -20,8 +20,14 @@ row! {
 
 /// Sums up, by user, the lane's last `intents` published intents and its jobs that are queued in the judger.
 pub async fn jobs_by_user(pool: &Pool, lane: &str, intents: usize, load: &JudgerLoad) -> StoreResult<Vec<UserJobs>> {
-    let statement =
-        sql_file!("user_jobs.sql", lane, intents = bigint(intents), queued = &load.queued, blocked = &load.blocked);
+    let statement = sql_file!(
+        "user_jobs.sql",
+        lane,
+        intents = bigint(intents),
+        queued = &load.queued,
+        blocked = &load.blocked,
+        stuck = &load.stuck
+    );
     let rows: Vec<UserJobsRow> = statement.load(&mut pool.get().await?).await?;
     let was_active = |user| load.active_users.get(lane).is_some_and(|users| users.contains(&user));
     let jobs = rows.into_iter().map(|row| UserJobs {

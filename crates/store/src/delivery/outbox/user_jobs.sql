@@ -6,6 +6,7 @@
 -- `intents`: how many of its last published intents to read
 -- `queued`: attempts that were queued in the judger; their intents may be older
 -- `blocked`: attempts that wait for a busy sandbox with their language
+-- `stuck`: attempts that are left out
 
 with turn as (
     (
@@ -33,12 +34,15 @@ job as (
         select tenant, user_id, lane, state, last_sequence from submissions where id = t.submission_id offset 0
     ) s
     left join lateral (
-        select progress_at is not null as has_started, judge_id = any({blocked}) as is_blocked
+        select
+            progress_at is not null as has_started,
+            judge_id = any({blocked}) as is_blocked,
+            judge_id = any({stuck}::uuid[]) as is_stuck
         from judge_attempts
         where s.state = 'judging' and submission_id = t.submission_id and finished_at is null
         offset 0
     ) a on true
-    where s.lane = {lane}
+    where s.lane = {lane} and a.is_stuck is not true
 )
 
 select

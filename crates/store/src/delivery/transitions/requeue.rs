@@ -46,7 +46,7 @@ impl Requeue {
     /// A user's intents leave in the order of their ids. One that keeps its place begins like its submission's id.
     fn event_id(&self) -> Uuid {
         let mut id = Uuid::now_v7().into_bytes();
-        if self.retry.place == RetryPlace::Kept {
+        if matches!(self.retry.place, RetryPlace::Kept | RetryPlace::Deferred(_)) {
             // Time and counter; the last four bytes are random.
             id[..12].copy_from_slice(&self.submission.as_bytes()[..12]);
         }
@@ -59,7 +59,11 @@ pub async fn requeue(connection: &mut AsyncPgConnection, all: &[Requeue]) -> Sto
     if all.is_empty() {
         return Ok(0);
     }
-    let behind = |one: &Requeue| if one.retry.place == RetryPlace::Behind { FairTag::BEHIND } else { 0 };
+    let tag_offset = |one: &Requeue| match one.retry.place {
+        RetryPlace::Kept | RetryPlace::New => 0,
+        RetryPlace::Behind => FairTag::BEHIND,
+        RetryPlace::Deferred(missing) => FairTag::deferred(missing).0,
+    };
     let statement = sql_file!(
         "requeue.sql",
         submissions = column(all, |one| one.submission),
@@ -67,7 +71,8 @@ pub async fn requeue(connection: &mut AsyncPgConnection, all: &[Requeue]) -> Sto
         causes = column(all, |one| one.cause.as_str()),
         budget_changes = column(all, |one| one.budget.as_str()),
         delay_ms = column(all, |one| milliseconds(one.retry.delay)),
-        tag_offsets = column(all, behind)
+        tag_offsets = column(all, tag_offset),
+        first_deferred_tag = FairTag::DEFERRED
     );
     let requeued = statement.execute(connection).await?;
     Ok(requeued)

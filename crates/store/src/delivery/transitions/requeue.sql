@@ -1,6 +1,6 @@
 -- Makes open submissions pending and writes the next intent of each.
 --
--- `tag_offsets`: what to add to each user's tag: 0, or `FairTag::BEHIND`
+-- `tag_offsets`: what to add to each user's tag: 0, or `FairTag::BEHIND`; the tag of a deferred job replaces it
 
 with pending as (
     update submissions s
@@ -21,13 +21,14 @@ with pending as (
     from unnest(
         {submissions}::uuid[], {intent_ids}::uuid[], {causes}::text[], {budget_changes}::text[], {delay_ms}::int[],
         {tag_offsets}::bigint[]
-    ) as r (id, event_id, cause, budget, delay_ms, behind)
+    ) as r (id, event_id, cause, budget, delay_ms, tag_offset)
     where s.id = any({submissions})
         and s.id = r.id
         and s.state in ('pending', 'judging', 'parked')
     returning
         s.id, s.generation, s.lane, s.last_sequence, r.event_id, r.cause, r.delay_ms,
-        user_tag(s.tenant, s.user_id) + r.behind as fair_tag
+        r.tag_offset + case when r.tag_offset < {first_deferred_tag} then user_tag(s.tenant, s.user_id) else 0 end
+            as fair_tag
 )
 
 insert into outbox_events (

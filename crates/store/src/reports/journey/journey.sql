@@ -59,7 +59,7 @@ select json_build_object(
                     e.available_at,
                     i.hostname as claimed_host,
                     e.claimed_by, e.claimed_at, e.claim_until, e.published_at, e.stream_id, e.superseded_at,
-                    e.quarantined_at, e.attempt_count, e.last_error
+                    e.quarantined_at, e.attempt_count, e.last_error, e.fair_tag
                 from outbox_events e
                 left join instances i on i.instance_id = e.claimed_by
                 where e.aggregate_id = {id}

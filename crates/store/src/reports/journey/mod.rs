@@ -7,6 +7,7 @@ use std::sync::Arc;
 use chrono::{DateTime, Utc};
 use diesel_async::RunQueryDsl;
 use judge_relay_protocol::Verdict;
+use judge_relay_protocol::fair_order::FairTag;
 use judge_relay_protocol::heng::request::{Warning, warnings};
 use judge_relay_protocol::job::result::CheckerFailure;
 use judge_relay_protocol::problem::scoring::{GroupScore, Points};
@@ -108,6 +109,7 @@ json_row! {
         pub quarantined_at: Option<DateTime<Utc>>,
         /// How often it was leased.
         pub attempt_count: i32,
+        pub fair_tag: FairTag,
         pub last_error: Option<String>,
     }
 }

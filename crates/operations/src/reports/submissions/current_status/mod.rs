@@ -198,14 +198,19 @@ fn pending(journey: &Journey) -> CurrentStatus {
         };
     }
     let is_due_later = intent.available_at > now && intent.available_at <= now + Duration::days(DUE_DAYS_MAX);
-    if is_due_later && intent.occurred_at <= now {
+    let is_deferred = intent.fair_tag.is_deferred();
+    if is_deferred || is_due_later && intent.occurred_at <= now {
         let because = Argument::phrase(T::Because, [cause(&intent.cause)]);
-        let next = if intent.cause == "streak" { T::NextHeld } else { T::NextRetry };
+        let next = match &*intent.cause {
+            _ if is_deferred => T::NextDeferred,
+            "streak" => T::NextHeld,
+            _ => T::NextRetry,
+        };
         return CurrentStatus {
             stage: Stage::WaitingForRetry,
             holder: Phrase::new(T::InOutbox, [ExactTime(intent.occurred_at), because, Argument::Nothing]),
             next: stopped_or(journey, Phrase::new(next, [])),
-            next_at: Some(intent.available_at),
+            next_at: (!is_deferred).then_some(intent.available_at),
         };
     }
     waiting(journey, intent)

@@ -80,6 +80,7 @@ pub fn intent(destination: &str) -> IntentRow {
         superseded_at: None,
         quarantined_at: None,
         attempt_count: 0,
+        fair_tag: judge_relay_protocol::fair_order::FairTag(0),
         last_error: None,
     }
 }

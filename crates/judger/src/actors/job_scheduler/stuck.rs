@@ -1,0 +1,45 @@
+//! Jobs that cannot go on until a language or a file is repaired. Only a few wait here; the service keeps the
+//! others.
+
+use judge_relay_protocol::flow::deferral::{Missing, must_defer};
+
+use super::sandbox_state::SandboxState;
+use super::{JobScheduler, OpenJob, Refusal};
+use crate::job::AdmittedJob;
+
+impl JobScheduler {
+    /// The name of the transfer or the language that keeps a job from getting a slot.
+    pub(super) fn missing_for<'a>(&'a self, open: &'a OpenJob) -> Option<&'a str> {
+        let transfer = open.needed_transfer().filter(|_| self.awaits_transfer(open));
+        let working = self.sandboxes.values().filter(|state| !state.has_fault());
+        transfer.or_else(|| missing_language(open.job(), working).map(String::as_str))
+    }
+
+    /// Why a new job must wait in the service, if it must.
+    pub(super) fn deferral(&self, new: &OpenJob) -> Option<Refusal> {
+        let name = self.missing_for(new)?;
+        let waiting = self.jobs.values().filter(|open| open.sandbox.is_none());
+        let stuck: Vec<&str> = waiting.filter_map(|open| self.missing_for(open)).collect();
+        if !must_defer(name, &stuck) {
+            return None;
+        }
+        let reason = if self.awaits_transfer(new) {
+            "the judger cannot get this job's test data now".to_owned()
+        } else {
+            format!("the language {name} works in no sandbox now")
+        };
+        Some(Refusal::Deferred { reason, missing: Missing::named(name) })
+    }
+}
+
+/// The language for which the job waits, if none of these sandboxes can judge it.
+pub(super) fn missing_language<'a, 'b>(
+    job: &'a AdmittedJob,
+    sandboxes: impl Iterator<Item = &'b SandboxState> + Clone,
+) -> Option<&'a String> {
+    if sandboxes.clone().any(|state| state.can_judge(job)) {
+        return None;
+    }
+    let lacking = |language: &&String| sandboxes.clone().filter(|state| state.version(language).is_none()).count();
+    job.languages().filter(|language| lacking(language) > 0).max_by_key(lacking)
+}

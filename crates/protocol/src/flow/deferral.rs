@@ -1,0 +1,49 @@
+//! Jobs that cannot start, because the judger lacks their language or cannot get one of their files.
+//!
+//! The judger keeps a few of them, and tries the repair for them. These are *stuck*, and count under no
+//! cap or limit. It refuses the others, which are then *deferred*: they wait in the outbox, outside their users' queues,
+//! until the judger's status no longer names what they lack.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use crate::controller::Time;
+use crate::controller::report::SystemStatus;
+use crate::controller::roster::Evidence;
+
+/// Beyond this many stuck jobs, the judger keeps only one for each missing thing.
+pub const STUCK_MAX: usize = 8;
+/// The header of a deferral, with the number of [`Missing`].
+pub const MISSING_HEADER: &str = "x-judger-missing";
+
+/// What a job lacks. Two things with the same number would only wait for each other's repair.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Missing(pub u32);
+
+impl Missing {
+    /// Takes the name of a language, or of a file's transfer.
+    pub fn named(name: &str) -> Missing {
+        let hash = Sha256::digest(name);
+        Missing(u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]]))
+    }
+
+    /// The languages that a judger has lacked since it took over. It refuses their jobs without naming one.
+    pub fn after_takeover(evidence: &Evidence, now: Time) -> Option<Missing> {
+        let names: Vec<&str> = evidence.missing_languages(now).map(String::as_str).collect();
+        (!names.is_empty()).then(|| Missing::named(&format!("one of {names:?}")))
+    }
+}
+
+/// Whether the judger must defer a job that lacks `name`. `stuck` has what each of its stuck jobs lacks.
+pub fn must_defer(name: &str, stuck: &[&str]) -> bool {
+    stuck.len() >= STUCK_MAX && stuck.contains(&name)
+}
+
+/// All that the active judger lacked at its last report.
+pub fn all_missing(report: &SystemStatus, evidence: &Evidence, now: Time) -> BTreeSet<Missing> {
+    let of_stuck_jobs = report.waiting.iter().flat_map(|waiting| waiting.stuck.values().copied());
+    of_stuck_jobs.chain(Missing::after_takeover(evidence, now)).collect()
+}
