@@ -241,3 +241,48 @@ fn a_stream_is_refilled_when_half_empty() {
     assert_eq!(refills(5, [0, 10, 11]), [20, 10, 0]);
     assert_eq!(refills(129, [0, 256, 257]), [512, 256, 0]);
 }
+
+#[test]
+fn twice_the_limit_may_be_first_jobs() {
+    let report = Some(judger(&SystemStatus::default(), 4, &[]));
+    let publishing = Situation { running: 4, report, ..EMPTY }.with_limit(5).flow().to_publish();
+    assert_eq!(publishing.admission(0, &[]).rows, 10);
+}
+
+#[test]
+fn slow_posts_raise_the_limit() {
+    let mut flow = EMPTY.flow();
+    let mut model = ControllerModel::default();
+    flow.accepted(Duration::from_millis(900));
+    flow.accepted(Duration::from_millis(400));
+    for step in 1..=40 {
+        flow.heard(News { starts: vec![start(0, 0.0, 0.0); 5], ..News::default() }, &[]);
+        model.hear(&flow.take_news().unwrap(), at(f64::from(step) / 4.0));
+    }
+    assert_eq!(model.limit.size(at(10.0)), 19, "20 starts a second, for twice the shortest time plus 150 ms");
+}
+
+/// The model after so many jobs have waited this long, none of them behind a finish.
+fn after_waits(mut model: ControllerModel, jobs: usize, seconds: u64) -> ControllerModel {
+    let waited = Duration::from_secs(seconds);
+    let starts = vec![Start { waited, since_finish: waited, ..start(0, 0.0, 0.0) }; jobs];
+    model.hear(&News { starts, running: 100, ..News::default() }, at(0.0));
+    model
+}
+
+#[test]
+fn a_long_wait_is_no_preparation_and_delays_probes() {
+    for (seconds, preparation) in [(10, 10), (11, 0)] {
+        let limit = after_waits(ControllerModel::default(), 3, seconds).limit;
+        assert_eq!(json!(limit)["preparation"]["secs"], preparation);
+        let is_due = |second: u64| limit.is_probe_due(at(0.0), at(0.0), at(second as f64));
+        assert_eq!([2 * seconds - 1, 2 * seconds].map(is_due), [false, true]);
+    }
+}
+
+#[test]
+fn the_estimate_of_slots_is_soon_given_up() {
+    let prepared = after_waits(ControllerModel::default(), 1_000, 1);
+    assert_eq!([100, 1].map(|running| prepared.slots.to_fill(running, at(0.0))), [150, 8]);
+    assert_eq!([255, 256].map(|jobs| after_waits(prepared.clone(), jobs, 0).slots.to_fill(100, at(0.0))), [150, 0]);
+}
