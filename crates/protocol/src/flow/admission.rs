@@ -79,7 +79,7 @@ impl Publishing {
         if 2 * entries > length { 0 } else { length - entries }
     }
 
-    /// How many of a lane's last published jobs may wait although the count lacks them.
+    /// How many of a lane's last published jobs the last count may have missed.
     pub fn uncounted(&self, entries: usize) -> usize {
         entries + UNCOUNTED_FACTOR * self.limit + self.judger.as_ref().map_or(0, |load| load.idle_slots)
     }
@@ -112,8 +112,8 @@ impl Admission {
 
     /// Each user may have one waiting job, and more while jobs start quickly or slots are idle.
     ///
-    /// A *first job* is the only job of its user. Only those count towards `first_jobs_max`: the judger lets other users
-    /// pass the further ones, so they can wait there for long.
+    /// A *first job* is the only waiting job of a user who has none running. Only those count towards `first_jobs_max`:
+    /// the judger lets other users pass the further ones, so they can wait there for long.
     pub(crate) fn to_judger(first_jobs_max: usize, idle_slots: usize, users: &[UserJobs]) -> Admission {
         let spare_slots = idle_slots.saturating_sub(users.iter().map(|jobs| jobs.waiting).sum());
         let first_jobs = users.iter().filter(|jobs| jobs.waiting == 1 && !jobs.has_running_job).count();

@@ -1,4 +1,4 @@
-//! The limit: how many jobs may wait at the judge while all slots are busy. All replicas share it.
+//! The limit: how many waiting jobs the judge needs to keep its slots busy. All replicas share it.
 //!
 //! The waiting jobs only have to last from a job's start until the next job arrives. By Little's law that is the rate
 //! of starts times this delay: the limit is about the number of jobs that start in 150 ms, plus one.
@@ -104,7 +104,7 @@ impl Limit {
         self.usual_wait = longest.max(self.usual_wait / 2).min(PROBE_MAX);
         news.starts.iter().for_each(|start| self.measure_preparation(start));
 
-        // Preparation varies, and its estimate is the shortest seen.
+        // Preparation varies, and its estimate is the shortest since late starts last raised it.
         let no_wait = AT_ONCE + self.preparation * 5 / 4;
         let delay = no_wait + 2 * news.send_time;
         let span = self.started_at.map_or(PAUSE, |at| elapsed(at, now)).as_secs_f64().max(0.001);

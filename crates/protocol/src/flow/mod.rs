@@ -3,7 +3,7 @@
 //! * A *slot* runs one job at the judge.
 //! * A *cap* is the most jobs at the judge, started or not. There is one for all lanes, and a lane may have its own.
 //! * A lane's *reserve* is a number of jobs that the other lanes leave to it under the cap.
-//! * The *limit* is how many jobs may wait at the judge while all slots are busy. It follows the judge's speed.
+//! * The *limit* is how many waiting jobs the judge needs to keep its slots busy. It follows the judge's speed.
 //!
 //! JudgeDispatcher owns a [`Flow`], and tells it what happens to each job. It sends the [`Quota`] that results, and
 //! passes [`Publishing`] to OutboxPoller. `docs/internals/fair-order.md` has worked examples.
@@ -38,9 +38,9 @@ const USUAL_CAP: usize = 512;
 const CAP_PER_SLOT: usize = 2;
 /// The jobs that count under a cap.
 const AT_JUDGE: &[State] = &[State::Read, State::Queued, State::Blocked, State::Running];
-/// Beyond the limit, one lane's waiting jobs may take one in so many of the cap. Admission normally keeps them far
+/// Beyond the limit, one lane's waiting jobs may take the cap divided by this. Admission normally keeps them far
 /// below that, unless many users' quick jobs turn slow.
-const LANE_PART: usize = 4;
+const LANE_DIVISOR: usize = 4;
 
 /// The settings of flow control.
 #[derive(Clone, Copy, Debug)]
@@ -127,7 +127,7 @@ impl Flow {
         self.jobs.read(lane);
     }
 
-    /// An entry that was read is sent as this attempt, or needs none.
+    /// An entry that was read is sent as this attempt. `None`: it is dropped unsent.
     pub fn sent(&mut self, lane: &str, attempt: Option<JudgeId>) {
         self.jobs.sent(lane, attempt.map(|judge_id| judge_id.0));
     }
@@ -185,7 +185,7 @@ impl Flow {
         let is_blind = !model.limit.has_updates() && !model.callbacks.is_active();
         let limit = if is_blind { self.cap } else { model.limit.size(count.at) };
         self.limit = limit.max(self.bounds.limit_min).min(self.cap);
-        // A limit above one already stands for jobs that are being prepared.
+        // The part of the limit above one already covers jobs that are being prepared.
         let estimate = (model.slots.to_fill(self.running_at_count, count.at) + 1).saturating_sub(self.limit);
         self.slots = report.and_then(SystemStatus::slots).unwrap_or(estimate);
 
@@ -232,7 +232,7 @@ impl Flow {
         let mut total = lane.cap.unwrap_or(usize::MAX).saturating_sub(jobs);
         if self.judger.is_some() {
             let waiting = self.jobs.in_lane(lane.name, &[State::Read, State::Queued, State::Blocked]);
-            total = total.min((self.limit + self.idle_slots() + self.cap / LANE_PART).saturating_sub(waiting));
+            total = total.min((self.limit + self.idle_slots() + self.cap / LANE_DIVISOR).saturating_sub(waiting));
         }
         LaneQuota { total, reserved: lane.reserve.saturating_sub(jobs) }
     }

@@ -12,14 +12,15 @@ use crate::controller::{Time, elapsed};
 
 /// The peak fades with this time constant.
 const MEMORY: Duration = Duration::from_secs(60);
-/// Only more jobs than the peak can show that there are more slots. If there are none, half as many jobs as slots are queued.
+/// Only more jobs than the peak can show that there are more slots. If the peak already equals the slots, the surplus
+/// waits in the queue.
 const HEADROOM: f64 = 1.5;
 /// Judgers may have left, and lost jobs raise the peak. So it is believed only up to this multiple of the jobs that run now.
 const BELIEVED: usize = 4;
 /// A start that looks prepared outweighs this many that do not.
-const SIGN: usize = 16;
+const PREPARED_WEIGHT: usize = 16;
 /// The evidence exceeds what is needed by at most this.
-const SURPLUS: usize = 16 * SIGN;
+const SURPLUS: usize = 16 * PREPARED_WEIGHT;
 
 /// What is known of the slots.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,8 +28,8 @@ const SURPLUS: usize = 16 * SIGN;
 pub struct SlotEstimate {
     peak: usize,
     peak_at: Option<Time>,
-    /// That jobs hold a slot before their first update. A slow callback looks the same, and the more jobs run, the more callbacks are
-    /// slow: so it has to exceed the peak.
+    /// A score for the guess that jobs hold a slot before their first update. A slow callback looks the same, and the
+    /// more jobs run, the more callbacks are slow. So the guess is trusted only while this exceeds the peak.
     evidence: usize,
 }
 
@@ -46,7 +47,8 @@ impl SlotEstimate {
         let was_prepared =
             |start: &Start| Some(now - start.waited) < started_until || start.waited.min(start.since_finish) > AT_ONCE;
         for start in &news.starts {
-            let evidence = if was_prepared(start) { self.evidence + SIGN } else { self.evidence.saturating_sub(1) };
+            let evidence =
+                if was_prepared(start) { self.evidence + PREPARED_WEIGHT } else { self.evidence.saturating_sub(1) };
             self.evidence = evidence.min(self.peak + SURPLUS);
         }
     }

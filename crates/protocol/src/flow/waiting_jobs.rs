@@ -8,14 +8,14 @@ use uuid::Uuid;
 use super::deferral::Missing;
 use crate::judger_status::{HeldJob, JobState};
 
-/// The jobs that had no slot at the judger's last status.
+/// The jobs that were queued, blocked or stuck at the judger's last status.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WaitingJobs {
     /// The next free slot can take these.
     pub queued: BTreeSet<Uuid>,
     /// These have waited for their language. A job stays here until it starts, although the judger calls it queued
-    /// whenever all slots are taken: it would keep other jobs from waiting for the next free slot.
+    /// whenever all slots are taken: counted as queued, it would displace jobs that any slot can run.
     pub blocked: BTreeSet<Uuid>,
     /// These cannot go on, whether they have started or not.
     pub stuck: BTreeMap<Uuid, Missing>,
