@@ -43,6 +43,22 @@ fn jobs_wait_for_their_data_without_a_slot() {
 }
 
 #[test]
+fn a_missing_checker_defers_its_problem() {
+    let rig = Rig::new(Sandbox::Local, "plaintext,shell", &["--download-allow", "loopback", "--isolation", "none"]);
+    let data = zip([("a", &b"1"[..])]);
+    let job = job_with_data(&rig.web.file("/data", data.clone()), &data);
+    let url = rig.web.on("/checker", |_| answer(404, "", b"page"));
+    let source = json!({"uploaded": {"url": url, "sha256": hex::encode(Sha256::digest("checker"))}});
+    let job = with(job, "/check", json!({"checker": typed::jury("testlib", "shell", "")}));
+    let job = with(job, "/check/checker/program/source", source);
+    for stuck in 1..=STUCK_MAX {
+        rig.submit(&job);
+        until(|| rig.status().jobs, |all| all.iter().filter(|job| job.missing.is_some()).count() == stuck);
+    }
+    assert_eq!(rig.post(&job).word(), "424");
+}
+
+#[test]
 fn no_job_waits_for_a_deleted_or_damaged_file() {
     let rig = judger();
     let deleted = rig.web.on("/deleted", |_| answer(404, "", br#"{"type": "urn:judge-relay:url-invalid"}"#));

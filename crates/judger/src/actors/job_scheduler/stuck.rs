@@ -1,7 +1,7 @@
 //! Jobs that cannot go on until a language or a file is repaired. Only a few wait here; the service keeps the
 //! others.
 
-use judge_relay_protocol::flow::deferral::{Missing, must_defer};
+use judge_relay_protocol::flow::deferral::{Missing, STUCK_MAX, must_defer};
 
 use super::sandbox_state::SandboxState;
 use super::{JobScheduler, OpenJob, Refusal};
@@ -17,18 +17,26 @@ impl JobScheduler {
 
     /// Why a new job must wait in the service, if it must.
     pub(super) fn deferral(&self, new: &OpenJob) -> Option<Refusal> {
-        let name = self.missing_for(new)?;
+        let name = self.missing_for(new).or_else(|| self.missing_for_problem(new))?;
         let waiting = self.jobs.values().filter(|open| open.sandbox.is_none());
         let stuck: Vec<&str> = waiting.filter_map(|open| self.missing_for(open)).collect();
         if !must_defer(name, &stuck) {
             return None;
         }
-        let reason = if self.awaits_transfer(new) {
+        let reason = if self.transfers.contains_key(name) {
             "the judger cannot get this job's test data now".to_owned()
         } else {
             format!("the language {name} works in no sandbox now")
         };
         Some(Refusal::Deferred { reason, missing: Missing::named(name) })
+    }
+
+    /// A transfer that a new job will probably need too, such as that of a checker: many jobs with its test data have
+    /// failed at a later step.
+    fn missing_for_problem(&self, new: &OpenJob) -> Option<&str> {
+        let data = new.job().uploaded_data().filter(|_| !self.transfers.is_empty())?;
+        let with_same_data = self.jobs.values().filter(|open| open.job().uploaded_data() == Some(data));
+        with_same_data.filter(|open| self.awaits_transfer(open)).nth(STUCK_MAX - 1)?.needed_transfer()
     }
 }
 
