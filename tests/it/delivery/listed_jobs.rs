@@ -123,8 +123,10 @@ async fn deferred_jobs_wait_for_their_repair() {
         lacking(&[data]).await;
         assert_eq!(resend(relay).await, 2);
         assert_eq!(relay.standing(ids[0]).await, "judging 1 ∅", "the deferral has cost no attempt");
-        controller::change(&database.pool, |model, _| model.is_judger = false).await.unwrap();
-        assert_eq!(resend(relay).await, 1, "another judge gets the rest");
+        database.execute("update controller_reports set report = report #- '{waiting,stuck}'").await;
+        assert_eq!(resend(relay).await, 0, "the report of an older replica shows no repair");
+        database.execute("update outbox_events set occurred_at = now() - interval '61 s'").await;
+        assert_eq!(resend(relay).await, 1);
     })
     .await;
 }

@@ -58,7 +58,7 @@ impl Count {
         }
         let queued: HashSet<Uuid> = queued.iter().map(|job| job.judge_id).collect();
         let state = |job: &CountedJob| match listed {
-            Some(listed) if listed.stuck.contains_key(&job.judge_id) => State::Stuck,
+            Some(listed) if listed.is_stuck(job.judge_id) => State::Stuck,
             Some(listed) if !job.has_started && listed.blocked.contains(&job.judge_id) => State::Blocked,
             _ if queued.contains(&job.judge_id) => State::Queued,
             _ => State::Running,

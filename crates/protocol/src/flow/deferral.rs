@@ -5,6 +5,7 @@
 //! until the judger's status no longer names what they lack.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -15,6 +16,8 @@ use crate::controller::roster::Evidence;
 
 /// Beyond this many stuck jobs, the judger keeps only one for each missing thing.
 pub const STUCK_MAX: usize = 8;
+/// A deferred job is sent again after this time if nobody knows whether the repair has happened.
+pub const BLIND_WAIT: Duration = Duration::from_secs(60);
 /// The header of a deferral, with the number of [`Missing`].
 pub const MISSING_HEADER: &str = "x-judger-missing";
 
@@ -42,8 +45,8 @@ pub fn must_defer(name: &str, stuck: &[&str]) -> bool {
     stuck.len() >= STUCK_MAX && stuck.contains(&name)
 }
 
-/// All that the active judger lacked at its last report.
-pub fn all_missing(report: &SystemStatus, evidence: &Evidence, now: Time) -> BTreeSet<Missing> {
-    let of_stuck_jobs = report.waiting.iter().flat_map(|waiting| waiting.stuck.values().copied());
-    of_stuck_jobs.chain(Missing::after_takeover(evidence, now)).collect()
+/// All that the active judger lacked at its last report; `None` if the report does not say.
+pub fn all_missing(report: &SystemStatus, evidence: &Evidence, now: Time) -> Option<BTreeSet<Missing>> {
+    let stuck = report.waiting.as_ref()?.stuck.as_ref()?;
+    Some(stuck.values().copied().chain(Missing::after_takeover(evidence, now)).collect())
 }

@@ -17,15 +17,15 @@ pub struct WaitingJobs {
     /// These have waited for their language. A job stays here until it starts, although the judger calls it queued
     /// whenever all slots are taken: counted as queued, it would displace jobs that any slot can run.
     pub blocked: BTreeSet<Uuid>,
-    /// These cannot go on, whether they have started or not.
-    pub stuck: BTreeMap<Uuid, Missing>,
+    /// These cannot go on, whether they have started or not. `None` if a replica of 0.8.0 has stored the report.
+    pub stuck: Option<BTreeMap<Uuid, Missing>>,
 }
 
 impl WaitingJobs {
     pub(crate) fn after(before: Option<&WaitingJobs>, jobs: &[HeldJob]) -> WaitingJobs {
-        let mut waiting = WaitingJobs::default();
+        let stuck = jobs.iter().filter_map(|job| Some((job.id, job.missing?))).collect();
+        let mut waiting = WaitingJobs { stuck: Some(stuck), ..WaitingJobs::default() };
         for job in jobs {
-            waiting.stuck.extend(job.missing.map(|missing| (job.id, missing)));
             let was_blocked = before.is_some_and(|before| before.blocked.contains(&job.id));
             match job.state {
                 JobState::Queued if !was_blocked => waiting.queued.insert(job.id),
@@ -34,5 +34,9 @@ impl WaitingJobs {
             };
         }
         waiting
+    }
+
+    pub(super) fn is_stuck(&self, id: Uuid) -> bool {
+        self.stuck.as_ref().is_some_and(|stuck| stuck.contains_key(&id))
     }
 }

@@ -1,7 +1,7 @@
 //! How the Reconciler returns deferred jobs to their users' queues once the judger has what they lacked.
 
 use judge_relay_protocol::controller::lost::Watch;
-use judge_relay_protocol::flow::deferral;
+use judge_relay_protocol::flow::deferral::{BLIND_WAIT, all_missing};
 use judge_relay_store::StoreResult;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::delivery::outbox::deferred;
@@ -14,14 +14,17 @@ pub(super) async fn release(engine: &Engine, is_judger: bool, watch: &Watch<'_>)
     if awaited.is_empty() {
         return Ok(None);
     }
-    // Another judge may have replaced the judger, and lacks nothing as far as anybody knows.
+    let evidence = controller::roster(&engine.pool).await?.evidence;
+    // Another judge may have replaced the judger that wrote the report.
     let report = watch.report.filter(|_| is_judger);
-    if let Some(report) = report {
-        let roster = controller::roster(&engine.pool).await?;
-        let missing = deferral::all_missing(report, &roster.evidence, watch.now);
-        awaited.retain(|one| !missing.contains(one));
-    }
-    let released = deferred::release(&engine.pool, &awaited, report.map_or(watch.now, |report| report.at)).await?;
+    let seen_at = match report.and_then(|report| Some((report.at, all_missing(report, &evidence, watch.now)?))) {
+        Some((reported_at, missing)) => {
+            awaited.retain(|one| !missing.contains(one));
+            reported_at
+        }
+        None => watch.now - BLIND_WAIT,
+    };
+    let released = deferred::release(&engine.pool, &awaited, seen_at).await?;
     if released > 0 {
         log::info!("{NAME}: {released} submissions that waited for a language or for test data are due again");
         engine.addresses.poller.wake();

@@ -227,7 +227,7 @@ fn blocked_jobs_leave_idle_slots_to_others() {
 #[test]
 fn stuck_jobs_count_under_no_cap() {
     let mut report = judger(&SystemStatus::default(), 4, &["blocked", "yielded", "yielded"]);
-    report.waiting.as_mut().unwrap().stuck.extend([0, 1].map(|job| (id(job).0, Missing(7))));
+    report.waiting.as_mut().unwrap().stuck = Some([0, 1].map(|job| (id(job).0, Missing(7))).into());
     let bounds = Bounds { cap: Some(4), ..EMPTY.bounds };
     let lanes = [CONTEST, LaneBounds { cap: Some(2), ..PRACTICE }];
     let situation = Situation { bounds, unstarted: &[0.0], running: 2, report: Some(report), lanes, ..EMPTY };

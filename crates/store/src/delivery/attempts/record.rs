@@ -5,7 +5,7 @@ use std::time::Duration;
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::{Time, elapsed};
-use judge_relay_protocol::flow::deferral::Missing;
+use judge_relay_protocol::flow::deferral::{BLIND_WAIT, Missing};
 use judge_relay_protocol::flow::limit::Start;
 use judge_relay_protocol::link::{DEFERRED, FREE_ATTEMPTS};
 use judge_relay_protocol::retry::{Retry, RetryPlace};
@@ -24,8 +24,8 @@ use crate::{Pool, StoreResult};
 
 /// The wait of a job after a proxy has failed, or a language has just returned.
 const SHORT_WAIT: Retry = Retry::after(Duration::from_secs(5));
-/// The wait of a deferred job, if the judger does not say what it lacks. A replica of 0.8.0 also goes by it.
-const DEFERRAL: Retry = Retry::after(Duration::from_secs(60));
+/// The wait of a deferred job, if the judger does not say what it lacks.
+const DEFERRAL: Retry = Retry::after(BLIND_WAIT);
 
 /// A POST that ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
