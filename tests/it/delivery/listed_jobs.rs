@@ -7,9 +7,9 @@ use judge_relay_protocol::controller::answer::SendOutcome;
 use judge_relay_protocol::controller::roster::{Poll, Response};
 use judge_relay_protocol::flow::deferral::Missing;
 use judge_relay_protocol::link::{DEFERRED, FREE_ATTEMPTS};
-use judge_relay_store::delivery::controller;
 use judge_relay_store::delivery::outbox::deferred;
 use judge_relay_store::delivery::submissions::NewSubmission;
+use judge_relay_store::delivery::{controller, lanes};
 use judge_relay_store::operator::dead_letters::TenantScope;
 use judge_relay_store::recovery::crash_suspects;
 use serde_json::{Value, json};
@@ -85,6 +85,8 @@ async fn stuck_jobs_hold_up_nobody() {
         for _ in 0..10 {
             assert_eq!(send_beside(relay, Some(Missing(1))).await, 1, "also beyond the cap");
         }
+        let lanes = lanes::report(&relay.database.pool).await.unwrap();
+        assert_eq!(lanes.iter().map(|lane| lane.stuck).sum::<i64>(), 9);
     })
     .await;
 }

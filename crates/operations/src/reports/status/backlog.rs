@@ -26,9 +26,7 @@ pub(super) fn problems(facts: &Facts, found: &[Notice]) -> Vec<Notice> {
     let is_explained = is_stopped || capped.is_some();
     let of_lane = |lane: &LaneReport| {
         let notice = if lane.paused { paused(lane) } else { old(facts, lane).filter(|_| !is_explained)? };
-        // No contestant waits for the lane of rejudges.
-        let harm = if lane.name == "rejudge" { Harm::Nobody } else { notice.harm };
-        Some(Notice { harm, ..notice.on("lanes") })
+        Some(in_lane(lane, notice))
     };
     facts.lanes.iter().filter_map(of_lane).chain(capped).chain(stall.map(|stall| stalled(facts, stall))).collect()
 }
@@ -60,11 +58,15 @@ fn idle_under_cap(cap: usize, workers: &[Judger], lanes: &[LaneReport], now: Tim
     let reserved: i64 = open().map(|lane| (i64::from(lane.reserve) - lane.in_flight).max(0)).sum();
     let usable = cap.saturating_sub(reserved.unsigned_abs() as usize);
     let has_waited = |lane: &LaneReport| lane.waiting_since.is_some_and(|since| now - since > CAPPED_AFTER);
-    let has_work = open().any(|lane| has_waited(lane) && !lane.is_at_cap());
-    (usable.max(busy) < slots && has_work).then(|| {
-        let values = [Argument::count(cap), Argument::count(reserved), Argument::count(slots)];
-        Notice::new(C::BacklogOld, T::CapLeavesSlotsIdle, values, T::GlobalCapAdvice).on("lanes")
-    })
+    let lane = open().find(|lane| has_waited(lane) && !lane.is_at_cap()).filter(|_| usable.max(busy) < slots)?;
+    let values = [Argument::count(cap), Argument::count(reserved), Argument::count(slots)];
+    Some(in_lane(lane, Notice::new(C::BacklogOld, T::CapLeavesSlotsIdle, values, T::GlobalCapAdvice)))
+}
+
+fn in_lane(lane: &LaneReport, notice: Notice) -> Notice {
+    // No contestant waits for the lane of rejudges.
+    let harm = if lane.name == "rejudge" { Harm::Nobody } else { notice.harm };
+    Notice { harm, ..notice.on("lanes") }
 }
 
 fn stalled(facts: &Facts, stall: &Stall) -> Notice {
@@ -116,6 +118,7 @@ mod tests {
             updated_at: now,
             waiting: 9,
             in_flight: 4,
+            stuck: 0,
             waiting_since: Some(now - CAPPED_AFTER - TimeDelta::seconds(1)),
         };
         let with = |change: fn(&mut LaneReport)| {

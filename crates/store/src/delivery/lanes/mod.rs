@@ -100,6 +100,9 @@ row! {
         pub waiting: i64,
         /// Live attempts whose deadline has not passed.
         pub in_flight: i64,
+        /// Those of them that cannot go on, and so count under no cap.
+        #[serde(skip)]
+        pub stuck: i64,
         /// Since when the oldest of the waiting submissions is due. In the future if all wait for a retry.
         #[serde(skip)]
         pub waiting_since: Option<DateTime<Utc>>,
@@ -109,7 +112,7 @@ row! {
 impl LaneReport {
     /// Whether its own cap keeps it from sending another job.
     pub fn is_at_cap(&self) -> bool {
-        self.in_flight_cap.is_some_and(|cap| self.in_flight >= cap.into())
+        self.in_flight_cap.is_some_and(|cap| self.in_flight - self.stuck >= cap.into())
     }
 }
 

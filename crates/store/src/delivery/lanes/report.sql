@@ -15,7 +15,9 @@ waiting as materialized (
 ),
 
 in_flight as (
-    select s.lane, count(*) as number
+    select
+        s.lane, count(*) as number,
+        count(*) filter (where (select report #> '{{waiting,stuck}}' from controller_reports) ? a.judge_id::text) as stuck
     from judge_attempts a
     cross join lateral (select lane from submissions where id = a.submission_id offset 0) s
     where a.finished_at is null and a.deadline_at > clock_timestamp()
@@ -26,6 +28,7 @@ select
     lane.name, lane.weight, lane.in_flight_cap, lane.reserve, lane.paused, lane.updated_at,
     least(coalesce(waiting.number, 0), 100000) as waiting,
     coalesce(in_flight.number, 0) as in_flight,
+    coalesce(in_flight.stuck, 0) as stuck,
     waiting.since as waiting_since
 from lane
 left join waiting using (destination)

@@ -3,6 +3,7 @@
 
 use chrono::{DateTime, Utc};
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::fair_order::FairTag;
 use judge_relay_protocol::states::OutboxState;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -43,9 +44,13 @@ json_row! {
     }
 }
 
+fn state_of_row() -> Sql<'static> {
+    sql_file!("state.sql", first_deferred_tag = FairTag::DEFERRED)
+}
+
 /// The statement of [`summary`]. Public so that tests can check its plan.
 pub fn summary_sql() -> Sql<'static> {
-    sql_file!("summary.sql", state = sql_file!("state.sql"))
+    sql_file!("summary.sql", state = state_of_row())
 }
 
 /// The backlog of each destination, for all tenants together.
@@ -123,7 +128,7 @@ pub fn waiting_sql<'a>(condition: &Condition<'a>, limit: i64) -> Sql<'a> {
         after = condition.after.unwrap_or_default(),
         wanted_state = condition.state,
         limit,
-        state = sql_file!("state.sql")
+        state = state_of_row()
     )
 }
 
@@ -153,7 +158,7 @@ pub async fn waiting(pool: &Pool, condition: &Condition<'_>, limit: i64) -> Stor
 
 /// The newest 200 rows of a tenant's submission, published ones included, the oldest of them first.
 pub async fn of_submission(pool: &Pool, tenant: &str, submission: Uuid) -> StoreResult<Vec<OutboxRow>> {
-    let statement = sql_file!("of_submission.sql", submission, tenant, state = sql_file!("state.sql"));
+    let statement = sql_file!("of_submission.sql", submission, tenant, state = state_of_row());
     let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.iter().map(|text| decoded(text)).collect()
 }
@@ -175,7 +180,7 @@ json_row! {
 
 /// One row of a tenant's submissions.
 pub async fn read(pool: &Pool, tenant: &str, event_id: Uuid) -> StoreResult<Option<WholeOutboxRow>> {
-    let statement = sql_file!("read.sql", event_id, tenant, state = sql_file!("state.sql"));
+    let statement = sql_file!("read.sql", event_id, tenant, state = state_of_row());
     let rows: Vec<String> = statement.load(&mut pool.get().await?).await?;
     rows.into_iter().next().map(|text| decoded(&text)).transpose()
 }

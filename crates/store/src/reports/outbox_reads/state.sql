@@ -8,6 +8,7 @@ case
     when o.claim_until > clock_timestamp()
         and (o.claimed_at > clock_timestamp()) is not true
         and o.claim_until <= clock_timestamp() + interval '1 hour' then 'leased'
+    when o.fair_tag >= {first_deferred_tag} then 'later'
     when o.available_at <= clock_timestamp()
         or greatest(o.occurred_at, o.claimed_at) > clock_timestamp()
         or o.available_at > clock_timestamp() + interval '1 day' then 'due'
