@@ -56,38 +56,52 @@ pub fn is_in_word(character: char) -> bool {
 }
 
 pub fn scan<'a>(language: &str, source: &'a str) -> Vec<Token<'a>> {
-    let is_python = matches!(language, "python" | "pypy");
     let mut tokens = Vec::new();
     let mut previous = "";
     let mut start = 0;
-    while let Some(first) = source[start..].chars().next() {
-        let rest = &source[start..];
-        let mut content = "";
-        let (kind, bytes) = if is_python && LINE_ENDS.contains(&first) && !rest.starts_with("\r\n") {
-            (Kind::LineEnd, 1)
-        } else if first.is_whitespace() || first == '\u{feff}' {
-            start += first.len_utf8();
-            continue;
-        } else if is_in_word(first) {
-            // C and C++ have numbers such as 1'000.
-            let may_have_quote = first.is_ascii_digit() && matches!(language, "c" | "cpp");
-            let is_inside = |character| is_in_word(character) || (character == '\'' && may_have_quote);
-            (Kind::Word, rest.find(|character| !is_inside(character)).unwrap_or(rest.len()))
-        } else if let Some(bytes) = comment_bytes(language, rest) {
-            (Kind::Comment, bytes)
-        } else if let Some(literal) = literals::read(language, previous, rest) {
-            content = literal.content;
-            (Kind::Literal, rest.len() - literal.after.len())
-        } else {
-            (Kind::Sign, first.len_utf8())
-        };
-        tokens.push(Token { kind, text: &rest[..bytes], start, content });
-        if kind != Kind::Comment {
-            previous = &rest[..bytes];
+    while let Some(token) = next_token(language, previous, source, start) {
+        if token.kind != Kind::Comment {
+            previous = token.text;
         }
-        start += bytes;
+        start = token.end();
+        tokens.push(token);
     }
     tokens
+}
+
+/// The first token from this offset on. `previous` is the last one before it that is no comment.
+fn next_token<'a>(language: &str, previous: &str, source: &'a str, from: usize) -> Option<Token<'a>> {
+    let start = token_start(language, source, from)?;
+    let rest = &source[start..];
+    let first = rest.chars().next()?;
+    let mut content = "";
+    let (kind, bytes) = if LINE_ENDS.contains(&first) {
+        (Kind::LineEnd, 1)
+    } else if is_in_word(first) {
+        // C and C++ have numbers such as 1'000.
+        let may_have_quote = first.is_ascii_digit() && matches!(language, "c" | "cpp");
+        let is_inside = |character| is_in_word(character) || (character == '\'' && may_have_quote);
+        (Kind::Word, rest.find(|character| !is_inside(character)).unwrap_or(rest.len()))
+    } else if let Some(bytes) = comment_bytes(language, rest) {
+        (Kind::Comment, bytes)
+    } else if let Some(literal) = literals::read(language, previous, rest) {
+        content = literal.content;
+        (Kind::Literal, rest.len() - literal.after.len())
+    } else {
+        (Kind::Sign, first.len_utf8())
+    };
+    Some(Token { kind, text: &rest[..bytes], start, content })
+}
+
+/// The offset after the white space at `from`, unless the source ends there.
+fn token_start(language: &str, source: &str, from: usize) -> Option<usize> {
+    let is_python = matches!(language, "python" | "pypy");
+    let rest = &source[from..];
+    let (at, _) = rest.char_indices().find(|&(at, character)| {
+        let is_line_end = is_python && LINE_ENDS.contains(&character) && !rest[at..].starts_with("\r\n");
+        is_line_end || !(character.is_whitespace() || character == '\u{feff}')
+    })?;
+    Some(from + at)
 }
 
 pub fn without_comments<'a>(language: &str, source: &'a str) -> Vec<Token<'a>> {

@@ -29,6 +29,20 @@ fn code_and_strings_are_told_apart() {
 }
 
 #[test]
+fn a_template_may_have_any_code() {
+    let deep = "`${".repeat(100_000) + &"}`".repeat(100_000);
+    for template in [
+        "`${a.map(n => { if (n) { return 1 } return `import ${n}` })}`",
+        "`${{ a: 1 }.a + `b`} }{ $ \\${ \\``",
+        "`${'}`' + \"{\" /* ` } */ // ' `\n}`",
+        "`${a.replace(/[/'`{]/g, '')}${/}/.test(b) / 2}`",
+        &deep,
+    ] {
+        assert_eq!(code("javascript", &format!("f({template}) / g")).join(" "), "f ( ) / g", "{template:.99}");
+    }
+}
+
+#[test]
 fn only_real_includes_count() {
     let source = "/*\n#include \"a.c\"\n*/ # include \"my b.h\"\n#include <c/d.h> // #include <e>\n\"#include <f>\"";
     assert_eq!(c_includes(source), ["my b.h", "c/d.h"]);
