@@ -82,11 +82,12 @@ impl Comparison {
 
     fn matches(&self, given: &[u8], expected: &[u8]) -> bool {
         if self.absolute_tolerance.or(self.relative_tolerance).is_some()
-            && let Some(expected) = number(expected)
+            && let Some(expected_number) = number(expected)
         {
-            let relative = self.relative_tolerance.unwrap_or(0.0) * expected.abs();
+            let relative = self.relative_tolerance.unwrap_or(0.0) * expected_number.abs();
             let tolerance = self.absolute_tolerance.unwrap_or(0.0).max(relative);
-            return number(given).is_some_and(|given| (given - expected).abs() <= tolerance);
+            let difference = whole_difference(given, expected).or_else(|| Some(number(given)? - expected_number));
+            return difference.is_some_and(|difference| difference.abs() <= tolerance);
         }
         if self.is_case_sensitive { given == expected } else { given.eq_ignore_ascii_case(expected) }
     }
@@ -100,6 +101,23 @@ fn is_space(byte: &u8) -> bool {
 /// `inf` and `nan` are words.
 fn number(token: &[u8]) -> Option<f64> {
     std::str::from_utf8(token).ok()?.parse().ok().filter(|value: &f64| value.is_finite())
+}
+
+/// The difference of two whole numbers, digit by digit. As floats, they would lose their last digits before that.
+fn whole_difference(one: &[u8], other: &[u8]) -> Option<f64> {
+    let (one_sign, one) = sign_and_digits(one)?;
+    let (other_sign, other) = sign_and_digits(other)?;
+    let digit = |digits: &[u8], place: usize| digits.iter().nth_back(place).map_or(0.0, |byte| f64::from(byte - b'0'));
+    let places = (0..one.len().max(other.len())).rev();
+    Some(places.fold(0.0, |sum, place| sum * 10.0 + (one_sign * digit(one, place) - other_sign * digit(other, place))))
+}
+
+fn sign_and_digits(token: &[u8]) -> Option<(f64, &[u8])> {
+    let (sign, digits) = match token {
+        [b'-', digits @ ..] => (-1.0, digits),
+        [b'+', digits @ ..] | digits => (1.0, digits),
+    };
+    (!digits.is_empty() && digits.iter().all(u8::is_ascii_digit)).then_some((sign, digits))
 }
 
 #[cfg(test)]
@@ -133,6 +151,13 @@ mod tests {
             ("float_relative_tolerance 0.5", "1e-9", "0", false),
             ("float_tolerance 1e-6", "+.1E-6 1000000.9", "0 1000000", true),
             ("float_tolerance 0", "1.0", "1", true),
+            ("float_tolerance 0", "9007199254740992", "9007199254740993", false),
+            ("float_tolerance 0", "+007 -0", "7 0", true),
+            ("float_absolute_tolerance 1", "99999999999999999999", "100000000000000000000", true),
+            ("float_absolute_tolerance 1", "-99999999999999999999", "-100000000000000000001", false),
+            ("float_absolute_tolerance 1", "-1", "1", false),
+            ("float_relative_tolerance 1e-6", "700000000000000000", "700000000000000003", true),
+            ("float_tolerance 1e9", "-", "1", false),
             ("float_tolerance 1e9", "nan", "1", false),
             ("float_tolerance 1e9", "0x1", "1", false),
             ("float_tolerance 1e9", "1,0", "1", false),
