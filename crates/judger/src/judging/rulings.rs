@@ -15,9 +15,11 @@ use crate::sandbox::{End, Outcome};
 /// How much of each output of a checker or interactor is its message.
 pub const MESSAGE_BYTES: usize = 1024;
 /// For a checker that accepts by its exit code alone, as those of HUSTOJ and QingdaoU do.
-const SILENT_EXIT: &str = "the checker or interactor exited with 0 and printed nothing, which the convention heng \
-    takes as a wrong answer. To accept, it must print `ok`. Its arguments are the input, the program's output and the \
-    answer, in this order.";
+const EXIT_WITHOUT_OK: &str = "the checker or interactor exited with 0 and did not print `ok` first, which the \
+    convention heng takes as a wrong answer. To accept, it must print `ok`. Its arguments are the input, the \
+    program's output and the answer, in this order.";
+/// A checker whose message begins like this means to reject, although it exits with 0.
+const REJECTIONS: [&str; 7] = ["wa", "wrong", "incorrect", "fail", "partial", "points", "unexpected"];
 
 pub struct Ruling {
     pub kind: Kind,
@@ -164,7 +166,9 @@ fn by_heng(end: End, message: String) -> Ruling {
     let begins = |word: &str| message.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
     let kind = match end {
         End::Exited(OK) if begins("ok") || begins("ac") => Kind::Accepted,
-        End::Exited(OK) if message.is_empty() => return Ruling::new(Kind::WrongAnswer, SILENT_EXIT),
+        End::Exited(OK) if !REJECTIONS.into_iter().any(begins) && !message.eq_ignore_ascii_case("pe") => {
+            return Ruling::new(Kind::WrongAnswer, format!("{message}\n{EXIT_WITHOUT_OK}").trim_start());
+        }
         End::Exited(WRONG_FORMAT) if begins("pe") => Kind::PresentationError,
         End::Exited(code @ OK..=UNEXPECTED_END) if code != FAIL => Kind::WrongAnswer,
         end => return of_failed_jury(end, ""),

@@ -66,6 +66,9 @@ fn validators(rig: &Rig) {
     // The convention is never guessed.
     rig.expect(&special(codes, obeys), "SystemRuntimeError SystemRuntimeError Accepted WrongAnswer");
     rig.expect_message(&special(plain(), shell("exit 0")), "WrongAnswer", "the convention heng");
+    rig.expect_message(&special(plain(), shell("echo Correct")), "WrongAnswer", "Correct\nthe checker or interactor");
+    let rejected = rig.expect(&special(plain(), shell("echo Wrong sum")), "WrongAnswer");
+    assert_eq!(rejected["cases"][0]["extraMessage"], "Wrong sum");
     rig.expect(&special(plain(), icpc(with(shell(SPIN), CPU, 200), json!([]))), "SystemTimeLimitExceed");
 }
 
