@@ -18,6 +18,8 @@ pub const WATCHER: &str = "watcher";
 const WATCHER_OBJECT: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/watcher.o"));
 /// Makes the relocated tables read-only, and the stack not executable. See also `watcher/compile_flags.txt`.
 const LINKER_HARDENING: &str = "-Wl,-z,relro,-z,now,-z,noexecstack";
+/// The watcher exits with this if it gets no command.
+const USAGE_EXIT_CODE: i32 = 2;
 /// Far more than a program may have.
 const OPEN_FILES: u64 = 65_536;
 
@@ -37,14 +39,7 @@ impl LocalSandbox {
     /// Links the watcher into `folder`, and tries the isolations in their order.
     pub fn new(folder: &Path, isolations: &[Isolation], toolchains: &Toolchains) -> Result<LocalSandbox, String> {
         raise_open_files();
-        link_watcher(folder)?;
-        if let Err(error) = children::output(&mut process::Command::new(folder.join(WATCHER))) {
-            return Err(format!(
-                "programs cannot run from {}: {error}. Set JUDGER_WORK_DIR or TMPDIR to a folder that is mounted \
-                 without noexec",
-                folder.display()
-            ));
-        }
+        link_watcher(folder, &[])?;
         let cgroups = Cgroups::claim().inspect_err(|why| log::info!("programs get no cgroup: {why:#}")).ok();
         let mut failures = Vec::new();
         for &isolation in isolations {
@@ -75,7 +70,7 @@ impl LocalSandbox {
     pub(super) fn restore_watcher(&self) -> Result<(), SandboxError> {
         work_folder::restore(&self.folder)?;
         if !self.folder.join(WATCHER).exists() {
-            link_watcher(&self.folder).map_err(SandboxError::Failed)?;
+            link_watcher(&self.folder, &[]).map_err(SandboxError::Failed)?;
         }
         Ok(())
     }
@@ -92,25 +87,43 @@ fn raise_open_files() {
     }
 }
 
-/// A static watcher starts sooner, but not every system has the static C library, or one for random addresses.
-fn link_watcher(folder: &Path) -> Result<(), String> {
+/// A static watcher starts sooner, but not every system has the static C library, or one for random addresses. And a
+/// static PIE crashes at its start if the compiler adds a run path, as conda's does. `flags` are further ones for it.
+fn link_watcher(folder: &Path, flags: &[&str]) -> Result<(), String> {
     let cannot_write = |error| format!("cannot write to {}: {error}", folder.display());
     let object = folder.join("watcher.o");
+    let watcher = folder.join(WATCHER);
     fs::write(&object, WATCHER_OBJECT).map_err(cannot_write)?;
-    let link = |kind: &str| {
+    let mut failure = String::new();
+    for kind in ["-static-pie", "-static", "-pie"] {
         let mut compiler = process::Command::new("cc");
-        match children::output(
-            compiler.args([kind, LINKER_HARDENING, "-s"]).arg("-o").arg(folder.join(WATCHER)).arg(&object),
-        ) {
-            Ok(output) if output.status.success() => Ok(()),
-            Ok(output) => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
-            Err(error) => Err(error.to_string()),
-        }
-    };
-    link("-static-pie").or_else(|_| link("-static")).or_else(|_| link("-pie")).map_err(|why| {
-        format!("the local sandbox needs a C compiler, and cc fails: {why}. Install gcc; scripts/install does")
-    })?;
-    fs::set_permissions(folder.join(WATCHER), fs::Permissions::from_mode(READ_ONLY)).map_err(cannot_write)
+        compiler.args([kind, LINKER_HARDENING, "-s"]).args(flags).arg("-o").arg(&watcher).arg(&object);
+        failure = match children::output(&mut compiler) {
+            Ok(output) if output.status.success() => {
+                fs::set_permissions(&watcher, fs::Permissions::from_mode(READ_ONLY)).map_err(cannot_write)?;
+                match start_watcher(folder)? {
+                    status if status.code() == Some(USAGE_EXIT_CODE) => return Ok(()),
+                    status => format!("its program ends at the start, with {status}"),
+                }
+            }
+            Ok(output) => String::from_utf8_lossy(&output.stderr).trim().to_owned(),
+            Err(error) => error.to_string(),
+        };
+    }
+    Err(format!("the local sandbox needs a C compiler, and cc fails: {failure}. Install gcc; scripts/install does"))
+}
+
+/// Starts the watcher without arguments. A core dump would stay in the folder.
+fn start_watcher(folder: &Path) -> Result<process::ExitStatus, String> {
+    let watcher = std::path::absolute(folder.join(WATCHER));
+    let output = watcher.and_then(|path| children::output(process::Command::new(path).current_dir(folder)));
+    output.map(|output| output.status).map_err(|error| {
+        format!(
+            "programs cannot run from {}: {error}. Set JUDGER_WORK_DIR or TMPDIR to a folder that is mounted without \
+             noexec",
+            folder.display()
+        )
+    })
 }
 
 #[cfg(test)]
@@ -118,9 +131,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_watcher_starts_despite_a_run_path() {
+        let folder = tempfile::tempdir().unwrap();
+        link_watcher(folder.path(), &["-Wl,-rpath,/nowhere"]).unwrap();
+        assert_eq!(start_watcher(folder.path()).unwrap().code(), Some(USAGE_EXIT_CODE));
+    }
+
+    #[test]
     fn the_watcher_is_hardened() {
         let folder = tempfile::tempdir().unwrap();
-        link_watcher(folder.path()).unwrap();
+        link_watcher(folder.path(), &[]).unwrap();
         let mut readelf = process::Command::new("readelf");
         readelf.args(["--wide", "--segments", "--dynamic", "--symbols", WATCHER, "watcher.o"]).env("LC_ALL", "C");
         let printed = String::from_utf8(children::output(readelf.current_dir(&folder)).unwrap().stdout).unwrap();
