@@ -1,12 +1,14 @@
 //! How a submission enters: once per key, and with its intent or not at all.
 
+use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::StoreError;
+use judge_relay_store::db::migrations;
 use judge_relay_store::delivery::lanes;
 use judge_relay_store::delivery::submissions::{NewSubmission, Submitted, submit};
 use uuid::Uuid;
 
-use crate::harness::database::TestDatabase;
+use crate::harness::database::{TestDatabase, connect, pool, rows, until};
 use crate::harness::seed::{TENANT, new_submission};
 
 const ROWS: &str = "select (select count(*) from submissions), (select count(*) from judge_requests),
@@ -113,4 +115,32 @@ async fn what_is_rolled_back_has_neither_row_nor_intent() {
     }
     database.submit_all(&[new_submission("key")]).await;
     assert_eq!(database.row(ROWS).await, "1 1 1", "the key is still free");
+}
+
+/// The first commit stands for one that no standby has received, and whose answer the client never got.
+#[tokio::test]
+async fn a_repeat_waits_for_the_standby() {
+    let options = StoreOptions::disposable()
+        .setting("synchronous_commit", "local")
+        .setting("synchronous_standby_names", "absent")
+        .setting("wal_level", "replica")
+        .setting("max_wal_senders", "1");
+    let server = PrivatePostgres::start(&options).unwrap();
+    migrations::run(&server.url()).await.unwrap();
+    let first = new_submission("key");
+    let id = first.id;
+    assert_eq!(submit(&pool(&server.url(), 1), TENANT, &[first]).await.unwrap(), [Submitted::New]);
+
+    let observer = connect(&server.url()).await;
+    rows(&observer, "alter role current_user set synchronous_commit = on").await;
+    let synchronous = pool(&server.url(), 1);
+    let repeat = [new_submission("key")];
+    let release = async {
+        let waiting = "from pg_stat_activity where wait_event = 'SyncRep' and backend_type = 'client backend'";
+        until(&observer, &format!("select count(*) {waiting}"), "1").await;
+        // This ends only the wait, and the commit stands.
+        rows(&observer, &format!("select pg_cancel_backend(pid) {waiting}")).await;
+    };
+    let (repeated, ()) = tokio::join!(submit(&synchronous, TENANT, &repeat), release);
+    assert_eq!(repeated.unwrap(), [Submitted::Known(id)]);
 }

@@ -1,6 +1,10 @@
 -- Stores the mode of each new key in `submission_keys`, by the tenant's cutover rule. Returns live, shadow or cancelled
 -- for each item, with the tenant and lane to write it to. accept_submissions() calls it for every submission, also
 -- without a rule.
+--
+-- The `for share` below has a second purpose. A repeated submission writes nothing else, and PostgreSQL makes a commit
+-- wait for a synchronous standby only if it has written. Without the lock, a repeat could get 202 for a submission that
+-- no standby has yet, and a failover would lose it.
 
 create or replace function decide_modes(
     inout tenants text[], inout lanes text[], keys text[], user_ids text[], contest_ids text[],
