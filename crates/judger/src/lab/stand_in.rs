@@ -36,6 +36,8 @@ pub struct Traits {
     pub runs_programs_as_root: bool,
     /// Its host gives every program huge pages, as far as `/proc/self/smaps` shows.
     pub has_huge_pages: bool,
+    /// A further folder that it mounts.
+    pub toolchain: Option<std::path::PathBuf>,
 }
 
 /// Serves on threads of its own. Dropping it closes all connections, as the death of a server does.
@@ -82,7 +84,11 @@ pub fn serve(listener: TcpListener) -> anyhow::Result<StandIn> {
 
 pub fn serve_as(listener: TcpListener, traits: Traits) -> anyhow::Result<StandIn> {
     let folder = WorkFolder::new(&std::env::temp_dir())?;
-    let sandbox = LocalSandbox::new(folder.path(), Isolation::ANY, &Toolchains::of_system());
+    let mut toolchains = Toolchains::of_system();
+    if let Some(path) = &traits.toolchain {
+        toolchains.add(path, &[])?;
+    }
+    let sandbox = LocalSandbox::new(folder.path(), Isolation::ANY, &toolchains);
     let sandbox = Arc::new(sandbox.map_err(anyhow::Error::msg)?);
     let condition = Arc::new(Condition::default());
     let shared = Arc::clone(&condition);

@@ -9,7 +9,7 @@ use super::java_hints;
 
 /// The functions and objects with which beginners read their input.
 const READERS: &str = "cin fgets getchar getline gets input next nextDouble nextFloat nextInt nextLine nextLong \
-                       readLine readline scanf";
+                       readLine readline readln scanf";
 /// A driver with one of these texts is taken to keep what a submission prints out of the output.
 const REDIRECTIONS: [&str; 4] = ["dup2", "rdbuf", "setOut", "stdout"];
 
@@ -61,9 +61,9 @@ impl Hint {
             }
             Hint::Toolchain(text) => text,
             Hint::SeveralReaders => &format!(
-                "{WORKS_ELSEWHERE} it seems to create more than one Scanner or reader on System.in. Here the input \
-                 comes from a file, and the first one reads ahead and leaves nothing for the next. Create one, and \
-                 use it everywhere."
+                "{WORKS_ELSEWHERE} it seems to create more than one Scanner or reader on System.in, or to use one \
+                 beside IO.readln. Here the input comes from a file, and the first one reads ahead and leaves \
+                 nothing for the next. Create one, and use it everywhere."
             ),
             Hint::HiddenClass { package, class } => &format!(
                 "your class {class} ({class}.java) {HIDES_LIBRARY} java.{package}.{class} from the problem's code. \
@@ -91,7 +91,11 @@ pub fn find(language: &str, sources: &[&str], driver: Option<&str>) -> Vec<Hint>
         hints.push(Hint::MainWithoutInt);
     }
     let is_redirected = driver.is_some_and(|text| REDIRECTIONS.iter().any(|word| text.contains(word)));
-    let asks = |tokens: &Vec<&str>| prints_prompt(tokens) || (is_python && gives_prompt(tokens));
+    let asks = |tokens: &Vec<&str>| {
+        prints_prompt(tokens)
+            || (is_python && gives_prompt(tokens))
+            || (language == "java" && java_hints::readln_arguments(tokens).any(|first| !matches!(first, ")" | "\"\"")))
+    };
     // Students try their functions in a `main` of their own, which does not run beside a driver.
     let may_run = |tokens: &&Vec<&str>| driver.is_none() || !has_own_start(tokens, language);
     if !is_redirected && files.iter().filter(may_run).any(asks) {
@@ -198,6 +202,11 @@ mod tests {
             ("cpp", "std::cout << \"请输入：\" << std::endl; std::cin >> n;", true),
             ("cpp", "cout << \"Sum: \" << sum; cin >> n;", false),
             ("java", "System.out.print(\"Age: \"); int age = in.nextInt();", true),
+            ("java", "int age = Integer.parseInt(IO.readln(\"Age: \"));", true),
+            ("java", "import static java.lang.IO.*; void main() { readln(question); }", true),
+            ("java", "IO.print(\"Age: \"); var age = IO.readln();", true),
+            ("java", "IO.readln(); IO.readln(\"\"); readln(file); own.readln(file);", false),
+            ("java", "class IO {} IO.readln(file);", false),
             ("java", "System.err.print(\"Age: \"); int age = in.nextInt();", false),
         ] {
             assert_eq!(find(language, &[source], None) == [Hint::Prompt], is_found, "{source}");

@@ -19,6 +19,8 @@ pub struct Names {
 #[derive(Default)]
 pub struct Outline<'a> {
     pub package: Option<String>,
+    /// It has methods outside of any class, as Java 25 allows. It is then one class, with the name of its file.
+    pub is_compact: bool,
     classes: Vec<Class<'a>>,
 }
 
@@ -34,7 +36,7 @@ impl<'a> Outline<'a> {
     /// Accepts any text; the compiler reports the errors.
     pub fn read(source: &'a str) -> Outline<'a> {
         let tokens = tokenizer::code("java", source);
-        let mut outline = Outline { package: package(&tokens), classes: Vec::new() };
+        let mut outline = Outline { package: package(&tokens), ..Outline::default() };
         let mut depth = 0_usize;
         let mut is_public = false;
         let mut is_interface = false;
@@ -47,8 +49,7 @@ impl<'a> Outline<'a> {
                 (_, ["{" | "(", ..]) => depth += 1,
                 (_, ["}" | ")", ..]) => depth = depth.saturating_sub(1),
                 (0, ["public", ..]) => is_public = true,
-                // A compact source is one class, which has the name of its file.
-                (0, ["void", "main", "(", ..]) => return Outline::default(),
+                (0, ["void", "main", "(", ..]) => return Outline { is_compact: true, ..Outline::default() },
                 (0, ["class" | "interface" | "enum" | "record", name, ..]) if is_name(name) => {
                     outline.classes.push(Class { name, is_public, has_main: false, has_classic_main: false });
                     is_public = false;
@@ -91,6 +92,12 @@ impl<'a> Outline<'a> {
         let file = self.public_class().unwrap_or(main_class);
         Names { main, file: file.to_owned() }
     }
+}
+
+/// The class of a compact source at this path, unless no class can have that name.
+pub fn class_of_file(path: &str) -> Option<&str> {
+    let stem = path.rsplit('/').next()?.strip_suffix(".java")?;
+    (is_name(stem) && !stem.starts_with(char::is_numeric)).then_some(stem)
 }
 
 /// Whether the problem has this class in this package.

@@ -35,7 +35,9 @@ struct Scope<'a> {
 pub fn has_several_readers<'a>(files: impl Iterator<Item = &'a Vec<&'a str>>) -> bool {
     let mut readers = Vec::new();
     let mut is_repeated = BTreeMap::new();
+    let mut uses_readln = false;
     for tokens in files {
+        uses_readln |= readln_arguments(tokens).next().is_some();
         let mut blocks = Vec::new();
         let mut scope = Scope::default();
         let mut parentheses = 0_usize;
@@ -63,7 +65,20 @@ pub fn has_several_readers<'a>(files: impl Iterator<Item = &'a Vec<&'a str>>) ->
             }
         }
     }
-    readers.len() > 1 || readers.iter().any(|scope| scope.is_in_loop || is_repeated.get(scope.owner) == Some(&true))
+    // All calls of `IO.readln` share one reader.
+    readers.len() + usize::from(uses_readln) > 1
+        || readers.iter().any(|scope| scope.is_in_loop || is_repeated.get(scope.owner) == Some(&true))
+}
+
+/// The token after the opening parenthesis, for each call of Java 25's `IO.readln`.
+pub fn readln_arguments<'a>(tokens: &[&'a str]) -> impl Iterator<Item = &'a str> {
+    let is_imported = tokens.windows(4).any(|window| matches!(window, ["IO", ".", "*" | "readln", ";"]));
+    let has_own_class = tokens.windows(2).any(|window| window == ["class", "IO"]);
+    tokens.windows(5).filter(move |_| !has_own_class).filter_map(move |window| match *window {
+        ["IO", ".", "readln", "(", first] => Some(first),
+        [_, before, "readln", "(", first] if is_imported && before != "." => Some(first),
+        _ => None,
+    })
 }
 
 /// Whether a method's name after this token is declared, and not called.
@@ -97,6 +112,8 @@ mod tests {
             ("static int read() { return NEW.next(); } void main() { f(read() + read()); }", true),
             ("int[] read() { if (a) { in = NEW; } } void main() { while (a) { read(); } }", true),
             ("Scanner in = NEW; static void main() { new A(); new A(); }", true),
+            ("void main() { IO.readln(); NEW.next(); }", true),
+            ("void main() { IO.readln(); for (;;) IO.readln(); }", false),
             ("static Scanner in = NEW; static void main() { new A(); new A(); }", false),
             ("void run() { for (;;) { } in = NEW; while (a) in.next(); } void main() { run(); /* NEW */ }", false),
         ] {

@@ -13,7 +13,7 @@ use judge_relay_protocol::tokenizer::imports::{c_includes, python_modules};
 use serde_json::Value;
 
 use super::java::{self, Outline};
-use super::{javascript, python};
+use super::{javascript, libraries, python};
 
 /// The headers of C, and the most common ones of POSIX, without `.h`.
 const STANDARD_HEADERS: &str = "assert complex ctype errno fcntl features fenv float inttypes iso646 limits locale \
@@ -76,9 +76,7 @@ impl Layout {
 
     /// The folders in which Java may find resources, each after a colon. Maven's and the start's come first.
     pub fn resource_path(&self) -> String {
-        let data = self.files.keys().filter(|path| !is_source("java", path));
-        let above = data.flat_map(|path| folders_of(path).chain([path.as_str()])).map(folder);
-        let mut folders = Vec::from_iter(above.collect::<BTreeSet<_>>());
+        let mut folders = libraries::resource_folders(self.files.keys());
         folders.sort_by_key(|folder| (!folder.ends_with("main/resources/"), !self.source.starts_with(folder)));
         folders.into_iter().flat_map(|folder| [":".to_owned(), self.way_to(folder)]).collect()
     }
@@ -203,8 +201,11 @@ impl Surroundings<'_> {
         let is_loaded_by_name = self.included.is_some_and(|included| {
             included.includes_submission || (included.driver.is_some() && !is_compiled(self.language, path))
         });
-        let class = (self.language == "java").then(|| Outline::read(text).public_class()).flatten();
-        let is_misnamed = class.is_some_and(|class| name(path) != format!("{class}.java"));
+        let outline = if self.language == "java" { Outline::read(text) } else { Outline::default() };
+        let is_misnamed = match outline.public_class() {
+            Some(class) => name(path) != format!("{class}.java"),
+            None => outline.is_compact && java::class_of_file(path).is_none(),
+        };
         let is_taken = self.names_in_search(path, path).any(|name| self.has(name));
         !is_loaded_by_name && !is_misnamed && !is_taken
     }

@@ -1,10 +1,12 @@
-//! The libraries of a problem in Java: its jars, and the test frameworks that its sources import.
+//! The libraries of a problem in Java: its jars, its resources, and the test frameworks that its sources import.
 
 use std::collections::BTreeSet;
 
+use judge_relay_protocol::problem::further_files::{folders_of, is_source};
 use judge_relay_protocol::tokenizer;
 
 use super::java::Outline;
+use super::layout::folder;
 
 const VARIABLE: &str = "CLASSPATH=";
 const FLAGS: [&str; 3] = ["-cp", "-classpath", "--class-path"];
@@ -24,6 +26,20 @@ pub fn add_to_class_path<'a>(jars: impl Iterator<Item = &'a str>, environment: &
         None => environment.push(format!("{VARIABLE}.{further}")),
     }
     extend_class_path(run, &further);
+}
+
+/// The folders above the data files among these paths. Each is empty or ends with `/`.
+pub fn resource_folders<'a>(paths: impl Iterator<Item = &'a String>) -> Vec<&'a str> {
+    let data = paths.filter(|path| !is_source("java", path) && !path.ends_with(".jar"));
+    let above = data.flat_map(|path| folders_of(path).chain([path.as_str()])).map(folder);
+    Vec::from_iter(above.collect::<BTreeSet<_>>())
+}
+
+/// The folders in which a problem's sources may find their resources, each after a colon. Maven's for tests is first.
+pub fn resource_path<'a>(paths: impl Iterator<Item = &'a String>) -> String {
+    let mut folders = resource_folders(paths);
+    folders.sort_by_key(|folder| !folder.ends_with("test/resources/"));
+    folders.into_iter().flat_map(|folder| [":", folder, "."]).collect()
 }
 
 /// Each entry of `further` begins with a colon.
@@ -71,6 +87,13 @@ mod tests {
             assert_eq!(environment, [after]);
             assert_eq!(run, words("java -cp program:a.jar:b.jar Main"));
         }
+    }
+
+    #[test]
+    fn data_files_are_resources() {
+        let path = |files| resource_path(words(files).iter());
+        assert_eq!(path("Main.java lib/a.jar"), "");
+        assert_eq!(path("a/A.java rows.csv test/resources/b.txt"), ":test/resources/.:.:test/.");
     }
 
     #[test]

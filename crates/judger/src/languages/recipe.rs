@@ -25,6 +25,11 @@ const LONG_FORM_STACK_BYTES: u64 = 64 * MIB;
 /// The least memory that a Java virtual machine needs beside its heap.
 const JVM_BYTES: u64 = 16 * MIB;
 const CLASS_OPTION: &str = "className";
+const STANDARD_OPTION: &str = "version";
+/// The default for uploaded problems. Under C23, old programs that define `bool` or declare `int f()` would fail.
+const C17: &str = "gnu17";
+/// The default of gcc 15, by the name that older versions know too.
+const C23: &str = "gnu2x";
 const IN_FOLDER: &str = r#"cd "./$0" && exec "$@""#;
 /// A program with one of these texts creates its own folders, and may need them to be new or empty.
 const FOLDER_CREATORS: [&str; 3] = ["createDirector", "create_director", "mkdir"];
@@ -183,6 +188,7 @@ impl<'a> Request<'a> {
         run.extend(placeholders.fill_all(&table.run));
         if let Some(included) = self.included.filter(|_| table.source.ends_with(".java")) {
             libraries::add_to_class_path(included.jars(), &mut environment, &mut run);
+            libraries::extend_class_path(&mut run, &libraries::resource_path(included.files.keys()));
         }
         if let Some(layout) = self.layout.filter(|_| table.source.ends_with(".java")) {
             libraries::extend_class_path(&mut run, &layout.resource_path());
@@ -441,12 +447,21 @@ impl<'a> Request<'a> {
         let commands = Commands {
             first: first.to_vec(),
             usual: self.placeholders(self.table())?.fill_all(template),
+            newer: self.newer_command()?,
             older,
             older_without_macro: placeholders.fill_all(template),
             names_own_header: self.names_own_header() && !hides_header,
         };
         let texts: Vec<&str> = self.further_files().map(|(_, text)| text).chain([self.text]).collect();
         Ok(commands.retries(&texts.join("\n"), self.adaptation().as_ref()))
+    }
+
+    /// The command for C23, if the built-in standard of C applies.
+    fn newer_command(&self) -> Result<Option<Vec<String>>, String> {
+        let mut placeholders = self.placeholders(self.table())?;
+        let is_named = self.options.get(STANDARD_OPTION).is_some_and(|given| !given.is_null() && given != "");
+        let usual = placeholders.values.insert(STANDARD_OPTION, C23.to_owned());
+        Ok((!is_named && usual.as_deref() == Some(C17)).then(|| placeholders.fill_all(&self.table().compile)))
     }
 
     /// The file names in lines with `#include`, even within block comments.
@@ -527,6 +542,10 @@ impl<'a> Request<'a> {
             return java::Names { main: class.to_owned(), file: class.to_owned() };
         }
         let outline = java::Outline::read(self.text);
+        if let Some(class) = self.layout.filter(|_| outline.is_compact).and_then(|one| java::class_of_file(&one.source))
+        {
+            return outline.names(class);
+        }
         let is_given = self.options.get(CLASS_OPTION).is_some_and(|given| given == class);
         // The command line passes the name of the file, which may be that of a class without `main`.
         outline.names(if is_given && !outline.declares(class) { class } else { outline.main_class(class) })

@@ -53,6 +53,8 @@ pub struct Commands {
     /// The command of the first try, which may be stricter than `usual`.
     pub first: Vec<String>,
     pub usual: Vec<String>,
+    /// With a later standard, if there is one to try.
+    pub newer: Option<Vec<String>>,
     /// With the standard of the long form, unless the request names one.
     pub older: Vec<String>,
     pub older_without_macro: Vec<String>,
@@ -64,6 +66,8 @@ impl Commands {
     /// What could compile this text although the first command has failed, in the order to try it.
     pub fn retries(self, text: &str, adaptation: Option<&Adaptation>) -> Vec<Retry> {
         let mut commands = vec![Retry::new(self.usual.clone(), "")];
+        // This comes before the permissive command, which would take `auto x = 0.5` for an int.
+        commands.extend(self.newer.map(|newer| Retry::new(newer, "")));
         // The first standard is tried again before the older one, which would leave `strdup` and its like undeclared.
         commands.push(Retry::new(permissive(self.usual), ""));
         commands.push(Retry::new(permissive(self.older), ""));
@@ -112,6 +116,7 @@ mod tests {
         let commands = Commands {
             first: command("new -D"),
             usual: command("new -D"),
+            newer: None,
             older: command(&format!("{older_standard} -D")),
             older_without_macro: command(older_standard),
             names_own_header: false,

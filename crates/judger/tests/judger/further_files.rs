@@ -46,7 +46,7 @@ fn check(sandbox: Sandbox) {
 }
 
 /// A job that must triple 2. The first file is the source.
-fn program(language: &str, files: Files<'_>) -> Value {
+pub fn program(language: &str, files: Files<'_>) -> Value {
     let further = json!({"source_path": files[0].0, "texts": Value::from_iter(files[1..].iter().copied())});
     with(job(language, files[0].1, &[("2", "6")]), "/program/further_files", further)
 }

@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use tempfile::{NamedTempFile, TempPath};
 use tokio::sync::oneshot;
 
+use crate::other_folder;
 use crate::web::{self, Message, Web};
 
 pub const TOKEN: &str = "sandbox-token";
@@ -65,6 +66,7 @@ impl GoJudge {
     }
 
     pub fn at(address: SocketAddr, traits: Traits) -> GoJudge {
+        let traits = Traits { toolchain: other_folder::folder().map(Into::into), ..traits };
         let listener = until(|| TcpListener::bind(address), Result::is_ok).unwrap();
         GoJudge { address: listener.local_addr().unwrap(), server: stand_in::serve_as(listener, traits).unwrap() }
     }
@@ -127,8 +129,14 @@ impl Rig {
         let has_isolation = flags.contains(&"--isolation") || std::env::var_os("JUDGER_ISOLATION").is_some();
         let isolation = if has_isolation { &[][..] } else { &["--isolation", "bubblewrap,landlock,none"] };
         let languages = if flags.contains(&"--languages") { &[][..] } else { &["--languages", LANGUAGES] };
-        let options = Options::try_parse_from([&["judger"], listen, isolation, languages, flags].concat())
+        let mut options = Options::try_parse_from([&["judger"], listen, isolation, languages, flags].concat())
             .map_err(|error| error.to_string())?;
+        let with_toolchains = NamedTempFile::new().unwrap();
+        let text = options.languages.as_ref().and_then(|path| std::fs::read_to_string(path).ok());
+        if let Some(text) = text.filter(|_| other_folder::folder().is_some()) {
+            std::fs::write(&with_toolchains, other_folder::with_toolchains(&text)).unwrap();
+            options.languages = Some(with_toolchains.path().to_owned());
+        }
         let token = token.to_owned();
         let environment =
             move |name: &str| Some(if name.starts_with("HENG_") { name.to_owned() } else { token.clone() });

@@ -10,10 +10,14 @@ use crate::skips::has_command;
 use crate::typed::job;
 
 const RIGHT: &str = "package course; public class Solution { public static int two() { return 2; } }";
-const DRIVER: &str = "import org.junit.Report;
+const DRIVER: &str = r#"import org.junit.Report;
     public class Main {
-        public static void main(String[] a) { Report.print(Report.FACTOR * course.Marzipan.two()); }
-    }";
+        public static void main(String[] a) {
+            // The problem's data files are resources.
+            java.util.Objects.requireNonNull(Main.class.getResource("/rows.csv"));
+            Report.print(Report.FACTOR * course.Marzipan.two());
+        }
+    }"#;
 const TESTS: &str = "package course; public class Marzipan { public static int two() { return Solution.two(); } }";
 
 #[test]
@@ -61,7 +65,7 @@ fn library(factor: u32) -> Vec<u8> {
 }
 
 fn exercise(source: &str, jar: Option<&Value>) -> Value {
-    let mut files = json!({"Main.java": {"text": DRIVER}, "Marzipan.java": {"text": TESTS}});
+    let mut files = json!({"Main.java": {"text": DRIVER}, "Marzipan.java": {"text": TESTS}, "rows.csv": {"text": ""}});
     if let Some(jar) = jar {
         files["lib/it's $unit (1).jar"] = jar.clone();
     }

@@ -25,6 +25,8 @@ mod leftovers;
 mod links;
 mod manual;
 mod network;
+mod new_standards;
+mod other_folder;
 mod other_processes;
 mod parallel;
 mod points;

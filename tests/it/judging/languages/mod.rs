@@ -3,6 +3,8 @@
 mod defaults;
 mod listing;
 mod operators_file;
+#[path = "../../../../crates/judger/tests/judger/other_folder.rs"]
+mod other_folder;
 mod table;
 
 use std::fs;
@@ -17,7 +19,7 @@ use crate::harness::seed::TENANT;
 /// `changes` is the text of the languages file.
 async fn start(languages: &str, changes: &str) -> TestApp<Processes> {
     let file = tempfile::NamedTempFile::new().unwrap();
-    fs::write(&file, changes).unwrap();
+    fs::write(&file, other_folder::with_toolchains(changes)).unwrap();
     let sandbox = std::env::var("GO_JUDGE_URL").unwrap_or_else(|_| "local".to_owned());
     let options = ["--sandbox", &sandbox, "--only-languages", languages, "--languages", file.path().to_str().unwrap()];
     let site = TestApp::builder().judger_with(&options).variable("JUDGE_RELAY_ADMIN_TENANT", TENANT).serve().await;

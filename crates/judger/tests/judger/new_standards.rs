@@ -1,0 +1,41 @@
+//! Programs that only a newer compiler takes. With an older one they are compile errors; see `other_folder`.
+
+use serde_json::json;
+
+use crate::further_files::program;
+use crate::harness::{self, Rig, Sandbox, request, with};
+use crate::typed::job;
+
+/// The kind of a right program that needs this major version of the language's compiler.
+fn kind_from(rig: &Rig, language: &str, needed: u32) -> &'static str {
+    let known = rig.status().languages.into_iter().find(|known| known.name == language).unwrap();
+    let number = known.versions[0].split([' ', '"']).rfind(|word| word.split('.').count() >= 3).unwrap();
+    let major: u32 = number.split('.').next().unwrap().parse().unwrap();
+    if major >= needed { "Accepted" } else { "CompileError" }
+}
+
+#[test]
+fn c23_is_tried_unless_a_standard_is_named() {
+    let rig = Rig::new(Sandbox::Local, "c", &[]);
+    let printing = |declarations| {
+        job("c", &format!("#include <stdio.h>\n{declarations}\nint main() {{ printf(\"%d\", six); }}"), &[("", "6")])
+    };
+    let separated = printing("int six = 0'6;");
+    rig.expect(&separated, kind_from(&rig, "c", 12));
+    rig.expect(&with(separated, "/program/options", json!({"version": "gnu17"})), "CompileError");
+    rig.expect(&printing("bool b = true; int *p = nullptr, six = 6;"), kind_from(&rig, "c", 13));
+    rig.expect(&printing("typedef enum { false, true } bool; int six = 6;"), "Accepted");
+}
+
+#[test]
+#[ignore = "slow"]
+fn java_25() {
+    let rig = Rig::new(Sandbox::Local, "java", &[]);
+    let kind = kind_from(&rig, "java", 25);
+    let start = "void main() { IO.println(Calc.FACTOR * Integer.parseInt(IO.readln())); }";
+    for path in ["src/Triple.java", "Triple (1).java"] {
+        rig.expect(&program("java", &[(path, start), ("Calc.java", "class Calc { static int FACTOR = 3; }")]), kind);
+    }
+    let echo = harness::program("java", "void main() { IO.println(IO.readln()); }");
+    rig.expect(&request(with(echo, "/limit/runtime/memory", 256 << 20), &[("Zoë\n", "Zoë\n")]), kind);
+}
