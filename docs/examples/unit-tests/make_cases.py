@@ -70,10 +70,17 @@ def prepare_java(exercise: Path, work: Path) -> list[str]:
     jars = sorted(str(jar) for jar in work.rglob("*.jar"))
     if not jars:
         sys.exit(f"error: copy junit-platform-console-standalone.jar into {exercise / 'include/java'}")
-    class_path = os.pathsep.join(["classes", *jars])
+    class_path = os.pathsep.join(["classes", *jars, *resource_folders(work)])
     sources = [str(source) for source in work.rglob("*.java")]
     run(["javac", "-encoding", "UTF-8", "-cp", class_path, "-d", "classes", *sources], work)
     return ["java", "-XX:TieredStopAtLevel=1", "-cp", class_path, "Main"]
+
+
+def resource_folders(work: Path) -> list[str]:
+    """As in the judge, these are the folders above the data files. Maven's folder for tests is first."""
+    data = [file for file in work.rglob("*") if file.is_file() and file.suffix not in (".jar", ".java")]
+    folders = {folder for file in data for folder in file.relative_to(work).parents}
+    return [str(folder) for folder in sorted(folders, key=lambda folder: (not folder.match("test/resources"), folder))]
 
 
 def run(command: list[str], work: Path, hash_seed: int = 0) -> str:

@@ -107,7 +107,8 @@ class Recorder:
         self.runs_all_rows = False
         self.passed: list[str] = []
         self.failures: list[str] = []
-        self.skipped: list[str] = []
+        # The reasons, by test. pytest 9 reports a test as passed although it has skipped a subtest.
+        self.skipped: dict[str, str] = {}
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_load_initial_conftests(self) -> None:
@@ -144,13 +145,13 @@ class Recorder:
             self.failures.append(report.longreprtext[-REPORT_CHARACTERS:])
         elif report.skipped:
             reason = report.longrepr[2] if isinstance(report.longrepr, tuple) else "it is expected to fail"
-            self.skipped.append(f"{report.nodeid} was skipped: {' '.join(reason.removeprefix('Skipped:').split())}")
+            self.skipped[report.nodeid] = " ".join(reason.removeprefix("Skipped:").split())
 
     def listing(self) -> list[str]:
         """The skipped tests, and for each passed one the input of its case."""
-        names = [stable_name(node_id) for node_id in self.passed]
+        names = [stable_name(node_id) for node_id in self.passed if node_id not in self.skipped]
         functions = [function_of(name) for name in names]
-        lines = self.skipped.copy()
+        lines = [f"{node_id} was skipped: {reason}" for node_id, reason in self.skipped.items()]
         for name in names:
             case = Case(name, checksum(file_of(name)), names.count(name), functions.count(function_of(name)))
             lines.append("\t".join(map(str, case)))
