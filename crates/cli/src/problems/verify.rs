@@ -83,7 +83,7 @@ pub(super) async fn verify(session: Session<'_>, arguments: &Arguments) -> Outco
     Ok(CommandOutput::of(&verified, text(&verified), verified.verification.passed))
 }
 
-/// Compiles the problem's checker and interactor if a judger runs, and returns the warnings about them.
+/// Tests the problem's checker and interactor if a judger runs, and returns the warnings about them.
 pub(super) async fn compile_checker(session: Session<'_>, problem_id: &str) -> Outcome<Vec<String>> {
     if !verify::can_compile(session).await? {
         return Ok(Vec::new());
@@ -97,7 +97,7 @@ pub(super) async fn compile_checker(session: Session<'_>, problem_id: &str) -> O
     }
     if !finished {
         warnings.push(format!(
-            "the checker or interactor was not compiled within {} s; the problem's page in the dashboard will show \
+            "the checker or interactor was not tested within {} s; the problem's page in the dashboard will show \
              the result",
             COMPILE_WAIT.as_secs()
         ));

@@ -76,6 +76,7 @@ async fn limits_points_and_warnings() {
             &verify_derives_the_limit_and_checks_points,
             &a_strict_checker_and_a_misspelt_language_get_warnings,
             &a_part_of_the_points_gives_a_limit,
+            &the_checker_gets_an_empty_output,
         ],
     )
     .await;
@@ -116,6 +117,31 @@ async fn a_strict_checker_and_a_misspelt_language_get_warnings(service: &TestApp
         assert_eq!(report["passed"], true, "{report:#}");
         assert_eq!(report["warnings"].as_array().unwrap().len(), warnings, "{report:#}");
     }
+}
+
+async fn the_checker_gets_an_empty_output(service: &TestApp<Processes>) {
+    let cases = "@1.in\n@1.out\n\n@2.in\n@2.out\n7\n@submissions/accepted/a.py\nprint(7)\n";
+    let words = "import sys\noutput, answer = (set(open(path).read().split()) for path in sys.argv[2:])";
+    for (decision, warning) in [
+        ("exit(not answer <= output)", None),
+        ("exit(not output <= answer)", Some("accepts an empty output for 2,")),
+        ("exit(0 if answer <= output else 3)", Some("fails at an empty output")),
+        ("exit(", Some("does not compile")),
+    ] {
+        let folder = folder(&files_of(format!("{cases}@c.py\n{words}\n{decision}\n").as_bytes()));
+        let path = folder.path().to_str().unwrap();
+        let upload = ["upload", "empty", path, "--checker=c.py", "--convention=testlib", "--time-limit-ms=9000"];
+        let uploaded = problems(service, &upload).await;
+        let warnings = uploaded["warnings"].as_array().unwrap();
+        assert_eq!(warnings.len(), usize::from(warning.is_some()), "{uploaded:#}");
+        assert!(warning.is_none_or(|part| warnings[0].to_string().contains(part)), "{uploaded:#}");
+    }
+
+    let folder = folder(&files_of(format!("{cases}@c.py\nprint('ok')\n").as_bytes()));
+    problems(service, &["upload", "empty", folder.path().to_str().unwrap(), "--checker=c.py"]).await;
+    let report = problems(service, &["verify", "empty"]).await;
+    assert!(report["warnings"].to_string().contains("the input, the program's output and the answer"), "{report:#}");
+    assert_eq!(report["passed"], true, "{report:#}");
 }
 
 #[actix::test]

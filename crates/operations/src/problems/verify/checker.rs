@@ -1,4 +1,4 @@
-//! Tries a problem's checker or interactor: it is compiled, or a program prints the jury's answer for it.
+//! Tries a problem's checker or interactor: it is compiled, and a checker gets the jury's answer and an empty output.
 //!
 //! To be compiled, it is judged as if it were a submission. A mistake is then a verdict and no system error, so
 //! nothing is retried, and no notice pages anybody.
@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::job::result::ProblemProgram;
 use judge_relay_protocol::languages::extension_of;
-use judge_relay_protocol::problem::{Definition, Judging, Limits, MEMORY_MIB, NamedFiles, TIME_MS};
+use judge_relay_protocol::problem::{Convention, Definition, Judging, Limits, MEMORY_MIB, NamedFiles, TIME_MS};
 use judge_relay_store::delivery::controller;
 use judge_relay_store::problems::Version;
 use serde::Serialize;
@@ -16,12 +16,15 @@ use utoipa::ToSchema;
 
 use super::plan::{Entry, Plan, Stage};
 use super::trials::Ending;
+use crate::problems::cases::TestData;
 use crate::problems::support::Support;
 use crate::problems::{cases, sources};
-use crate::{Outcome, Session};
+use crate::{OperationError, Outcome, Session};
 
 /// With its escapes, such an answer fits into heng's request and into a constant of Java.
 const ANSWER_BYTES_MAX: u64 = 32 << 10;
+/// The search for an answer that is not empty reads so many that have only white space.
+const BLANK_ANSWERS_MAX: usize = 20;
 /// Enough for an interpreter to find a syntax error. Without its arguments, a checker may never end.
 const START_MS: u32 = 2_000;
 /// These languages have no compiler. The judger checks the syntax of a program that fails.
@@ -53,11 +56,11 @@ pub async fn plan_compilation(session: Session<'_>, version: &Version, plan: &mu
             plan.warnings.push(format!("the {role} was not compiled: that needs a running `judge-relay judger`"));
         }
     }
-    Ok(())
+    if can_compile { plan_empty_output(session, version, plan).await } else { Ok(()) }
 }
 
 pub fn rules_of_compilation(stored: &Definition) -> Definition {
-    let first_case = rules_of_answer(stored);
+    let first_case = rules_of_output(stored, 0);
     Definition {
         limits: Limits { time_ms: START_MS, ..first_case.limits },
         judging: Judging::HengComparison,
@@ -116,9 +119,57 @@ pub async fn printing_answer(session: Session<'_>, version: &Version, language: 
     Ok(printing(language, &answer.text).filter(|_| answer.bytes <= ANSWER_BYTES_MAX))
 }
 
-pub fn rules_of_answer(stored: &Definition) -> Definition {
+pub async fn plan_empty_output(session: Session<'_>, version: &Version, plan: &mut Plan) -> Outcome<()> {
+    let Judging::Checker(checker) = &version.definition.judging else { return Ok(()) };
+    let mut data = TestData::open(session, version).await?.ok_or(OperationError::NotFound("problem"))?;
+    let filled = (0..).zip(data.zip.summaries()).filter(|(_, [_, answer])| answer.bytes > 0);
+    for (index, _) in filled.take(BLANK_ANSWERS_MAX + 1) {
+        let case = cases::read_in(session, version, &mut data, index + 1).await?;
+        if !case.answer.text.trim().is_empty() {
+            let entry = Entry::new(Stage::EmptyOutput, index, &case.name, &checker.program.language);
+            plan.entries.extend(printing(&entry.language, "").map(|_| entry));
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// Whether the checker can be given an output. One that does not compile would only fail again.
+pub fn has_compiled(version: &Version, plan: &Plan) -> bool {
+    let is_good = |entry: &Entry| {
+        entry.ending.as_ref().is_some_and(|ending| matches!(compile_failure(version, entry.index, ending), Ok(None)))
+    };
+    plan.in_stage(Stage::Compile).all(is_good)
+}
+
+/// It is no failure, because an empty output may be right.
+pub fn warning_of_empty_output(definition: &Definition, ending: &Ending) -> Option<String> {
+    let Ending { trial, has_checker_failed, .. } = ending;
+    let case = &trial.path;
+    let convention = definition.judging.convention();
+    let arguments = match convention {
+        Convention::Heng | Convention::Testlib => "the input, the program's output and the answer",
+        Convention::Cms => "the input, the answer and the program's output",
+        Convention::Icpc => "the input, the answer and a folder, with the program's output on standard input",
+    };
+    let message = trial.message.as_deref().unwrap_or("it left no message").trim();
+    match trial.verdict {
+        Some(Verdict::Accepted) => Some(format!(
+            "the checker accepts an empty output for {case}, whose answer is not empty; unless that is right, check \
+             the order of its arguments: with the convention {convention}, it gets {arguments}"
+        )),
+        Some(Verdict::WrongAnswer | Verdict::PresentationError) => None,
+        _ if *has_checker_failed => {
+            Some(format!("the checker fails at an empty output, so such a program gets no verdict: {message}"))
+        }
+        _ => Some(format!("the checker was not tried with an empty output: {message}")),
+    }
+}
+
+/// The rules for a program that prints a given text, in the cases up to this index.
+pub fn rules_of_output(stored: &Definition, last_case: usize) -> Definition {
     Definition {
-        cases: stored.cases.iter().take(1).cloned().collect(),
+        cases: stored.cases.iter().take(last_case + 1).cloned().collect(),
         limits: Limits { time_ms: *TIME_MS.end(), memory_mib: *MEMORY_MIB.end(), ..stored.limits },
         time_percent: BTreeMap::new(),
         named_files: NamedFiles::default(),
@@ -152,7 +203,7 @@ fn warning(Ending { trial, has_checker_failed, .. }: &Ending) -> String {
 }
 
 /// The source of a program that prints the text.
-fn printing(language: &str, text: &str) -> Option<String> {
+pub fn printing(language: &str, text: &str) -> Option<String> {
     if text.contains(|c: char| c == char::REPLACEMENT_CHARACTER || (c.is_control() && !"\n\r\t".contains(c))) {
         return None;
     }

@@ -1,5 +1,5 @@
 //! Judges the solutions that came with a problem, compares each verdict with the solution's label, and derives a time
-//! limit that the package leaves open. Or it only compiles the checker and the interactor.
+//! limit that the package leaves open. Or it only tests the checker and the interactor.
 //!
 //! [`start`] stores a plan, and [`advance`] takes its next step. VerificationRunner calls that until the end.
 
@@ -32,7 +32,7 @@ command! {
     /// How a problem is verified.
     #[schema(as = VerificationBody)]
     pub struct StartVerification {
-        /// Only compile the checker and the interactor, and judge no solution.
+        /// Only compile the checker and the interactor, and give the checker an empty output. Judge no solution.
         pub checker_only: Option<bool>,
         /// If the time limit is a guess, derive one also where the package has no rule for that, as with pairs.
         pub derive_time_limit: Option<bool>,

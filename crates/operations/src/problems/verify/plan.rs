@@ -44,13 +44,15 @@ pub enum Stage {
     Solutions,
     /// The checker gets the jury's answer of the first case.
     Answer,
+    /// The checker gets an empty output for each case, up to the first whose answer is not empty.
+    EmptyOutput,
 }
 
 /// A program to judge.
 #[derive(Serialize, Deserialize)]
 pub struct Entry {
     pub stage: Stage,
-    /// Its place among the version's solutions, or among its interactor and checker.
+    /// Its place among the version's solutions, or its interactor and checker. For an empty output, the last case.
     pub index: usize,
     pub path: String,
     pub label: Label,
@@ -106,6 +108,7 @@ impl Plan {
         plan.time_rule = time_limit::rule(version, command.derive_time_limit == Some(true));
         plan.add_solutions(session, version, command).await?;
         checker::plan_answer(session, version, &mut plan).await?;
+        checker::plan_empty_output(session, version, &mut plan).await?;
         plan.entries.sort_by_key(|entry| entry.stage);
         Ok(plan)
     }

@@ -76,7 +76,8 @@ impl Verification {
         report.warnings.extend(plan.warnings.iter().cloned());
         report.warnings.extend(row.failure.iter().map(|why| format!("the verification ended early: {why}")));
         let is_right = if row.is_checker_only {
-            report.compile_failures.is_empty() && report.warnings.is_empty()
+            plan.in_stage(Stage::Compile).count() == version.definition.jury_programs().count()
+                && checker::has_compiled(version, plan)
         } else {
             !report.solutions.is_empty() && report.solutions.iter().all(|trial| trial.agrees)
         };
@@ -98,7 +99,10 @@ impl Verification {
                     Err(warning) => self.warnings.push(warning),
                 },
                 (Stage::Answer, Some(ending)) => self.warnings.extend(checker::warning_of_answer(ending)),
-                (Stage::Compile | Stage::Answer, None) => {}
+                (Stage::EmptyOutput, Some(ending)) => {
+                    self.warnings.extend(checker::warning_of_empty_output(&version.definition, ending));
+                }
+                (Stage::Compile | Stage::Answer | Stage::EmptyOutput, None) => {}
             }
         }
     }

@@ -104,8 +104,12 @@ async fn next_trials(
     let Some(stage) = plan.entries.iter().find(|entry| entry.ending.is_none()).map(|entry| entry.stage) else {
         return Ok(Vec::new());
     };
-    if stage == Stage::Answer && row.is_overdue {
+    if stage == Stage::EmptyOutput && !checker::has_compiled(version, plan) {
         plan.entries.retain(|entry| entry.stage != stage);
+        return Ok(Vec::new());
+    }
+    if matches!(stage, Stage::Answer | Stage::EmptyOutput) && row.is_overdue {
+        plan.entries.retain(|entry| entry.stage < stage);
         plan.warnings.push("the checker was not tried, because the time was up; raise the timeout".to_owned());
         return Ok(Vec::new());
     }
@@ -147,7 +151,10 @@ fn rules(version: &Version, plan: &Plan, stage: Stage) -> Definition {
             Some(Ok(time_ms)) => time_limit::applied(stored, time_ms),
             _ => stored.clone(),
         },
-        Stage::Answer => checker::rules_of_answer(stored),
+        Stage::Answer => checker::rules_of_output(stored, 0),
+        Stage::EmptyOutput => {
+            checker::rules_of_output(stored, plan.in_stage(stage).map(|entry| entry.index).max().unwrap_or(0))
+        }
     }
 }
 
@@ -169,6 +176,7 @@ async fn source(session: Session<'_>, version: &Version, entry: &Entry) -> Outco
         Stage::Compile => definition.jury_programs().nth(entry.index).map(|(_, jury)| &jury.program),
         Stage::Measure | Stage::Solutions => definition.solutions.get(entry.index).map(|solution| &solution.program),
         Stage::Answer => return checker::printing_answer(session, version, &entry.language).await?.ok_or_else(missing),
+        Stage::EmptyOutput => return checker::printing(&entry.language, "").ok_or_else(missing),
     };
     sources::text(session, program.ok_or_else(missing)?).await
 }
