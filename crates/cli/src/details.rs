@@ -101,7 +101,7 @@ fn difference(Difference { line, expected, received }: &Difference) -> String {
 /// The indentation keeps a program's lines apart from our own.
 fn excerpt(title: &str, kept_part: &str, excerpt: &Excerpt) -> String {
     if excerpt.text.is_empty() {
-        return format!("  {title}: empty");
+        return format!("  {title}: {}", if excerpt.truncated { "not shown" } else { "empty" });
     }
     let remark = if excerpt.truncated { format!(" (only its {kept_part})") } else { String::new() };
     let lines: String = excerpt.text.split_terminator('\n').flat_map(|line| ["\n    ", line]).collect();

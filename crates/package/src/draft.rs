@@ -21,6 +21,8 @@ pub const DEFAULT_TIME_MS: u32 = 2_000;
 pub struct Draft {
     pub name: Option<String>,
     pub cases: Vec<Case>,
+    /// As in [`Details::shown_answers`].
+    pub shown_answers: BTreeMap<usize, String>,
     pub defaults: Defaults,
     /// In seconds.
     pub time: Option<Stated>,
@@ -161,6 +163,7 @@ impl Draft {
         Ok(Details {
             name: Some(name.trim().to_owned()).filter(|name| !name.is_empty()),
             samples,
+            shown_answers: self.shown_answers.clone(),
             is_open: options.open.unwrap_or(self.is_open),
             online_judge: !self.omits_online_judge,
             is_time_limit_guessed: options.time_limit_ms.is_none() && self.time.is_none(),

@@ -14,8 +14,11 @@ const DEPTH_MAX: usize = 16;
 pub type Map = BTreeMap<String, Yaml>;
 
 pub enum Yaml {
-    /// Empty for YAML's null.
-    Text(String),
+    Text {
+        /// Empty for YAML's null.
+        text: String,
+        is_quoted: bool,
+    },
     List(Vec<Yaml>),
     Map(Map),
 }
@@ -24,7 +27,7 @@ impl Yaml {
     /// Whether the value asks for nothing.
     pub fn is_off(&self) -> bool {
         match self {
-            Yaml::Text(text) => matches!(text.to_ascii_lowercase().as_str(), "" | "false" | "no" | "off"),
+            Yaml::Text { text, .. } => matches!(text.to_ascii_lowercase().as_str(), "" | "false" | "no" | "off"),
             Yaml::List(items) => items.is_empty(),
             Yaml::Map(fields) => fields.is_empty(),
         }
@@ -87,10 +90,10 @@ impl Settings {
     /// Takes out a text, which is split at spaces, or a list of texts.
     pub fn words(&mut self, key: &str) -> Result<Option<Vec<String>>, Error> {
         let wrong = || Error::Refused(format!("{}{key} must be a text or a list of texts", self.prefix));
-        let text_of = |item| if let Yaml::Text(text) = item { Ok(text) } else { Err(wrong()) };
+        let text_of = |item| if let Yaml::Text { text, .. } = item { Ok(text) } else { Err(wrong()) };
         match self.fields.remove(key) {
             None => Ok(None),
-            Some(Yaml::Text(text)) => Ok(Some(text.split_whitespace().map(str::to_owned).collect())),
+            Some(Yaml::Text { text, .. }) => Ok(Some(text.split_whitespace().map(str::to_owned).collect())),
             Some(Yaml::List(items)) => items.into_iter().map(text_of).collect::<Result<_, _>>().map(Some),
             Some(Yaml::Map(_)) => Err(wrong()),
         }
@@ -148,9 +151,11 @@ fn value(events: &mut Events<'_>, depth: usize) -> Result<Option<Yaml>, String> 
             // A few aliases can stand for gigabytes.
             Event::Alias(_) => wrong("aliases are not supported; write the value out"),
             Event::Scalar(text, ScalarStyle::Plain, ..) if matches!(&*text, "~" | "null" | "Null" | "NULL") => {
-                Ok(Some(Yaml::Text(String::new())))
+                Ok(Some(Yaml::Text { text: String::new(), is_quoted: false }))
             }
-            Event::Scalar(text, ..) => Ok(Some(Yaml::Text(text.into_owned()))),
+            Event::Scalar(text, style, ..) => {
+                Ok(Some(Yaml::Text { text: text.into_owned(), is_quoted: style != ScalarStyle::Plain }))
+            }
             Event::SequenceStart(..) => {
                 let items = std::iter::from_fn(|| value(events, depth + 1).transpose());
                 Ok(Some(Yaml::List(items.collect::<Result<_, _>>()?)))
@@ -158,7 +163,7 @@ fn value(events: &mut Events<'_>, depth: usize) -> Result<Option<Yaml>, String> 
             Event::MappingStart(..) => {
                 let mut fields = Map::new();
                 while let Some(key) = value(events, depth + 1)? {
-                    let (Yaml::Text(key), Some(field)) = (key, value(events, depth + 1)?) else {
+                    let (Yaml::Text { text: key, .. }, Some(field)) = (key, value(events, depth + 1)?) else {
                         return wrong("a key must be a text");
                     };
                     if fields.insert(key.clone(), field).is_some() {

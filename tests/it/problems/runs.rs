@@ -10,6 +10,7 @@ use crate::harness::app::{Processes, TestApp};
 use crate::harness::cases::run_cases;
 use crate::harness::course::{SECRET, course_site, judge_echo, upload_echo};
 use crate::harness::database::{rows, until};
+use crate::harness::problems::{upload_zip, zip_of};
 
 /// The body of a run in Python, with these fields added or replaced.
 fn python(source: &str, fields: Value) -> Value {
@@ -73,6 +74,7 @@ async fn runs_follow_their_problem() {
         &[
             &line_ends_are_those_of_an_upload,
             &a_client_gets_only_public_cases,
+            &a_validators_files_are_withheld,
             &a_problem_gives_samples_and_limits,
             &bad_runs_are_refused,
         ],
@@ -110,6 +112,23 @@ async fn a_client_gets_only_public_cases(site: &TestApp<Processes>) {
 
     upload_echo(&site.database, json!({"languages": "cpp"})).await;
     assert_eq!(site.read("/v1/problems/echo", "client").await["languages"], json!([]));
+}
+
+async fn a_validators_files_are_withheld(site: &TestApp<Processes>) {
+    let interactive = [("problem.yaml", "validation: custom interactive"), ("data/sample/1.in", SECRET)];
+    let checked = [("problem.yaml", "validation: custom"), ("data/sample/1.in", ""), ("data/sample/1.out", "shown")];
+    for (id, files, answer) in [("interactive", &interactive[..], ""), ("checked", &checked[..], "shown")] {
+        let common = [("output_validator/v.py", "exit(43)"), ("data/sample/1.ans", SECRET)];
+        let files = Vec::from_iter(files.iter().chain(&common).map(|(path, text)| (*path, text.to_string())));
+        upload_zip(&site.database.pool, "default", id, &zip_of(&files), Default::default()).await.unwrap();
+
+        let problem = site.read(&format!("/v1/problems/{id}"), "client").await;
+        assert_eq!(problem["cases"][0]["answer"]["text"], answer);
+        let ended = run(site, python("pass", json!({"problem_id": id}))).await;
+        assert_eq!(ended["cases"][0]["expected"]["text"].as_str().unwrap_or_default(), answer, "{ended}");
+        assert_eq!(ended["cases"][0]["verdict"], "wrong_answer", "{ended}");
+        assert!(!format!("{problem}{ended}").contains(SECRET), "{problem}{ended}");
+    }
 }
 
 async fn a_problem_gives_samples_and_limits(site: &TestApp<Processes>) {

@@ -42,7 +42,25 @@ impl CaseRun<'_> {
             End::Signalled(number) => explanation.signal = Some(signal_name(number)),
             _ => {}
         }
-        Ok(explanation)
+        Ok(self.as_shown(index, explanation))
+    }
+
+    /// Puts in the texts that the job has in place of the case's files.
+    fn as_shown(&self, index: usize, mut explanation: Explanation) -> Explanation {
+        let spec = &self.job.spec;
+        let case = &spec.cases[index];
+        let shown = |name: &str| spec.shown_text(name).map(|text| readable(text.as_bytes(), EXCERPT_BYTES));
+        let answer = case.answer.as_deref().and_then(shown);
+        if let Some(input) = shown(&case.input) {
+            // The file that an interactor writes can quote its input.
+            explanation.output = None;
+            explanation.difference = None;
+            explanation.input = Excerpt { truncated: true, ..input };
+            explanation.expected = answer.filter(|answer| !answer.text.is_empty());
+        } else if answer.is_some() {
+            explanation.expected = answer;
+        }
+        explanation
     }
 
     /// The beginning of the case's answer, if it has one.

@@ -4,7 +4,7 @@ use judge_relay_protocol::problem::scoring;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::cases::{self, ProblemCase, TestData};
+use super::cases::{self, CaseFile, ProblemCase, TestData};
 use super::report;
 use crate::delivery::languages;
 use crate::{OperationError, Outcome, Session};
@@ -34,7 +34,7 @@ pub struct PublicProblem {
     pub case_count: usize,
     /// Whether all cases are public. Otherwise only the samples are.
     pub open: bool,
-    /// Up to 10 public cases.
+    /// Up to 10 public cases. Their texts are empty in an interactive problem, unless that is open.
     pub cases: Vec<ProblemCase>,
     /// The value of `after` for more public cases; null if there are none.
     pub next: Option<usize>,
@@ -57,7 +57,13 @@ pub async fn read(session: Session<'_>, problem_id: &str, after: usize) -> Outco
     let mut public = (after..definition.cases.len()).filter(|index| version.details.is_public(*index));
     let mut cases = Vec::new();
     for index in public.by_ref().take(CASES_PER_PAGE) {
-        cases.push(cases::read_in(session, &version, &mut data, index + 1).await?);
+        let stored = cases::read_in(session, &version, &mut data, index + 1).await?;
+        let [input, answer] = version.details.shown_texts(definition, index).map(|text| text.map(whole_file));
+        cases.push(ProblemCase {
+            input: input.unwrap_or(stored.input),
+            answer: answer.unwrap_or(stored.answer),
+            ..stored
+        });
     }
     let next = public.next().and(cases.last()).map(|last| last.number);
 
@@ -79,4 +85,8 @@ pub async fn read(session: Session<'_>, problem_id: &str, after: usize) -> Outco
         cases,
         next,
     })
+}
+
+fn whole_file(text: &str) -> CaseFile {
+    CaseFile { text: text.to_owned(), bytes: text.len() as u64, truncated: false }
 }

@@ -89,6 +89,7 @@ pub fn read(tree: &Tree, options: &UploadOptions) -> Result<Draft, Error> {
     Ok(Draft {
         name: details.name,
         cases,
+        shown_answers: details.shown_answers,
         defaults: Defaults { policy: definition.policy, ..Defaults::default() },
         time: limit("time_ms, once converted,", f64::from(limits.time_ms) / 1e3).filter(|_| !is_guess),
         time_rule: details.time_rule,

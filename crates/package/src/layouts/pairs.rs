@@ -43,6 +43,7 @@ pub fn read(tree: &Tree, is_meant: bool, context: Context<'_>, warnings: &mut Ve
         cases.is_err() && super::states_rules(context.options) && paths(tree).any(|path| path.ends_with(".in"));
     unread::report(unread::beside_pairs(tree, options), is_meant || lacks_answers, warnings)?;
     let cases = cases?;
+    warnings.extend(unread::missing_program(tree, options));
     warnings.extend(unread::points_in_names(&cases, options));
     let used: BTreeSet<&str> =
         cases.iter().flat_map(|case| case.answer.iter().chain([&case.input])).map(String::as_str).collect();

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::{Convention, Layout, UploadOptions};
+use serde_json::Value;
 
 use super::pairs;
 use crate::draft::{Case, Draft};
@@ -12,6 +13,7 @@ use crate::tree::{Tree, split_extension, split_folder};
 use crate::{Context, Error, included, programs, refuse, some_of};
 
 const FINDINGS_MAX: usize = 5;
+const INFO_BYTES_MAX: usize = 1 << 20;
 const AS_PAIRS: &str = "; to take the files as plain pairs, give the option layout=pairs, and the rules as options";
 /// How the folders begin in which a package keeps what looks like cases or checkers, but judges no submission.
 const SKIPPED_FOLDERS: &str = "additional_file/ answer_validators/ att/ attachments/ data/bad/ data/invalid_ \
@@ -194,6 +196,24 @@ pub fn points_in_names(cases: &[Case], options: &UploadOptions) -> Option<String
             "the points in the names of cases such as {name} are not read; list each case in the option points, as \
              in {name}={points}"
         ))
+    })
+}
+
+/// A warning if HOJ's file `info` asks for a checker or interactor, and no option names one.
+pub fn missing_program(tree: &Tree, options: &UploadOptions) -> Option<String> {
+    pairs::paths(tree).filter(|path| split_folder(path).1 == "info").find_map(|path| {
+        let info: Value = serde_json::from_str(&tree.text(path, INFO_BYTES_MAX).ok()?).ok()?;
+        let (program, given) = match info["mode"].as_str()? {
+            "spj" => ("checker", &options.checker),
+            "interactive" => ("interactor", &options.interactor),
+            _ => return None,
+        };
+        given.is_none().then(|| {
+            format!(
+                "{path} asks for a special judge, but the {program} is missing, so right programs may fail; name its \
+                 source in the option {program}"
+            )
+        })
     })
 }
 

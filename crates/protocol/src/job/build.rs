@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use super::{Callbacks, Case, Check, Defaults, Explain, File, Job, JuryProgram, Limits, Origin, Program};
+use super::{Callbacks, Case, Check, Defaults, Explain, File, Job, JuryProgram, Limits, Origin, Program, SHOWN_PREFIX};
 use crate::languages::canonical_language;
 use crate::problem::further_files::is_compiled;
 use crate::problem::request::{COMPILE_MS, JURY_MS, MIB};
@@ -71,13 +71,24 @@ pub fn build(
         interactor,
         check,
         data: Some(file(definition.data)),
-        files: BTreeMap::new(),
+        files: shown_files(definition, details),
         cases: definition.cases.iter().enumerate().map(case).collect(),
         policy: definition.policy,
         groups: definition.groups.clone(),
         checker_points: definition.checker_points,
         explain: Explain::Failures,
     }
+}
+
+/// See [`Job::shown_text`].
+fn shown_files(definition: &Definition, details: &Details) -> BTreeMap<String, File> {
+    let mut files = BTreeMap::new();
+    for index in (0..definition.cases.len()).filter(|index| details.is_public(*index)) {
+        for (name, text) in <[String; 2]>::from(case_files(index)).iter().zip(details.shown_texts(definition, index)) {
+            files.extend(text.map(|text| (format!("{SHOWN_PREFIX}{name}"), File::Text(text.to_owned()))));
+        }
+    }
+    files
 }
 
 /// The user's program of a job.

@@ -27,6 +27,8 @@ pub const ROUTE: &str = "/jobs";
 pub const JOB_BYTES_MAX: usize = 8 << 20;
 /// The largest source of a submission with its further files, in bytes of UTF-8.
 pub const SOURCE_BYTES_MAX: usize = 256 << 10;
+/// Begins the name of a file for [`Job::shown_text`].
+const SHOWN_PREFIX: &str = "judge-relay-shown/";
 
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -52,6 +54,16 @@ pub struct Job {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub checker_points: Option<CheckerPoints>,
     pub explain: Explain,
+}
+
+impl Job {
+    /// What an explanation shows in place of this file of a case. It is a further file, which an older judger ignores.
+    pub fn shown_text(&self, name: &str) -> Option<&str> {
+        match self.files.get(&format!("{SHOWN_PREFIX}{name}"))? {
+            File::Text(text) => Some(text),
+            File::Uploaded { .. } | File::Remote { .. } => None,
+        }
+    }
 }
 
 /// Where a job comes from. With heng's request, these are parameters in the query of `POST /judges`.

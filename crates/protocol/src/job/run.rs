@@ -110,6 +110,7 @@ fn replace_cases(job: &mut Job, inputs: Vec<OwnInput>) {
         job.check = Check::HengComparison;
     }
     job.data = None;
+    job.files.clear();
     job.cases.clear();
     for (index, own) in inputs.into_iter().enumerate() {
         let (input, answer) = case_files(index);

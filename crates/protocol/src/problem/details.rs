@@ -1,8 +1,10 @@
-//! What a version of a problem says beside its [`Definition`](super::Definition).
+//! What a version of a problem says beside its [`Definition`].
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+
+use super::{Definition, Judging};
 
 /// A replica or a judge that does not know one of these fields may judge without it, so unknown fields are ignored.
 /// A version that was stored without details has the defaults.
@@ -13,6 +15,9 @@ pub struct Details {
     pub name: Option<String>,
     /// Indexes of the cases whose data submitters may see.
     pub samples: BTreeSet<usize>,
+    /// By the index of a case, a text that is shown in place of its answer, which only the checker understands.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub shown_answers: BTreeMap<usize, String>,
     /// Whether submitters may see the data of all cases.
     pub is_open: bool,
     /// Whether submissions are compiled with `ONLINE_JUDGE`.
@@ -30,7 +35,7 @@ pub struct Details {
     /// Whether uploads of pairs put the samples before the other cases. The first version of an id decides that.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_samples_first: bool,
-    /// The author's names for the files of [`Definition::jury_programs`](super::Definition::jury_programs), if known.
+    /// The author's names for the files of [`Definition::jury_programs`], if known.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub jury_files: Vec<String>,
     /// The [`UploadOptions`](super::UploadOptions) that were given, by name. `None` if they are not known.
@@ -41,6 +46,13 @@ impl Details {
     /// Whether submitters may see the data of the case with this index.
     pub fn is_public(&self, case: usize) -> bool {
         self.is_open || self.samples.contains(&case)
+    }
+
+    /// The texts that submitters see in place of a public case's input and answer. An interactor's files are withheld,
+    /// unless the problem is open.
+    pub fn shown_texts(&self, definition: &Definition, case: usize) -> [Option<&str>; 2] {
+        let withheld = (matches!(definition.judging, Judging::Interactor(_)) && !self.is_open).then_some("");
+        [withheld, self.shown_answers.get(&case).map(String::as_str).or(withheld)]
     }
 }
 

@@ -173,6 +173,7 @@ impl Facts {
             has_samples_first: _,
             jury_files: _,
             samples: _,
+            shown_answers: _,
             options: _,
         } = side.details;
         let mut facts = Facts::default();
@@ -296,7 +297,7 @@ impl Facts {
         for (index, case) in side.definition.cases.iter().enumerate() {
             self.add(Subject::Case, Some(case), "", ());
             if side.details.samples.contains(&index) {
-                self.add(Subject::Sample, Some(case), "", ());
+                self.add(Subject::Sample, Some(case), "", side.details.shown_answers.get(&index));
             }
             if !others.contains(case) {
                 continue;

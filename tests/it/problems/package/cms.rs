@@ -51,6 +51,31 @@ fn points_in_the_settings() {
     assert_warns(&read(&GROUPS.replace("n_input: 3", "n_input: 2")), "does not use them: input/input2.txt");
 }
 
+/// A task of 102 cases with these subtasks.
+fn with_subtasks(parameters: &str) -> String {
+    let cases: String = (0..102).map(|case| format!("@input/input{case}.txt\n@output/output{case}.txt\n")).collect();
+    format!("@task.yaml\nn_input: '102'\nscore_type: GroupMin\nscore_type_parameters: {parameters}\n{cases}")
+}
+
+#[test]
+fn a_quoted_number_is_a_pattern() {
+    for (selector, cases, is_doubted) in [("'101'", "[101]", false), ("2", "[0, 1]", false), ("'2'", "[0, 1]", true)] {
+        let package = read(&with_subtasks(&format!("[['40', {selector}]]")));
+        assert_eq!(groups(&package)[0], format!("1 40 all {cases} []"));
+        assert_eq!(package.warnings.concat().contains("read as a count"), is_doubted, "{selector}");
+    }
+}
+
+#[test]
+fn subtasks_may_be_maps() {
+    let maps = "[{max_score: 35.0, testcases: ['000', '101'], always_show_testcases: true}, \
+                {max_score: 65, testcases: '10', depends_on: [0]}]";
+    let package = read(&with_subtasks(maps));
+    assert_eq!(groups(&package)[..2], ["1 35 all [0, 101] []", "2 65 all [100, 101] []"]);
+    assert_warns(&package, "no effect: task.yaml: score_type_parameters: depends_on");
+    assert_refused(&with_subtasks("[{max_score: 35}]"), json!({}), "testcases: 2");
+}
+
 #[test]
 fn refusals_name_their_cause() {
     for (files, from, to, expected) in [

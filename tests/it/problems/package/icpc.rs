@@ -3,7 +3,7 @@
 use judge_relay_protocol::problem::{Convention, Judging, Limits, Policy};
 use serde_json::json;
 
-use super::{assert_refused, assert_warns, data_text, jury_source, read, read_with};
+use super::{assert_refused, assert_warns, cases, data_text, jury_source, read, read_with};
 
 /// A package with one case, this `problem.yaml` and whatever files follow that.
 fn package(rest: &str) -> String {
@@ -93,7 +93,7 @@ fn what_we_do_not_support_is_refused_by_name() {
         ("@data/secret/test_group.yaml\nmax_score: 50", "max_score asks for scoring"),
         (
             "@data/secret/2.in\n@data/secret/2.ans\n@data/secret/2.yaml\noutput_validator_args: [a]",
-            "differ between cases",
+            "output_validator_flags from data/secret/2.yaml and all other settings",
         ),
         ("@data/secret/1.yaml\noutput_validator_args: [a b]", "must be one word"),
         ("@domjudge-problem.ini\nspecial_compare=float", "special_compare"),
@@ -200,4 +200,20 @@ fn the_rule_for_a_missing_time_limit() {
         assert_eq!(details.time_rule.unwrap().limit_ms(401), expected, "{settings}");
     }
     assert!(!read(&package("@.timelimit\n2")).details.is_time_limit_guessed);
+}
+
+#[test]
+fn the_out_of_a_sample_is_shown() {
+    let cases = cases("data/sample/1 data/sample/2 data/secret/1");
+    let with_outputs = |bytes: usize| {
+        let second = "b".repeat(bytes - "a\n\n".len());
+        read(&format!(
+            "@problem.yaml\n{cases}@data/sample/1.out\na\n@data/sample/2.out\n{second}\n@data/secret/1.out\n"
+        ))
+    };
+    let fitting = with_outputs(64 << 10);
+    assert_eq!(Vec::from_iter(fitting.details.shown_answers.keys()), [&0, &1]);
+    let too_large = with_outputs((64 << 10) + 1);
+    assert_eq!(json!(too_large.details.shown_answers), json!({"0": "a\n"}));
+    assert_warns(&too_large, "the .ans in place of data/sample/2.out");
 }

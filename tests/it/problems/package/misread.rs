@@ -161,6 +161,22 @@ fn odd_test_data_is_named_and_kept() {
 }
 
 #[test]
+fn hoj_asks_for_a_program() {
+    let with_mode = |mode| format!("{}@info\n{{\"mode\": \"{mode}\"}}\n@any.py\n", cases("1"));
+    assert_warns(&read(&with_mode("spj")), "the checker is missing");
+    assert_warns(&read(&with_mode("interactive")), "the interactor is missing");
+    assert_no_warning(&read(&with_mode("default")), "is missing");
+    assert_no_warning(&read_with(&with_mode("spj"), json!({"checker": "any.py"})), "is missing");
+}
+
+#[test]
+fn a_checker_of_hustoj_is_named() {
+    let files = format!("{}@config.yaml\nchecker_type: hustoj\nchecker: spj.c\n@spj.c\n", cases("1"));
+    assert_refused(&files, json!({}), "takes the answer before the program's output");
+    assert_warns(&read_with(&files, json!({"checker": "spj.c"})), "takes the answer before the program's output");
+}
+
+#[test]
 fn rules_of_hustoj_and_qingdaou_are_named() {
     for name in ["input.name", "output.name"] {
         let files = format!("{}@{name}\nx.txt\n", cases("1"));

@@ -1,6 +1,7 @@
 //! The number of cases of a CMS task and their points: from `task.yaml`, or else from `gen/GEN`.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use judge_relay_protocol::problem::scoring::{GroupRule, Points};
 use regex_lite::RegexBuilder;
@@ -8,12 +9,14 @@ use regex_lite::RegexBuilder;
 use super::SETTINGS;
 use crate::groups::{self, StatedGroup, Worth, parse_points};
 use crate::tree::Tree;
-use crate::yaml::{Settings, Yaml};
+use crate::yaml::{self, Settings, Yaml};
 use crate::{Error, check_case_count, refuse, text, unsupported};
 
 const GEN: &str = "gen/GEN";
 const GEN_BYTES_MAX: usize = 1 << 20;
 const PARAMETERS: &str = "score_type_parameters";
+/// Keys of a subtask that is a map. `GroupMin` has no use for a threshold.
+const HARMLESS_KEYS: &str = "always_show_testcases threshold";
 /// For the compiled form of a pattern of names.
 const PATTERN_BYTES_MAX: usize = 64 << 10;
 const DEFAULT_TOTAL: Points = Points { millionths: 100_000_000 };
@@ -43,7 +46,7 @@ pub fn read(tree: &Tree, settings: &mut Settings, warnings: &mut Vec<String>) ->
     count.map(check_case_count).transpose()?;
     let has_score_type = settings.fields.contains_key("score_type") && settings.fields.contains_key(PARAMETERS);
     let mut subtasks = match count {
-        Some(case_count) if has_score_type => by_score_type(settings, case_count)?,
+        Some(case_count) if has_score_type => by_score_type(settings, case_count, warnings)?,
         _ if tree.has(GEN) => by_generator_list(&text::with_line_feeds(&tree.text(GEN, GEN_BYTES_MAX)?), warnings)?,
         Some(case_count) => Subtasks { case_count, groups: Vec::new() },
         None => refuse!(
@@ -96,51 +99,85 @@ fn is_misspelt_subtask(line: &str) -> bool {
     !comment.starts_with("ST:") && points.is_some_and(|points| points.parse::<f64>().is_ok())
 }
 
-fn by_score_type(settings: &mut Settings, case_count: usize) -> Result<Subtasks, Error> {
+fn by_score_type(settings: &mut Settings, case_count: usize, warnings: &mut Vec<String>) -> Result<Subtasks, Error> {
     let place = settings.place(PARAMETERS);
-    let malformed =
-        || Error::Refused(format!("{place} must be a number for Sum, or a list such as [[30, 2], [70, 5]]"));
     let mut subtasks = Subtasks { case_count, groups: Vec::new() };
     match (settings.text("score_type")?.unwrap_or_default().as_str(), settings.fields.remove(PARAMETERS)) {
-        ("Sum", Some(Yaml::Text(points))) => {
-            subtasks.add(Worth::ByCase(vec![parse_points(&place, &points)?; case_count]), (0..case_count).collect())?;
+        ("Sum", Some(Yaml::Text { text, .. })) => {
+            subtasks.add(Worth::ByCase(vec![parse_points(&place, &text)?; case_count]), (0..case_count).collect())?;
         }
         ("GroupMin", Some(Yaml::List(listed))) => {
             let mut remaining = 0..case_count;
-            for group in listed {
-                let Yaml::List(fields) = group else { return Err(malformed()) };
-                let [Yaml::Text(points), selector, ..] = &fields[..] else { return Err(malformed()) };
-                let Some(cases) = selected(selector, &mut remaining) else {
-                    let number = subtasks.groups.len() + 1;
+            let mut unknown = Vec::new();
+            for (number, group) in (1..).zip(listed) {
+                let (points, selector) = points_and_selector(&place, group, &mut unknown)?;
+                let Some(cases) = selected(&selector, &mut remaining, warnings) else {
                     refuse!("{place}: group {number} must have a count, a pattern or a list of cases that exist")
                 };
-                subtasks.add(Worth::Together(GroupRule::All, parse_points(&place, points)?), cases)?;
+                subtasks.add(Worth::Together(GroupRule::All, points), cases)?;
             }
+            yaml::warn_of_unknown(&unknown, warnings);
         }
-        ("Sum" | "GroupMin", _) => return Err(malformed()),
+        ("Sum" | "GroupMin", _) => return Err(malformed(&place)),
         (other, _) => return Err(unsupported(&settings.place("score_type"), &format!("scoring by {other:.40}"))),
     }
     Ok(subtasks)
 }
 
+fn malformed(place: &str) -> Error {
+    Error::Refused(format!(
+        "{place} must be a number for Sum, or a list such as [[30, 2], [70, 5]] or [{{max_score: 30, testcases: 2}}]"
+    ))
+}
+
+/// A group is a list, or a map as task-maker writes it. Adds keys without effect to `unknown`.
+fn points_and_selector(place: &str, group: Yaml, unknown: &mut Vec<String>) -> Result<(Points, Yaml), Error> {
+    let parts = match group {
+        Yaml::List(fields) => {
+            let mut fields = fields.into_iter();
+            (fields.next(), fields.next())
+        }
+        Yaml::Map(mut fields) => {
+            let parts = (fields.remove("max_score"), fields.remove("testcases"));
+            unknown.extend(Settings { prefix: format!("{place}: "), fields }.finish(&[], HARMLESS_KEYS)?);
+            parts
+        }
+        Yaml::Text { .. } => (None, None),
+    };
+    let (Some(Yaml::Text { text, .. }), Some(selector)) = parts else { return Err(malformed(place)) };
+    Ok((parse_points(place, &text)?, selector))
+}
+
 /// The cases of a group. A count takes the next ones of `remaining`, which ends with the last case.
-fn selected(selector: &Yaml, remaining: &mut std::ops::Range<usize>) -> Option<Vec<usize>> {
+fn selected(selector: &Yaml, remaining: &mut Range<usize>, warnings: &mut Vec<String>) -> Option<Vec<usize>> {
     let all = 0..remaining.end;
     match selector {
-        Yaml::Text(text) => match text.parse::<usize>() {
+        Yaml::Text { text, is_quoted } => {
             // With a leading zero, digits are the beginning of a name.
-            Ok(count) if count.to_string() == *text => {
-                (count <= remaining.len()).then(|| remaining.take(count).collect())
+            let Some(count) = text.parse::<usize>().ok().filter(|count| count.to_string() == *text) else {
+                return matching(text, all);
+            };
+            if *is_quoted {
+                if let Some(cases) = matching(text, all).filter(|cases| !cases.is_empty()) {
+                    return Some(cases);
+                }
+                warnings.push(format!(
+                    "{SETTINGS}: '{count}' is a pattern that matches no case, so it is read as a count; remove its \
+                     quotes, or correct it"
+                ));
             }
-            _ => {
-                let pattern = RegexBuilder::new(&format!("^(?:{text})")).size_limit(PATTERN_BYTES_MAX).build().ok()?;
-                Some(all.filter(|case| pattern.is_match(&case_name(*case))).collect())
-            }
-        },
+            (count <= remaining.len()).then(|| remaining.take(count).collect())
+        }
         Yaml::List(names) => {
-            let number = |name: &Yaml| if let Yaml::Text(name) = name { name.parse().ok() } else { None };
+            let number = |name: &Yaml| if let Yaml::Text { text, .. } = name { text.parse().ok() } else { None };
             names.iter().map(|name| number(name).filter(|case| all.contains(case))).collect()
         }
         Yaml::Map(_) => None,
     }
+}
+
+/// The cases whose names begin with the pattern.
+fn matching(pattern: &str, all: Range<usize>) -> Option<Vec<usize>> {
+    let pattern = RegexBuilder::new(&format!("^(?:{pattern})")).size_limit(PATTERN_BYTES_MAX).build().ok()?;
+    Some(all.filter(|case| pattern.is_match(&case_name(*case))).collect())
 }

@@ -69,7 +69,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
         refuse!("config.ini has settings of Vijos, which are not read; write them as config.yaml");
     }
     let mut settings = Settings::read(tree, path.unwrap_or(SETTINGS[0]))?;
-    let (way, arguments) = way(tree, &mut settings, context)?;
+    let (way, arguments) = way(tree, &mut settings, context, warnings)?;
     let stem = settings.text("filename")?;
     let file = |extension| stem.as_ref().map(|stem| format!("{stem}.{extension}"));
     let subtasks = Subtasks::read(tree, &mut settings, warnings)?;
@@ -135,7 +135,12 @@ fn find(tree: &Tree, place: &str, name: &str) -> Result<String, Error> {
 }
 
 /// The way, and its arguments.
-fn way(tree: &Tree, settings: &mut Settings, context: Context<'_>) -> Result<(Way, Vec<String>), Error> {
+fn way(
+    tree: &Tree,
+    settings: &mut Settings,
+    context: Context<'_>,
+    warnings: &mut Vec<String>,
+) -> Result<(Way, Vec<String>), Error> {
     // Hydro rules by a testlib program's message, as heng does, so that convention serves as well.
     let testlib = if context.lacks(Feature::Testlib) { Convention::Heng } else { Convention::Testlib };
     match settings.text("type")?.as_deref() {
@@ -150,7 +155,19 @@ fn way(tree: &Tree, settings: &mut Settings, context: Context<'_>) -> Result<(Wa
         }
         Some(other) => return Err(unsupported(&settings.place("type"), &format!("{other:.40}"))),
     }
-    let convention = match settings.text("checker_type")?.as_deref() {
+    let checker_type = settings.text("checker_type")?;
+    if checker_type.as_deref() == Some("hustoj") {
+        let finding = format!(
+            "{} is hustoj: such a checker takes the answer before the program's output, so here it may accept an \
+             empty output; the option checker must name it within the wrapper of docs/reference/formats.md",
+            settings.place("checker_type")
+        );
+        if !context.options.states_judging() {
+            refuse!("{finding}");
+        }
+        warnings.extend(context.options.checker.is_some().then_some(finding));
+    }
+    let convention = match checker_type.as_deref() {
         _ if context.options.states_judging() => return Ok((Way::default(), Vec::new())),
         None if settings.fields.get("checker").is_some_and(|checker| !checker.is_off()) => {
             refuse!("{} needs a checker_type; add testlib, or default to ignore the checker", settings.place("checker"))

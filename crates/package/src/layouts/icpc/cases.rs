@@ -14,6 +14,9 @@ const UNSUPPORTED_KEYS: [(&str, &str); 3] = [
     ("static_validator_args", "static validation"),
 ];
 
+/// For the `.out` files together. Each job of the problem carries them.
+const SHOWN_BYTES_MAX: usize = 64 << 10;
+
 const SCORING_KEYS: [&str; 3] = ["max_score", "require_pass", "score_aggregation"];
 
 /// No verdict of a pass-fail problem depends on these.
@@ -66,6 +69,34 @@ pub fn read(tree: &Tree, is_interactive: bool, warnings: &mut Vec<String>) -> Re
     Ok(cases)
 }
 
+/// By the index of a sample, the text of its `.out`, which submitters see in place of its `.ans`.
+pub fn shown_answers(tree: &Tree, cases: &[Case], warnings: &mut Vec<String>) -> BTreeMap<usize, String> {
+    let mut shown = BTreeMap::new();
+    let mut unused = Vec::new();
+    let mut room = SHOWN_BYTES_MAX;
+    for (index, case) in cases.iter().enumerate() {
+        let path = format!("data/{}.out", case.name);
+        if !case.is_sample || !tree.has(&path) {
+            continue;
+        }
+        match tree.text(&path, room).ok().filter(|text| text.len() <= room && !text.contains('\0')) {
+            Some(text) => {
+                room -= text.len();
+                shown.insert(index, text);
+            }
+            None => unused.push(path),
+        }
+    }
+    if !unused.is_empty() {
+        warnings.push(format!(
+            "submitters see the .ans in place of {}; the .out files must be text of at most {SHOWN_BYTES_MAX} bytes \
+             together",
+            some_of(unused.iter().map(String::as_str))
+        ));
+    }
+    shown
+}
+
 /// The format's default for samples does not count, because a package that says nothing may have a secret driver.
 pub fn asks_for_full_feedback(tree: &Tree) -> Result<bool, Error> {
     let value = Settings::read(tree, "data/sample/test_group.yaml")?.text("full_feedback")?;
@@ -80,26 +111,44 @@ pub fn arguments(
     unknown: &mut Vec<String>,
 ) -> Result<Vec<String>, Error> {
     let mut by_file: BTreeMap<String, Option<Vec<String>>> = BTreeMap::new();
-    let mut first: Option<(&str, Vec<String>)> = None;
+    let mut first: Option<StatedArguments<'_>> = None;
     for case in cases {
         let mut nearest = None;
         for path in settings_of(case).filter(|path| tree.has(path)) {
             if !by_file.contains_key(&path) {
                 by_file.insert(path.clone(), read_settings(tree, &path, is_scored, unknown)?);
             }
-            nearest = nearest.or_else(|| by_file.get(&path).cloned().flatten());
+            nearest = nearest.or_else(|| by_file.get(&path).cloned().flatten().map(|words| (path, words)));
         }
-        let arguments = nearest.unwrap_or_default();
-        let (name, expected) = first.get_or_insert_with(|| (&case.name, arguments.clone()));
-        if *expected != arguments {
-            refuse!(
-                "arguments that differ between cases are not supported: {name} has {expected:?}, and {} has {arguments:?}; give \
-                 all cases the same",
-                case.name
-            );
+        let (file, words) = nearest.unzip();
+        let own = StatedArguments { case: &case.name, file, words: words.unwrap_or_default() };
+        match &first {
+            None => first = Some(own),
+            Some(first) if first.words != own.words => return Err(first.differ_from(&own)),
+            Some(_) => {}
         }
     }
-    Ok(first.map(|(_, arguments)| arguments).unwrap_or_default())
+    Ok(first.map(|first| first.words).unwrap_or_default())
+}
+
+/// The validator's arguments for one case.
+struct StatedArguments<'a> {
+    case: &'a str,
+    /// The settings that have them.
+    file: Option<String>,
+    words: Vec<String>,
+}
+
+impl StatedArguments<'_> {
+    fn differ_from(&self, other: &StatedArguments<'_>) -> Error {
+        let files = some_of(self.file.iter().chain(&other.file).map(String::as_str));
+        Error::Refused(format!(
+            "arguments that differ between cases are not supported: {} has {:?}, and {} has {:?}; remove \
+             output_validator_args or output_validator_flags from {files} and all other settings below data/, and \
+             write the arguments for all cases after validator_flags in problem.yaml",
+            self.case, self.words, other.case, other.words
+        ))
+    }
 }
 
 /// The files that may have settings for a case, the nearest first.

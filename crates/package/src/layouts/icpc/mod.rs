@@ -83,6 +83,7 @@ pub fn read(tree: &Tree, context: Context<'_>, warnings: &mut Vec<String>) -> Re
     let defaults = DEFAULTS;
     Ok(Draft {
         name,
+        shown_answers: cases::shown_answers(tree, &cases, warnings),
         cases,
         defaults,
         time,
@@ -114,7 +115,7 @@ fn name(settings: &mut Settings) -> Option<String> {
         Yaml::Map(mut names) => names.remove("en").or_else(|| names.into_values().next())?,
         other => other,
     };
-    if let Yaml::Text(name) = name { Some(name) } else { None }
+    if let Yaml::Text { text, .. } = name { Some(text) } else { None }
 }
 
 /// No verdict depends on these keys yet, so a wrong value only gives a warning.
