@@ -9,8 +9,8 @@ use crate::typed::job;
 /// The kind of a right program that needs this major version of the language's compiler.
 fn kind_from(rig: &Rig, language: &str, needed: u32) -> &'static str {
     let known = rig.status().languages.into_iter().find(|known| known.name == language).unwrap();
-    let number = known.versions[0].split([' ', '"']).rfind(|word| word.split('.').count() >= 3).unwrap();
-    let major: u32 = number.split('.').next().unwrap().parse().unwrap();
+    let mut words = known.versions[0].split([' ', '"', '.', '-']);
+    let major: u32 = words.find_map(|word| word.parse().ok()).unwrap();
     if major >= needed { "Accepted" } else { "CompileError" }
 }
 
