@@ -23,6 +23,8 @@ pub enum Hint {
     Toolchain(String),
     /// In Java, more than one object buffers the standard input.
     SeveralReaders,
+    /// In JavaScript, the lines that arrive between two awaited questions are lost.
+    AwaitedQuestions,
     /// A class of the submission has the name of one that the problem may take from Java's library.
     HiddenClass { package: &'static str, class: &'static str },
     /// Says why an `#include` finds no file here.
@@ -42,7 +44,7 @@ impl Hint {
             // The problem's tests may have passed only because they called the submission's class.
             Hint::HiddenClass { .. } => true,
             Hint::Include(_) => kind == Kind::CompileError,
-            Hint::SeveralReaders | Hint::Path(_) | Hint::WorkingFolder(_) => {
+            Hint::SeveralReaders | Hint::AwaitedQuestions | Hint::Path(_) | Hint::WorkingFolder(_) => {
                 !matches!(kind, Kind::Accepted | Kind::CompileError)
             }
         }
@@ -65,6 +67,11 @@ impl Hint {
                  beside IO.readln. Here the input comes from a file, and the first one reads ahead and leaves \
                  nothing for the next. Create one, and use it everywhere."
             ),
+            Hint::AwaitedQuestions => &format!(
+                "{WORKS_ELSEWHERE} it seems to await one question of readline after another. Here the input comes \
+                 from a file, and the lines that arrive between two questions are lost. Read all lines first, as with \
+                 `fs.readFileSync(0, 'utf8').split('\\n')`."
+            ),
             Hint::HiddenClass { package, class } => &format!(
                 "your class {class} ({class}.java) {HIDES_LIBRARY} java.{package}.{class} from the problem's code. \
                  Rename it, unless the task asks for a class of that name."
@@ -80,6 +87,9 @@ impl Hint {
 
 /// `sources` are the submission's. `driver` is the text of the included sources, if one of them starts the program.
 pub fn find(language: &str, sources: &[&str], driver: Option<&str>) -> Vec<Hint> {
+    if language == "javascript" {
+        return Vec::from_iter(awaits_questions(sources).then_some(Hint::AwaitedQuestions));
+    }
     let is_python = matches!(language, "pypy" | "python");
     if !is_python && !matches!(language, "c" | "cpp" | "java") {
         return Vec::new();
@@ -105,6 +115,15 @@ pub fn find(language: &str, sources: &[&str], driver: Option<&str>) -> Vec<Hint>
         hints.push(Hint::SeveralReaders);
     }
     hints
+}
+
+/// Whether a program calls `question`, and awaits in two places or in a loop. `return await` only passes a result on.
+fn awaits_questions(sources: &[&str]) -> bool {
+    let tokens = Vec::from_iter(sources.iter().flat_map(|source| tokenizer::code("javascript", source)));
+    let awaits = |pair: &[&str]| pair[1] == "await" && !matches!(pair[0], "return" | "for");
+    let mut after_loop = tokens.windows(2).skip_while(|pair| !matches!(pair[0], "do" | "for" | "while"));
+    tokens.windows(2).any(|pair| pair == [".", "question"])
+        && (tokens.windows(2).filter(|pair| awaits(pair)).count() > 1 || after_loop.any(awaits))
 }
 
 fn has_main_without_int(tokens: &[&str]) -> bool {
@@ -180,6 +199,20 @@ mod tests {
         }
         assert_eq!(find("c", &["void main() {}"], Some("int main() {}")), []);
         assert_eq!(find("java", &["static void main(String[] a) {}"], None), []);
+    }
+
+    #[test]
+    fn awaited_questions() {
+        let ask = "async function ask() { return await lines.question(''); }";
+        for (source, is_found) in [
+            ("const a = await ask(); const b = await ask();", true),
+            ("while (true) { sum += await ask(); }", true),
+            ("const line = await ask(); for (const word of line) {} // await ask()", false),
+            ("lines.question('', (a) => lines.question('', print));", false),
+        ] {
+            assert_eq!(find("javascript", &[ask, source], None) == [Hint::AwaitedQuestions], is_found, "{source}");
+        }
+        assert_eq!(find("javascript", &["a = await next(); b = await next();"], None), []);
     }
 
     #[test]
