@@ -47,9 +47,19 @@ async fn a_teacher_sees_why() {
     assert_eq!(browser.run(marks).await, json!([" ", "", "hellohello\n", " ", "", "swordfishswordfish\n"]));
 
     let source = "\nword = input()\nprint(word, {'hello': word}[word])";
-    fill_form(&dashboard, &[("problem_id", "echo"), ("source", source)]).await;
+    fill_form(&dashboard, &[("problem_id", "echo"), ("'scope.course'", "autumn")]).await;
+    let choose_file = format!(
+        "const chooser = document.querySelector('[data-source-file]');
+         const chosen = new DataTransfer();
+         chosen.items.add(new File([{}], 'echo.py'));
+         chooser.files = chosen.files;
+         chooser.dispatchEvent(new Event('change', {{ bubbles: true }}));",
+        json!(source)
+    );
+    browser.run(&choose_file).await;
+    browser.until("document.querySelector('#program [name=source]').value.includes('hello')").await;
     let exception = submit(&dashboard).await;
-    for text in ["KeyError", "line 3, in <module>", "exit code 1", "Secret: only operators see this"] {
+    for text in ["autumn", "KeyError", "line 3, in <module>", "exit code 1", "Secret: only operators see this"] {
         browser.until_it_says(text).await;
     }
     dashboard.check_in_all_views(&[("missing-blank", missing_blank), ("exception", exception)]).await;

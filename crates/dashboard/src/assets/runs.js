@@ -1,6 +1,20 @@
-// The button Run: starts a run, and shows its result below the form, so that the typed program stays.
+// The form for one program. Its button Run shows the result below the form, so that the typed program stays.
 
 const RUN_POLL_MS = 1000;
+
+// A chosen file fills in the source, and its extension selects the language.
+main.addEventListener("change", async ({ target }) => {
+  if (!(target instanceof HTMLInputElement) || !target.matches("[data-source-file]")) return;
+  const file = target.files?.[0];
+  if (!file || !target.form) return;
+  const extension = file.name.split(".").pop() ?? "";
+  const options = all(target.form, "option", "[data-extensions]");
+  const fitting = options.filter((option) => option.dataset.extensions?.split(" ").includes(extension));
+  if (fitting.length && !fitting.some((option) => option.selected)) fitting[0].selected = true;
+  const [source] = all(target.form, "textarea", "[name=source]");
+  source.value = await file.text();
+  source.dispatchEvent(new Event("input", { bubbles: true }));
+});
 
 /**
  * @param {HTMLFormElement} form

@@ -31,6 +31,7 @@ labels! {
     VersionOfProblem "Problem version" "题目版本"
     RejudgeAndCompare "Rejudge and compare" "重判并比较"
     RejudgeAtOnce "Rejudge directly" "直接重判"
+    SourceFile "Read the source from a file" "从文件读取源代码"
     SourceCode "Source code" "源代码"
     SourceIsForOperators "Only operators can see source code and compiler messages." "只有操作员可以查看源代码和编译信息。"
     SourceIsAtUrl "The judge fetches this source from the URL in the request. It is not stored here." "评测后端从请求中的地址获取源代码，这里没有保存。"

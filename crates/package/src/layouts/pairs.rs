@@ -83,6 +83,15 @@ pub fn has_usual_names(tree: &Tree) -> bool {
     inputs.peek().is_some() && inputs.all(|input| usual_answers(tree, input).len() == 1)
 }
 
+/// Whether Moodle, Blackboard or Canvas has made the beginning of this path. Canvas puts two ids into it.
+fn is_of_hand_in(path: &str) -> bool {
+    let parts = Vec::from_iter(path.split('/').next().unwrap_or_default().split('_'));
+    let is_id = |part: &str| part.len() > 2 && part.parse::<u64>().is_ok();
+    parts
+        .windows(3)
+        .any(|three| matches!(three[1], "assignsubmission" | "attempt") || three[..2].iter().all(|part| is_id(part)))
+}
+
 /// The cases, in natural order.
 pub fn find(tree: &Tree) -> Result<Vec<Case>, Error> {
     let is_usual = paths(tree).any(|path| !usual_answers(tree, path).is_empty());
@@ -101,6 +110,15 @@ pub fn find(tree: &Tree) -> Result<Vec<Case>, Error> {
     }
     let shapes: BTreeSet<String> = cases.iter().filter(|_| !is_usual).map(|case| shape(&case.input)).collect();
     others.retain(|path| path.ends_with(".in") || shapes.contains(&shape(path)));
+    let is_refused = cases.is_empty() || !others.is_empty();
+    // A student's `input.txt` and `output.txt` look like a case.
+    let is_of_student = |case: &Case| ["_assignsubmission_", "_attempt_2"].iter().any(|mark| case.input.contains(mark));
+    if (is_refused || cases.iter().all(is_of_student)) && tree.below("").chain([&*tree.top]).any(is_of_hand_in) {
+        refuse!(
+            "this looks like a download of hand-ins, and not like a problem; grade it with `judge-relay submissions \
+             submit FILE --platform moodle --problem ID`, or with the platform canvas or blackboard"
+        );
+    }
     if !others.is_empty() {
         let inputs = some_of(others);
         refuse!("the answer is missing for {inputs}; add a file such as 1.out or 1.ans for 1.in, which may be empty");

@@ -59,6 +59,14 @@ fn the_definition_keeps_its_json() {
 }
 
 #[test]
+fn hand_ins_get_their_command() {
+    let moodle = "@A_1_assignsubmission_file/1.in\n@A_1_assignsubmission_file/1.out\n@B_2_assignsubmission_file/a.py\n";
+    for download in [moodle, "@leeann_101_9001_a.py\n", "@Lab_alee_attempt_2030-01-31-10-00-00_a.py\n"] {
+        assert_refused(download, json!({}), "judge-relay submissions submit");
+    }
+}
+
+#[test]
 fn incomplete_cases_are_refused_by_name() {
     assert_refused("@1.in\n@1.out\n@sub/2.in\n", json!({}), "the answer is missing for sub/2.in");
     assert_refused("@1.in\n@1.out\n@1.ans\n", json!({}), "1.in has two answers");

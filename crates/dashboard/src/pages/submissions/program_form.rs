@@ -1,7 +1,8 @@
-//! The form that runs or submits a program. `runs.js` is the script of its button Run.
+//! The form that runs or submits a program. `runs.js` is the script of its file chooser and its button Run.
 
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::delivery::languages::{self, Language};
+use judge_relay_protocol::languages::BuiltInLanguage;
 use judge_relay_store::reports::names::NameKind;
 use maud::{Markup, html};
 
@@ -39,7 +40,11 @@ fn short_form(context: &PageContext, fields: &Markup, languages: &[Language]) ->
         form.act.stack #program data-url=(context.api("submissions")) data-then=(context.to("submissions/")) {
             div.grid {
                 (fields)
+                @for (name, label) in [("scope.course", L::Course), ("scope.contest", L::Contest)] {
+                    label { span { (context.label(label)) } input name=(name) maxlength="128"; }
+                }
                 label { span { (context.label(L::ProgramLanguage)) } (language_field(languages)) }
+                label { span { (context.label(L::SourceFile)) } input type="file" data-source-file; }
             }
             label {
                 span { (context.label(L::SourceCode)) }
@@ -62,9 +67,17 @@ fn language_field(languages: &[Language]) -> Markup {
         @if languages.is_empty() {
             input name="language" required maxlength="64" autocomplete="off";
         } @else {
-            select name="language" translate="no" { @for language in languages { option { (language.name) } } }
+            select name="language" translate="no" {
+                @for Language { name, .. } in languages { option data-extensions=(extensions(name)) { (name) } }
+            }
         }
     }
+}
+
+/// Separated by blanks.
+fn extensions(language: &str) -> String {
+    let all = BuiltInLanguage::named(language).map(|known| [&[known.extension][..], known.other_extensions].concat());
+    all.unwrap_or_default().join(" ")
 }
 
 fn long_form(context: &PageContext, lanes: &[String]) -> Markup {
