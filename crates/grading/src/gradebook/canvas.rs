@@ -40,7 +40,7 @@ pub(super) fn contents(sheet: &Sheet, choice: ColumnChoice<'_>) -> Result<Conten
     let maximum =
         parse_points(&maxima[column]).ok_or_else(|| SheetError::NoPointsPossible(header[column].to_owned()))?;
     let has_decimal_comma = has_decimal_comma(&maxima[column]);
-    let columns = Columns { grade: column, has_decimal_comma, comments: None, ignored: (0..id_column).collect() };
+    let columns = Columns { grade: column, has_decimal_comma, comments: 0..0, ignored: (0..id_column).collect() };
     Ok(Contents { columns, maximum, students })
 }
 

@@ -1,5 +1,7 @@
 //! What the gradebooks of all platforms have in common, and how their cells are read.
 
+use std::ops::Range;
+
 use judge_relay_protocol::problem::scoring::Points;
 use judge_relay_tabular::{Sheet, quoted};
 
@@ -15,8 +17,8 @@ pub(super) struct Contents {
 pub(super) struct Columns {
     pub grade: usize,
     pub has_decimal_comma: bool,
-    /// The teacher's comments in Moodle.
-    pub comments: Option<usize>,
+    /// The comments of the teacher and the markers in Moodle.
+    pub comments: Range<usize>,
     /// The columns whose texts the platform's import does not store. Students write some of them.
     pub ignored: Vec<usize>,
 }

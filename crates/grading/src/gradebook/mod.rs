@@ -19,7 +19,7 @@ pub use self::error::{GradebookError, SheetError};
 pub use self::summary::Summary;
 use crate::download::Download;
 use crate::download::platforms::{Layout, Platform, PlatformPath};
-use crate::grades::assignment::{Assignment, Cell, Lock, Policy, are_alike};
+use crate::grades::assignment::{Assignment, Cell, Lock, Policy, Student, are_alike};
 use crate::grades::outcome::Outcome;
 use crate::hand_ins::files::Found;
 
@@ -120,16 +120,16 @@ impl Gradebook {
 
     pub fn summary(&self, outcomes: &[Outcome<'_>]) -> Summary {
         let column = self.sheet.header[self.columns.grade].clone();
-        Summary { column, warnings: self.warnings(), ..Summary::of(&self.assignment, outcomes) }
+        Summary { column, warnings: self.warnings(outcomes), ..Summary::of(&self.assignment, outcomes) }
     }
 
-    fn warnings(&self) -> Vec<String> {
+    fn warnings(&self, outcomes: &[Outcome<'_>]) -> Vec<String> {
         let Assignment { maximum, policy, ref students } = self.assignment;
         let of_encoding = self.sheet.guessed_word.as_ref().map(|word| {
             format!("the gradebook is not in UTF-8. If {} looks wrong, save it as \"CSV UTF-8\"", quoted(word))
         });
         let has_text = |column: &usize| self.sheet.rows.iter().any(|row| !row.cells[*column].trim().is_empty());
-        let of_comments = self.columns.comments.filter(has_text).map(|column| {
+        let of_comments = self.columns.comments.clone().filter(has_text).map(|column| {
             format!(
                 "Moodle's import strips the links and the layout of your comments. To keep them, delete the whole \
                  column {} from the new file. An emptied cell would erase its comment",
@@ -148,7 +148,16 @@ impl Gradebook {
             )),
             None => Some(format!("the problem has no points, so a solution gets {maximum}, and anything else 0")),
         };
-        [of_encoding, of_comments, of_locks, of_points].into_iter().flatten().collect()
+        let zero = Points::default();
+        let zeros = outcomes.iter().filter(|one| one.points() == Some(zero)).filter_map(|one| one.student);
+        let zeros = Vec::from_iter(zeros.filter(|student| !student.cell.has(zero)).map(Student::label)).join(", ");
+        let of_zeros = (self.platform == Platform::Moodle && !zeros.is_empty()).then(|| {
+            format!(
+                "Moodle 5.3 does not import a grade of 0, so the cell stays as it was. After the upload, check these \
+                 students, and enter their 0 with \"Quick grading\": {zeros}"
+            )
+        });
+        of_encoding.into_iter().chain(of_comments).chain(of_locks).chain(of_points).chain(of_zeros).collect()
     }
 
     /// What to do with the new file.

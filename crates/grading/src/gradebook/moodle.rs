@@ -1,7 +1,8 @@
 //! Moodle's offline grading worksheet. Its headers are in the teacher's language, so the order of its columns counts:
 //!
 //! identifier, (name, further fields of the user), status, (dates, group, marker), grade, maximum, (workflow state),
-//! whether the grade can be changed, time of the hand-in, (online text), time of the grade, (comments).
+//! whether the grade can be changed, time of the hand-in, (online text), time of the grade, (comments, those of
+//! each marker).
 
 use std::collections::BTreeSet;
 
@@ -34,8 +35,8 @@ pub(super) fn contents(sheet: &Sheet, layout: &Layout, column_name: Option<&str>
         students.iter_mut().zip(cells(sheet, status)).for_each(|(student, cell)| student.status = status_of(cell));
     }
     students.iter_mut().zip(locks(sheet, column)).for_each(|(student, lock)| student.lock = lock);
-    let comments = comments_column(sheet, column);
-    let ignored = (NAME..sheet.header.len()).filter(|other| *other != column && Some(*other) != comments).collect();
+    let comments = first_comments(sheet, column).unwrap_or(sheet.header.len())..sheet.header.len();
+    let ignored = (NAME..sheet.header.len()).filter(|other| *other != column && !comments.contains(other)).collect();
     Ok(Contents { columns: Columns { grade: column, has_decimal_comma, comments, ignored }, maximum, students })
 }
 
@@ -117,12 +118,12 @@ fn locks(sheet: &Sheet, grade: usize) -> Vec<Lock> {
     cells(sheet, column).map(lock).collect()
 }
 
-/// The last column, if it follows the two times.
-fn comments_column(sheet: &Sheet, grade: usize) -> Option<usize> {
+/// The columns of comments are the last ones, and follow the two times.
+fn first_comments(sheet: &Sheet, grade: usize) -> Option<usize> {
     let is_time = |cell: &str| cell == "-" || cell.matches(char::is_numeric).count() >= TIME_DIGITS_MIN;
-    let last = sheet.header.len() - 1;
-    let named = sheet.header.iter().position(|name| is_same_name(name, "Feedback comments"));
-    named.or_else(|| (last > grade + 4 && !cells(sheet, last).all(is_time)).then_some(last))
+    let is_named = |name: &String| is_same_name(name, "Feedback comments") || is_same_name(name, "Marker 1 comment");
+    let last_time = (grade + 4..sheet.header.len()).rfind(|column| cells(sheet, *column).all(is_time));
+    sheet.header.iter().position(is_named).or(last_time.map(|column| column + 1))
 }
 
 /// Moodle's import takes `\"` for a quote within a cell, and then refuses the whole file. A blank keeps the two apart.

@@ -81,6 +81,8 @@ fn a_row_gets_the_grade_of_its_number() {
             "Ann Lee|4.166667||",
             "Cy Wu|none||no student is number 54",
             "no hand-in from Cy Wu (Participant 53)",
+            "warning: Moodle 5.3 does not import a grade of 0, so the cell stays as it was. After the upload, check \
+             these students, and enter their 0 with \"Quick grading\": Ann Lee (Participant 51)",
             "warning: grades replaced: 1. To fill only empty cells, pass --keep-grades",
         ]
     );
@@ -203,7 +205,7 @@ fn points_are_scaled() {
         [(100.0, 12.0, "100"), (100.0, 8.0, "66.67"), (1.0, 6.0, "0.5"), (1.0, 0.0, "0"), (0.129, 11.99, "0.129")]
     {
         let (grades, lines) = fill(&only_ann(&format!(",{maximum},Yes"), SCALE).unwrap(), [(1, hand_in(None, points))]);
-        assert!(grades == [grade] && lines.len() == 1, "{grades:?} {lines:?}");
+        assert!(grades == [grade] && lines.len() == if grade == "0" { 2 } else { 1 }, "{grades:?} {lines:?}");
     }
 }
 
@@ -246,6 +248,13 @@ fn columns_are_found_in_any_language() {
 }
 
 #[test]
+fn each_markers_comment_stays() {
+    let french = "Id,Nom,Statut,Note,Max,Modifiable,Remis,Texte,Noté,Commentaires,Évaluateur 1\n\
+                  Participant 1,Ann,Remis,,12,Oui,-,=1,-,-1,-2";
+    assert!(moodle(french).unwrap().fill(&[]).ends_with(",'=1,-,-1,-2\r\n"));
+}
+
+#[test]
 fn a_name_is_no_formula() {
     assert!(canvas(&format!("{CANVAS}=1+1,1,A,,-2,0"), None).unwrap().fill(&[]).ends_with("\n'=1+1,1,A,,-2,0\r\n"));
     assert!(moodle(&format!("{ENGLISH}\nParticipant 1,-A1,-,,12,Yes,")).unwrap().fill(&[]).contains(",'-A1,-,"));
@@ -257,6 +266,6 @@ fn only_a_zero_shows_its_cause() {
     for (points, line) in [(0.0, "Ann|0|crashed; a note"), (1.0, "Ann|1|a note")] {
         let causes = ["crashed".to_owned()].into();
         let ann = HandIn { causes, notes: ["a note".to_owned()].into(), ..hand_in(Some("Ann"), points) };
-        assert_eq!(fill(&gradebook, [(1, ann)]).1, [line]);
+        assert_eq!(fill(&gradebook, [(1, ann)]).1[0], line);
     }
 }
