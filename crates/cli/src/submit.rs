@@ -70,15 +70,15 @@ pub(super) struct Arguments {
     pub(super) keep_grades: bool,
     /// For a folder: a regular expression that selects the programs by their whole path, and captures the user.
     ///
-    /// An example is `(?<user>[^/]+)/solution\.py`. A group `name` may capture the user's display name. Each matching
-    /// program is a submission, with the files that it uses. The exit code is 1 if a hand-in gets no grade, or may have
+    /// An example is `(?<user>[^/]+)/solution\.py`. A group `name` may capture the user's display name. The main
+    /// file is one of the matching programs. The exit code is 1 if a hand-in gets no grade, or may have
     /// got too low a grade. It replaces the pattern of --platform; docs/reference/hand-ins.md lists those.
     #[arg(long, value_name = "REGEX", requires = "problem", conflicts_with = "user", value_parser = Pattern::parse)]
     pub(super) pattern: Option<Pattern>,
     /// For a folder: write a text file for each hand-in into this other folder or zip, under the hand-in's own path.
     ///
-    /// It names each file, and has its points, the compiler's message and the public cases. A name that ends with .zip
-    /// gives the zip that Moodle takes.
+    /// It names the main file, and has its points, the compiler's message and the public cases. A name that ends with
+    /// .zip gives the zip that Moodle takes.
     #[arg(long, value_name = "FOLDER_OR_ZIP", requires = "problem", conflicts_with = "user")]
     pub(super) feedback: Option<PathBuf>,
     /// The program's language. By default it follows from the file's extension.

@@ -1,6 +1,5 @@
 //! `--feedback`: the text for each hand-in, from the stored reports of its submissions.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -11,16 +10,13 @@ use judge_relay_grading::grades::outcome::Outcome as HandInOutcome;
 use judge_relay_grading::projects::doubts::Doubt;
 use judge_relay_grading::projects::graded::Graded;
 use judge_relay_operations::reports::results::feedback;
-use judge_relay_operations::reports::results::{ResultCell, ResultRow, ResultTable};
+use judge_relay_operations::reports::results::{ResultRow, ResultTable};
 use judge_relay_operations::{Outcome, Session};
-use judge_relay_protocol::Verdict;
-use judge_relay_protocol::problem::scoring::Points;
 
 use crate::conditions::named;
 use crate::operation::operate_again;
 use crate::results::feedback::{text_of_points, text_of_submission};
 
-const BEST_COUNTS: &str = "The best of the files below counts.";
 /// A line shows the progress after so many files.
 const PROGRESS_STEP: usize = 200;
 
@@ -36,24 +32,20 @@ pub(super) struct Writer<'a> {
 
 impl Writer<'_> {
     pub async fn write(&self, graded: &[Graded], target: &Path) -> Outcome<Written> {
-        let mut by_user: BTreeMap<&str, Vec<&Graded>> = BTreeMap::new();
-        for one in graded {
-            by_user.entry(&one.program.user).or_default().push(one);
-        }
         let rows: BTreeMap<&str, &ResultRow> = self.results.items.iter().map(|row| (&*row.user_id, row)).collect();
         let mut outcomes: BTreeMap<&str, &HandInOutcome<'_>> = BTreeMap::new();
         for outcome in self.outcomes {
             outcomes.extend(outcome.hand_in.users.iter().map(|user| (user.as_str(), outcome)));
         }
-        by_user.retain(|user, _| outcomes.get(user).is_none_or(|outcome| outcome.gets_feedback()));
+        let outcome = |one: &Graded| outcomes.get(one.program.user.as_str()).copied();
+        let graded = Vec::from_iter(graded.iter().filter(|one| outcome(one).is_none_or(HandInOutcome::gets_feedback)));
         let without_grade = outcomes.values().filter(|one| one.gets_feedback() && one.lacks_grade()).count();
-        let total = by_user.len();
+        let total = graded.len();
         let mut files = Vec::new();
-        for (user, mut programs) in by_user {
-            let Some(first) = programs.first() else { continue };
-            let path = path_of_feedback(self.download, &first.program);
-            programs.sort_by_key(|one| Reverse(Standing::of_file(one)));
-            let text = self.text(user, &programs, rows.get(user).copied(), outcomes.get(user).copied()).await?;
+        for one in graded {
+            let user = one.program.user.as_str();
+            let path = path_of_feedback(self.download, &one.program);
+            let text = self.text(one, rows.get(user).copied(), outcome(one)).await?;
             files.push(FeedbackFile { user, path, text });
             if files.len().is_multiple_of(PROGRESS_STEP) {
                 err!("writing feedback: {} of {total}", files.len());
@@ -64,42 +56,33 @@ impl Writer<'_> {
         Ok(Written { without_grade, ..written })
     }
 
-    /// `programs` begins with the best one.
     async fn text(
         &self,
-        user: &str,
-        programs: &[&Graded],
+        one: &Graded,
         row: Option<&ResultRow>,
         outcome: Option<&HandInOutcome<'_>>,
     ) -> Outcome<String> {
+        let user = &one.program.user;
         let mut lines = vec![format!("Feedback for {}", named(user, row.and_then(|row| row.user_name.as_deref())))];
         match (outcome, row.and_then(|row| row.cells.values().next())) {
-            (Some(outcome), _) => {
-                lines.push(text_of_grade(outcome));
-                lines.extend((outcome.grade.is_ok() && programs.len() > 1).then(|| BEST_COUNTS.to_owned()));
-            }
+            (Some(outcome), _) => lines.push(text_of_grade(outcome)),
             (None, Some(cell)) => {
                 lines.push(text_of_points(cell));
-                if programs.iter().all(|one| Standing::of_file(one) < Standing::of_cell(cell)) {
+                if one.is_excluded || one.merit() < (cell.solved, cell.score.unwrap_or_default()) {
                     lines.push("This result comes from another submission than the files below.".to_owned());
-                } else if programs.len() > 1 {
-                    lines.push(BEST_COUNTS.to_owned());
                 }
             }
             (None, None) => lines.push("No submission counts.".to_owned()),
         }
-        let doubts = self.doubts.iter().filter(|doubt| doubt.user == user);
-        lines.extend(doubts.map(|doubt| visible::line(&doubt.describe()) + "."));
-        for one in programs {
-            lines.push(format!("\n== {} ==", visible::line(&name_of(self.download, &one.program))));
-            if !one.used.is_empty() {
-                let name = |file: &PathBuf| file.file_name().unwrap_or_default().to_string_lossy().into_owned();
-                let names: Vec<String> = one.used.iter().map(name).collect();
-                lines.push(format!("judged with: {}", visible::line(&names.join(", "))));
-            }
-            lines.extend(one.notes.iter().map(|note| visible::line(note) + "."));
-            lines.push(self.text_of_file(one, outcome).await?);
+        let doubts = self.doubts.iter().filter(|doubt| doubt.user == *user && !doubt.is_only_for_teacher);
+        lines.extend(doubts.map(|doubt| visible::line(&doubt.text) + "."));
+        lines.push(format!("\n== {} ==", visible::line(&name_of(self.download, &one.program))));
+        if !one.used.is_empty() {
+            let name = |file: &PathBuf| file.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            let names: Vec<String> = one.used.iter().map(name).collect();
+            lines.push(format!("judged with: {}", visible::line(&names.join(", "))));
         }
+        lines.push(self.text_of_file(one, outcome).await?);
         Ok(visible::lines(&lines.join("\n")) + "\n")
     }
 
@@ -114,28 +97,6 @@ impl Writer<'_> {
         let points = one.score.filter(|_| outcome.is_none_or(|outcome| outcome.grade.is_ok()));
         let points = points.map(|points| format!("points of this file: {points}\n")).unwrap_or_default();
         Ok(points + text_of_submission(feedback.as_ref()).as_str())
-    }
-}
-
-/// How good a result is. The default is that of a file that does not count.
-#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
-struct Standing {
-    score: Points,
-    is_solved: bool,
-    counts: bool,
-}
-
-impl Standing {
-    fn of_file(one: &Graded) -> Standing {
-        if one.is_excluded {
-            return Standing::default();
-        }
-        let score = one.score.unwrap_or_default();
-        Standing { score, is_solved: one.has_verdict(Verdict::Accepted), counts: true }
-    }
-
-    fn of_cell(cell: &ResultCell) -> Standing {
-        Standing { score: cell.score.unwrap_or_default(), is_solved: cell.solved, counts: true }
     }
 }
 

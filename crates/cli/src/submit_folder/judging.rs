@@ -1,6 +1,6 @@
-//! Has all hand-ins judged: submits the tries of each program in turn, and keeps one result for each program.
+//! Has all hand-ins judged: submits the tries of each in turn, and keeps one result.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -9,52 +9,59 @@ use judge_relay_grading::download::zips::Reader;
 use judge_relay_grading::hand_ins::files::{Found, Program};
 use judge_relay_grading::hand_ins::skip::Skip;
 use judge_relay_grading::projects::doubts::{self, Doubt};
+use judge_relay_grading::projects::failure::Failure;
 use judge_relay_grading::projects::graded::Graded;
 use judge_relay_grading::projects::inventory::Inventory;
 use judge_relay_grading::projects::plan::Plan;
-use judge_relay_grading::projects::tries::{Progress, Project};
+use judge_relay_grading::projects::tries::Progress;
 use judge_relay_operations::delivery::submissions::submit::Receipt;
-use judge_relay_operations::reports::results::feedback;
-use judge_relay_operations::{Outcome, Session};
-use judge_relay_protocol::job::notes;
+use judge_relay_operations::operator::submissions::single::{self, SetExcluded};
+use judge_relay_operations::reports::submissions::details::Details;
+use judge_relay_operations::{OperationError, Outcome, Session};
+use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::submission::State;
+use judge_relay_store::operator::exclusions::ExclusionChange;
+use judge_relay_store::reports::journey;
 use uuid::Uuid;
 
 use super::submitter::Submitter;
 use super::waiting::wait;
-use crate::operation::operate_again;
+use crate::operation::{again, operate_again};
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
 pub(super) struct Judged {
+    /// At most one for each user.
     pub graded: Vec<Graded>,
     pub skipped: Vec<(PathBuf, Skip)>,
     pub doubts: Vec<Doubt>,
 }
 
-/// Prints a line for each program as it gets its result. Fails with invalid fields only if an option is at fault.
+/// Prints a line for each hand-in as it gets its result. Fails with invalid fields only if an option is at fault.
 pub(super) async fn judge_all(submitter: &Submitter<'_>, found: Found) -> Outcome<Judged> {
     let mut queue = submit_first_tries(submitter, &found).await?;
-    let total: usize = queue.iter().map(|hand_in| hand_in.pending.len()).sum();
+    let total = queue.iter().filter(|hand_in| hand_in.pending.is_some()).count();
     let mut skipped = BTreeMap::from_iter(found.skipped);
     let mut graded = Vec::new();
     let mut doubts = Vec::new();
     while let Some(mut hand_in) = queue.pop_front() {
-        hand_in.await_results(submitter.session).await?;
-        hand_in.submit_next_tries(submitter).await?;
-        if !hand_in.pending.is_empty() {
+        hand_in.await_result(submitter.session).await?;
+        hand_in.submit_next_try(submitter).await?;
+        if hand_in.pending.is_some() {
             queue.push_back(hand_in);
             continue;
         }
-        let judged = conclude(submitter.session, hand_in.plan, &hand_in.inventory).await?;
-        for one in judged.graded {
-            let outcome = one.verdict.clone().unwrap_or_else(|| format!("{} as {}", hand_in.states[&one.id], one.id));
-            let note = if one.is_unchanged { " (unchanged)" } else { "" };
-            err!("[{}/{total}] {}: {outcome}{note}", graded.len() + 1, visible::line(&one.program.user));
-            graded.push(one);
-        }
-        skipped.extend(judged.skipped);
-        doubts.extend(judged.doubts);
+        let HandIn { inventory, plan, .. } = hand_in;
+        skipped.extend(plan.skipped);
+        let Some(best) = plan.project.best() else { continue };
+        let outcome = best.verdict.clone().unwrap_or_else(|| format!("{} as {}", best.state, best.id));
+        let note = if best.is_unchanged { " (unchanged)" } else { "" };
+        let choice = best.choice.as_ref().map(|choice| format!("; {choice}")).unwrap_or_default();
+        let line = format!("{}: {outcome}{note}{choice}", best.program.user);
+        err!("[{}/{total}] {}", graded.len() + 1, visible::line(&line));
+        let mut reader = Reader::default();
+        doubts.extend(doubts::find(&plan.project, &best, &inventory, &mut |path| reader.read(path)));
+        graded.push(best);
     }
     graded.sort_by(|one, other| one.program.user.cmp(&other.program.user));
     doubts.sort_by(|one, other| one.user.cmp(&other.user));
@@ -75,9 +82,8 @@ async fn submit_first_tries(submitter: &Submitter<'_>, found: &Found) -> Outcome
         let files = found.hand_ins.get(&programs[0].user).map_or(&[][..], Vec::as_slice);
         let inventory = Inventory::read(submitter.folder, &programs[0], files);
         let plan = submitter.plan(programs, files, &inventory).await?;
-        let mut hand_in =
-            HandIn { programs: programs.to_vec(), inventory, plan, pending: Vec::new(), states: HashMap::new() };
-        hand_in.submit_next_tries(submitter).await?;
+        let mut hand_in = HandIn { programs: programs.to_vec(), inventory, plan, pending: None };
+        hand_in.submit_next_try(submitter).await?;
         queue.push_back(hand_in);
     }
     Ok(queue)
@@ -88,114 +94,95 @@ struct HandIn {
     programs: Vec<Program>,
     inventory: Inventory,
     plan: Plan,
-    /// At most one for each program.
-    pending: Vec<Pending>,
-    /// The state in which each submission has ended.
-    states: HashMap<Uuid, String>,
+    pending: Option<Pending>,
 }
 
-/// A submitted try, with its place in the plan.
+/// A submitted try.
 struct Pending {
-    project: usize,
-    index: usize,
+    /// The indices of its start, and of the try.
+    place: (usize, usize),
     program: Program,
     receipt: Receipt,
 }
 
 impl HandIn {
-    async fn submit_next_tries(&mut self, submitter: &Submitter<'_>) -> Outcome<()> {
-        let is_accepted = self.plan.projects.iter().any(Project::is_accepted);
+    async fn submit_next_try(&mut self, submitter: &Submitter<'_>) -> Outcome<()> {
         let mut reader = Reader::default();
-        for (at, project) in self.plan.projects.iter_mut().enumerate() {
-            while let Some(index) = project.next_try(is_accepted) {
-                let has_result = project.results().next().is_some();
-                let next = &mut project.tries[index];
-                let is_new = matches!(std::mem::replace(&mut next.progress, Progress::Refused), Progress::Untried);
-                let Some(program) = self.programs.iter().find(|program| program.file == next.start) else { continue };
-                let submitted = match next.read_further_files(&mut reader) {
-                    Err(why) => Err(Skip::Refused(why.to_string())),
-                    Ok(further) => {
-                        if has_result && is_new && !submitter.is_supported(program, further.as_ref()).await? {
-                            Err(Skip::Refused("these files need a current `judge-relay judger`".to_owned()))
-                        } else {
-                            submitter.submit(program, further.as_ref(), &mut reader).await?
-                        }
-                    }
-                };
-                match submitted {
-                    Ok(receipt) => {
-                        self.pending.push(Pending { project: at, index, program: program.clone(), receipt });
-                        break;
-                    }
-                    Err(why) if has_result => {
-                        let files =
-                            if next.used.is_empty() { "its folders".to_owned() } else { doubts::list(&next.used) };
-                        let sentence = format!("the program was not tried with {files}: {why}");
-                        project.doubts.push(Doubt::note(program, &sentence));
-                    }
-                    Err(why) => _ = self.plan.skipped.insert(next.start.clone(), why),
+        while let Some(place @ (at, index)) = self.plan.project.next_try() {
+            let start = &mut self.plan.project.starts[at];
+            let program = self.programs.iter().find(|program| program.file == start.file).cloned().unwrap_or_default();
+            let submitted = match start.tries[index].read_further_files(&mut reader) {
+                Err(why) => Err(why.to_string()),
+                Ok(further) if place != (0, 0) && !submitter.is_supported(&program, further.as_ref()).await? => {
+                    Err("these files need a current `judge-relay judger`".to_owned())
                 }
+                Ok(further) => submitter.submit(&program, further.as_ref(), start.is_rival, &mut reader).await?,
+            };
+            let why = match submitted {
+                Ok(receipt) => {
+                    self.pending = Some(Pending { place, program, receipt });
+                    break;
+                }
+                Err(why) => why,
+            };
+            if index == 0 && !start.is_rival {
+                self.plan.skipped.insert(start.file.clone(), Skip::Refused(why.clone()));
             }
+            start.tries[index].progress = Progress::Refused(why);
         }
         Ok(())
     }
 
-    async fn await_results(&mut self, session: Session<'_>) -> Outcome<()> {
-        for Pending { project, index, program, receipt } in self.pending.drain(..) {
-            let status = wait(session, receipt.id.0).await?;
-            let points = |points: Option<f64>| points?.try_into().ok();
-            let ended = &mut self.plan.projects[project].tries[index];
-            ended.progress = Progress::Ended(Box::new(Graded {
-                program,
-                used: ended.used.clone(),
-                id: status.id,
-                verdict: status.verdict.as_ref().filter(|_| status.state == State::Judged).map(ToString::to_string),
-                score: points(status.score),
-                max_score: points(status.max_score),
-                is_excluded: status.excluded,
-                is_unchanged: receipt.replayed,
-                ..Graded::default()
-            }));
-            self.states.insert(status.id, status.state.to_string());
+    async fn await_result(&mut self, session: Session<'_>) -> Outcome<()> {
+        let Some(Pending { place: (at, index), program, receipt }) = self.pending.take() else { return Ok(()) };
+        let status = wait(session, receipt.id.0).await?;
+        let points = |points: Option<f64>| points?.try_into().ok();
+        let start = &mut self.plan.project.starts[at];
+        let mut result = Graded {
+            program,
+            used: start.tries[index].used.clone(),
+            id: status.id,
+            state: status.state.to_string(),
+            verdict: status.verdict.as_ref().filter(|_| status.state == State::Judged).map(ToString::to_string),
+            score: points(status.score),
+            max_score: points(status.max_score),
+            is_excluded: status.excluded,
+            is_unchanged: receipt.replayed,
+            ..Graded::default()
+        };
+        if !result.is_accepted() {
+            result.failure = read_failure(session, result.id).await?;
         }
+        if result.verdict.is_some() && !result.is_excluded {
+            if start.is_rival {
+                exclude(session, receipt.id, "only compared with the main file of its hand-in").await?;
+            } else if start.has_stray_source(&result) {
+                exclude(session, receipt.id, "a try with a stray source of its hand-in").await?;
+            }
+        }
+        start.tries[index].progress = Progress::Ended(Box::new(result));
         Ok(())
     }
 }
 
-/// The results of one hand-in whose tries have ended. An accepted submission settles all its doubts.
-async fn conclude(
-    session: Session<'_>,
-    Plan { projects, mut skipped }: Plan,
-    inventory: &Inventory,
-) -> Outcome<Judged> {
-    let is_accepted = projects.iter().any(Project::is_accepted);
-    let mut graded = Vec::new();
-    let mut unsettled = Vec::new();
-    for mut project in projects {
-        // The files of the first try count as skipped, unless the best try has them too.
-        skipped.entry(project.tries[0].start.clone()).or_insert(Skip::OtherStart);
-        for file in &project.tries[0].used {
-            skipped.entry(file.clone()).or_insert(Skip::BesideProgram);
-        }
-        let Some(mut best) = project.best() else { continue };
-        if !is_accepted {
-            let tried_starts: Vec<PathBuf> = project.results().map(|one| one.program.file.clone()).collect();
-            project.doubts.extend(notes_of_judger(session, &best).await?);
-            unsettled.extend(doubts::unsettled(project.doubts, &tried_starts, &mut best));
-            if unsettled.is_empty() && graded.len() < doubts::REPORTED_MAX {
-                let note = inventory.note(&project.tries, &best);
-                best.notes.extend(note);
-            }
-        }
-        graded.push(best);
+/// Keeps a try out of the results.
+async fn exclude(session: Session<'_>, id: SubmissionId, reason: &str) -> Outcome<()> {
+    let input = || SetExcluded { reason: Some(reason.to_owned()) }.into();
+    match operate_again(async || single::set_excluded(session, id, ExclusionChange::Exclude, input()).await).await {
+        // Another run may have excluded it meanwhile. If it still counts, the report lists it.
+        Err(OperationError::NotNow(_)) => Ok(()),
+        other => other,
     }
-    unsettled.truncate(doubts::REPORTED_MAX);
-    Ok(Judged { graded, skipped: skipped.into_iter().collect(), doubts: unsettled })
 }
 
-/// Where the judge differs from the student's computer. The student reads doubts too, so they come from the feedback.
-async fn notes_of_judger(session: Session<'_>, Graded { program, id, .. }: &Graded) -> Outcome<Vec<Doubt>> {
-    let feedback = operate_again(async || feedback::read(session, *id).await).await?;
-    let message = feedback.and_then(|feedback| feedback.details.compile_message).unwrap_or_default();
-    Ok(notes::for_teacher(&message).into_iter().map(|note| Doubt::note(program, note)).collect())
+async fn read_failure(session: Session<'_>, id: Uuid) -> Outcome<Failure> {
+    let report = again(async || journey::report_text(session.pool, session.tenant, id).await).await?;
+    let Details { cases, compile_message, explanations, .. } =
+        Details::for_operators(&report.and_then(|text| text.parse().ok()).unwrap_or_default());
+    Ok(Failure {
+        compile_message: compile_message.unwrap_or_default(),
+        error_output: explanations.into_iter().next().map(|first| first.error_output.text).unwrap_or_default(),
+        has_crashed_always: !cases.is_empty() && cases.iter().all(|case| case.verdict == "runtime_error"),
+        case_message: cases.into_iter().next().and_then(|case| case.extra_message),
+    })
 }

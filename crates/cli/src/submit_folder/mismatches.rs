@@ -1,6 +1,6 @@
 //! Where the results differ from the folder: submissions that count without a file, and files that do not count.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
 use judge_relay_grading::projects::graded::Graded;
@@ -12,16 +12,18 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::submitter::is_folder_key;
-use crate::operation::{again, table, time};
+use crate::operation::{again, table};
 
 /// The most submissions from elsewhere that the text lists. A site may have thousands.
-const OTHERS_SHOWN: usize = 20;
+const OTHERS_SHOWN: usize = 10;
 
 pub(super) struct Mismatches<'a> {
     tenant: &'a str,
-    /// Counted submissions that an earlier run has made of a file that this run has not submitted.
+    /// Whether the table is that of a contest or a course.
+    has_scope: bool,
+    /// Counted submissions that an earlier run has made for a user of this folder, and that this run has not repeated.
     earlier: Vec<CountedSubmission>,
-    /// Counted submissions from a site, or from another contest or course.
+    /// Counted submissions from a site, from another contest or course, or of users who are not in this folder.
     others: Vec<CountedSubmission>,
     /// Files whose submission is excluded.
     excluded: Vec<&'a Graded>,
@@ -33,13 +35,17 @@ impl<'a> Mismatches<'a> {
         // If the best try of a program is excluded, its other tries must not go on counting unnoticed.
         let other_tries = graded.iter().filter(|one| !one.is_excluded).flat_map(|one| one.other_tries.iter().copied());
         let explained: HashSet<Uuid> = graded.iter().map(|one| one.id).chain(other_tries).collect();
-        let unexplained = counted.await?.into_iter().filter(|one| !explained.contains(&one.id));
-        // A table without a scope counts all contests and courses, whose grades are not this folder's to change.
+        let by_user: HashMap<&str, &Graded> = graded.iter().map(|one| (one.program.user.as_str(), one)).collect();
         let has_scope = filter.contest_id.is_some() || filter.course_id.is_some();
-        let (earlier, others) =
-            unexplained.partition(|one| is_folder_key(&one.idempotency_key) && one.has_scope == has_scope);
+        let present = |one: &CountedSubmission| by_user.get(&*one.user_id).filter(|_| is_of_folder(one, has_scope));
+        let is_outdone = |one: &CountedSubmission| {
+            present(one)
+                .is_some_and(|now| now.is_accepted() && !now.is_excluded && one.score <= now.score.map(f64::from))
+        };
+        let unexplained = counted.await?.into_iter().filter(|one| !explained.contains(&one.id) && !is_outdone(one));
+        let (earlier, others) = unexplained.partition(|one| present(one).is_some());
         let excluded = graded.iter().filter(|one| one.is_excluded).collect();
-        Ok(Mismatches { tenant: session.tenant, earlier, others, excluded })
+        Ok(Mismatches { tenant: session.tenant, has_scope, earlier, others, excluded })
     }
 
     /// `path_of` gives the path by which the teacher knows a file.
@@ -50,8 +56,8 @@ impl<'a> Mismatches<'a> {
     fn earlier_text(&self) -> Option<String> {
         (!self.earlier.is_empty()).then(|| {
             format!(
-                "warning: submissions of earlier runs count too: {}. Their files are removed, replaced or skipped,\n\
-                 or in another folder.\n{}\nTo count none of them, run:\n  {}",
+                "warning: submissions of earlier runs count too: {}. Their files are replaced, or are not\n\
+                 the main file with the files that it gets now.\n{}\nTo count none of them, run:\n  {}",
                 self.earlier.len(),
                 list(&self.earlier),
                 self.command("exclude", self.earlier.iter().map(|one| one.id))
@@ -65,7 +71,7 @@ impl<'a> Mismatches<'a> {
         let rest = if shown.len() < self.others.len() { "\n... --json lists them all." } else { "" };
         (!shown.is_empty()).then(|| {
             format!(
-                "note: submissions from elsewhere, such as your site, count too: {}.\n{}{rest}\n\
+                "note: submissions from elsewhere, such as your site or another folder, count too: {}.\n{}{rest}\n\
                  If one of them should not count, run `{} ID`.",
                 self.others.len(),
                 list(shown),
@@ -88,15 +94,17 @@ impl<'a> Mismatches<'a> {
     }
 
     pub fn unexplained_json(&self) -> Value {
-        let item = |one: &CountedSubmission, origin: &str| {
+        let item = |one: &CountedSubmission| {
+            let origin = if is_of_folder(one, self.has_scope) { "earlier_run" } else { "elsewhere" };
             json!({
                 "id": one.id, "user_id": one.user_id, "submitted_at": one.submitted_at, "state": one.state,
                 "verdict": one.verdict, "score": one.score, "origin": origin,
                 "exclude_command": self.command("exclude", [one.id]),
             })
         };
-        let earlier = self.earlier.iter().map(|one| item(one, "earlier_run"));
-        earlier.chain(self.others.iter().map(|one| item(one, "elsewhere"))).collect()
+        let mut all = Vec::from_iter(self.earlier.iter().chain(&self.others));
+        all.sort_by_key(|one| (!is_of_folder(one, self.has_scope), &one.user_id));
+        all.into_iter().map(item).collect()
     }
 
     fn command(&self, name: &str, ids: impl IntoIterator<Item = Uuid>) -> String {
@@ -107,13 +115,18 @@ impl<'a> Mismatches<'a> {
     }
 }
 
+/// A table without a scope counts all contests and courses, whose grades are not this folder's to change.
+fn is_of_folder(submission: &CountedSubmission, has_scope: bool) -> bool {
+    is_folder_key(&submission.idempotency_key) && submission.has_scope == has_scope
+}
+
 fn list(submissions: &[CountedSubmission]) -> String {
     let row = |one: &CountedSubmission| {
         let verdict = one.verdict.as_ref().map_or(one.state.as_str(), |verdict| verdict.as_str());
         let result = one.score.map_or_else(|| verdict.to_owned(), |score| format!("{verdict} ({score})"));
-        vec![one.id.to_string(), one.user_id.clone(), time(one.submitted_at), result]
+        vec![one.id.to_string(), one.user_id.clone(), result]
     };
-    table(&["submission", "user", "submitted", "verdict"], &submissions.iter().map(row).collect::<Vec<_>>())
+    table(&["submission", "user", "verdict"], &submissions.iter().map(row).collect::<Vec<_>>())
 }
 
 #[cfg(test)]
@@ -136,7 +149,8 @@ mod tests {
             score: None,
         };
         let others = (0..=OTHERS_SHOWN).map(submission).collect();
-        let mismatches = Mismatches { tenant: "night school", earlier: Vec::new(), others, excluded: Vec::new() };
+        let mismatches =
+            Mismatches { tenant: "night school", has_scope: true, earlier: Vec::new(), others, excluded: Vec::new() };
         let text = mismatches.paragraphs(|file| file.display().to_string()).concat();
         assert_eq!(text.matches("pending").count(), OTHERS_SHOWN);
         assert!(text.contains("--json lists them all"), "{text}");

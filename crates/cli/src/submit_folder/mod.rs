@@ -1,6 +1,5 @@
 //! `submissions submit FOLDER` or `ZIP`: submits each user's program, waits for the verdicts, and prints the results.
 
-mod causes;
 mod earlier;
 mod feedback;
 mod inputs;
@@ -48,13 +47,8 @@ async fn grade(session: Session<'_>, arguments: &Arguments) -> Outcome<CommandOu
     for line in skip::lines(&skipped) {
         err!("{}", visible::line(&download.shown(&line)));
     }
-    for one in &graded {
-        for note in &one.notes {
-            err!("{}", visible::line(&format!("check {}: {note}", one.program.user)));
-        }
-    }
     for doubt in &doubts {
-        err!("{}", visible::line(&format!("check {}: {}", doubt.user, doubt.describe())));
+        err!("{}", visible::line(&format!("check {}: {}", doubt.user, doubt.text)));
     }
     for namesake in &namesakes {
         err!("{}", visible::line(&format!("check {}: {}", namesake.user, namesake.describe())));

@@ -19,7 +19,6 @@ use judge_relay_operations::reports::results::{self, ResultTable};
 use judge_relay_operations::{Outcome, Session};
 use serde_json::{Value, json};
 
-use super::causes;
 use super::feedback::Writer;
 use super::mismatches::Mismatches;
 use super::namesakes::Namesake;
@@ -53,7 +52,7 @@ impl Report<'_> {
         let mismatches = Mismatches::read(session, &filter, &self.graded).await?;
 
         let assignment = gradebook.map(|gradebook| &gradebook.assignment);
-        let hand_ins = self.hand_ins(session, &results).await?;
+        let hand_ins = self.hand_ins(&results);
         let outcomes = Vec::from_iter(hand_ins.into_iter().map(|one| HandInOutcome::decide(one, assignment)));
 
         let failures = self.failures(&outcomes);
@@ -64,12 +63,11 @@ impl Report<'_> {
         json["results"] = json!(results);
         let mismatches = mismatches.paragraphs(|file| self.shown(file));
         if self.layout.is_some() {
-            let rows: Vec<Row> = outcomes.iter().map(Row::of).collect();
             let remark = (!mismatches.is_empty()).then(|| ONLY_RESULTS.to_owned());
             paragraphs.extend(mismatches.into_iter().chain(remark));
-            paragraphs.push(table_text(&rows));
+            paragraphs.push(table_text(&outcomes));
             paragraphs.extend(crate::results::notes(&results, &filter));
-            json["hand_ins"] = json!(rows);
+            json["hand_ins"] = json!(Vec::from_iter(outcomes.iter().map(Row::of)));
         } else {
             paragraphs.push(crate::results::text(&results, &filter));
             paragraphs.extend(mismatches);
@@ -111,14 +109,11 @@ impl Report<'_> {
     }
 
     /// Empty without `--platform`.
-    async fn hand_ins(&self, session: Session<'_>, results: &ResultTable) -> Outcome<Vec<HandIn>> {
-        let Report { download, layout: Some(layout), graded, skipped, doubts, .. } = self else {
-            return Ok(Vec::new());
-        };
+    fn hand_ins(&self, results: &ResultTable) -> Vec<HandIn> {
+        let Report { download, layout: Some(layout), graded, skipped, doubts, .. } = self else { return Vec::new() };
         let outdated = results.items.iter().filter(|row| row.cells.values().any(|cell| cell.outdated));
         let outdated = outdated.map(|row| row.user_id.as_str()).collect();
-        let causes = causes::read(session, graded).await?;
-        Ok(Run { download, layout, graded, skipped, doubts, outdated, causes }.hand_ins())
+        Run { download, layout, graded, skipped, doubts, outdated }.hand_ins()
     }
 
     fn shown(&self, file: &Path) -> String {
@@ -127,7 +122,7 @@ impl Report<'_> {
 
     fn counts(&self) -> String {
         let unchanged = self.graded.iter().filter(|one| one.is_unchanged).count();
-        format!("{} submitted, {unchanged} unchanged, {} skipped", self.graded.len() - unchanged, self.skipped.len())
+        format!("hand-ins: {} submitted, {unchanged} unchanged", self.graded.len() - unchanged)
     }
 
     /// A line for each reason why a grade may be missing or too low.
@@ -139,26 +134,15 @@ impl Report<'_> {
             let number = self.layout.and_then(|layout| layout.platform.recognise(&path)?.number());
             number.is_none_or(|number| !kept.contains(&number))
         };
-        let mut lines = Vec::new();
-        let unjudged = self.graded.iter().filter(|one| one.verdict.is_none() && needs_grade(&one.program.file)).count();
-        if unjudged > 0 {
-            lines.push(format!(
-                "{unjudged} parked or cancelled; see `judge-relay status`, or rejudge them by their ids"
-            ));
-        }
-        let ungraded = self.skipped.iter().filter(|(file, why)| why.is_failure() && needs_grade(file)).count();
-        if ungraded > 0 {
-            lines.push(format!("Files without a grade: {ungraded}. The lines that begin with `skipped` say why."));
-        }
-        let doubts = self.doubts.iter().filter(|doubt| needs_grade(&doubt.file));
-        let users: BTreeSet<&str> = doubts.map(|doubt| doubt.user.as_str()).collect();
-        if !users.is_empty() {
-            lines.push(format!(
-                "Hand-ins whose grade may be too low: {}. The lines that begin with `check` say why.",
-                users.len()
-            ));
-        }
-        lines
+        let is_unjudged = self.graded.iter().any(|one| one.verdict.is_none() && needs_grade(&one.program.file));
+        let is_skipped = self.skipped.iter().any(|(file, why)| why.is_failure() && needs_grade(file));
+        let is_doubted = self.doubts.iter().any(|doubt| doubt.withholds_grade && needs_grade(&doubt.file));
+        let lines = [
+            (is_unjudged, "A submission is parked or cancelled. See `judge-relay status`, or rejudge it by its id."),
+            (is_skipped, "A program may have gone unjudged. The lines that begin with `skipped` say why."),
+            (is_doubted, "A grade may be too low. The lines that begin with `check` say why."),
+        ];
+        lines.into_iter().filter(|(applies, _)| *applies).map(|(_, line)| line.to_owned()).collect()
     }
 
     fn json(&self) -> Value {
@@ -177,20 +161,23 @@ impl Report<'_> {
         let dependency = |doubt: &Doubt| {
             json!({
                 "user_id": doubt.user, "file": self.shown(&doubt.file), "uses": paths(&doubt.others),
-                "reason": doubt.describe(),
+                "reason": doubt.text,
             })
         };
         json!({
             "submissions": self.graded.iter().map(submission).collect::<Value>(),
             "skipped": self.skipped.iter().map(skip).collect::<Value>(),
-            "dependencies": self.doubts.iter().map(dependency).collect::<Value>(),
+            "dependencies": self.doubts.iter().filter(|doubt| doubt.withholds_grade).map(dependency).collect::<Value>(),
             "namesakes": self.namesakes.iter().map(namesake).collect::<Value>(),
         })
     }
 }
 
-fn table_text(rows: &[Row]) -> String {
-    let Table { head, mut rows } = Table::of(rows);
+/// The hand-ins that need the teacher come first.
+fn table_text(outcomes: &[HandInOutcome<'_>]) -> String {
+    let mut outcomes = Vec::from_iter(outcomes);
+    outcomes.sort_by_key(|one| (!one.lacks_grade(), one.hand_in.notes.is_empty()));
+    let Table { head, mut rows } = Table::of(&Vec::from_iter(outcomes.into_iter().map(Row::of)));
     rows.iter_mut().flatten().for_each(|cell| *cell = visible::line(cell));
     table::within(TABLE_WIDTH, &head, &rows)
 }

@@ -1,4 +1,4 @@
-//! Plans the programs of a hand-in, and submits them under keys that follow from their content.
+//! Plans the tries of a hand-in, and submits them under keys that follow from their content.
 
 use std::path::{Path, PathBuf};
 
@@ -10,7 +10,6 @@ use judge_relay_grading::projects::inventory::Inventory;
 use judge_relay_grading::projects::plan::{Counting, Plan};
 use judge_relay_grading::projects::problem_files::ProblemFiles;
 use judge_relay_grading::projects::search::Search;
-use judge_relay_grading::projects::tries::{Project, Try};
 use judge_relay_operations::delivery::lanes;
 use judge_relay_operations::delivery::languages::LanguageNames;
 use judge_relay_operations::delivery::submissions::body::read_submission;
@@ -64,17 +63,13 @@ impl<'a> Submitter<'a> {
         let folder = self.folder;
         let first = &programs[0];
         let mut plan = Plan::default();
-        if paths.len() == 1 && inventory.folders.iter().all(|path| first.file.starts_with(path)) {
-            plan.projects.push(Project::of(Try { start: first.file.clone(), ..Try::default() }));
-            return Ok(plan);
-        }
         let mut reader = Reader::default();
         let counting = if self.arguments.has_pattern() { Counting::EachProgram } else { Counting::OneProgram };
         let search = Search { folder, extensions: &self.extensions, language: self.arguments.language.as_deref() };
         let files = search.read(programs, paths, &inventory.folders, &mut reader);
         match &files {
             Ok(files) => {
-                plan = Plan::of(&first.user, files, &self.problem, counting, &mut |path| reader.read(path));
+                plan = Plan::of(files, &self.problem, counting, &mut |path| reader.read(path));
                 if files.iter().all(|file| file.start_language.is_none()) {
                     plan.skipped.insert(first.file.clone(), Skip::WholeHandIn(Box::new(Skip::Hidden)));
                 }
@@ -90,7 +85,10 @@ impl<'a> Submitter<'a> {
         if is_loose_zip && !self.arguments.has_pattern() && self.arguments.language.is_none() {
             plan.excuse();
         }
-        plan.skip_the_rest(programs.iter().map(|program| &program.file));
+        // The search passes over the programs that a tool has made.
+        for program in programs {
+            plan.skipped.entry(program.file.clone()).or_insert(Skip::Hidden);
+        }
         let files = &files.unwrap_or_default();
         let earlier = Earlier { submitter: self, programs, files, reader: Reader::default() };
         earlier.add_to(&mut plan, self.arguments.result_filter()).await?;
@@ -111,11 +109,16 @@ impl<'a> Submitter<'a> {
         &self,
         program: &Program,
         further: Option<&FurtherFiles>,
+        is_rival: bool,
         reader: &mut Reader,
-    ) -> Outcome<Result<Receipt, Skip>> {
-        match self.store(program, further, reader).await {
-            Err(OperationError::NotNow(why)) => Ok(Err(Skip::Refused(why))),
-            Err(OperationError::Invalid(fields)) => Ok(Err(Skip::Refused(fault_of_file(&fields).ok_or(fields)?))),
+    ) -> Outcome<Result<Receipt, String>> {
+        let stored = match self.body(program, further, reader) {
+            Ok(body) => self.store(program, body, is_rival).await,
+            Err(why) => return Ok(Err(why)),
+        };
+        match stored {
+            Err(OperationError::NotNow(why)) => Ok(Err(why)),
+            Err(OperationError::Invalid(fields)) => Ok(Err(fault_of_file(&fields).ok_or(fields)?)),
             other => other.map(Ok),
         }
     }
@@ -130,9 +133,9 @@ impl<'a> Submitter<'a> {
         self.arguments.body(&program.file, &source, further, Some(&program.user), &self.extensions)
     }
 
-    async fn store(&self, program: &Program, further: Option<&FurtherFiles>, reader: &mut Reader) -> Outcome<Receipt> {
-        let body = self.body(program, further, reader).map_err(OperationError::NotNow)?;
-        let key = key_of(&body);
+    async fn store(&self, program: &Program, body: String, is_rival: bool) -> Outcome<Receipt> {
+        // A rival's submission gets excluded. If the file becomes the main file, it needs one that counts.
+        let key = if is_rival { key_of(&format!("rival {body}")) } else { key_of(&body) };
         let new = read_submission(&with_name(body, program.name.as_deref()), &key, &self.lanes)?;
         if let Some(warning) = self.languages.warning(&new.request) {
             return Err(vec![InvalidField::new(warning.path, warning.message)].into());

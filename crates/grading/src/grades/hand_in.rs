@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::scoring::Points;
-use uuid::Uuid;
 
 use crate::download::Download;
 use crate::download::platforms::{Layout, PlatformPath};
@@ -25,8 +23,7 @@ pub struct Score {
 impl Score {
     /// `None` if the submission is excluded, or has no verdict.
     pub fn of(one: &Graded) -> Option<Score> {
-        let is_solved = one.has_verdict(Verdict::Accepted);
-        let score = Score { points: one.score, is_solved, max_points: one.max_score };
+        let score = Score { points: one.score, is_solved: one.is_accepted(), max_points: one.max_score };
         (one.verdict.is_some() && !one.is_excluded).then_some(score)
     }
 
@@ -64,10 +61,12 @@ pub struct HandIn {
     /// A path of it, for messages.
     pub file: String,
     pub best: Option<Score>,
-    /// Why its programs have earned nothing, as far as they have.
-    pub causes: BTreeSet<String>,
-    /// What may have cost its programs some of their points.
-    pub notes: BTreeSet<String>,
+    /// Names the start, if the teacher may expect another one.
+    pub choice: Option<String>,
+    /// Why it has failed. Only a zero shows them.
+    pub causes: Vec<String>,
+    /// The doubts that withhold no grade.
+    pub notes: Vec<String>,
     pub gap: Option<Gap>,
     pub is_outdated: bool,
     /// Only Canvas marks this in a path.
@@ -83,8 +82,6 @@ pub struct Run<'a> {
     pub doubts: &'a [Doubt],
     /// The users with a result from an older version of the problem.
     pub outdated: BTreeSet<&'a str>,
-    /// For each submission that has earned nothing.
-    pub causes: BTreeMap<Uuid, String>,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -106,8 +103,8 @@ impl Run<'_> {
             hand_in.users.insert(user.clone());
             if !one.is_excluded {
                 hand_in.best = hand_in.best.max(Score::of(one));
-                hand_in.causes.extend(self.causes.get(&one.id).cloned());
-                hand_in.notes.extend(one.notes.iter().cloned());
+                hand_in.choice.clone_from(&one.choice);
+                hand_in.causes.clone_from(&one.causes);
                 hand_in.is_outdated |= self.outdated.contains(user.as_str());
                 if one.verdict.is_none() {
                     hand_in.gap = Some(Gap::Unjudged);
@@ -120,8 +117,10 @@ impl Run<'_> {
             }
         }
         for doubt in self.doubts {
-            if let Some(hand_in) = self.owner(&mut all, &doubt.file, Some(&doubt.user)) {
-                hand_in.gap.get_or_insert_with(|| Gap::Doubted(doubt.describe()));
+            match self.owner(&mut all, &doubt.file, Some(&doubt.user)) {
+                Some(hand_in) if doubt.withholds_grade => _ = hand_in.gap.get_or_insert(Gap::Doubted(doubt.remark())),
+                Some(hand_in) => hand_in.notes.push(doubt.remark()),
+                None => {}
             }
         }
         let mut hand_ins: Vec<HandIn> = all.into_values().collect();

@@ -29,6 +29,7 @@ impl Row {
     pub fn of(outcome: &Outcome<'_>) -> Row {
         let Outcome { hand_in, student, grade } = outcome;
         let mut remarks = Vec::from_iter(grade.as_ref().err().map(ToString::to_string));
+        remarks.extend(hand_in.choice.clone().filter(|_| grade.is_ok()));
         if hand_in.best.is_some_and(Score::is_zero) {
             remarks.extend(hand_in.causes.iter().cloned());
         }

@@ -30,12 +30,8 @@ pub enum Skip {
     Test,
     /// No submission of its hand-in uses this source.
     Unused,
-    /// It shares files with the start that was chosen.
+    /// Another start counts.
     OtherStart,
-    /// With the names of all candidates.
-    UnclearStart(String),
-    /// The program names this file, but a submission cannot have it.
-    UnfitData,
     /// The pattern finds this user in several hand-ins.
     Namesakes(String),
     /// The reason would be harmless, but the hand-in has nothing else.
@@ -51,9 +47,11 @@ impl Skip {
     pub fn is_failure(&self) -> bool {
         let is_no_program =
             matches!(self, Skip::Hidden | Skip::NoPlainFile | Skip::NoProgram | Skip::EmptyFolder | Skip::LooseZip(_));
-        let is_beside_program =
-            matches!(self, Skip::BesideProgram | Skip::Test | Skip::Unused | Skip::OtherStart | Skip::UnfitData);
-        !is_no_program && !is_beside_program
+        !is_no_program && !self.is_beside_program()
+    }
+
+    fn is_beside_program(&self) -> bool {
+        matches!(self, Skip::BesideProgram | Skip::Test | Skip::Unused | Skip::OtherStart)
     }
 }
 
@@ -77,10 +75,6 @@ impl fmt::Display for Skip {
             Skip::Test => f.write_str("it tests other files of this user"),
             Skip::Unused => f.write_str("the submitted program does not seem to use it"),
             Skip::OtherStart => f.write_str("another file of this user seems to be the start"),
-            Skip::UnclearStart(names) => {
-                write!(f, "the program may start at any of {names}; remove the others, or choose with --pattern")
-            }
-            Skip::UnfitData => f.write_str("the program names it, but it is not text, too large or badly named"),
             Skip::Namesakes(user) => {
                 write!(f, "{user} has several hand-ins, and may be two students; rename one, or change --pattern")
             }
@@ -102,7 +96,7 @@ pub fn lines(skipped: &[(PathBuf, Skip)]) -> Vec<String> {
     for (file, why) in skipped {
         match why {
             Skip::Hidden => hidden.push(file.as_path()),
-            Skip::BesideProgram => beside_programs.push(file.as_path()),
+            _ if why.is_beside_program() => beside_programs.push(file.as_path()),
             _ => lines.push(format!("skipped {}: {why}", file.display())),
         }
     }

@@ -1,44 +1,50 @@
-//! The search for a program's files only guesses. A doubt names files that may have cost a hand-in its grade.
+//! A doubt says why a hand-in may deserve more than its result. Each needs evidence: in another start's result, in a
+//! message, or in the sources.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::job::SOURCE_BYTES_MAX;
+use judge_relay_protocol::job::notes::{self, WORKS_ELSEWHERE};
 use judge_relay_protocol::problem::included::FILES_MAX;
 
+use super::failure::first_sentence;
 use super::graded::Graded;
-use crate::hand_ins::files::Program;
+use super::inventory::{Inventory, name_of};
+use super::plan::Read;
+use super::tries::{Progress, Project, Start};
 
 /// The most doubts of one hand-in that are reported, and the most files that each names.
-pub const REPORTED_MAX: usize = 10;
+const REPORTED_MAX: usize = 10;
 
+#[derive(Default)]
 pub struct Doubt {
     pub user: String,
     pub file: PathBuf,
     pub others: Vec<PathBuf>,
-    pub kind: Kind,
+    /// The rest of a line.
+    pub text: String,
+    pub withholds_grade: bool,
+    /// Whether it comes from a message that a secret case may have caused.
+    pub is_only_for_teacher: bool,
 }
 
-#[derive(Clone, Debug, PartialEq)]
-pub enum Kind {
-    /// The file imports the others, but its language takes only one file.
-    ImportsOthers,
-    /// The same for names that the others declare. A file that compiles has found them elsewhere.
-    UsesDeclarations,
-    /// The others may be the start instead of the file.
-    UnclearStart,
-    /// The others are sources that no program seems to use. A file that compiles does not need them.
-    LeftOut,
-    /// The same, but the program was also tried with them.
-    TriedWith,
-    /// The program may need the others, but no submission can have them.
-    Unfit(Unfit),
-    /// A whole sentence, such as the judger's note on a name in another letter case.
-    Note(String),
+/// What the search knows of a start, apart from its tries.
+#[derive(Default)]
+pub struct Clues {
+    /// The strings of its program, in lower case and with `/`.
+    pub(super) strings: BTreeSet<String>,
+    /// The files that its tries lack, because no submission can have them.
+    pub(super) unfit: BTreeMap<PathBuf, Unfit>,
+    /// The sources that it uses, although its language takes only one file.
+    pub(super) other_sources: Vec<PathBuf>,
+    /// Without an import, it only seems to use what they declare.
+    pub(super) has_imports: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
-pub enum Unfit {
+pub(super) enum Unfit {
     #[error("a submission may have at most {FILES_MAX} files with {} KiB in all", SOURCE_BYTES_MAX >> 10)]
     OverLimit,
     #[error("a file must be readable, and have at most {} KiB", SOURCE_BYTES_MAX >> 10)]
@@ -49,75 +55,99 @@ pub enum Unfit {
     Path,
     #[error("test data is never submitted; if it is other data, give it another name")]
     TestData,
-    #[error("the hand-in has too many programs to try each with all files; choose one with --pattern")]
-    ManyPrograms,
+    #[error("libraries, hidden files and those of tools are never submitted")]
+    Foreign,
 }
 
 impl Doubt {
-    pub fn note(program: &Program, sentence: &str) -> Doubt {
-        let kind = Kind::Note(sentence.to_owned());
-        Doubt { user: program.user.clone(), file: program.file.clone(), others: Vec::new(), kind }
+    fn new(start: &Start, others: Vec<PathBuf>, text: String, withholds_grade: bool) -> Doubt {
+        Doubt { file: start.file.clone(), others, text, withholds_grade, ..Doubt::default() }
     }
 
-    /// The rest of a line for the teacher or the student.
-    pub fn describe(&self) -> String {
-        let file = name_of(&self.file);
-        let others = list(&self.others);
-        match &self.kind {
-            Kind::ImportsOthers | Kind::UsesDeclarations => {
-                format!("{file} uses {others}, but in this language each file is judged alone")
-            }
-            Kind::UnclearStart => format!("{file} was judged, but the program may start at {others}"),
-            Kind::LeftOut => format!("{file} does not compile, and was judged without {others}"),
-            Kind::TriedWith => format!("{file} compiles neither with nor without {others}; remove any stray source"),
-            Kind::Unfit(why) => format!("{file} was judged without {others}, because {why}"),
-            Kind::Note(sentence) => sentence.trim_end_matches('.').to_owned(),
+    /// For the table of hand-ins.
+    pub fn remark(&self) -> String {
+        first_sentence(self.text.trim_start_matches(WORKS_ELSEWHERE).split(", because").next().unwrap_or_default())
+    }
+}
+
+/// The first of these names.
+pub(super) fn list(names: impl Iterator<Item = String>) -> String {
+    let shown = names.enumerate().map(|(at, name)| if at < REPORTED_MAX { name } else { "...".to_owned() });
+    Vec::from_iter(shown.take(REPORTED_MAX + 1)).join(", ")
+}
+
+fn names(files: &[PathBuf]) -> String {
+    list(files.iter().map(|file| name_of(file)))
+}
+
+/// The doubts about the `best` result of a project whose tries have ended.
+pub fn find(project: &Project, best: &Graded, inventory: &Inventory, read: Read<'_>) -> Vec<Doubt> {
+    let chosen = project.starts.iter().find(|start| start.file == best.program.file);
+    let Some(chosen) = chosen.filter(|_| !best.is_accepted() && !best.is_excluded && best.verdict.is_some()) else {
+        return Vec::new();
+    };
+    let mut doubts = of_other_starts(project, chosen, best);
+    for (start, result) in project.main_files().filter_map(|start| Some((start, start.best()?))) {
+        // A program that runs to its end, or has points, more likely has a mistake of its own.
+        let is_grave = best.is_zero() && (!result.has_compiled() || result.has_verdict(Verdict::RuntimeError));
+        doubts.extend(of_sources(start, result, read));
+        for ((why, is_only_for_teacher), files) in inventory.missed(start, result, read) {
+            let text = format!("{} was judged without {}, because {why}", start.name, names(&files));
+            doubts.push(Doubt { is_only_for_teacher, ..Doubt::new(start, files, text, is_grave) });
         }
+        doubts.extend(notes_of_tries(start).into_iter().map(|text| Doubt::new(start, Vec::new(), text, is_grave)));
     }
+    doubts.sort_by_key(|doubt| !doubt.withholds_grade);
+    doubts.into_iter().take(REPORTED_MAX).map(|doubt| Doubt { user: best.program.user.clone(), ..doubt }).collect()
 }
 
-pub(super) fn name_of(file: &Path) -> String {
-    file.file_name().unwrap_or_default().to_string_lossy().into_owned()
+fn of_other_starts(project: &Project, chosen: &Start, best: &Graded) -> Vec<Doubt> {
+    let doubt = |holds: &dyn Fn(&Start) -> bool, says: &str, advice: &str| {
+        let others = || project.starts.iter().filter(|start| holds(start));
+        let text = format!("{} {says} {}. {advice}", chosen.name, list(others().map(|start| start.name.clone())));
+        let files = Vec::from_iter(others().map(|start| start.file.clone()));
+        (!files.is_empty()).then(|| Doubt::new(chosen, files, text, true))
+    };
+    let is_better = |start: &Start| start.best().is_some_and(|result| result.merit() > best.merit());
+    let is_untried = |start: &Start| start.tries.is_empty() || start.best().is_some_and(|one| one.verdict.is_none());
+    let advice = "Remove the files that should not count, or choose with --pattern";
+    let better = doubt(&is_better, "seems to be the main file, but does worse than", advice);
+    better.into_iter().chain(doubt(&is_untried, "was judged, but the program may start at", advice)).collect()
 }
 
-/// The first names of these files.
-pub fn list(files: &[PathBuf]) -> String {
-    let names: Vec<String> = files.iter().take(REPORTED_MAX).map(|file| name_of(file)).collect();
-    names.join(", ") + if files.len() > REPORTED_MAX { ", ..." } else { "" }
-}
-
-/// The doubts about one program that its tries do not settle, in a hand-in without an accepted submission. If the
-/// program runs to its end or has points, the mere explanations become notes of its `best` result.
-pub fn unsettled(doubts: Vec<Doubt>, tried_starts: &[PathBuf], best: &mut Graded) -> Vec<Doubt> {
-    let has_crashed = best.has_verdict(Verdict::RuntimeError) && !best.has_points();
-    let mut unsettled = Vec::new();
-    for mut doubt in doubts {
-        match doubt.kind {
-            Kind::UsesDeclarations | Kind::LeftOut if !best.has_verdict(Verdict::CompileError) => continue,
-            Kind::LeftOut if doubt.others.iter().all(|file| best.used.contains(file)) => doubt.kind = Kind::TriedWith,
-            Kind::LeftOut => doubt.others.retain(|file| !best.used.contains(file)),
-            Kind::UnclearStart if doubt.others.iter().all(|file| tried_starts.contains(file)) => continue,
-            Kind::Unfit(Unfit::TestData | Unfit::NoText) if !best.has_compiled() => continue,
-            Kind::Note(_) if !best.has_compiled() => {}
-            Kind::Unfit(_) | Kind::Note(_) if !has_crashed => {
-                best.notes.push(doubt.describe());
-                continue;
-            }
-            _ => {}
-        }
-        unsettled.push(doubt);
+/// A compile error is the student's, unless a further source has what the first try has missed.
+fn of_sources(start: &Start, result: &Graded, read: Read<'_>) -> Option<Doubt> {
+    let Start { name, clues, .. } = start;
+    if !clues.other_sources.is_empty() && (clues.has_imports || !result.has_compiled()) {
+        let text =
+            format!("{name} uses {}, but in this language each file is judged alone", names(&clues.other_sources));
+        return Some(Doubt::new(start, clues.other_sources.clone(), text, true));
     }
-    unsettled
+    let (_, first) = start.results().next().filter(|_| !result.has_compiled())?;
+    let symbol = first.failure.missing_symbol().filter(|symbol| result.failure.missing_symbol() != Some(*symbol))?;
+    let added = Vec::from_iter(result.used.iter().filter(|file| !first.used.contains(file)).cloned());
+    let text = format!("{name} compiles neither with nor without {}; remove any stray source", names(&added));
+    let has_symbol = added.iter().any(|file| String::from_utf8_lossy(&read(file).unwrap_or_default()).contains(symbol));
+    has_symbol.then(|| Doubt::new(start, added, text, true))
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_long_list_is_cut() {
-        let files = vec![PathBuf::from("ann/a.c"); REPORTED_MAX + 1];
-        assert_eq!(list(&files[1..]), ["a.c"; REPORTED_MAX].join(", "));
-        assert_eq!(list(&files), list(&files[1..]) + ", ...");
+/// Where the judge differs from the student's computer, or has refused a try. A further file can move the program to
+/// another folder, so once a try has run, a later note counts only if it is about such a file.
+fn notes_of_tries(start: &Start) -> BTreeSet<String> {
+    let mut texts = BTreeSet::new();
+    let mut has_run: Option<&Graded> = None;
+    for (_, result) in start.results() {
+        let is_new = |note: &&str| {
+            let is_named = |file: &Path| note.contains(&name_of(file));
+            has_run.is_none_or(|first| result.used.iter().any(|file| !first.used.contains(file) && is_named(file)))
+        };
+        let notes = notes::for_teacher(&result.failure.compile_message).into_iter().filter(is_new);
+        texts.extend(notes.map(|note| note.trim_end_matches('.').to_owned()));
+        has_run = has_run.or(Some(result).filter(|result| result.has_compiled()));
     }
+    texts.extend(start.tries.iter().filter_map(|one| match &one.progress {
+        Progress::Refused(why) => Some(format!("{} was not tried with the rest of its project: {why}", start.name)),
+        _ => None,
+    }));
+    texts
 }

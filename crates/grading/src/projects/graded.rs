@@ -1,4 +1,4 @@
-//! The result of one program.
+//! The result of one try, or of a hand-in.
 
 use std::path::PathBuf;
 
@@ -6,6 +6,7 @@ use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::scoring::Points;
 use uuid::Uuid;
 
+use super::failure::Failure;
 use crate::hand_ins::files::Program;
 
 /// A program whose submission is judged, parked or cancelled.
@@ -16,29 +17,58 @@ pub struct Graded {
     pub used: Vec<PathBuf>,
     /// The submission.
     pub id: Uuid,
+    pub state: String,
     /// `None` unless it is judged. It is a name, because a later release may store a verdict that this one lacks.
     pub verdict: Option<String>,
     pub score: Option<Points>,
     pub max_score: Option<Points>,
+    pub failure: Failure,
     pub is_excluded: bool,
     /// Whether an earlier run has made the submission.
     pub is_unchanged: bool,
-    /// The submissions of the same program with another start or other files. None of them is better.
+    /// The other submissions of the hand-in's main files. None of them is better.
     pub other_tries: Vec<Uuid>,
-    /// Sentences on what may have cost some of its points. Unlike a doubt, they withhold no grade.
-    pub notes: Vec<String>,
+    /// Names the start, if the teacher may expect another one.
+    pub choice: Option<String>,
+    /// Why this start has failed, and why the equally likely ones have.
+    pub causes: Vec<String>,
 }
 
 impl Graded {
-    pub fn has_points(&self) -> bool {
-        self.score > Some(Points::default())
+    pub fn is_accepted(&self) -> bool {
+        self.has_verdict(Verdict::Accepted)
     }
 
-    pub fn has_compiled(&self) -> bool {
+    /// A checker may accept a program with fewer points.
+    pub(super) fn is_perfect(&self) -> bool {
+        self.is_accepted() && self.score == self.max_score
+    }
+
+    /// What it has earned. The greater is the better.
+    pub fn merit(&self) -> (bool, Points) {
+        (self.is_accepted(), self.score.unwrap_or_default())
+    }
+
+    pub(super) fn is_zero(&self) -> bool {
+        self.merit() == Default::default()
+    }
+
+    /// The greatest try counts. A parked one may yet be the best. The table of results breaks ties in the same way: it
+    /// shows the earliest try with points, or else the newest, which has the most files.
+    pub(super) fn rank(&self) -> impl Ord + use<> {
+        let time = self.id.as_u128();
+        (self.is_accepted(), self.verdict.is_none(), self.merit(), if self.is_zero() { time } else { !time })
+    }
+
+    pub(super) fn has_compiled(&self) -> bool {
         self.verdict.as_ref().is_some_and(|verdict| !verdict.starts_with("compile_"))
     }
 
-    pub fn has_verdict(&self, verdict: Verdict) -> bool {
+    pub(super) fn has_verdict(&self, verdict: Verdict) -> bool {
         self.verdict.as_ref().is_some_and(|own| own.parse().ok() == Some(verdict))
+    }
+
+    pub(super) fn cause(&self) -> String {
+        self.failure.cause(self.verdict.as_ref().unwrap_or(&self.state))
     }
 }

@@ -1,26 +1,32 @@
-//! Lists a hand-in with its folders and hidden files, and names those that a failed program had to do without.
+//! Lists a hand-in with its folders and hidden files, and finds those that a failed program has missed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
 use judge_relay_package::Archive;
-use judge_relay_protocol::Verdict;
-use judge_relay_protocol::problem::further_files::is_compiled;
+use judge_relay_protocol::languages::language_of_extension;
 
+use super::doubts::Unfit;
 use super::graded::Graded;
-use super::tries::{Extent, Try};
-use super::{doubts, names};
-use crate::download::paths::composed;
+use super::names;
+use super::plan::Read;
+use super::tries::Start;
+use crate::download::paths::{composed, file_name, folder, stem};
 use crate::download::zips;
 use crate::hand_ins::files::{Program, plain_files};
 use crate::hand_ins::skip::Skip;
+
+/// Each entry of such a folder is a library.
+const LIBRARY_FOLDERS: [&str; 2] = ["node_modules", "site-packages"];
+/// The files that list the libraries which a project needs.
+const MANIFESTS: [&str; 3] = ["package.json", "pyproject.toml", "requirements.txt"];
 
 #[derive(Default)]
 pub struct Inventory {
     /// Without hidden folders and those of tools.
     pub folders: BTreeSet<PathBuf>,
-    /// The files and folders that a program may need.
-    relevant: BTreeSet<PathBuf>,
+    /// The files, the folders and the libraries.
+    entries: BTreeSet<PathBuf>,
 }
 
 impl Inventory {
@@ -41,117 +47,102 @@ impl Inventory {
         if let Some(own_folder) = &program.own_folder {
             let top = folder.join(own_folder);
             let mut skipped = Vec::new();
-            for file in plain_files(&top, &mut skipped) {
-                inventory.add(&top, &file, false);
-            }
+            let mut files = plain_files(&top, &mut skipped);
             for (path, why) in skipped {
                 inventory.add(&top, &path, matches!(why, Skip::EmptyFolder));
+                if path.ends_with(".venv") && !path.is_symlink() {
+                    files.extend(plain_files(&path, &mut Vec::new()));
+                }
             }
+            files.iter().for_each(|file| inventory.add(&top, file, false));
         }
         inventory
     }
 
-    /// Adds an entry with its folders below `top`. A folder such as `node_modules` stands for all that it contains.
-    fn add(&mut self, top: &Path, entry: &Path, is_folder: bool) {
+    /// Adds an entry with its folders below `top`.
+    pub(super) fn add(&mut self, top: &Path, entry: &Path, is_folder: bool) {
         let Ok(relative) = entry.strip_prefix(top) else { return };
         let mut path = top.to_owned();
+        let mut is_foreign = false;
         for part in relative.components().filter(|part| matches!(part, Component::Normal(_))) {
+            let is_library = LIBRARY_FOLDERS.iter().any(|name| path.ends_with(name));
             path.push(part);
-            let slash = if is_folder || path != entry { "/" } else { "" };
-            let name = composed(path.strip_prefix(top).unwrap_or(relative)) + slash;
-            if names::may_be_needed(&name) {
-                self.relevant.insert(path.clone());
+            if !is_foreign || is_library {
+                self.entries.insert(path.clone());
             }
-            if slash.is_empty() || part.as_os_str().as_encoded_bytes().starts_with(b".") || names::is_of_tool(&name) {
-                return;
+            let name = name_of(&path);
+            is_foreign = is_foreign || name.starts_with('.') || names::is_of_tool(&format!("{name}/"));
+            if !is_foreign && (is_folder || path != entry) {
+                self.folders.insert(path.clone());
             }
-            self.folders.insert(path.clone());
         }
     }
 
-    /// Names what no try had, if the program has no points and has crashed or not compiled. The cause is usually the
-    /// student's own mistake, so this withholds no grade.
-    pub fn note(&self, tries: &[Try], best: &Graded) -> Option<String> {
-        let start = &best.program.file;
-        let judged = || tries.iter().filter(|one| one.start == *start && one.result().is_some());
-        // A program that needs its data is expected to crash without it.
-        let with_data = judged().filter(|one| one.extent != Extent::NoData);
-        let has_crashed = with_data.filter_map(Try::result).any(|result| result.has_verdict(Verdict::RuntimeError));
-        let has_failed = has_crashed || best.has_verdict(Verdict::CompileError);
-        if best.has_points() || !has_failed {
-            return None;
+    /// The entries that no try of this start had, and that its `result` or its sources name. They are sorted by the
+    /// reason for their absence, and by whether only the result names them.
+    pub(super) fn missed(
+        &self,
+        start: &Start,
+        result: &Graded,
+        read: Read<'_>,
+    ) -> BTreeMap<(Unfit, bool), Vec<PathBuf>> {
+        let tried = start.results().flat_map(|(one, _)| one.used.iter().chain(one.further_files.values()));
+        let present = tried.chain([&start.file]).flat_map(|file| file.ancestors());
+        let present: BTreeSet<String> = present.map(|path| name_of(path).to_lowercase()).collect();
+        let missing = result.failure.missing_name();
+        let mut missed: BTreeMap<_, Vec<PathBuf>> = BTreeMap::new();
+        for path in self.entries.iter().chain(start.clues.unfit.keys()).collect::<BTreeSet<_>>() {
+            let name = name_of(path).to_lowercase();
+            let by_name = if names::is_case_file(&name) { Unfit::TestData } else { Unfit::Foreign };
+            let why = start.clues.unfit.get(path).copied().unwrap_or(by_name);
+            let is_in_message = missing.as_deref().is_some_and(|missing| {
+                let is_listed = MANIFESTS.contains(&name.as_str()) && lists(&read(path).unwrap_or_default(), missing);
+                name == missing || stem(&name) == missing || is_listed
+            });
+            let is_in_message = is_in_message || (result.failure.lacks_package() && name.ends_with(".jar"));
+            let is_in_source = result.has_compiled() && is_named(&start.clues.strings, path, why);
+            if (is_in_message || is_in_source) && !present.contains(&name) {
+                missed.entry((why, !is_in_source)).or_default().push(path.clone());
+            }
         }
-        let files = judged().flat_map(|one| one.used.iter().chain(one.further_files.values())).chain([start]);
-        let submitted: BTreeSet<&Path> = files.flat_map(|file| file.ancestors()).collect();
-        let mut lacking: Vec<PathBuf> =
-            self.relevant.iter().filter(|path| !submitted.contains(path.as_path())).cloned().collect();
-        lacking.retain(|path| has_crashed || is_compiled_with(&composed(start), &composed(path)));
-        lacking.sort_by_key(|path| path.components().count());
-        let file = doubts::name_of(start);
-        let others = doubts::list(&lacking);
-        (!lacking.is_empty())
-            .then(|| format!("{file} was judged without {others}; if it needs any of that, it must be graded by hand"))
+        missed
     }
 }
 
-fn is_compiled_with(start: &str, other: &str) -> bool {
-    let has_both = |language: &str| is_compiled(language, start) && is_compiled(language, other);
-    has_both("cpp") || has_both("java") || other.ends_with(".jar")
+pub(super) fn name_of(file: &Path) -> String {
+    composed(Path::new(file.file_name().unwrap_or_default()))
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::projects::tries::Progress;
+/// Whether a line or an item of a manifest begins with this library.
+fn lists(manifest: &[u8], library: &str) -> bool {
+    // The NULs are those of UTF-16, in which PowerShell saves the output of pip.
+    let text = String::from_utf8_lossy(manifest).to_lowercase().replace(['\0', '\u{fffd}', '"', ' ', '\t'], "");
+    text.split(['\n', ',', '{', '['])
+        .any(|item| item.split([':', '=', '<', '>', '~', ']', '\r']).next() == Some(library))
+}
 
-    /// The note for a hand-in of which only the first entry was submitted.
-    fn note(entries: &str, verdict: &str, score: f64) -> Option<String> {
-        let top = Path::new("ann");
-        let mut inventory = Inventory::default();
-        for entry in entries.split(' ') {
-            inventory.add(top, &top.join(entry), entry.ends_with('/'));
+/// Whether a program with these strings may read this file as data.
+fn is_named(strings: &BTreeSet<String>, file: &Path, why: Unfit) -> bool {
+    let name = name_of(file).to_lowercase();
+    let extension = name.rsplit_once('.').map(|(_, extension)| extension);
+    let is_output = why == Unfit::TestData && (name.starts_with("out") || matches!(extension, Some("out" | "ans")));
+    if is_output || extension.is_none_or(|extension| language_of_extension(extension).is_some()) {
+        return false;
+    }
+    let parent = name_of(file.parent().unwrap_or(file)).to_lowercase();
+    let fits = |string: &String| {
+        let beginning = string.split(['{', '%', '$']).next().unwrap_or_default();
+        match name.strip_prefix(file_name(beginning)) {
+            _ if file_name(string) == name => true,
+            _ if why == Unfit::Foreign => false,
+            // As in `listdir("maps")`. Such a word may be anything, so only a folder that was cut off counts.
+            _ if *string == parent => why == Unfit::OverLimit,
+            // As in `"maps/" + name`.
+            Some(rest) if rest == name => file_name(folder(beginning).trim_end_matches('/')) == parent,
+            // As in `"level" + number` and `"level_%s.txt"`.
+            Some(rest) => rest.starts_with(char::is_numeric) || string.rsplit_once('.').unzip().1 == extension,
+            None => false,
         }
-        let start = top.join(entries.split(' ').next().unwrap());
-        let program = Program { file: start.clone(), ..Program::default() };
-        let verdict = Some(verdict.to_owned());
-        let best = Graded { program, verdict, score: score.try_into().ok(), ..Graded::default() };
-        let progress = Progress::Ended(Box::new(best.clone()));
-        inventory.note(&[Try { start, progress, ..Try::default() }], &best)
-    }
-
-    #[test]
-    fn a_failure_names_what_was_left_out() {
-        for (entries, verdict, expected) in [
-            ("src/a.py .env logs/ saves/.gitkeep", "runtime_error", ".env, logs, saves"),
-            ("a.js package.json node_modules/b/c.js", "runtime_error", "node_modules, package.json"),
-            ("a.c b.c .env", "compile_error", "b.c"),
-            ("A.java lib/b.jar", "compile_error", "b.jar"),
-        ] {
-            let line = note(entries, verdict, 0.0).unwrap();
-            assert!(line.contains(&format!("without {expected};")), "{line}");
-        }
-    }
-
-    #[test]
-    fn an_ordinary_mistake_gets_no_note() {
-        let litter = "A.java A.class .DS_Store .git/HEAD __MACOSX/b/._a README.md Makefile out/log.txt old.zip";
-        assert_eq!(note(litter, "runtime_error", 0.0), None);
-        assert_eq!(note("a.py b.py .env", "compile_error", 0.0), None);
-        assert_eq!(note("a.py .env", "wrong_answer", 0.0), None);
-        assert_eq!(note("a.py .env", "runtime_error", 5.0), None);
-    }
-
-    #[test]
-    fn a_crash_without_data_gets_no_note() {
-        let mut inventory = Inventory::default();
-        inventory.add(Path::new("ann"), Path::new("ann/.env"), false);
-        let ended = |extent, verdict: &str| {
-            let result = Graded { verdict: Some(verdict.to_owned()), ..Graded::default() };
-            Try { extent, progress: Progress::Ended(Box::new(result)), ..Try::default() }
-        };
-        for (crashed, has_note) in [(Extent::NoData, false), (Extent::Whole, true)] {
-            let tries = [ended(Extent::Found, "wrong_answer"), ended(crashed, "runtime_error")];
-            assert_eq!(inventory.note(&tries, tries[0].result().unwrap()).is_some(), has_note, "{crashed:?}");
-        }
-    }
+    };
+    strings.iter().any(fits)
 }

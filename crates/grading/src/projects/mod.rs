@@ -1,6 +1,7 @@
-//! Finds the programs of a hand-in: where each starts, and which files it uses.
+//! Finds the program of a hand-in: where it starts, and which files it uses.
 
 pub mod doubts;
+pub mod failure;
 pub mod graded;
 pub mod inventory;
 mod names;

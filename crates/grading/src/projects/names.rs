@@ -28,19 +28,20 @@ const BUILD_FILES: &str = r"(?ix)
         | gradle\.properties | package-lock\.json | requirements\.txt | pyvenv\.cfg | thumbs\.db | desktop\.ini ) $
     | \. (?: a | bat | bluej | cbp | cmake | cmd | ctxt | d | depend | dev | dll | exe | filters | gradle | iml | layout
         | lock | mf | o | pdb | \w+proj | sh | sln | user | identifier ) $";
-/// What editors, file managers, version control and compilers leave behind.
-const LITTER: &str = r"(?x) \.(?:class|pyc) $ | (?:^|/) (?: __MACOSX | __pycache__ | cmake-build- | nbproject
-    | \. (?: _ | DS_Store | classpath | git | idea | keep | project | settings | vs ) )";
 /// The name with a time is Blackboard's receipt.
 const DOCUMENTS: &str = r"(?ix) (?:^|/) (?: readme | licen[cs]e ) [^/]* $ | \d{4}(?:-\d\d){5}\.txt $
     | \. (?: css | docx? | drawio | gif | html? | ico | ipynb | jpe?g | md | mov | mp[34] | od[pst] | pages | pdf | png
         | pptx? | rst | rtf | svg | tex | ttf | wav | webp | woff2? | xlsx? ) $";
 const TEST: &str = r"(?:^|/)(?i:test)|[_.-](?i:tests?|tester|spec)[\d_./-]|(?:Tests?|Tester)[\d_./-]";
+const DRAFT: &str = r"(?x) (?:^|[/_.\ (-]) (?i: old | backups? | bak | copy | drafts? ) [\d/_.\ )-]
+    | (?:Old|Backup|Copy|Draft) [\d/.] | (?:^|/) Old \p{Lu}";
 /// A program may read such a file only on its author's computer, and would then ignore the case's input.
-const TEST_DATA: &str =
-    r"(?ix) (?:^|/) (?: input | output | sample | test | (?:in|out)[\d_.-] ) [^/]* $ | \.(?:in|inp|out|ans) $";
+const CASE_FILES: &str = r"(?ix) (?:^|/) (?: input | output | (?:in|out)[\d_.-] ) [^/]* $ | \.(?:in|inp|out|ans) $";
+/// Such a file may also be the program's own data.
+const SAMPLES: &str = r"(?i)(?:^|/)(?:sample|test)[^/]*$";
 
-const PATTERNS: [&str; 8] = [OF_TOOLS, OF_WEB_REPORTS, MAYBE_OF_TOOLS, BUILD_FILES, LITTER, DOCUMENTS, TEST, TEST_DATA];
+const PATTERNS: [&str; 9] =
+    [OF_TOOLS, OF_WEB_REPORTS, MAYBE_OF_TOOLS, BUILD_FILES, DOCUMENTS, TEST, DRAFT, CASE_FILES, SAMPLES];
 static COMPILED: LazyLock<Vec<Regex>> = LazyLock::new(|| PATTERNS.into_iter().flat_map(Regex::new).collect());
 
 pub(super) fn is_of_tool(name: &str) -> bool {
@@ -61,19 +62,24 @@ pub(super) fn is_test(name: &str, beside: &str) -> bool {
     matches(TEST, own_part(name, beside))
 }
 
+pub(super) fn is_draft(name: &str, beside: &str) -> bool {
+    matches(DRAFT, own_part(name, beside))
+}
+
+/// No try has such a file.
+pub(super) fn is_case_file(name: &str) -> bool {
+    matches(CASE_FILES, name)
+}
+
+/// The first try has no such file.
 pub(super) fn is_test_data(name: &str) -> bool {
-    matches(TEST_DATA, name)
+    is_case_file(name) || matches(SAMPLES, name)
 }
 
 /// Whether the program that starts at `beside` may read this file without naming it.
 pub(super) fn may_be_data(name: &str, beside: &str) -> bool {
-    let others = [OF_WEB_REPORTS, BUILD_FILES, DOCUMENTS, TEST, TEST_DATA];
+    let others = [OF_WEB_REPORTS, BUILD_FILES, DOCUMENTS, CASE_FILES];
     !is_archive(Path::new(name)) && !others.iter().any(|pattern| matches(pattern, own_part(name, beside)))
-}
-
-/// Whether the lack of this file or folder may explain a failure. A folder ends with `/`.
-pub(super) fn may_be_needed(name: &str) -> bool {
-    !is_archive(Path::new(name)) && ![BUILD_FILES, LITTER, DOCUMENTS].iter().any(|pattern| matches(pattern, name))
 }
 
 /// The folders that the file shares with the path `beside` tell nothing, because a project may be named `Test1`.
@@ -105,8 +111,11 @@ mod tests {
         for name in ["input.txt", "data/in1.txt", "1.in"] {
             assert!(is_test_data(name), "{name}");
         }
-        for name in ["shortest.py", "contest/Main.java", "build.py", "inventory.txt", "special.c"] {
-            assert!(!is_test(name, "") && !is_of_tool(name) && !is_test_data(name), "{name}");
+        for name in ["a_old.py", "Backup/a.c", "a - Copy (2).js", "OldGame.java", "GameOld.java"] {
+            assert!(is_draft(name, ""), "{name}");
+        }
+        for name in ["shortest.py", "contest/Main.java", "build.py", "inventory.txt", "special.c", "gold.c"] {
+            assert!(!is_test(name, "") && !is_of_tool(name) && !is_test_data(name) && !is_draft(name, ""), "{name}");
         }
     }
 }

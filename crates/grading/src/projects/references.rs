@@ -21,8 +21,9 @@ struct Rules {
 
 /// In these languages, other files must import a declaration.
 const SCRIPTS: [&str; 2] = ["javascript", "python"];
-const READS_INPUT: &str =
-    r"\b(?:input\s*\(|stdin\b|System\.in\b|scanf\b|getchar\b|cin\b|open\s*\(\s*0|readFileSync\s*\(\s*0)";
+const READS_INPUT: &str = r"(?x) \b (?: (?i: stdin | read_?line | readln ) \b | input\s*\(
+    | (?:open|read|readFileSync)\s*\(\s*0 | System\.(?:in|console)\b | Console\.(?:In|Read)
+    | (?: scanf(?:_s)? | Scan\w{0,2} | getchar | gets | w?cin ) \b )";
 const TEST_FRAMEWORK: &str = r"(?mx) ^\s* (?:import|from) \s+ (?:unittest|pytest)\b | \borg\.junit\b | \bnode:test\b
     | \b(?:gtest|catch|doctest)\.h | \bcatch2/ | ^describe\(";
 /// With one of these words, Python imports the modules that strings name.
@@ -206,6 +207,8 @@ pub(super) struct References {
     pub imports: BTreeSet<String>,
     /// Its strings in the same form, because each may name a file.
     pub strings: BTreeSet<String>,
+    /// All its strings, also the parts of a name, in lower case and with `/`.
+    pub literals: BTreeSet<String>,
     /// The folders with which its strings begin.
     pub named_folders: BTreeSet<String>,
     /// The most dots before a relative import of Python.
@@ -248,11 +251,12 @@ impl References {
         let first_folder = |string: &&str| Some(string.trim_start_matches(['.', '/']).split_once('/')?.0.to_owned());
         let mut references = References {
             languages: syntax.languages,
+            literals: strings.iter().map(|string| string.to_lowercase().replace('\\', "/")).collect(),
             named_folders: strings.iter().filter_map(first_folder).collect(),
-            strings: strings.into_iter().filter(|string| string.contains('.')).filter_map(as_path).collect(),
+            strings: strings.iter().copied().filter(|string| string.contains('.')).filter_map(as_path).collect(),
             java_packages: (language == "java").then(|| syntax.java_packages(&code)),
             is_program: syntax.program.as_ref().is_some_and(|program| program.is_match(&code)),
-            reads_input: syntax.reads_input.is_match(&code),
+            reads_input: syntax.reads_input.is_match(&code) || strings.iter().any(|string| string.ends_with("/stdin")),
             uses_test_framework: syntax.test_framework.is_match(&text),
             ..References::default()
         };

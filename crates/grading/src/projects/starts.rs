@@ -1,5 +1,6 @@
-//! Chooses the files at which the programs of a hand-in start.
+//! Finds the files at which a hand-in's program may start, and how likely each is.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use judge_relay_protocol::problem::further_files::{is_compiled, is_source, work_in};
@@ -14,16 +15,28 @@ use crate::download::paths::{file_name, stem};
 pub(super) struct Candidate<'a> {
     pub start: usize,
     pub program: Used<'a>,
+    pub rank: Rank,
 }
 
-/// What is known of the start of files that belong together.
-pub(super) enum Choice<'a> {
-    /// `rivals` are the other candidates, as far as the program does not use them.
-    Start {
-        chosen: Candidate<'a>,
-        rivals: Vec<Candidate<'a>>,
-    },
-    Unclear(Vec<Candidate<'a>>),
+/// The candidates with the least rank are the main files.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Rank {
+    /// As an IDE's template does.
+    pub ignores_input: bool,
+    pub is_named_draft: bool,
+    mark: Mark,
+    /// The number of candidates with the same name that are less deep in the folders.
+    outer_namesakes: usize,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Mark {
+    /// It is named `main`, or the driver calls it.
+    #[default]
+    Main,
+    /// It is named `index` or `app`. A module may have such a name too, so no other file must use it.
+    Customary,
+    None,
 }
 
 /// Why a file may be a start. Only the files with the first reason that a hand-in has are candidates.
@@ -47,7 +60,8 @@ pub(super) struct Starts<'a> {
 }
 
 impl<'a> Starts<'a> {
-    pub fn choose(&self) -> Vec<Choice<'a>> {
+    /// The likeliest first. Of equally likely ones the largest program is the last, whose failure is then shown.
+    pub fn choose(&self) -> Vec<Candidate<'a>> {
         let users = (0..self.files.len()).filter(|file| {
             !self.is_test(*file)
                 && !self.has_problems_name(*file, *file)
@@ -57,36 +71,46 @@ impl<'a> Starts<'a> {
         let possible = (0..self.files.len()).filter(|file| self.files[*file].start_language.is_some());
         let reasons: Vec<(Reason, usize)> = possible.map(|file| (self.reason(file, &used), file)).collect();
         let first = reasons.iter().map(|(reason, _)| *reason).min();
-        let mut groups: Vec<Vec<Candidate<'a>>> = Vec::new();
-        for (_, start) in reasons.into_iter().filter(|(reason, _)| Some(*reason) == first) {
-            let candidate = self.candidate(start);
-            let shares_file = |other: &Candidate<'_>| !other.program.sources.is_disjoint(&candidate.program.sources);
-            let (related, mut others): (Vec<_>, Vec<_>) =
-                groups.into_iter().partition(|group| group.iter().any(shares_file));
-            others.push(related.into_iter().flatten().chain([candidate]).collect());
-            groups = others;
+        let starts = Vec::from_iter(reasons.iter().filter(|(reason, _)| Some(*reason) == first).map(|(_, file)| *file));
+        let mut all = Vec::from_iter(starts.iter().map(|start| self.candidate(*start, &starts, &used)));
+        all.sort_by_key(|one| (one.rank, Reverse(one.program.sources.len())));
+        let mut chosen: Vec<Candidate<'a>> = Vec::new();
+        for one in all {
+            if !chosen.iter().any(|other| self.is_part(&one, other)) {
+                chosen.push(one);
+            }
         }
-        groups.into_iter().map(|group| self.choose_among(group)).collect()
+        let callers = chosen.first().into_iter().flat_map(|main| self.callers(main).map(|file| (file, main.rank)));
+        for (file, rank) in Vec::from_iter(callers.filter(|(file, _)| !starts.contains(file))) {
+            let caller = self.candidate(file, &starts, &used);
+            chosen.push(Candidate { rank: caller.rank.max(rank), ..caller });
+        }
+        chosen.sort_by_key(|one| (one.rank, starts.contains(&one.start), one.program.sources.len()));
+        chosen
     }
 
     /// The scripts that import this candidate, but do not look like programs. A line such as `game = Game()` may
     /// still make one of them the start.
-    pub fn callers(&self, candidate: &Candidate<'_>) -> impl Iterator<Item = Candidate<'a>> {
+    fn callers(&self, candidate: &Candidate<'_>) -> impl Iterator<Item = usize> {
         let is_caller = move |file: &usize| {
             let File { name, start_language, references, .. } = &self.files[*file];
             self.uses.direct[*file].sources.contains(&candidate.start)
                 && start_language.as_ref().is_some_and(|language| work_in(language) && !is_compiled(language, name))
-                && self.given(*file).is_none_or(|given| given.driver.is_none())
+                && !self.has_driver(*file)
                 && !references.is_program
                 && !self.is_test(*file)
                 && !candidate.program.sources.contains(file)
         };
-        (0..self.files.len()).filter(is_caller).map(|file| self.candidate(file))
+        (0..self.files.len()).filter(is_caller)
     }
 
     /// What the problem puts beside this start.
     pub fn given(&self, start: usize) -> Option<&'a Given> {
         self.problem.0.get(self.files[start].start_language.as_deref()?)
+    }
+
+    fn has_driver(&self, start: usize) -> bool {
+        self.given(start).is_some_and(|given| given.driver.is_some())
     }
 
     pub fn may_have_further_files(&self, start: usize) -> bool {
@@ -114,7 +138,8 @@ impl<'a> Starts<'a> {
         let is_program = match given.and_then(|given| given.driver.as_ref().zip(given.included.submission.as_ref())) {
             Some((_, asked)) if file_name(name) == asked => return Reason::Asked,
             Some((driver, _)) => !driver.undeclared.is_disjoint(&references.offered),
-            None => references.is_program,
+            // A main file may do nothing by mistake.
+            None => references.is_program || (is_named_main(name) && !used.contains(&file)),
         };
         let is_test = self.is_test(file);
         if !self.may_have_further_files(file) || (is_program && !is_test) {
@@ -128,45 +153,49 @@ impl<'a> Starts<'a> {
         }
     }
 
-    fn candidate(&self, start: usize) -> Candidate<'a> {
-        if self.may_have_further_files(start) {
-            Candidate { start, program: self.uses.program(start, self.given(start)) }
-        } else {
-            Candidate { start, program: Used { sources: [start].into(), ..Used::default() } }
+    /// `starts` are all candidates.
+    fn candidate(&self, start: usize, starts: &[usize], used: &BTreeSet<usize>) -> Candidate<'a> {
+        let name = &self.files[start].name;
+        let depth = |name: &str| name.matches('/').count();
+        let is_outer_namesake = |other: &&String| depth(other) < depth(name) && plain_name(other) == plain_name(name);
+        let mut program = self.uses.program(start, self.given(start));
+        let rank = Rank {
+            ignores_input: !self.has_driver(start) && !self.reads_input(&program),
+            is_named_draft: names::is_draft(name, self.uses.top),
+            mark: match plain_name(name).as_str() {
+                _ if self.has_driver(start) || is_named_main(name) => Mark::Main,
+                "index" | "app" if !used.contains(&start) => Mark::Customary,
+                _ => Mark::None,
+            },
+            outer_namesakes: starts.iter().map(|other| &self.files[*other].name).filter(is_outer_namesake).count(),
+        };
+        if !self.may_have_further_files(start) {
+            program = Used { sources: [start].into(), ..Used::default() };
         }
+        Candidate { start, program, rank }
     }
 
-    fn choose_among(&self, mut group: Vec<Candidate<'a>>) -> Choice<'a> {
-        group.sort_by_key(|candidate| candidate.start);
-        let file = |candidate: &Candidate<'_>| &self.files[candidate.start];
-        let uses_all = |one: &Candidate<'_>| group.iter().all(|other| one.program.sources.contains(&other.start));
-        let only = |holds: &dyn Fn(&Candidate<'_>) -> bool| {
-            let mut fitting = (0..group.len()).filter(|at| holds(&group[*at]));
-            fitting.next().filter(|_| fitting.next().is_none())
-        };
-        let reads_input = |file: &usize| self.files[*file].references.reads_input;
+    fn reads_input(&self, program: &Used<'_>) -> bool {
+        program.sources.iter().any(|file| self.files[*file].references.reads_input)
+    }
+
+    /// Whether a candidate is only a module of a likelier or larger one.
+    fn is_part(&self, one: &Candidate<'_>, other: &Candidate<'_>) -> bool {
+        let references = |candidate: &Candidate<'_>| &self.files[candidate.start].references;
         // A module may do something when it is loaded, but only a program needs the input.
-        let others_are_modules = |one: &Candidate<'_>| {
-            let is_module = |other: &Candidate<'_>| {
-                !reads_input(&other.start)
-                    && (reads_input(&one.start) || !other.program.sources.iter().any(reads_input))
-            };
-            group.iter().filter(|other| other.start != one.start).all(is_module)
-        };
-        let has_driver = self.given(group[0].start).is_some_and(|given| given.driver.is_some());
-        let chosen = if has_driver || !group.iter().any(|one| file(one).references.is_program) {
-            group.iter().position(uses_all)
-        } else {
-            only(&|one| is_named_main(&file(one).name))
-                .or_else(|| only(&|one| uses_all(one) && others_are_modules(one)))
-        };
-        let Some(at) = chosen else { return Choice::Unclear(group) };
-        let chosen = group.remove(at);
-        group.retain(|one| !chosen.program.sources.contains(&one.start));
-        Choice::Start { chosen, rivals: group }
+        let is_module = !references(one).reads_input
+            && (references(other).reads_input || !self.reads_input(&one.program))
+            && !one.program.sources.contains(&other.start);
+        other.program.sources.contains(&one.start)
+            && (other.rank.mark == Mark::Main || !references(other).is_program || is_module)
     }
 }
 
+/// Without folders, extension and capitals.
+fn plain_name(name: &str) -> String {
+    stem(file_name(name)).to_lowercase()
+}
+
 fn is_named_main(name: &str) -> bool {
-    matches!(stem(file_name(name)).to_lowercase().as_str(), "main" | "__main__")
+    matches!(plain_name(name).as_str(), "main" | "__main__")
 }

@@ -1,23 +1,48 @@
-//! The search only guesses a program's start and files. So a program is submitted in several ways, one after the other,
-//! until one is accepted. The best try is its one result.
+//! The search only guesses a program's start and files. So a hand-in is submitted in several ways, one after the other,
+//! until one is accepted. The best try of a main file is its one result.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::problem::FurtherFiles;
-use judge_relay_protocol::problem::scoring::Points;
 
-use super::doubts::Doubt;
+use super::doubts::{self, Clues};
+use super::failure::shortened;
 use super::graded::Graded;
 use crate::download::file_types;
 use crate::download::zips::{ReadError, Reader};
 
-/// One way to submit a program. It holds no texts, because the tries of all hand-ins wait at the same time.
+/// The most starts whose failure a remark explains.
+const CAUSES_MAX: usize = 3;
+
+/// What a try adds to the files that the search has found.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub enum Extent {
+    #[default]
+    Found,
+    /// The rest of their folder, so that the program runs in that folder.
+    OwnFolder,
+    /// The rest of the project.
+    Whole,
+    /// Its data, for a project in which a stray source does not compile.
+    AllData,
+}
+
+/// Whether a try may do better than those that have ended.
+type Condition = fn(&Start) -> bool;
+
+/// The kinds of try, in their order.
+pub(super) const KINDS: [(Extent, Condition); 4] = [
+    (Extent::Found, |_| true),
+    (Extent::OwnFolder, Start::may_lack_files),
+    (Extent::Whole, Start::may_lack_files),
+    (Extent::AllData, |start| start.may_lack_files() && start.ended().any(|(_, one)| start.has_stray_source(one))),
+];
+
+/// One way to submit a start. It holds no texts, because the tries of all hand-ins wait at the same time.
 #[derive(Default)]
 pub struct Try {
-    pub start: PathBuf,
     /// The path of the start in the submission, unless it gets the usual name.
     pub source_path: Option<String>,
     /// The other files to submit, by their paths in the submission.
@@ -28,29 +53,12 @@ pub struct Try {
     pub progress: Progress,
 }
 
-/// Which files a try has.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Extent {
-    /// Only the sources that the search has found, in case the data is what an earlier run has saved.
-    NoData,
-    /// Those that the search has found.
-    #[default]
-    Found,
-    /// Those and all data, for a project in which a stray source does not compile.
-    AllData,
-    /// The project without what lies outside their folder, so that the program runs in that folder.
-    OwnFolder,
-    Whole,
-}
-
 #[derive(Default)]
 pub enum Progress {
     #[default]
     Untried,
-    /// An earlier run has submitted it, so its result costs nothing.
-    SubmittedEarlier,
-    /// The service or the judge does not take it.
-    Refused,
+    /// With the reason why the service or the judge does not take it.
+    Refused(String),
     Ended(Box<Graded>),
 }
 
@@ -63,88 +71,105 @@ impl Try {
         }
         Ok(FurtherFiles::new(self.source_path.clone(), texts))
     }
+}
 
-    pub fn result(&self) -> Option<&Graded> {
-        match &self.progress {
-            Progress::Ended(result) => Some(result),
+/// A file at which the program may begin.
+#[derive(Default)]
+pub struct Start {
+    pub file: PathBuf,
+    /// Its path below the folder that has all sources.
+    pub name: String,
+    /// A rival is less likely than the main files. It is only compared with them, and earns nothing.
+    pub is_rival: bool,
+    /// Empty if the hand-in has too many starts.
+    pub tries: Vec<Try>,
+    pub clues: Clues,
+}
+
+impl Start {
+    fn ended(&self) -> impl Iterator<Item = (&Try, &Graded)> {
+        self.tries.iter().filter_map(|one| match &one.progress {
+            Progress::Ended(result) => Some((one, &**result)),
             _ => None,
-        }
+        })
+    }
+
+    /// The ended tries that tell something about the program.
+    pub(super) fn results(&self) -> impl Iterator<Item = (&Try, &Graded)> {
+        self.ended().filter(|(_, result)| !self.has_stray_source(result))
+    }
+
+    pub(super) fn best(&self) -> Option<&Graded> {
+        self.results().map(|(_, result)| result).max_by_key(|result| result.rank())
+    }
+
+    /// Whether this result's try does not compile although the first one does.
+    pub fn has_stray_source(&self, result: &Graded) -> bool {
+        result.has_verdict(Verdict::CompileError) && self.ended().next().is_some_and(|(_, first)| first.has_compiled())
+    }
+
+    /// A program lacks nothing if a further file has ended its crash, or if its compiler misses no definition.
+    fn may_lack_files(&self) -> bool {
+        let has_crashed = |(_, result): (&Try, &Graded)| result.has_verdict(Verdict::RuntimeError);
+        self.results().last().is_some_and(|last @ (_, result)| match result.verdict {
+            None => false,
+            Some(_) if !result.has_compiled() => result.failure.lacks_source(),
+            Some(_) => !result.is_accepted() && (has_crashed(last) || !self.results().any(has_crashed)),
+        })
+    }
+
+    fn next_try(&self) -> Option<usize> {
+        let may_help = |one: &Try| KINDS.iter().any(|(extent, condition)| *extent == one.extent && condition(self));
+        self.tries.iter().position(|one| matches!(one.progress, Progress::Untried) && may_help(one))
     }
 }
 
-/// One program of a hand-in.
+/// The starts of one hand-in.
 #[derive(Default)]
 pub struct Project {
-    /// The likeliest first. There is at least one.
-    pub tries: Vec<Try>,
-    pub doubts: Vec<Doubt>,
+    /// The main files come first. Several are equally likely.
+    pub starts: Vec<Start>,
+    /// Whether the teacher may expect another main file.
+    pub is_choice_unclear: bool,
 }
 
 impl Project {
-    pub fn of(only: Try) -> Project {
-        Project { tries: vec![only], doubts: Vec::new() }
+    pub(super) fn main_files(&self) -> impl Iterator<Item = &Start> {
+        self.starts.iter().filter(|start| !start.is_rival)
     }
 
-    pub fn results(&self) -> impl Iterator<Item = &Graded> {
-        self.tries.iter().filter_map(Try::result)
+    fn results(&self) -> impl Iterator<Item = &Graded> {
+        self.main_files().flat_map(Start::results).map(|(_, result)| result)
     }
 
-    pub fn is_accepted(&self) -> bool {
-        self.results().any(|result| result.has_verdict(Verdict::Accepted))
-    }
-
-    /// The index of the try to submit now, when no other awaits its verdict.
-    pub fn next_try(&self, is_hand_in_accepted: bool) -> Option<usize> {
-        if let Some(earlier) = self.tries.iter().position(|one| matches!(one.progress, Progress::SubmittedEarlier)) {
-            return Some(earlier);
-        }
+    /// The indices of the start and the try to submit now, when no other awaits its verdict.
+    pub fn next_try(&self) -> Option<(usize, usize)> {
         // A new try would count although the teacher has excluded or cancelled the program.
-        if self.results().any(|result| is_hand_in_accepted || result.is_excluded || result.verdict.is_none()) {
+        if self.results().any(|result| result.is_excluded || result.verdict.is_none() || result.is_perfect()) {
             return None;
         }
-        let compiles = |start: &PathBuf, extent: Extent| {
-            let tries = self.tries.iter().filter(|one| one.start == *start && one.extent == extent);
-            tries.filter_map(Try::result).any(Graded::has_compiled)
-        };
-        let may_help = |Try { start, extent, .. }: &Try| match extent {
-            Extent::NoData => compiles(start, Extent::Found),
-            Extent::AllData => compiles(start, Extent::Found) && !compiles(start, Extent::Whole),
-            Extent::Found | Extent::OwnFolder | Extent::Whole => true,
-        };
-        self.tries.iter().position(|one| matches!(one.progress, Progress::Untried) && may_help(one))
+        let needs_rivals = self.results().next().is_some() && !self.results().any(Graded::is_accepted);
+        let mut starts = self.starts.iter().enumerate().filter(|(_, start)| needs_rivals || !start.is_rival);
+        starts.find_map(|(at, start)| Some((at, start.next_try()?)))
     }
 
     /// The result that counts. `None` if every try was refused.
     pub fn best(&self) -> Option<Graded> {
-        let rank = |(one, result): &(&Try, &Graded)| Rank {
-            is_accepted: result.has_verdict(Verdict::Accepted),
-            is_unjudged: result.verdict.is_none(),
-            score: result.score.unwrap_or_default(),
-            start: Reverse(self.tries.iter().position(|other| other.start == one.start)),
-            has_compiled: result.has_compiled(),
-            extent: (!result.has_points()).then_some(one.extent),
-        };
-        let ended = self.tries.iter().filter_map(|one| Some((one, one.result()?)));
-        let (_, best) = ended.min_by_key(|pair| Reverse(rank(pair)))?;
+        let mut by_start = Vec::from_iter(self.main_files().filter_map(|start| Some((start, start.best()?))));
+        by_start.sort_by_key(|(_, result)| result.rank());
+        let (start, best) = by_start.pop()?;
+        let others = self.starts.iter().filter(|other| other.file != start.file).map(|other| other.name.clone());
+        let others = Some(doubts::list(others)).filter(|names| !names.is_empty());
+        let others = others.map(|names| format!(", not {names}")).unwrap_or_default();
+        let causes = by_start.iter().rev().map(|(other, result)| format!("{}: {}", other.name, result.cause()));
         Some(Graded {
             other_tries: self.results().map(|result| result.id).filter(|id| *id != best.id).collect(),
             is_unchanged: self.results().all(|result| result.is_unchanged),
+            choice: self.is_choice_unclear.then(|| shortened(&format!("graded {}{others}", start.name))),
+            causes: [best.cause()].into_iter().chain(causes).take(CAUSES_MAX).collect(),
             ..best.clone()
         })
     }
-}
-
-/// The better try is the greater. Of equal ones the first counts, as in the table of results.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Rank {
-    is_accepted: bool,
-    /// A parked try may yet be the best, so the program has no result.
-    is_unjudged: bool,
-    score: Points,
-    start: Reverse<Option<usize>>,
-    has_compiled: bool,
-    /// Only without points: the try with the most files shows the student's own mistake, and not a missing file.
-    extent: Option<Extent>,
 }
 
 #[cfg(test)]
@@ -153,53 +178,51 @@ mod tests {
 
     use super::*;
 
-    /// Ends the tries of two starts with these verdicts and scores. A submission's id is the index of its try.
+    /// A main file has the tries 0 to 2, an equally likely one has 3, and a rival has 4. Each is its submission's id.
     fn after(results: &[(&str, f64)]) -> Project {
-        let tries = [("a", Extent::Found), ("b", Extent::Found), ("a", Extent::Whole), ("a", Extent::AllData)];
-        let tries = tries.map(|(start, extent)| Try { start: start.into(), extent, ..Try::default() });
-        let mut project = Project { tries: tries.into(), doubts: Vec::new() };
+        let start = |is_rival, extents: &[Extent]| {
+            let tries = extents.iter().map(|extent| Try { extent: *extent, ..Try::default() }).collect();
+            Start { is_rival, tries, ..Start::default() }
+        };
+        let main = start(false, &[Extent::Found, Extent::Whole, Extent::AllData]);
+        let starts = vec![main, start(false, &[Extent::Found]), start(true, &[Extent::Found])];
+        let mut project = Project { starts, ..Project::default() };
         for (verdict, score) in results {
-            let at = project.next_try(project.is_accepted()).unwrap();
-            project.tries[at].progress = Progress::Ended(Box::new(Graded {
-                id: Uuid::from_u128(at as u128),
-                verdict: (*verdict != "parked").then(|| verdict.to_string()),
+            let (start, at) = project.next_try().unwrap();
+            let mut result = Graded {
+                id: Uuid::from_u128([0, 3, 4][start] + at as u128),
+                verdict: (*verdict != "parked").then(|| verdict.replace("undefined reference", "compile_error")),
                 score: (*score).try_into().ok(),
+                max_score: 10.0_f64.try_into().ok(),
                 is_excluded: *verdict == "excluded",
                 ..Graded::default()
-            }));
+            };
+            result.failure.compile_message = verdict.to_string();
+            project.starts[start].tries[at].progress = Progress::Ended(Box::new(result));
         }
         project
     }
 
     #[test]
-    fn tries_end_and_the_best_counts() {
+    fn tries_end_and_the_best_main_file_counts() {
         let crash = ("runtime_error", 0.0);
-        let uncompiled = ("compile_error", 0.0);
+        let typo = ("compile_error", 0.0);
         let half = ("wrong_answer", 5.0);
         let accepted = ("accepted", 10.0);
         for (results, best) in [
             (&[accepted][..], 0),
-            (&[half, accepted], 1),
-            (&[crash, half, crash], 1),
-            (&[half, half, half], 0),
-            (&[crash, crash, crash], 2),
-            (&[uncompiled, crash, uncompiled], 2),
-            (&[crash, crash, uncompiled, crash], 3),
+            (&[("undefined reference", 0.0), accepted], 1),
+            (&[crash, typo, accepted], 2),
+            (&[typo, accepted], 3),
+            (&[("accepted", 5.0), accepted], 3),
+            (&[half, half, half, accepted], 0),
+            (&[crash, crash, crash, accepted], 3),
             (&[half, ("parked", 0.0)], 1),
             (&[("excluded", 0.0)], 0),
         ] {
             let project = after(results);
-            assert_eq!(project.next_try(project.is_accepted()), None, "{results:?}");
-            let result = project.best().unwrap();
-            assert_eq!((result.id.as_u128(), result.other_tries.len()), (best, results.len() - 1), "{results:?}");
+            assert_eq!((project.next_try(), project.best().unwrap().id.as_u128()), (None, best), "{results:?}");
         }
-    }
-
-    #[test]
-    fn an_earlier_try_is_always_read() {
-        for mut project in [after(&[]), after(&[("accepted", 10.0)])] {
-            project.tries[2].progress = Progress::SubmittedEarlier;
-            assert_eq!(project.next_try(true), Some(2));
-        }
+        assert_eq!(after(&[crash, typo]).best().unwrap().id.as_u128(), 0);
     }
 }

@@ -178,7 +178,12 @@ impl<'a> Uses<'a> {
             references.can_see(word, &file.references) && (!file.references.defines_main || has_its_name(file))
         };
         let declaring = self.declarations.get(word).into_iter().flatten().copied().filter(is_visible);
-        best(declaring, |file| (nearness(from, &self.files[*file].name), has_its_name(&self.files[*file])))
+        best(declaring, |index| {
+            let file = &self.files[*index];
+            // An old copy of a header's source would define everything twice.
+            let is_namesake = has_its_name(file) || stem(file_name(&file.name)) == stem(file_name(from));
+            (nearness(from, &file.name), is_namesake, !names::is_draft(&file.name, from))
+        })
     }
 
     /// A further source of C or C++ that includes a header of the program, which has no source of its own name yet. The

@@ -12,31 +12,29 @@ use super::uses::Used;
 use crate::download::paths::{common_folder, file_name, folder};
 use crate::download::zips::FOLDER_MARKER;
 
-/// What each further try adds to the candidate's files. `all_starts` are the candidates of the whole hand-in.
-pub(super) fn additions<'a>(
+/// The part of the `rest` that a try of this extent adds. `None` if the candidate has no such try.
+pub(super) fn part<'a>(
     starts: &Starts<'a>,
     candidate: &Candidate<'a>,
-    all_starts: &BTreeSet<usize>,
-) -> Vec<(Extent, Used<'a>)> {
-    let files = starts.files;
-    let start = &files[candidate.start];
-    let rest = rest(starts, candidate, all_starts);
-    let names = candidate.program.sources.iter().map(|file| files[*file].name.as_str());
-    let own_folder = names.fold(folder(&start.name), common_folder);
-    let within = rest.only(|file| files[*file].name.starts_with(own_folder));
-    let data = rest.only(|file| rest.data.contains(file));
-    let mut additions = vec![(Extent::Whole, rest)];
-    if !within.data.is_empty() {
-        additions.push((Extent::OwnFolder, within));
+    rest: &Used<'a>,
+    extent: Extent,
+) -> Option<Used<'a>> {
+    let name = |file: &usize| starts.files[*file].name.as_str();
+    let own_folder = candidate.program.sources.iter().map(name).fold(folder(name(&candidate.start)), common_folder);
+    match extent {
+        Extent::Found => Some(Used::default()),
+        _ if !starts.may_have_further_files(candidate.start) => None,
+        Extent::OwnFolder => {
+            Some(rest.only(|file| name(file).starts_with(own_folder))).filter(|own| !own.data.is_empty())
+        }
+        Extent::Whole => Some(rest.clone()),
+        Extent::AllData => Some(rest.only(|file| rest.data.contains(file))),
     }
-    if start.start_language.as_ref().is_some_and(|language| is_compiled(language, &start.name)) {
-        additions.push((Extent::AllData, data));
-    }
-    additions
 }
 
-/// All further files but other starts, tests, test data, documents and what tools add.
-fn rest<'a>(starts: &Starts<'a>, candidate: &Candidate<'a>, all_starts: &BTreeSet<usize>) -> Used<'a> {
+/// All further files but other starts, tests, the files of cases, documents and what tools add. `all_starts` are the
+/// candidates of the whole hand-in.
+pub(super) fn rest<'a>(starts: &Starts<'a>, candidate: &Candidate<'a>, all_starts: &BTreeSet<usize>) -> Used<'a> {
     let files = starts.files;
     let start = &files[candidate.start];
     let language = start.start_language.as_deref().unwrap_or_default();

@@ -88,7 +88,7 @@ pub(super) async fn moodle_gets_its_files_back(site: &TestApp<Processes>) {
     let project = zip_of(&[("hw/main.py", MAIN), ("hw/util.py", UTIL)]);
     let files: [(String, &[u8]); 9] = [
         (path("Pat OBrien_1", "hw.zip"), &project),
-        (path("Zoë Wu_2", "a.py"), b"print('a a')"),
+        (path("Zoë Wu_2", "a.py"), b"input(); print('a a')"),
         (path("Zoë Wu_2", "b.py"), WRONG.as_bytes()),
         (path("Ann Lee_3", "a.py"), RIGHT.as_bytes()),
         (path("Ann Lee_4", "a.py"), WRONG.as_bytes()),
@@ -172,6 +172,20 @@ pub(super) async fn a_row_gets_only_its_own_hand_in(site: &TestApp<Processes>) {
     assert!(why(check(1, "")).contains("older version"));
     let text = teacher.grade(1, "all.zip --platform moodle --feedback feedback.zip");
     assert!(text.contains("users: 1; without a grade: 1"), "{text}");
+}
+
+pub(super) async fn a_zero_shows_one_try(site: &TestApp<Processes>) {
+    let teacher = Teacher::new(site).await;
+    teacher.write(&format!("all/{}", path("Ann_1", "a.py")), "open('word' + '.txt')\ninput('Word: ')");
+    teacher.write(&format!("all/{}", path("Ann_1", "word.txt")), "");
+    teacher.write(&format!("all/{}", path("Bob_2", "a.pdf")), "");
+    let report = teacher.report(1, "all --platform moodle");
+    let remark = report["hand_ins"][0]["remark"].as_str().unwrap();
+    assert!(remark.starts_with("wrong answer; hint: your program prints a prompt"), "{remark}");
+    let cell = &report["results"]["items"][0]["cells"][&teacher.assignment.course];
+    assert_eq!(cell["submission_id"], report["submissions"][0]["id"]);
+    let text = teacher.grade(1, "all --platform moodle");
+    assert!(text.find("\nBob ").unwrap() < text.find("\nAnn ").unwrap(), "{text}");
 }
 
 pub(super) async fn a_second_grading_keeps_her_changes(site: &TestApp<Processes>) {

@@ -80,26 +80,30 @@ pub(super) async fn files_that_use_each_other_are_one_program(site: &TestApp<Pro
     let all_files = ["--pattern", pattern_in_manual("Canvas")];
     let one_name = ["--pattern", r"[a-z]+_(?<user>\d+)_\d+_echo\.py"];
     let text = assignment.grade_with_exit_code(0, &all_files);
-    assert!(text.contains("4 submitted") && text.contains("ann_1_12_test.py: it tests other files"), "{text}");
+    assert!(text.contains("4 submitted") && text.contains("beside the programs: 1 (ann_1_12_test.py"), "{text}");
     assert!(assignment.grade_with_exit_code(0, &one_name).contains("0 submitted, 4 unchanged"));
     let report = assignment.report(&all_files);
     assert_eq!(solved(&report), json!([["1", 1], ["2", 0], ["3", 1], ["4", 1]]));
     assert_eq!(report["submissions"][2]["uses"], json!(["download/cy_3_32_util-1.py"]));
+}
 
-    assignment.write("bob_2_23_demo.py", "import echo\nprint(input())");
-    assignment.grade_with_exit_code(0, &all_files);
-    for name in ["bob_2_24_a.py", "bob_2_25_b.py"] {
-        assignment.write(name, "import echo\nprint(input())");
+pub(super) async fn a_draft_earns_nothing(site: &TestApp<Processes>) {
+    let assignment = Assignment::new(site);
+    let options = ["--pattern", "(?<user>[^/]+)/.+"];
+    assignment.write("ann/first.py", RIGHT);
+    let earlier = assignment.report(&options)["submissions"][0]["id"].clone();
+    for user in ["ann", "bob"] {
+        assignment.write(&format!("{user}/first.py"), RIGHT);
+        assignment.write(&format!("{user}/main.py"), WRONG);
     }
-    for name in ["eve_5_51_a.py", "eve_5_52_b.py", "eve_5_53_c.py", "eve_5_54_echo.py"] {
-        assignment.write(name, MAIN);
+    for _ in 0..2 {
+        let text = assignment.grade_with_exit_code(1, &options);
+        assert!(text.contains("check bob: main.py seems to be the main file, but does worse than first.py"), "{text}");
+        assert!(text.contains(&format!("judge-relay exclude {}\n", earlier.as_str().unwrap())), "{text}");
     }
-    assignment.write("eve_5_55_util.py", UTIL);
-    let text = assignment.grade_with_exit_code(1, &all_files);
-    assert!(text.contains("check 2: bob_2_21_echo.py was judged, but the program may start at bob_2_23_"), "{text}");
-    assert!(text.contains("may start at any of eve_5_51_a.py, eve_5_52_b.py"), "{text}");
-    assert_eq!(column(&assignment.report(&all_files)["dependencies"], "user_id"), json!(["2"]));
-    assignment.grade_with_exit_code(0, &one_name);
+    assert_eq!(solved(&assignment.report(&options)), json!([["ann", 1], ["bob", 0]]));
+    let chosen = assignment.report(&["--pattern", "(?<user>[^/]+)/first.py"]);
+    assert_eq!(solved(&chosen), json!([["ann", 1], ["bob", 1]]));
 }
 
 pub(super) async fn a_zip_is_read_like_a_folder(site: &TestApp<Processes>) {
@@ -121,7 +125,7 @@ pub(super) async fn a_zip_is_read_like_a_folder(site: &TestApp<Processes>) {
     assignment.write("all.zip", zip_of(&[("ann.py", RIGHT), ("bob.py", RIGHT)]));
     assignment.write("starter.zip", zip_of(&[("a.py", MAIN), ("b.py", MAIN), ("util.py", UTIL)]));
     let text = assignment.grade_with_exit_code(0, &["--feedback", "feedback"]);
-    assert!(text.contains("notes.zip: the zip cannot be read") && text.contains("any of a.py, b.py"), "{text}");
+    assert!(text.contains("notes.zip: the zip cannot be read") && text.contains("several programs"), "{text}");
     assert_eq!(solved(&assignment.report(&[])), json!([["ann", 1], ["bob", 1], ["cy", 1]]));
     assert!(assignment.read("feedback/ann.zip.feedback.txt").contains("== main.py ==\njudged with: util.py\n"));
 
@@ -207,7 +211,7 @@ pub(super) async fn several_tries_give_one_result(site: &TestApp<Processes>) {
     assignment.write("bob/echo.py", MAIN);
     assignment.write("bob/util.py", UTIL);
     let options = ["--pattern", "(?<user>[^/]+)/.+", "--feedback", "feedback"];
-    for counts in ["2 submitted, 0 unchanged, 1 skipped", "0 submitted, 2 unchanged, 1 skipped"] {
+    for counts in ["2 submitted, 0 unchanged", "0 submitted, 2 unchanged"] {
         let text = assignment.grade_with_exit_code(0, &options);
         assert!(text.contains(counts) && text.contains("[2/2]") && !text.contains("earlier runs"), "{text}");
         for user in ["ann", "bob"] {
@@ -242,9 +246,10 @@ pub(super) async fn a_crash_names_what_was_left_out(site: &TestApp<Processes>) {
     assignment.write("bob.zip", zip_of(&[("hw/echo.py", source.as_str()), ("hw/.env", "")]));
     assignment.write("cy/echo.py", WRONG);
     assignment.write("cy/.gitignore", "");
-    let text = assignment.grade_with_exit_code(0, &[]);
+    assignment.write("cy/.env", "");
+    let text = assignment.grade_with_exit_code(1, &[]);
     for user in ["ann", "bob"] {
-        assert!(text.contains(&format!("check {user}: echo.py was judged without .env;")), "{text}");
+        assert!(text.contains(&format!("check {user}: echo.py was judged without .env,")), "{text}");
     }
     assert!(!text.contains("check cy"), "{text}");
 }
@@ -299,9 +304,10 @@ pub(super) async fn submissions_without_a_file_are_named(site: &TestApp<Processe
 
     let command = text.lines().find_map(|line| line.strip_prefix("  judge-relay ")).unwrap();
     assert!(site.command(&command.split(' ').collect::<Vec<_>>()).output().unwrap().status.success());
+    // Bob may be of another group, so the command spares him.
     let report = assignment.report(&[]);
-    assert_eq!(column(&report["unexplained_submissions"], "id"), json!([from_site]));
-    assert_eq!(column(&report["results"]["items"], "solved"), json!([1, 0, 0]));
+    assert_eq!(column(&report["results"]["items"], "solved"), json!([1, 1, 0, 0]));
+    assert!(site.command(&["exclude", unexplained[0]["id"].as_str().unwrap()]).output().unwrap().status.success());
 
     assignment.write("bob.py", RIGHT);
     let text = assignment.grade_with_exit_code(0, &[]);
@@ -333,7 +339,7 @@ pub(super) async fn feedback_follows_the_hand_ins(site: &TestApp<Processes>) {
     assignment.grade_with_exit_code(0, &options("feedback"));
     let text = assignment.read(&format!("feedback/{zoe}/feedback.txt"));
     let headings: Vec<&str> = text.lines().filter(|line| line.starts_with("==")).collect();
-    assert_eq!(headings, ["== src/echo.py ==", "== a_try.py =="], "{text}");
+    assert_eq!(headings, ["== src/echo.py =="], "{text}");
     assert!(text.starts_with("Feedback for Zoë\nsolved: yes\n"), "{text}");
     let text = assignment.read("feedback/Bob_2_assignsubmission_file_echo.py.feedback.txt");
     assert!(text.contains("ValueError") && text.contains("hello hello") && !text.contains(SECRET), "{text}");

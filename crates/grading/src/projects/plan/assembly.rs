@@ -30,7 +30,7 @@ pub(super) fn assemble(
     rest: &Used<'_>,
     read: Read<'_>,
 ) -> Result<Assembly, ReadError> {
-    let Candidate { start, program } = candidate;
+    let Candidate { start, program, .. } = candidate;
     let files = starts.files;
     let source = &files[*start];
     let language = source.start_language.as_deref().unwrap_or_default();
@@ -79,7 +79,7 @@ pub(super) fn assemble(
     // The judger gives the start its usual name if no command can take its own, such as `-1.py`.
     let source_path = Some(&source.name[root.len()..]).filter(|path| check_source_path(language, path).is_ok());
     let source_path = source_path.map(str::to_owned);
-    let result = Try { start: source.path.clone(), source_path, further_files, used, ..Try::default() };
+    let result = Try { source_path, further_files, used, ..Try::default() };
     Ok(Assembly { result, unfit })
 }
 

@@ -3,14 +3,14 @@
 mod assembly;
 mod planner;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use self::planner::Planner;
 use super::problem_files::ProblemFiles;
 use super::search::File;
 use super::starts::Starts;
-use super::tries::{Project, Try};
+use super::tries::{Project, Start, Try};
 use super::uses::Uses;
 use crate::download::zips::ReadError;
 use crate::hand_ins::skip::Skip;
@@ -27,34 +27,16 @@ pub enum Counting {
 
 #[derive(Default)]
 pub struct Plan {
-    pub projects: Vec<Project>,
-    /// The files that no first try has.
+    pub project: Project,
+    /// The reason for each file, in case the try that counts does not have it.
     pub skipped: BTreeMap<PathBuf, Skip>,
 }
 
 impl Plan {
-    pub fn of(user: &str, files: &[File], problem: &ProblemFiles, counting: Counting, read: Read<'_>) -> Plan {
+    pub fn of(files: &[File], problem: &ProblemFiles, counting: Counting, read: Read<'_>) -> Plan {
         let uses = Uses::of(files);
         let starts = Starts { files, uses: &uses, problem };
-        let mut plan = Planner { user, starts: &starts, counting, read, skipped: BTreeMap::new() }.plan();
-        if counting == Counting::OneProgram && plan.projects.len() > 1 {
-            for mut project in plan.projects.drain(..) {
-                let Try { start, used, .. } = project.tries.remove(0);
-                plan.skipped.extend(used.into_iter().map(|file| (file, Skip::BesideProgram)));
-                plan.skipped.insert(start, Skip::SeveralPrograms);
-            }
-        }
-        plan.projects.sort_by(|one, other| one.tries[0].start.cmp(&other.tries[0].start));
-        plan
-    }
-
-    /// Names those of these programs that the plan has never seen, because a tool has made them.
-    pub fn skip_the_rest<'a>(&mut self, programs: impl Iterator<Item = &'a PathBuf>) {
-        let first_tries = self.projects.iter().map(|project| &project.tries[0]);
-        let submitted: BTreeSet<&PathBuf> = first_tries.flat_map(|one| one.used.iter().chain([&one.start])).collect();
-        for program in programs.filter(|program| !submitted.contains(program)) {
-            self.skipped.entry(program.clone()).or_insert(Skip::Hidden);
-        }
+        Planner { starts: &starts, read, skipped: BTreeMap::new() }.plan(counting)
     }
 
     /// For a zip that may be the teacher's own: it is no failure that no one program is found in it.
@@ -66,13 +48,19 @@ impl Plan {
         self.skipped = std::mem::take(&mut self.skipped).into_iter().map(|(file, why)| (file, excused(why))).collect();
     }
 
-    /// Adds a try of an earlier run that has accepted the hand-in. It then lacks nothing, whatever the search guesses.
-    pub fn keep(&mut self, earlier: Try) {
+    /// Begins with a try that an earlier run has accepted, unless its start is a rival. The hand-in then lacks nothing,
+    /// whatever the search guesses.
+    pub fn keep(&mut self, file: &Path, earlier: Try) {
+        let starts = &mut self.project.starts;
+        let mut start = match starts.iter().position(|start| start.file == file) {
+            Some(at) if starts[at].is_rival => return,
+            Some(at) => starts.remove(at),
+            None => Start { file: file.to_owned(), name: super::inventory::name_of(file), ..Start::default() },
+        };
+        let used = start.tries.drain(..).find(|one| one.further_files == earlier.further_files).map(|one| one.used);
+        start.tries.push(Try { used: used.unwrap_or_else(|| earlier.used.clone()), ..earlier });
+        starts.insert(0, start);
         self.skipped.values_mut().filter(|why| why.is_failure()).for_each(|why| *why = Skip::BesideProgram);
-        match self.projects.iter_mut().find(|project| project.tries.iter().any(|one| one.start == earlier.start)) {
-            Some(project) => project.tries.push(earlier),
-            None => self.projects.push(Project::of(earlier)),
-        }
     }
 }
 

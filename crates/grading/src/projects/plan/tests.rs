@@ -5,13 +5,15 @@ use judge_relay_protocol::languages::{extension_of, language_of_extension};
 use judge_relay_protocol::problem::included::FILES_MAX;
 use judge_relay_protocol::problem::{FileHash, Included};
 
-use super::super::doubts::{self, Kind};
+use super::super::doubts;
 use super::super::graded::Graded;
+use super::super::inventory::Inventory;
 use super::super::names::may_be_of_tool;
 use super::super::problem_files::Given;
 use super::super::references::References;
 use super::super::search::language_of_part;
-use super::planner::PROGRAMS_MAX;
+use super::super::tries::Progress;
+use super::planner::STARTS_MAX;
 use super::*;
 
 type Files<'a> = &'a [(&'a str, &'a str)];
@@ -31,34 +33,51 @@ fn plan_with_starts(problem: &ProblemFiles, texts: Files<'_>, counting: Counting
     };
     let files: Vec<File> = texts.iter().map(file).collect();
     let mut read = |path: &Path| Ok(texts.iter().find(|(name, _)| path == Path::new(name)).unwrap().1.into());
-    Plan::of("ann", &files, problem, counting, &mut read)
+    Plan::of(&files, problem, counting, &mut read)
 }
 
 fn plan(texts: Files<'_>) -> Plan {
     plan_beside(&ProblemFiles::default(), texts)
 }
 
-/// Each try as its paths, the start first.
-fn describe<'a>(tries: impl Iterator<Item = &'a Try>) -> String {
-    let paths = |one: &Try| match one.further_files.len() {
-        0 => one.start.display().to_string(),
+/// A try as its paths, the start first.
+fn describe(start: &Start, one: &Try) -> String {
+    match one.further_files.len() {
+        0 => start.file.display().to_string(),
         _ => one.source_path.iter().chain(one.further_files.keys()).cloned().collect::<Vec<_>>().join(" "),
-    };
-    tries.map(paths).collect::<Vec<_>>().join(" | ")
+    }
 }
 
-/// The first try of each program.
+/// The first try of each main file.
 fn submitted(plan: &Plan) -> String {
-    describe(plan.projects.iter().map(|project| &project.tries[0]))
+    Vec::from_iter(plan.project.main_files().map(|start| describe(start, &start.tries[0]))).join(" | ")
 }
 
-/// All tries of the first program.
+/// All tries of the first start.
 fn tries(texts: Files<'_>) -> String {
-    describe(plan(texts).projects[0].tries.iter())
+    let start = &plan(texts).project.starts[0];
+    Vec::from_iter(start.tries.iter().map(|one| describe(start, one))).join(" | ")
 }
 
-fn doubts_of(plan: &Plan) -> Vec<&doubts::Doubt> {
-    plan.projects.iter().flat_map(|project| &project.doubts).collect()
+/// The doubts once each try has ended. `message` gets the index of a try, and tells its verdict before a `: `.
+fn doubts_after(texts: Files<'_>, message: impl Fn(usize) -> &'static str) -> String {
+    let mut project = plan(&Vec::from_iter(texts.iter().copied().filter(|(name, _)| !name.starts_with('.')))).project;
+    for count in 0.. {
+        let Some((at, index)) = project.next_try() else { break };
+        let start = &mut project.starts[at];
+        let (verdict, text) = message(count).split_once(": ").unwrap_or((message(count), ""));
+        let used = start.tries[index].used.clone();
+        let id = uuid::Uuid::from_u128(count as u128);
+        let mut result = Graded { id, verdict: Some(verdict.to_owned()), used, ..Graded::default() };
+        result.program.file.clone_from(&start.file);
+        result.failure.compile_message = text.to_owned();
+        start.tries[index].progress = Progress::Ended(Box::new(result));
+    }
+    let mut inventory = Inventory::default();
+    texts.iter().for_each(|(name, _)| inventory.add(Path::new(""), Path::new(name), false));
+    let mut read = |path: &Path| Ok(texts.iter().find(|(name, _)| path == Path::new(name)).unwrap().1.into());
+    let doubts = doubts::find(&project, &project.best().unwrap(), &inventory, &mut read);
+    Vec::from_iter(doubts.into_iter().map(|doubt| doubt.text)).join(" | ")
 }
 
 fn check(cases: &[(Files<'_>, &str)]) {
@@ -100,7 +119,10 @@ fn c_takes_headers_and_their_sources() {
     let twice = "int twice(int x)\n{ }";
     check(&[
         (&[main, ("include/util.h", ""), ("src/b.c", twice), ("old/b.c", twice)], "src/main.c include/util.h src/b.c"),
-        (&[main, ("src/util.h", ""), ("src/util.c", twice), ("src/util2.c", twice)], "main.c util.c util.h"),
+        (
+            &[main, ("src/util.h", "int twice();"), ("src/util.c", twice), ("src/util2.c", twice)],
+            "main.c util.c util.h",
+        ),
         (
             &[
                 ("a.cpp", "#include \"stack.h\"\nint main() {}"),
@@ -159,9 +181,7 @@ fn unrelated_programs_stay_apart() {
         [("a.js", "require('readline')"), ("readline.js", "f()")],
         [("a.go", "import \"sort\"\nfunc main() { max(1, 2) }"), ("sort.go", "func max() {}\nfunc main() {}")],
     ] {
-        let plan = plan(&texts);
-        assert_eq!(submitted(&plan), format!("{} | {}", texts[0].0, texts[1].0));
-        assert!(doubts_of(&plan).is_empty(), "{texts:?}");
+        assert_eq!(submitted(&plan(&texts)), format!("{} | {}", texts[0].0, texts[1].0));
     }
 }
 
@@ -179,31 +199,25 @@ fn a_test_is_neither_start_nor_part() {
 }
 
 #[test]
-fn an_unclear_start_is_named() {
-    let texts = [("a.py", "import c\nf()"), ("b.py", "import c\nf()"), ("c.py", "")];
-    let shared = plan_with_starts(&ProblemFiles::default(), &texts, Counting::OneProgram, |_| true);
-    assert_eq!(submitted(&shared), "");
-    let why = &shared.skipped[Path::new("a.py")];
-    assert!(why.is_failure() && why.to_string().contains("a.py, b.py"), "{why}");
-
-    let mut loose = shared;
-    loose.excuse();
-    let why = &loose.skipped[Path::new("a.py")];
-    assert!(!why.is_failure() && why.to_string().contains("a.py, b.py"), "{why}");
-
-    let tried = plan(&[("a.py", "print(input())"), ("demo.py", "import a\nf()")]);
-    assert_eq!(submitted(&tried), "a.py");
-    assert_eq!(doubts_of(&tried)[0].describe(), "a.py was judged, but the program may start at demo.py");
+fn the_main_file_is_marked_and_reads() {
+    let reads = "print(input())";
+    check(&[
+        (&[("demo.py", reads), ("main.py", reads), ("backup/main.py", reads), ("v1/main.py", reads)], "main.py"),
+        (&[("a.py", reads), ("a_old.py", reads), ("v1/a.py", reads), ("src/b.py", reads)], "a.py | src/b.py"),
+        (&[("a.py", reads), ("main.py", "print('Hi')")], "a.py"),
+        (&[("a.py", reads), ("main.py", "def main(): input()")], "main.py"),
+        (&[("a.js", "f('/dev/stdin')"), ("index.js", "f(process.stdin)")], "index.js"),
+        (&[("app.py", reads), ("run.py", "import app\nf()")], "app.py | run.py app.py"),
+        (&[("a.py", "import b\ngame = b.Game()"), ("b.py", "f()")], "a.py b.py | b.py"),
+    ]);
 }
 
 #[test]
-fn no_file_is_dropped_in_silence() {
-    let texts = [("a.c", "int main() { F(1); }"), ("b.c", "DEFINE(F)")];
-    let with_pattern = plan_with_starts(&ProblemFiles::default(), &texts, Counting::EachProgram, |name| name == "a.c");
-    for plan in [plan(&texts), with_pattern] {
-        assert!(matches!(plan.skipped[Path::new("b.c")], Skip::Unused));
-        assert_eq!(doubts_of(&plan)[0].describe(), "a.c does not compile, and was judged without b.c");
-    }
+fn a_plain_folder_needs_one_program() {
+    let plain = |texts| plan_with_starts(&ProblemFiles::default(), texts, Counting::OneProgram, |_| true);
+    let shared = plain(&[("a.py", "import c\nf()"), ("b.py", "import c\nf()"), ("c.py", "")]);
+    assert!(submitted(&shared).is_empty() && shared.skipped[Path::new("a.py")].is_failure());
+    assert_eq!(submitted(&plain(&[("a.py", "print(input())"), ("b.py", "import a\nf()")])), "a.py | b.py a.py");
 }
 
 #[test]
@@ -213,7 +227,7 @@ fn a_tools_name_counts_only_if_unused() {
         (&[("a.js", "require('./game.config')"), ("game.config.js", "")], "a.js game.config.js"),
     ]);
     let plan = plan(&[("a.py", "f()"), ("setup.py", "import a\nsetup()")]);
-    assert!(matches!(plan.skipped[Path::new("setup.py")], Skip::Hidden) && doubts_of(&plan).is_empty());
+    assert!(matches!(plan.skipped[Path::new("setup.py")], Skip::Hidden));
 }
 
 #[test]
@@ -233,28 +247,22 @@ fn data_comes_along_if_it_fits() {
     let with = |words| plan(&[("a.py", program), ("data/words.txt", words), ("input.txt", ""), ("a.png", "\0")]);
     let text = "x".repeat(SOURCE_BYTES_MAX - program.len() + 1);
     assert_eq!(submitted(&with(&text[1..])), "a.py data/words.txt");
-    let too_large = with(&text);
-    assert_eq!(submitted(&too_large), "a.py");
-    assert_eq!(Vec::from_iter(too_large.skipped.keys()), [Path::new("a.png"), Path::new("data/words.txt")]);
+    assert_eq!(submitted(&with(&text)), "a.py");
 }
 
 #[test]
 fn other_languages_get_a_doubt() {
-    for (texts, kind) in [
-        ([("a.cs", "Console.Write($\"{Util.Twice(1)}\");"), ("b.cs", "static class Util {}")], Kind::UsesDeclarations),
-        ([("a.kt", "fun main() { println(\"${twice(1)}\") }"), ("b.kt", "fun twice() = 2")], Kind::UsesDeclarations),
-        (
-            [("a.go", "func main() { twice(1) }"), ("b.go", "package main\nfunc twice(x int) {}")],
-            Kind::UsesDeclarations,
-        ),
-        ([("a.rs", "pub mod util;"), ("util/mod.rs", "")], Kind::ImportsOthers),
-        ([("a.rb", "require_relative 'util'"), ("util.rb", "")], Kind::ImportsOthers),
-        ([("a.php", "<?php require_once __DIR__ . '/util.php';"), ("util.php", "")], Kind::ImportsOthers),
-        ([("a.pas", "program A; USES SysUtils, Util;"), ("util.pas", "")], Kind::ImportsOthers),
+    for (texts, has_import) in [
+        ([("a.cs", "Console.Write($\"{Util.Twice(1)}\");"), ("b.cs", "static class Util {}")], false),
+        ([("a.kt", "fun main() { println(\"${twice(1)}\") }"), ("b.kt", "fun twice() = 2")], false),
+        ([("a.go", "func main() { twice(1) }"), ("b.go", "package main\nfunc twice(x int) {}")], false),
+        ([("a.rs", "pub mod util;"), ("util/mod.rs", "")], true),
+        ([("a.rb", "require_relative 'util'"), ("util.rb", "")], true),
+        ([("a.php", "<?php require_once __DIR__ . '/util.php';"), ("util.php", "")], true),
+        ([("a.pas", "program A; USES SysUtils, Util;"), ("util.pas", "")], true),
     ] {
-        let plan = plan(&texts);
-        assert_eq!(submitted(&plan), format!("{} | {}", texts[0].0, texts[1].0));
-        assert_eq!(Vec::from_iter(doubts_of(&plan).iter().map(|doubt| doubt.kind.clone())), [kind], "{texts:?}");
+        assert!(doubts_after(&texts, |_| "compile_error").ends_with("each file is judged alone"), "{texts:?}");
+        assert_eq!(doubts_after(&texts, |_| "wrong_answer").is_empty(), !has_import, "{texts:?}");
     }
 }
 
@@ -296,18 +304,6 @@ fn a_digit_separator_begins_no_string() {
 }
 
 #[test]
-fn up_to_three_starts_are_tried() {
-    let start = "import m\nf()";
-    let texts = [("m.py", ""), ("a.py", start), ("b.py", start), ("c.py", start), ("d.py", start)];
-    assert_eq!(tries(&texts[..4]), "a.py m.py | b.py m.py | c.py m.py");
-    assert_eq!(submitted(&plan(&texts)), "");
-    let with_main = |count| tries(&[&texts[..count], &[("main.py", start)]].concat());
-    assert_eq!(with_main(3), "main.py m.py | a.py m.py | b.py m.py");
-    assert_eq!(with_main(4), "main.py m.py");
-    assert_eq!(tries(&[("a.py", "import b\ngame = b.Game()"), ("b.py", "f()")]), "b.py | a.py b.py");
-}
-
-#[test]
 fn the_whole_project_is_tried_next() {
     let main = ("hw/a.c", "int main() {}");
     let never = [
@@ -315,7 +311,7 @@ fn the_whole_project_is_tried_next() {
         ("hw/old/a.c", "int main() {}"),
         ("hw/old/b.c", ""),
         ("hw/check.cpp", "#include <gtest.h>"),
-        ("hw/tests/1.txt", ""),
+        ("hw/tests/1.in", ""),
         ("hw/input.txt", ""),
         ("hw/Makefile", ""),
         ("hw/build/log.txt", ""),
@@ -328,8 +324,8 @@ fn the_whole_project_is_tried_next() {
     assert_eq!(with(&[("hw/b.c", "")]), "hw/a.c | a.c b.c");
     assert_eq!(with(&[("data/1.txt", "")]), "hw/a.c | hw/a.c data/1.txt");
     assert_eq!(with(&[("hw/b.c", ""), ("hw/words", "")]), "hw/a.c | a.c b.c words | a.c words");
-    assert_eq!(with(&[("hw/1.txt", ""), ("notes.txt", "")]), "hw/a.c | hw/a.c hw/1.txt notes.txt | a.c 1.txt");
-    assert_eq!(with(&[("hw/1.txt", ""), ("photo.bmp", "\0")]), "hw/a.c | a.c 1.txt");
+    assert_eq!(with(&[("hw/1.txt", ""), ("notes.txt", "")]), "hw/a.c | a.c 1.txt | hw/a.c hw/1.txt notes.txt");
+    assert_eq!(with(&[("hw/test1.txt", ""), ("photo.bmp", "\0")]), "hw/a.c | a.c test1.txt");
     let named_folder = [("hw/src/a.py", "open('src/' + name)"), ("hw/src/1.txt", "")];
     assert_eq!(tries(&named_folder), "hw/src/a.py | src/a.py src/1.txt");
     assert_eq!(tries(&[("a.py", "system('python3 b.py')"), ("b.py", "f()"), ("c.py", "f()")]), "a.py | a.py b.py");
@@ -337,62 +333,65 @@ fn the_whole_project_is_tried_next() {
     assert_eq!(tries(&[("a.rs", ""), ("1.txt", "")]), "a.rs");
 }
 
-#[test]
-fn a_start_in_a_subfolder_is_tried_without_data() {
-    let with = |module| tries(&[("src/a.py", "import lib.b\nopen('save.txt')"), ("src/save.txt", ""), (module, "")]);
-    assert_eq!(with("lib/b.py"), "src/a.py lib/b.py src/save.txt | src/a.py lib/b.py");
-    assert_eq!(with("src/lib/b.py"), "a.py lib/b.py save.txt");
-}
-
-/// Plans `other` beside so many numbered files.
-fn with_many(count: usize, (extension, text): (&str, &str), other: (&str, &str)) -> Plan {
-    let names: Vec<String> = (1..=count).map(|number| format!("{number}.{extension}")).collect();
-    plan(&Vec::from_iter(names.iter().map(|name| (name.as_str(), text)).chain([other])))
+/// The doubts if `other` lies beside so many numbered files, and each try fails.
+fn with_many(count: usize, (extension, text): (&str, &str), other: (&str, &str)) -> String {
+    let names: Vec<String> = (1..=count).map(|number| format!("d/{number}.{extension}")).collect();
+    doubts_after(&Vec::from_iter(names.iter().map(|name| (name.as_str(), text)).chain([other])), |_| "wrong_answer")
 }
 
 #[test]
-fn what_no_try_has_is_named() {
-    let main = ("a.py", "f('input.txt', 'output.txt')");
-    assert!(doubts_of(&with_many(FILES_MAX - 1, ("txt", ""), main)).is_empty());
-    for (plan, expected) in [
-        (with_many(FILES_MAX, ("txt", ""), main), "100.txt, because a submission may have at most 100 files"),
+fn a_source_names_what_no_try_has() {
+    let main = ("a.py", "f('d/' + name, 'input_%s.txt', 'output.txt', '.env')");
+    let beside = |name| doubts_after(&[main, (name, "")], |_| "wrong_answer");
+    for (line, expected) in [
+        (with_many(FILES_MAX, ("txt", ""), ("a.py", "listdir('d')")), "100.txt, because a submission may have at most"),
         (with_many(2, ("txt", &"x".repeat(SOURCE_BYTES_MAX / 2)), main), "2.txt, because a submission may have at"),
-        (with_many(2, ("dat", "\0"), main), "1.dat, 2.dat, because a submission may have only text"),
-        (plan(&[("a.py", "f('input%d.txt')"), ("input1.txt", "")]), "input1.txt, because test data"),
-        (plan(&[main, ("a:b.txt", "")]), "a:b.txt, because"),
-        (plan(&[main, ("input.txt", ""), ("output.txt", ""), ("1.in", "")]), "input.txt, because test data"),
+        (
+            with_many(11, ("dat", "\0"), main),
+            "1.dat, 10.dat, 11.dat, 2.dat, 3.dat, 4.dat, 5.dat, 6.dat, 7.dat, 8.dat, ...",
+        ),
+        (beside("input_a.txt"), "input_a.txt, because test data"),
+        (beside("d/a:b.txt"), "a:b.txt, because a path"),
+        (beside(".env"), ".env, because libraries, hidden"),
     ] {
-        let line = doubts_of(&plan)[0].describe();
         assert!(line.starts_with(&format!("a.py was judged without {expected}")), "{line}");
+    }
+    assert_eq!(with_many(FILES_MAX - 1, ("txt", ""), main), "");
+    assert_eq!(["output.txt", "1.in", "b.dat", "d/README.md", ".gitignore"].map(beside).concat(), "");
+}
+
+#[test]
+fn a_message_names_what_no_try_has() {
+    let library = (".venv/lib/site-packages/rich/text.py", "");
+    for (other, message, is_doubted) in [
+        (library, "runtime_error: No module named 'rich'", true),
+        (library, "runtime_error: No module named 'text'", false),
+        (library, "runtime_error: NameError: name 'rich'", false),
+        (("requirements.txt", "Rich==1\n"), "runtime_error: No module named 'rich'", true),
+        (("package.json", r#"{"name": "own"}"#), "runtime_error: Cannot find module 'own'", false),
+        (("lib/b.jar", "\0"), "compile_error: A.java:1: error: package org.b does not exist", true),
+        (("lib/b.jar", "\0"), "compile_error: A.java:1: error: ';' expected", false),
+    ] {
+        assert_eq!(doubts_after(&[("a.py", "f()"), other], |_| message).is_empty(), !is_doubted, "{message}");
     }
 }
 
 #[test]
-fn a_printed_text_names_no_test_data() {
-    assert!(doubts_of(&plan(&[("a.py", "print('test%d' % 1)"), ("test1.txt", "")])).is_empty());
+fn the_same_error_is_the_students() {
+    let undefined = "compile_error: a.c: undefined reference to `f'";
+    let stray = "compile_error: b.c:1: error: x";
+    let after =
+        |text, second| doubts_after(&[("a.c", "int main() {}"), ("b.c", text)], |count| [undefined, second][count]);
+    assert_eq!(after("DEFINE(f)", undefined) + &after("", stray), "");
+    assert!(after("DEFINE(f)", stray).starts_with("a.c compiles neither with nor without b.c"));
 }
 
 #[test]
-fn many_programs_get_one_try_each() {
-    let with = |count| with_many(count, ("py", "f()"), ("a.txt", "")).projects.remove(0);
-    assert_eq!(with(PROGRAMS_MAX).tries.len(), 2);
-    assert_eq!(with(PROGRAMS_MAX + 1).tries.len(), 1);
-    assert!(with(PROGRAMS_MAX).doubts.is_empty());
-    assert!(with(PROGRAMS_MAX + 1).doubts[0].describe().contains("without a.txt, because the hand-in has too many"));
-}
-
-#[test]
-fn results_settle_doubts() {
-    let lines = |verdict: &str, score: f64| {
-        let project = plan(&[("a.c", "int main() {}"), ("b.c", ""), ("c.dat", "\0")]).projects.remove(0);
-        let verdict = Some(verdict.to_owned());
-        let mut best = Graded { verdict, score: score.try_into().ok(), used: vec!["b.c".into()], ..Graded::default() };
-        let unsettled = doubts::unsettled(project.doubts, &[], &mut best);
-        (Vec::from_iter(unsettled.into_iter().map(|doubt| doubt.kind)), best.notes.len())
-    };
-    let binary = Kind::Unfit(doubts::Unfit::NoText);
-    assert_eq!(lines("compile_error", 0.0), (vec![Kind::TriedWith], 0));
-    assert_eq!(lines("runtime_error", 0.0), (vec![binary], 0));
-    assert_eq!(lines("wrong_answer", 0.0), (vec![], 1));
-    assert_eq!(lines("runtime_error", 5.0), (vec![], 1));
+fn a_better_or_untried_start_is_named() {
+    let texts = [("main.py", "f()"), ("b.py", "f()")];
+    let line = doubts_after(&texts, |count| ["wrong_answer", "accepted"][count]);
+    assert!(line.starts_with("main.py seems to be the main file, but does worse than b.py."), "{line}");
+    assert_eq!(with_many(STARTS_MAX - 1, ("py", "f()"), texts[0]), "");
+    assert!(with_many(STARTS_MAX, ("py", "f()"), texts[0]).contains("may start at d/20.py."));
+    assert_eq!(with_many(STARTS_MAX, ("py", "f()"), ("main.py", "input()")), "");
 }

@@ -71,7 +71,8 @@ pub struct ResultCell {
     #[schema(value_type = Option<f64>)]
     pub score: Option<Points>,
     pub max_score: Option<f64>,
-    /// The earliest submission with the best score. For a pass-fail problem the earliest accepted one, or null.
+    /// The earliest submission with the best score. For a pass-fail problem the earliest accepted one, or null. For
+    /// a folder's hand-in with 0 points, its last try.
     pub submission_id: Option<Uuid>,
     /// When that was submitted.
     pub submitted_at: Option<DateTime<Utc>>,
