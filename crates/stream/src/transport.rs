@@ -38,7 +38,7 @@ pub(super) async fn look_up(server: &ConnectionInfo, dns: &Dns) -> Result<Vec<So
 }
 
 /// Connects to one of the server's `addresses` and logs in. The connection works as long as its driver is kept.
-/// All addresses are tried at once, so that a silent one causes no delay.
+/// All addresses are tried at once, so that one that takes no connection causes no delay.
 pub(super) async fn connect(
     server: &ConnectionInfo,
     addresses: &[SocketAddr],
@@ -83,4 +83,39 @@ async fn connect_with_tls(
     let mut driver = Driver::new();
     driver.spawn(task);
     Ok((connection, driver))
+}
+
+#[cfg(test)]
+mod tests {
+    use redis::{ErrorKind, IntoConnectionInfo};
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    /// Connects to a host with two addresses. The first is silent, and the second gives `reply` to each command.
+    async fn connect_past_silence(reply: &str) -> RedisResult<MultiplexedConnection> {
+        const LOGIN_COMMANDS: usize = 3;
+        let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let answering = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let addresses = [silent.local_addr().unwrap(), answering.local_addr().unwrap()];
+        let server = "redis://:password@never-looked-up.invalid".into_connection_info().unwrap();
+        let answer = async {
+            let (mut socket, _) = answering.accept().await.unwrap();
+            socket.read_u8().await.unwrap();
+            socket.write_all(reply.repeat(LOGIN_COMMANDS).as_bytes()).await.unwrap();
+            std::future::pending().await
+        };
+        tokio::select! {
+            connected = connect_to_any(&server, &addresses) => connected,
+            never = answer => never,
+        }
+    }
+
+    #[tokio::test]
+    async fn a_silent_address_hides_no_answer() {
+        connect_past_silence("+OK\r\n").await.unwrap();
+        let refusal = connect_past_silence("-WRONGPASS invalid password\r\n").await.unwrap_err();
+        assert_eq!(refusal.kind(), ErrorKind::AuthenticationFailed, "{refusal}");
+    }
 }
