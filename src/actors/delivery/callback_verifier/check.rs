@@ -1,7 +1,7 @@
 //! The check of a callback, up to CallbackVerifier's mailbox: the URL's signature, then a permit, then the body.
 //!
-//! It runs on the HTTP worker that has the request. So a forged callback is refused before its body is read, and a flood
-//! of them takes no permit and no room in the mailbox. Each callback is counted here, once, by its outcome.
+//! It runs on the HTTP worker that has the request. So a forged callback is refused before its body is read, and a
+//! flood of them takes no permit and no room in the mailbox. Each callback is counted here, once, by its outcome.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! CallbackVerifier: verifies a callback, and stores it before it is answered. ResultApplier decides its effect on the
 //! submission.
 //!
-//! Boundary: a callback has arrived, but is not yet answered.
+//! Boundary: an authentic callback has arrived, and is only in memory.
 //! Takes: every callback. `check` refuses a forged one, and sends an authentic one as `VerifyCallback`.
 //! Leaves: a finish that ResultApplier has applied. If that fails or takes too long, the finish is buffered in the
 //! `results` stream. The answer follows either.

@@ -1,6 +1,6 @@
 //! ResultApplier: applies each verified finish exactly once. It parses no callback and answers none.
 //!
-//! Boundary: a verdict's transaction may or may not have committed.
+//! Boundary: a verdict may be committed, although its finish is not yet confirmed.
 //! Takes: `ApplyResult` for each verified finish, and finishes buffered in the `results` stream.
 //! Leaves: one transaction per batch: inbox row, verdict, counters, the outbox event; then the answer, or the ack.
 //! If it dies here: the finish is sent or delivered again, and the inbox and the submission's state make it harmless.
