@@ -41,7 +41,8 @@ pub(super) struct RunOptions {
     /// Random seed. The same seed injects the same faults in the same order.
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// Number of submissions [default: depends on the drill].
+    /// Number of submissions. Some drills send more, or scale their stages by it; `drill list` says which
+    /// [default: depends on the drill].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     count: Option<u32>,
     /// Number of replicas [default: depends on the drill].
@@ -107,7 +108,7 @@ fn list() -> ExitCode {
             variants if variants.is_empty() => format!("{} s of load", size.seconds),
             variants => format!("variants: {variants}"),
         };
-        out!("  {} submissions, {} replicas, {load}", size.count, size.replicas);
+        out!("  {}, {} replicas, {load}", drill.load(size), size.replicas);
         if let Some(why) = drill.lacks() {
             out!("  cannot run: {why}");
         }
@@ -163,8 +164,11 @@ fn say(drill: &str, text: &str) {
 
 fn show(report: &DrillRunReport, as_json: bool) -> ExitCode {
     match serde_json::to_string_pretty(report) {
-        Ok(text) if as_json => out!("{text}"),
-        Ok(_) => out!("{}", judge_relay_base::table::fitted(report.table().trim_end())),
+        Ok(text) if as_json => {
+            out!("{text}");
+            err!("{}", report.sentence());
+        }
+        Ok(_) => out!("{}\n\n{}", judge_relay_base::table::fitted(report.table().trim_end()), report.sentence()),
         Err(error) => return fail(&error.to_string()),
     }
     if report.ok { ExitCode::SUCCESS } else { ExitCode::FAILURE }

@@ -83,6 +83,25 @@ impl Drill {
         }
     }
 
+    /// What it submits at this size, for people. Only some drills submit exactly `size.count`.
+    pub fn load(&self, size: &Size) -> String {
+        let count = size.count;
+        let goes_on = format!("{count} submissions and more until the last fault");
+        match self.kind {
+            Kind::Restart | Kind::Standby => goes_on,
+            Kind::Faults(plan) if plan(size, &mut Random::new(0)).submits_to_the_end => goes_on,
+            Kind::Faults(_) | Kind::Webhooks => format!("{count} submissions"),
+            Kind::Fairness
+            | Kind::OwnEvents
+            | Kind::Cutover
+            | Kind::RealPrograms
+            | Kind::Links
+            | Kind::Overload
+            | Kind::Scenarios(_)
+            | Kind::Failover(_) => format!("a scripted load for --count {count}"),
+        }
+    }
+
     /// Why `--all` leaves this drill out, and how to change that.
     pub fn lacks(&self) -> Option<&'static str> {
         if matches!(self.kind, Kind::OwnEvents) && super::own_events::order_service::PYTHON.is_none() {

@@ -47,7 +47,7 @@ use futures_util::future::LocalBoxFuture;
 use judge_relay_fake_controller::Random;
 pub use real_programs::serve_sandbox;
 pub use report::{DrillFigure, DrillReport, DrillRunReport, Injected};
-pub use restart::Recovery;
+pub use restart::{Recovery, fail_actor};
 pub use speed::{MissedLimit, RepeatedRun};
 use tempfile::TempDir;
 pub use watch::jobs_of;
@@ -112,8 +112,7 @@ async fn run_and_report(options: &DrillSettings, say: &dyn Fn(&str, &str)) -> an
 async fn one(drill: &'static Drill, options: &DrillSettings, say: &dyn Fn(&str, &str)) -> anyhow::Result<DrillReport> {
     let size = drill.size.with_overrides(options.count, options.replicas, options.seconds);
     let say = |text: &str| say(drill.name, text);
-    let unit = if matches!(drill.kind, Kind::OwnEvents) { "events" } else { "submissions" };
-    say(&format!("{} {unit}, {} replicas, seed {}: {}", size.count, size.replicas, options.seed, drill.what));
+    say(&format!("{}, {} replicas, seed {}: {}", drill.load(&size), size.replicas, options.seed, drill.what));
     let logs = Logs::open(options.directory.as_deref(), drill.name)?;
     let parameters = DrillParameters {
         size,

@@ -144,6 +144,28 @@ impl DrillRunReport {
         self.drills.iter().for_each(|drill| drill.details(&mut text));
         text
     }
+
+    /// The result in one sentence.
+    pub fn sentence(&self) -> String {
+        let sum = |count: fn(&DrillReport) -> u64| self.drills.iter().map(count).sum::<u64>();
+        let (lost, doubled) = (sum(|drill| drill.lost), sum(|drill| drill.doubled));
+        let harm = format!("{lost} lost, {doubled} doubled");
+        let failed: Vec<&str> = self.drills.iter().filter(|drill| !drill.ok).map(|drill| drill.drill).collect();
+        if !failed.is_empty() {
+            // A drill that broke off has counted nothing, so zeros would prove nothing.
+            let harm = if lost + doubled > 0 { format!(", with {harm}") } else { String::new() };
+            return format!("FAILED: {}{harm}; the violations are listed above.", failed.join(", "));
+        }
+        let drills = match (&self.drills[..], self.left_out.len()) {
+            ([drill], 0) => format!("The drill {}", drill.drill),
+            (drills, 0) => format!("All {} drills", drills.len()),
+            (drills, left_out) => format!("The {} of {} drills that ran", drills.len(), drills.len() + left_out),
+        };
+        let (submissions, faults) = (sum(|drill| drill.submissions), sum(|drill| drill.faults.len() as u64));
+        // The drill `own-events` submits nothing.
+        let submissions = if submissions > 0 { format!("{submissions} submissions, ") } else { String::new() };
+        format!("{drills} passed: {submissions}{faults} faults, {harm}.")
+    }
 }
 
 impl DrillReport {
@@ -233,6 +255,20 @@ mod tests {
         assert!(has_line(&["storm ", " clean ", " 10000 "]) && has_line(&["kill ", " FAILED "]), "{table}");
         assert!(table.contains("\nnot run: kill-points: cannot\n"), "{table}");
         assert!(table.contains("WRONG: row 9 is lost\n  … and 2 more"), "{table}");
+    }
+
+    #[test]
+    fn one_sentence_gives_the_result() {
+        let clean = DrillReport { drill: "storm", ok: true, submissions: 922, ..DrillReport::default() };
+        let lossy = DrillReport { drill: "kill", lost: 12, ..DrillReport::default() };
+        let broken_off = DrillReport { drill: "flush", ..DrillReport::default() };
+        let sentence = |drills: &[&DrillReport], left_out| {
+            DrillRunReport::of(drills.iter().copied().cloned().collect(), vec![String::new(); left_out]).sentence()
+        };
+        assert_eq!(sentence(&[&clean], 0), "The drill storm passed: 922 submissions, 0 faults, 0 lost, 0 doubled.");
+        assert!(sentence(&[&clean, &clean], 1).starts_with("The 2 of 3 drills that ran passed: 1844 submissions"));
+        assert!(sentence(&[&clean, &lossy], 0).starts_with("FAILED: kill, with 12 lost, 0 doubled;"));
+        assert_eq!(sentence(&[&broken_off], 0), "FAILED: flush; the violations are listed above.");
     }
 
     #[test]

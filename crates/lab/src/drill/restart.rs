@@ -175,31 +175,39 @@ impl<'a> Saboteur<'a> {
 
     async fn recovery(&self, replica: usize, instance: Uuid, actor: &str, action: ActorAction) -> anyhow::Result<f64> {
         let address = self.environment.replicas.addresses.get(replica).context("no such replica")?;
-        let before = look(*address, actor).await?.restarts;
         let instance = instance.to_string();
         let command = CommandRequest { actor, instance: Some(&instance), action, by: "drill" };
-        match store::issue(self.pool, &command).await? {
-            IssueOutcome::Issued(_) => {}
-            other => bail!("it was not ordered: {other:?}"),
+        let back = fail_actor(self.pool, *address, &command).await?;
+        let unnoticed = if action == ActorAction::Hang { HANG_AFTER } else { Duration::ZERO };
+        Ok((back + unnoticed).as_secs_f64())
+    }
+}
+
+/// Makes an actor of the replica at `address` fail, and waits until it works again. Returns how long that took after
+/// its supervisor noticed the failure.
+pub async fn fail_actor(pool: &Pool, address: SocketAddr, command: &CommandRequest<'_>) -> anyhow::Result<Duration> {
+    let actor = command.actor;
+    let before = look(address, actor).await?.restarts;
+    match store::issue(pool, command).await? {
+        IssueOutcome::Issued(_) => {}
+        other => bail!("it was not ordered: {other:?}"),
+    }
+    let deadline = Instant::now() + PATIENCE;
+    let reader = Client::new(vec![format!("http://{address}")]);
+    loop {
+        // The load has no reads, so this gives SharedReader its work. It fails while that actor is down.
+        if actor == "SharedReader" {
+            reader.get(&format!("/v1/submissions/{}", Uuid::nil())).await.ok();
         }
-        let deadline = Instant::now() + PATIENCE;
-        let reader = Client::new(vec![format!("http://{address}")]);
-        loop {
-            // The load has no reads, so this gives SharedReader its work. It fails while that actor is down.
-            if actor == "SharedReader" {
-                reader.get(&format!("/v1/submissions/{}", Uuid::nil())).await.ok();
-            }
-            // A busy process may not answer. One that has exited is reported separately, which ends the drill.
-            if let Ok(status) = look(*address, actor).await
-                && status.restarts > before
-                && let Some(back) = status.worked_again_after()
-            {
-                let unnoticed = if action == ActorAction::Hang { HANG_AFTER } else { Duration::ZERO };
-                return Ok((back + unnoticed).as_secs_f64());
-            }
-            ensure!(Instant::now() < deadline, "it does not work again");
-            tokio::time::sleep(LOOK_EVERY).await;
+        // A busy process may not answer. One that has exited is reported separately, which ends the drill.
+        if let Ok(status) = look(address, actor).await
+            && status.restarts > before
+            && let Some(back) = status.worked_again_after()
+        {
+            return Ok(back);
         }
+        ensure!(Instant::now() < deadline, "it does not work again");
+        tokio::time::sleep(LOOK_EVERY).await;
     }
 }
 
