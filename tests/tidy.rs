@@ -2,6 +2,8 @@
 //! Not style: rustfmt and clippy have that.
 #![allow(clippy::panic, clippy::expect_used, reason = "all of it is tests")]
 
+#[path = "tidy/actor_jobs.rs"]
+mod actor_jobs;
 #[path = "tidy/alerts.rs"]
 mod alerts;
 #[path = "tidy/boundaries.rs"]

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use clap::{Args, Subcommand};
 use judge_relay_base::visible;
 use judge_relay_operations::Outcome;
+use judge_relay_operations::operator::actor_jobs::ActorJob;
 use judge_relay_operations::operator::actors::{self, CrashActor, InjectedFailure, IssuedCommands, RestartActor};
 use judge_relay_store::Pool;
 use judge_relay_store::delivery::instances::actors::{self as store, ActorSnapshot, InstanceActors, IssuedCommand};
@@ -31,7 +32,7 @@ pub struct Arguments {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List the actors of every running process: state, what they wait for, restarts, last failure.
+    /// List the actors of every running process: job, state, what they wait for, restarts, last failure.
     List,
     /// Restart an actor gracefully. It keeps its mailbox, and the restart does not count as a failure.
     Restart {
@@ -63,7 +64,7 @@ pub(super) fn actors(arguments: &Arguments) -> ExitCode {
         let issued = match arguments.verb {
             Verb::List => {
                 let processes = store::list(session.pool).await?;
-                return Ok(CommandOutput::of(&processes, actor_table(&processes), true));
+                return Ok(CommandOutput::of(&processes, job_table() + "\n\n" + &actor_table(&processes), true));
             }
             Verb::Restart { ref name, ref instance } => {
                 actors::restart(session, name, RestartActor { instance: instance.clone() }.into()).await?
@@ -133,6 +134,11 @@ async fn acknowledgements(pool: &Pool, issued: IssuedCommands) -> Outcome<Comman
     Ok(CommandOutput::of(&lines, text, open.is_empty()))
 }
 
+fn job_table() -> String {
+    let rows: Vec<_> = ActorJob::ALL.iter().map(|job| vec![job.actor(), job.english().to_owned()]).collect();
+    table(&["actor", "job"], &rows)
+}
+
 fn actor_table(processes: &[InstanceActors]) -> String {
     let row = |process: &InstanceActors, actor: &ActorSnapshot| {
         let error = actor.last_pass.as_ref().and_then(|pass| pass.error.as_deref());
@@ -144,6 +150,11 @@ fn actor_table(processes: &[InstanceActors]) -> String {
         cells.push(error.map(|error| format!("passes fail: {error}")).or(failure).unwrap_or_default());
         cells
     };
-    let rows = processes.iter().flat_map(|process| process.actors.iter().map(move |actor| row(process, actor)));
-    table(&["host", "actor", "state", "restarts", "waits for", "last failure"], &rows.collect::<Vec<_>>())
+    let mut rows = Vec::new();
+    for process in processes {
+        let mut actors: Vec<&ActorSnapshot> = process.actors.iter().collect();
+        actors.sort_by_key(|actor| ActorJob::of(&actor.name).map_or(usize::MAX, |job| job as usize));
+        rows.extend(actors.into_iter().map(|actor| row(process, actor)));
+    }
+    table(&["host", "actor", "state", "restarts", "waits for", "last failure"], &rows)
 }

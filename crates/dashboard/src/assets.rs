@@ -39,6 +39,7 @@ const STYLES: &str = concat!(
     include_str!("assets/results.css"),
     include_str!("assets/problems.css"),
     include_str!("assets/overview.css"),
+    include_str!("assets/actors.css"),
     include_str!("assets/charts.css"),
 );
 

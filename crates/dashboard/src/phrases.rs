@@ -8,7 +8,7 @@ use super::context::PageContext;
 use super::labels::Language;
 use super::parts::{verbatim, with_code};
 use super::preferences::Preferences;
-use super::translations::{history, stage, status};
+use super::translations::{actors, history, stage, status};
 
 /// The first digits of an attempt's id that are shown. The search finds an attempt by them.
 const ATTEMPT_DIGITS: usize = 16;
@@ -18,6 +18,7 @@ fn wording(text: Text, language: Language) -> &'static str {
         Text::StatusText(key) => status::wording(key),
         Text::StageText(key) => stage::wording(key),
         Text::HistoryText(key) => history::wording(key),
+        Text::ActorJob(key) => actors::wording(key),
     };
     match (language, row) {
         (Language::English, [worded, _]) | (Language::Chinese, [.., worded]) => worded,
@@ -82,6 +83,7 @@ pub(super) fn clock(context: &PageContext, at: DateTime<Utc>, format: &str) -> M
 mod tests {
     use std::collections::BTreeSet;
 
+    use judge_relay_operations::operator::actor_jobs::ActorJob;
     use judge_relay_operations::reports::status::StatusText;
     use judge_relay_operations::reports::submissions::current_status::StageText;
     use judge_relay_operations::reports::submissions::history::HistoryText;
@@ -92,7 +94,9 @@ mod tests {
     fn every_text_is_translated_and_has_the_same_values_in_both_languages() {
         let status = StatusText::ALL.iter().copied().map(Text::from);
         let stages = StageText::ALL.iter().copied().map(Text::from);
-        for text in status.chain(stages).chain(HistoryText::ALL.iter().copied().map(Text::from)) {
+        let history = HistoryText::ALL.iter().copied().map(Text::from);
+        let jobs = ActorJob::ALL.iter().copied().map(Text::from);
+        for text in status.chain(stages).chain(history).chain(jobs) {
             let phrase = Phrase::new(text, (1..=9).map(Argument::verbatim));
             let values = |wording| -> BTreeSet<String> {
                 phrase.pieces(wording).map(|(_, value)| value.to_string()).filter(|value| !value.is_empty()).collect()

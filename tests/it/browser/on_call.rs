@@ -1,8 +1,10 @@
-//! Three tasks of whoever is on call, with the number of clicks that each takes from the overview.
+//! Tasks of whoever is on call, with the number of clicks that each takes.
 
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::{Value, json};
 
 use super::{Dashboard, on_dashboard};
+use crate::harness::app::TestApp;
 use crate::harness::database::{connect, rows, until};
 
 /// Waits until the audit log shows exactly these actors with these targets.
@@ -32,7 +34,8 @@ fn a_lane_is_paused_in_two_clicks_also_on_a_phone() {
         browser.press("button.menu").await;
         dashboard.keep_picture("phone-menu").await;
         browser.press("nav a[href$=actors]").await;
-        browser.press("tr[data-key=PelReaper] button").await;
+        browser.press("#way summary").await;
+        browser.press("tbody[data-key=PelReaper] button").await;
         browser.press("dialog button[value=yes]").await;
         until(&database, "select target from operator_actions where action = 'actor.restart'", "PelReaper").await;
     });
@@ -102,4 +105,21 @@ fn read_only_access_is_granted_in_four_clicks() {
         browser.until("document.querySelector('.who').innerText.includes('viewer')").await;
         browser.until("document.querySelector('tr[data-key=default]') && !document.querySelector('form.act')").await;
     });
+}
+
+#[actix::test]
+#[ignore = "slow"]
+async fn an_actor_is_crashed_in_two_clicks_and_seen_to_be_back() {
+    let app = TestApp::builder().variable("JUDGE_RELAY_DRILLS", "true").in_process().await;
+    let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
+    let browser = &dashboard.browser;
+    let card = "document.querySelector('.way [data-key=ResultApplier]')";
+    dashboard.go("actors").await;
+    browser.until(&format!("{card}?.innerText.includes('No crash')")).await;
+    browser.clicks();
+    browser.press(".way [data-key=ResultApplier] button").await;
+    browser.press("dialog button[value=yes]").await;
+    browser.until(&format!("{card}.matches('.crashed') && {card}.innerText.includes('Restarted')")).await;
+    assert_eq!(browser.clicks(), 2);
+    dashboard.check_in_all_views(&[("actor-crashed", "actors".to_owned())]).await;
 }

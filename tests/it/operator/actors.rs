@@ -76,6 +76,7 @@ async fn two_services_report_their_actors_and_execute_a_command_and_fail_on_purp
     .await;
     let list = String::from_utf8(run_on(url, &["actors", "list"]).stdout).unwrap();
     assert!(list.replace("\n ", "").lines().any(|row| row.contains("PelReaper") && row.contains("stop at ")), "{list}");
+    assert!(list.contains("Owns the step from the outbox into Redis Streams."), "{list}");
     let nobody = run_on(url, &["actors", "restart", "Nobody"]);
     let said = String::from_utf8(nobody.stderr).unwrap();
     assert!(nobody.status.code() == Some(1) && said.contains("the actors are ArchiveWriter, "), "{said}");

@@ -104,7 +104,7 @@ labels! {
     BeingPublished "Being published" "发布中"
     Unheld "Orphaned" "无人持有"
     Starting "Starting" "启动中"
-    BackingOff "Waits for its restart" "等待重启"
+    BackingOff "Restarting" "等待重启"
     Draining "Draining" "正在收尾"
     Stopped "Stopped" "已停止"
     // The overview.
@@ -140,7 +140,7 @@ labels! {
     JudgerLoad "Jobs / capacity" "任务数 / 容量"
     JudgersUnknown "The workers are listed while a key in HENG_OBSERVER_AK gets the judge's status." "HENG_OBSERVER_AK 中的密钥能获取评测后端状态时，这里会列出评测节点。"
     // Actors and lanes.
-    ActorsHelp "Each actor guards one boundary and is restarted alone, in each process." "每个执行者守护一个边界，并在各进程中单独重启。"
+    ActorsHelp "Each actor has one job. If it crashes, it is restarted alone." "每个执行者只做一件事；崩溃后会单独重启。"
     Restarts "restarts: {}" "重启 {} 次"
     LastPass "Last pass ended" "上一轮结束于"
     LastFailure "Last failure" "最近故障"
@@ -164,7 +164,8 @@ labels! {
     PriorityHigh "High: with contest submissions" "高：与比赛提交相同"
     OpenMax "Most rejudges at once" "同时进行的上限"
     MakeItFail "Make it fail" "使其故障"
-    MakeItFailAsks "For testing. The injected failure counts as a real one." "演练：它会像自行故障一样失败，并计为真实故障。"
+    MakeItFailAsks "It counts as a real failure. A hang is noticed late: by default after a minute."
+        "这会计为真实故障。卡住要过一段时间才会被发现，默认为一分钟。"
     NothingWaits "Nothing waits here." "这里没有等待的行。"
     StuckFor "Stuck for longer than, s" "停滞超过（秒）"
     Course "Course" "课程"

@@ -22,6 +22,7 @@ macro_rules! wording {
     };
 }
 
+pub(crate) mod actors;
 mod common;
 mod cutover;
 pub(crate) mod history;

@@ -9,6 +9,7 @@ use judge_relay_protocol::JudgeId;
 use serde::{Serialize, Serializer};
 use uuid::Uuid;
 
+use crate::operator::actor_jobs::ActorJob;
 use crate::reports::status::StatusText;
 use crate::reports::submissions::current_status::StageText;
 use crate::reports::submissions::history::HistoryText;
@@ -47,6 +48,7 @@ pub enum Text {
     StatusText(StatusText),
     StageText(StageText),
     HistoryText(HistoryText),
+    ActorJob(ActorJob),
 }
 
 impl Text {
@@ -55,6 +57,7 @@ impl Text {
             Text::StatusText(key) => key.english(),
             Text::StageText(key) => key.english(),
             Text::HistoryText(key) => key.english(),
+            Text::ActorJob(key) => key.english(),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Operator commands on submissions, dead letters, actors and tokens.
 
+pub mod actor_jobs;
 pub mod actors;
 pub mod dead_letters;
 pub mod rejudge;

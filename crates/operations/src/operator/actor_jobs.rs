@@ -1,0 +1,97 @@
+//! The job of each actor of the service in one line, for the page Actors and `actors list`. A test holds actors.md to
+//! these lines and subjects.
+
+use crate::common::phrase::texts;
+
+// The keys are the actors' names.
+texts! {
+    ActorJob:
+    Intake "Owns a new submission, until it is committed with its outbox row."
+    SharedReader "Reads submissions and their live status."
+
+    OutboxPoller "Owns the outbox in PostgreSQL: which rows are next, and their leases."
+    StreamPublisher "Owns the step from the outbox into Redis Streams."
+    JudgeDispatcher "Owns the step from the lanes' streams to the judge."
+    CallbackVerifier "Owns the judge's callback, until its result is stored."
+    ResultApplier "Owns the verdict, with its counters and its event."
+    ControllerMonitor "Probes the judge, polls its status, and records its state for all replicas."
+
+    EventLogWriter "Gives each committed event its position in the event log."
+    OwnEventForwarder "Validates a site's own events, and queues them for the event log."
+    OwnEventPublisher "Copies own events from the event log to their Redis stream."
+    WebhookSender "Delivers the event log to the webhook endpoints."
+
+    Heartbeat "Shows that this replica is alive."
+    PelReaper "Owns the stream entries that a dead replica has left unacknowledged."
+    Reconciler "Compares the open work in PostgreSQL with Redis and the judge, and queues again what they have lost."
+    LossDetector "Notices that PostgreSQL has lost commits."
+
+    Steward "Executes operators' commands on this replica's actors, such as a restart."
+    RejudgeRunner "Works through bulk rejudges and event replays."
+    VerificationRunner "Verifies a problem by judging its model solutions."
+    HealthReporter "Tests whether PostgreSQL and Redis take writes, and turns a failure into a notice."
+    CallbackProber "Tests whether `BASE_URL` leads to this service."
+    GaugeCollector "Reads the sizes of the queues for the metrics."
+    StorageMonitor "Measures replication slots, tables and the disk."
+
+    RetentionSweeper "Deletes expired data in small batches."
+    ArchiveWriter "Moves deleted rows from `archive_queue` into the archive's files."
+    CounterKeeper "Keeps the counters of submissions and solved problems."
+    StatisticsKeeper "Computes the statistics from the submissions' history."
+    SearchIndexer "Keeps the search index up to date."
+}
+
+/// A group of actors.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Subject {
+    HttpApi,
+    Delivery,
+    Events,
+    Recovery,
+    Operator,
+    Upkeep,
+}
+
+impl ActorJob {
+    /// The five actors that are the core of the design.
+    pub const CORE: [ActorJob; 5] =
+        [Self::OutboxPoller, Self::StreamPublisher, Self::PelReaper, Self::CallbackVerifier, Self::ResultApplier];
+
+    /// `None` for an actor that only a replica of another version has.
+    pub fn of(actor: &str) -> Option<ActorJob> {
+        ActorJob::ALL.iter().copied().find(|job| job.actor() == actor)
+    }
+
+    /// The actor's name.
+    pub fn actor(self) -> String {
+        format!("{self:?}")
+    }
+
+    pub const fn subject(self) -> Subject {
+        match self {
+            Self::Intake | Self::SharedReader => Subject::HttpApi,
+            Self::OutboxPoller
+            | Self::StreamPublisher
+            | Self::JudgeDispatcher
+            | Self::CallbackVerifier
+            | Self::ResultApplier
+            | Self::ControllerMonitor => Subject::Delivery,
+            Self::EventLogWriter | Self::OwnEventForwarder | Self::OwnEventPublisher | Self::WebhookSender => {
+                Subject::Events
+            }
+            Self::Heartbeat | Self::PelReaper | Self::Reconciler | Self::LossDetector => Subject::Recovery,
+            Self::Steward
+            | Self::RejudgeRunner
+            | Self::VerificationRunner
+            | Self::HealthReporter
+            | Self::CallbackProber
+            | Self::GaugeCollector
+            | Self::StorageMonitor => Subject::Operator,
+            Self::RetentionSweeper
+            | Self::ArchiveWriter
+            | Self::CounterKeeper
+            | Self::StatisticsKeeper
+            | Self::SearchIndexer => Subject::Upkeep,
+        }
+    }
+}
