@@ -244,12 +244,12 @@ fn a_backup_of_up_is_restored() {
 
 #[test]
 fn examples_with_real_programs_work_against_the_demo_with_a_judger() {
-    assert!(run_pages(&Demo::start(&["--judge", "local"]), true) > 0);
+    assert!(run_pages(&Demo::start(&["--judge", "local", "--no-crashes"]), true) > 0);
 }
 
 #[test]
 fn examples_with_real_programs_work_when_tests_fail_or_frameworks_lack() {
-    let demo = Demo::start(&["--judge", "local"]);
+    let demo = Demo::start(&["--judge", "local", "--no-crashes"]);
     for framework in ["pytest", "junit"] {
         let page = format!("```sh\nframework={framework}\n{}```", include_str!("fixtures/frameworks.sh"));
         run(&page, &demo.exports).unwrap_or_else(|problem| panic!("{framework}: {problem}"));

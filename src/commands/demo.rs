@@ -21,6 +21,9 @@ pub(super) struct DemoOptions {
     /// Compile and run real programs: `local` in a sandbox on this machine, or in the go-judge at this URL. Without it, judging is imitated.
     #[arg(long, value_name = "local|URL", value_parser = super::up::sandboxes, conflicts_with_all = ["count", "concurrency", "seed", "hopeless"])]
     judge: Option<String>,
+    /// With --judge: only judge the programs. Do not kill the service, nor make actors panic.
+    #[arg(long, requires = "judge")]
+    no_crashes: bool,
     /// How many submissions.
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     count: u32,
@@ -34,6 +37,7 @@ pub(super) struct DemoOptions {
     #[arg(long)]
     hopeless: bool,
     /// Keep running until Ctrl-C, and print the dashboard's address and the variables for the manual's examples.
+    /// You may crash actors yourself; a process that ends is started again.
     #[arg(long)]
     serve: bool,
     /// Print the result as JSON.
@@ -53,7 +57,10 @@ The fake judge runs no program. A comment in the source chooses the verdict, for
 `// verdict: wrong_answer, case 2, slow 3s`. Without one the verdict is random.
 
 With --judge, `judge-relay judger` takes the fake judge's place. The demo submits a real program for each verdict and \
-checks what it gets. The judger reads its JUDGER_… variables, such as JUDGER_SANDBOX_TOKEN and JUDGER_TESTLIB, and may download \
+checks what it gets. Meanwhile it kills the service once, and makes each of the five core actors panic. At the end it \
+counts in PostgreSQL that no verdict is lost or doubled.
+
+The judger reads its JUDGER_… variables, such as JUDGER_SANDBOX_TOKEN and JUDGER_TESTLIB, and may download \
 from loopback. The local sandbox is enough for users whom you know, if the status shows no warning; for the open \
 internet, use go-judge on hosts of its own. Where neither bubblewrap nor Landlock works, \
 programs run with resource limits only, and the demo says so. It listens only on loopback, with a random token.
@@ -79,7 +86,7 @@ fn with_judger(sandbox: &str, arguments: &DemoOptions) -> anyhow::Result<ExitCod
         err!("{warning}\nThe demo listens only on loopback, and its token and passwords are random.\n");
     }
     actix::System::new().block_on(session(variables, arguments.serve, async |stack| {
-        let report = real_programs::run(stack).await?;
+        let report = real_programs::run(stack, !arguments.no_crashes).await?;
         let code = show(&report, &report.table(), report.ok, arguments.json);
         Ok((code, "Programs are really compiled and run.".to_owned()))
     }))
@@ -105,7 +112,7 @@ fn with_fake_controller(arguments: &DemoOptions) -> anyhow::Result<ExitCode> {
 async fn session(
     variables: Variables,
     serves: bool,
-    run: impl AsyncFnOnce(&PrivateStack) -> anyhow::Result<(ExitCode, String)>,
+    run: impl AsyncFnOnce(&mut PrivateStack) -> anyhow::Result<(ExitCode, String)>,
 ) -> anyhow::Result<ExitCode> {
     let mut interrupted = pin!(asked_to_stop());
     let start = tokio::task::spawn_blocking(|| PrivateStack::start(&Storage::Temporary, variables));
@@ -116,7 +123,7 @@ async fn session(
     };
     let (code, controller) = tokio::select! {
         () = &mut interrupted => return Ok(ExitCode::from(INTERRUPTED)),
-        outcome = run(&stack) => outcome?,
+        outcome = run(&mut stack) => outcome?,
     };
     if serves {
         invite(&stack, &controller);
@@ -154,6 +161,10 @@ fn invite(stack: &PrivateStack, controller: &str) {
     err!(
         "\nDashboard: {base}/dashboard/ (sign in with the value of TOKEN)\
          \n{controller}\
+         \n\nCrash an actor yourself, and watch it come back at {base}/dashboard/actors\
+         \nPress \"Crash it\" there, or run: judge-relay actors crash ResultApplier --how panic --all\
+         \nIts sixth crash within a minute ends the whole service, which comes back too.\
+         \n\
          \nThe demo runs until Ctrl-C."
     );
 }

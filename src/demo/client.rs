@@ -81,8 +81,7 @@ impl Client {
 
     /// Reads a path of the API.
     pub async fn get(&self, path: &str) -> anyhow::Result<Value> {
-        let answer = self.api.send(&Request::get(path)).await.with_context(|| format!("GET {path}"))?;
-        Ok(serde_json::from_slice(&answer.body)?)
+        Ok(serde_json::from_slice(&self.send(&Request::get(path)).await?.body)?)
     }
 
     /// The responses so far.

@@ -1,9 +1,11 @@
 //! The demo: a private installation, a simulated back end, a faulty controller, and a final reconciliation.
 //!
-//! It runs the real service and uses only its HTTP API. The store counts, and the report compares. [`real_programs`] is the demo
-//! with a real judger.
+//! It runs the real service and submits through its HTTP API. The store counts, and the report compares.
+//! [`real_programs`] is the demo with a real judger, in which the service crashes instead of the judge.
 
 mod client;
+mod crashes;
+mod programs_report;
 mod progress;
 pub mod real_programs;
 mod report;
@@ -61,7 +63,19 @@ fn common_variables() -> Variables {
     variables.set("JUDGE_RELAY_RETRY_BASE_MS", "200");
     variables.set("JUDGE_RELAY_RETRY_MAX_MS", "1000");
     variables.set("JUDGE_RELAY_WEBHOOK_ALLOW", "loopback");
+    variables.set("JUDGE_RELAY_DRILLS", "true");
     variables
+}
+
+/// The demo's own connections to PostgreSQL.
+fn connect(stack: &PrivateStack) -> anyhow::Result<Pool> {
+    let options = PoolOptions {
+        application_name: "judge-relay demo",
+        size: 2,
+        connect_limit: Duration::from_secs(10),
+        statement_limit: Duration::from_secs(60),
+    };
+    Ok(Pool::new(stack.database_url(), &options)?)
 }
 
 /// Starts the fake controller. Returns it with the variables of a stack that uses it.
@@ -141,23 +155,13 @@ struct Observer<'a> {
 
 impl<'a> Observer<'a> {
     fn new(stack: &PrivateStack, controller: &'a FakeThread) -> anyhow::Result<Observer<'a>> {
-        let pool = PoolOptions {
-            application_name: "judge-relay demo",
-            size: 2,
-            connect_limit: Duration::from_secs(10),
-            statement_limit: Duration::from_secs(60),
-        };
         let streams = StreamOptions {
             prefix: "{judge-relay}".to_owned(),
             size: 2,
             connect_limit: Duration::from_secs(10),
             response_limit: Duration::from_secs(30),
         };
-        Ok(Observer {
-            controller,
-            pool: Pool::new(stack.database_url(), &pool)?,
-            streams: Streams::new(stack.redis_url(), &streams)?,
-        })
+        Ok(Observer { controller, pool: connect(stack)?, streams: Streams::new(stack.redis_url(), &streams)? })
     }
 
     /// Shows progress until something is done.

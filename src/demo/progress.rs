@@ -49,10 +49,11 @@ impl Display {
         }
     }
 
-    /// One more submission has ended.
-    pub fn advance(&self) {
+    /// Moves only the bar, for a run whose number of submissions grows.
+    pub fn advance(&self, progress: &RunProgress) {
         if let Some(bar) = &self.bar {
-            bar.inc(1);
+            bar.set_length(progress.submitted.unsigned_abs());
+            bar.set_position((progress.judged + progress.parked).unsigned_abs());
         }
     }
 

@@ -1,49 +1,33 @@
-//! The demo with `judge-relay judger`: it submits a real program for each verdict, and compares what comes back.
+//! The demo with `judge-relay judger`: it submits a real program for each verdict, crashes the service meanwhile, and
+//! compares what comes back.
 
+use std::cell::{Cell, RefCell};
 use std::time::{Duration, Instant};
 
 use anyhow::{anyhow, bail, ensure};
-use judge_relay_base::table::table;
 use judge_relay_judger::Isolation;
+use judge_relay_lab::drill::oracle::{self, Database};
 use judge_relay_lab::programs::{FURTHER, Program, QUICK};
+use judge_relay_lab::sql::totals;
+use judge_relay_protocol::Verdict;
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_protocol::languages::canonical_language;
 use judge_relay_stack::{PrivateStack, Variables, local_sandbox};
-use serde::Serialize;
-use serde_json::{Value, json};
+use judge_relay_store::Pool;
+use serde_json::json;
 use uuid::Uuid;
 
 use super::client::Client;
+use super::programs_report::{Judged, ProgramsReport};
 use super::progress::Display;
-use super::{LOOK_EVERY, STANDSTILL};
+use super::{LOOK_EVERY, STANDSTILL, crashes};
 
 const ALTERNATIVES: &str = "Alternatives: --judge URL uses a go-judge (docs/operating/judges.md). Without --judge the demo needs no sandbox, \
     and only imitates judging.";
 /// A go-judge that has a fault for this long is not merely starting.
 const FAULT_LIMIT: Duration = Duration::from_secs(8);
-
-/// The result of this demo.
-#[derive(Debug, Serialize)]
-pub struct ProgramsReport {
-    /// Has every program got its verdict?
-    pub ok: bool,
-    /// What is off, in sentences.
-    pub problems: Vec<String>,
-    pub programs: Vec<Judged>,
-}
-
-/// What became of one program.
-#[derive(Debug, Serialize)]
-pub struct Judged {
-    what: &'static str,
-    language: &'static str,
-    expected: &'static str,
-    /// Or the state of a submission that has none.
-    verdict: String,
-    /// Of the case that needed most.
-    time_ms: u64,
-    memory_bytes: u64,
-}
+/// During the crashes, programs are submitted again to keep at least this many submissions open.
+const OPEN: i64 = 10;
 
 /// The variables of a stack with a judger, and the warning about its sandbox, which is `local` or the URL of a go-judge.
 pub fn prepare(sandbox: &str) -> anyhow::Result<(Variables, Option<String>)> {
@@ -58,34 +42,102 @@ pub fn prepare(sandbox: &str) -> anyhow::Result<(Variables, Option<String>)> {
     Ok((variables, warning))
 }
 
-/// Submits the programs and waits for their verdicts. Errors: no sandbox works, or the service does not answer.
-pub async fn run(stack: &PrivateStack) -> anyhow::Result<ProgramsReport> {
+/// Submits the programs, waits for their verdicts, and counts. Errors: no sandbox works, or the service stays away.
+pub async fn run(stack: &mut PrivateStack, with_crashes: bool) -> anyhow::Result<ProgramsReport> {
     let programs: Vec<&Program> = QUICK.iter().chain(&FURTHER).filter(|program| is_enabled(program.language)).collect();
-    let base_url = stack.base_url();
-    let client = Client::new(base_url.clone(), stack.token());
-    let display = Display::new(programs.len());
-    display.say("testing the compilers");
-    until_sandbox_works(&client, &programs).await?;
-    display.say(&format!("submitting {} programs to {base_url}", programs.len()));
-    let mut ids = Vec::new();
-    for (number, program) in programs.iter().enumerate() {
+    let load = Load {
+        client: Client::new(stack.base_url(), stack.token()),
+        pool: super::connect(stack)?,
+        display: Display::new(programs.len()),
+        submitted: RefCell::default(),
+    };
+    load.display.say("testing the compilers");
+    until_sandbox_works(&load.client, &programs).await?;
+    load.display.say(&format!("submitting {} programs to {}", programs.len(), stack.base_url()));
+    for program in &programs {
+        load.submit(program).await?;
+    }
+    let mut crashes = Vec::new();
+    if with_crashes && !programs.is_empty() {
+        let is_over = Cell::new(false);
+        let crash = async {
+            let crashes = crashes::cause_all(stack, &load.pool, &load.display).await;
+            is_over.set(true);
+            crashes
+        };
+        (crashes, ()) = tokio::try_join!(crash, load.repeat(&programs, &is_over))?;
+        load.display.say("waiting for the last verdicts");
+    }
+    load.until_ended().await?;
+    load.display.close();
+
+    let submitted = load.submitted.take();
+    let mut judged = Vec::new();
+    for (id, program) in &submitted {
+        judged.push(Judged::of(program, &load.client.get(&format!("/v1/submissions/{id}")).await?));
+    }
+    let repeats = judged.split_off(programs.len());
+    let answered = submitted.iter().enumerate().map(|(number, (id, _))| (id.to_string(), key(number))).collect();
+    let found = oracle::count(&Database::new(stack.database_url()), &answered).await?;
+    Ok(ProgramsReport::of(judged, &repeats, crashes, &found))
+}
+
+fn key(number: usize) -> String {
+    format!("demo-{number}")
+}
+
+/// Submits programs, and watches their progress in PostgreSQL.
+struct Load {
+    client: Client,
+    pool: Pool,
+    display: Display,
+    /// What the service has confirmed, in order.
+    submitted: RefCell<Vec<(Uuid, Program)>>,
+}
+
+impl Load {
+    async fn submit(&self, program: &Program) -> anyhow::Result<()> {
+        let key = key(self.submitted.borrow().len());
         let body = json!({ "problem_id": "a-plus-b", "user_id": "demo", "request": program.request(2) });
-        ids.push(client.submit_alone(&format!("demo-{number}"), &body).await?);
+        let id = self.client.submit_alone(&key, &body).await?;
+        self.submitted.borrow_mut().push((id, *program));
+        Ok(())
     }
-    let (mut problems, mut judged) = (Vec::new(), Vec::new());
-    for (program, id) in programs.into_iter().zip(ids) {
-        let submission = until_ended(&client, id).await?;
-        display.advance();
-        let one = Judged::of(program, &submission);
-        if one.verdict != one.expected {
-            let said = submission["compile_message"].as_str().or(submission["where"]["holder"].as_str());
-            let Judged { what, language, expected, verdict, .. } = &one;
-            problems.push(format!("{language}, {what}: {verdict} instead of {expected}. {}", said.unwrap_or_default()));
+
+    /// The number of submissions that are neither judged nor parked.
+    async fn open(&self) -> anyhow::Result<i64> {
+        let progress = totals::progress(&self.pool).await?;
+        self.display.advance(&progress);
+        Ok(progress.submitted - progress.judged - progress.parked)
+    }
+
+    /// Submits the quick programs again and again, so that each crash meets work.
+    async fn repeat(&self, programs: &[&Program], is_over: &Cell<bool>) -> anyhow::Result<()> {
+        let is_quick = |program: &&&Program| matches!(program.verdict, Verdict::Accepted | Verdict::WrongAnswer);
+        let mut quick = programs.iter().filter(is_quick).cycle();
+        while !is_over.get() {
+            let missing = usize::try_from(OPEN - self.open().await?).unwrap_or(0);
+            // Even while the judge is the bottleneck, the actors before it must have work.
+            for program in quick.by_ref().take(missing.max(1)) {
+                self.submit(program).await?;
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
         }
-        judged.push(one);
+        Ok(())
     }
-    display.close();
-    Ok(ProgramsReport { ok: problems.is_empty(), problems, programs: judged })
+
+    /// Waits until no submission is open, or none has ended for a long time. The count then shows the rest as lost.
+    async fn until_ended(&self) -> anyhow::Result<()> {
+        let (mut open, mut moved_at) = (self.open().await?, Instant::now());
+        while open > 0 && moved_at.elapsed() < STANDSTILL {
+            tokio::time::sleep(LOOK_EVERY).await;
+            let still_open = self.open().await?;
+            if still_open < open {
+                (open, moved_at) = (still_open, Instant::now());
+            }
+        }
+        Ok(())
+    }
 }
 
 /// Whether `JUDGER_ONLY_LANGUAGES` leaves the judger this language.
@@ -118,55 +170,5 @@ async fn until_sandbox_works(client: &Client, programs: &[&Program]) -> anyhow::
         ensure!(!is_hopeless, "{}", faults.join("; "));
         ensure!(began.elapsed() < STANDSTILL, "no sandbox works after {STANDSTILL:?}: {}", status["problems"]);
         tokio::time::sleep(LOOK_EVERY).await;
-    }
-}
-
-/// The submission once it is judged or parked.
-async fn until_ended(client: &Client, id: Uuid) -> anyhow::Result<Value> {
-    let began = Instant::now();
-    loop {
-        let submission = client.get(&format!("/v1/submissions/{id}")).await?;
-        if submission["state"] == "judged" || submission["state"] == "parked" {
-            return Ok(submission);
-        }
-        ensure!(
-            began.elapsed() < STANDSTILL,
-            "submission {id} has no verdict after {STANDSTILL:?}: {}",
-            submission["where"]
-        );
-        tokio::time::sleep(LOOK_EVERY).await;
-    }
-}
-
-impl Judged {
-    fn of(program: &Program, submission: &Value) -> Judged {
-        let cases = || submission["cases"].as_array().into_iter().flatten();
-        let most = |field: &str| cases().filter_map(|case| case[field].as_u64()).max().unwrap_or(0);
-        Judged {
-            what: program.what,
-            language: program.language,
-            expected: program.verdict.as_str(),
-            verdict: submission["verdict"].as_str().or(submission["state"].as_str()).unwrap_or_default().to_owned(),
-            time_ms: most("time"),
-            memory_bytes: most("memory"),
-        }
-    }
-}
-
-impl ProgramsReport {
-    /// The table for people.
-    pub fn table(&self) -> String {
-        if self.programs.is_empty() {
-            return "Nothing was judged: JUDGER_ONLY_LANGUAGES leaves out the demo's C, C++ and Python.".to_owned();
-        }
-        let row = |one: &Judged| {
-            let mark = if one.verdict == one.expected { "✓" } else { "✗" };
-            let (time, memory) = (one.time_ms.to_string(), one.memory_bytes.div_ceil(1 << 20).to_string());
-            [mark, one.language, one.what, &one.verdict, &time, &memory].map(str::to_owned).to_vec()
-        };
-        let rows: Vec<Vec<String>> = self.programs.iter().map(row).collect();
-        let problems: String = self.problems.iter().map(|problem| format!("✗ {problem}\n")).collect();
-        let end = if self.ok { "Every program got its verdict." } else { &problems };
-        format!("{}\n\n{end}", table(&["", "language", "program", "verdict", "ms", "MiB"], &rows))
     }
 }

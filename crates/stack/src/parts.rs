@@ -83,7 +83,6 @@ pub struct PrivateStack {
     postgres: Option<PrivatePostgres>,
     /// Those given, and those that connect the parts.
     pub(crate) variables: Variables,
-    /// Where this machine reaches the service.
     address: SocketAddr,
 }
 
@@ -130,6 +129,11 @@ impl PrivateStack {
         Ok(stack)
     }
 
+    /// Where this machine reaches the service.
+    pub fn address(&self) -> SocketAddr {
+        self.address
+    }
+
     /// `http://…` of the service.
     pub fn base_url(&self) -> String {
         format!("http://{}", self.address)
@@ -151,6 +155,13 @@ impl PrivateStack {
 
     pub fn redis_url(&self) -> &str {
         self.variables.get("REDIS_URL").unwrap_or_default()
+    }
+
+    /// Ends the service with SIGKILL, and starts it again. Does not wait until it is ready.
+    pub fn kill_and_restart_service(&mut self) -> anyhow::Result<()> {
+        let service = self.service.as_mut().context("this stack has no service")?;
+        service.kill()?;
+        service.start()
     }
 
     /// Restarts each part that dies, until `stop` completes. The restart of a store blocks the thread.

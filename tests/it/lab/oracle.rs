@@ -1,6 +1,9 @@
 //! Tests of the oracle: a correct state passes, and each kind of violation, written directly into the tables, is found.
 
+use std::collections::HashMap;
+
 use judge_relay_lab::drill::oracle::status::{Part, notices};
+use judge_relay_lab::drill::oracle::{Database, count};
 use judge_relay_protocol::submission::Applied;
 use judge_relay_store::delivery::attempts::SendOutcome;
 use judge_relay_store::delivery::counters;
@@ -39,6 +42,28 @@ async fn what_is_well_passes() {
     let database = all_is_well().await;
     let redis = Some((&*database.stores.redis_url, &*database.stores.redis_prefix));
     assert_eq!(settled(&database.client, redis).await, Vec::<String>::new());
+}
+
+/// The count that the demo and the drills print. Each fault is added to those before it.
+#[tokio::test]
+async fn the_count_finds_lost_and_doubled_verdicts() {
+    let database = all_is_well().await;
+    let oracle = Database::new(&database.stores.database_url);
+    let mut answered = HashMap::new();
+    let found = count(&oracle, &answered).await.unwrap();
+    assert_eq!((found.submissions, found.judged, found.lost, found.doubled), (3, 2, 0, 0));
+
+    answered.insert(uuid::Uuid::nil().to_string(), "confirmed, but not stored".to_owned());
+    for (fault, lost, doubled) in [
+        ("select 1", 1, 0),
+        ("update submissions set state = 'pending' where idempotency_key = 'refused'", 2, 0),
+        ("update results set generation = 2, disposition = 'applied' where disposition = 'stale'", 2, 1),
+        ("update problem_stats set submits = submits + 1", 2, 2),
+    ] {
+        database.client.batch_execute(fault).await.unwrap();
+        let found = count(&oracle, &answered).await.unwrap();
+        assert_eq!((found.lost, found.doubled), (lost, doubled), "{fault}");
+    }
 }
 
 /// What is broken, by which statement, and what the oracle must say of it.

@@ -4,9 +4,11 @@ use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 use std::{fs, thread};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::harness::wait::eventually;
+use crate::harness::command::run_on;
+use crate::harness::database::{connect, rows, until};
+use crate::harness::wait::{Wait, eventually};
 
 fn demo(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
@@ -93,13 +95,45 @@ fn with_a_judge_a_real_program_gets_each_verdict() {
     let of = |verdict: &str| programs.iter().find(|program| program["verdict"] == verdict).unwrap();
     assert!(of("time_limit_exceeded")["time_ms"].as_u64() > Some(0), "{report:#}");
     assert!(of("memory_limit_exceeded")["memory_bytes"].as_u64() >= Some(64 << 20), "{report:#}");
+
+    let crashed: Vec<&Value> = report["crashes"].as_array().unwrap().iter().map(|crash| &crash["what"]).collect();
+    let core = ["the service", "OutboxPoller", "StreamPublisher", "PelReaper", "CallbackVerifier", "ResultApplier"];
+    assert_eq!(crashed, core);
+    let submissions = report["count"]["submissions"].as_u64().unwrap();
+    assert!(submissions > programs.len() as u64, "programs are submitted during the crashes: {report:#}");
+    assert_eq!(
+        report["count"],
+        json!({ "submissions": submissions, "verdicts": submissions, "lost": 0, "doubled": 0 })
+    );
+}
+
+#[actix::test]
+#[ignore = "slow"]
+async fn a_service_that_visitors_end_comes_back() {
+    let mut demo = demo(&["--count", "1", "--serve"]).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(demo.stderr.take().unwrap()).lines().map_while(Result::ok);
+    let _running = Running { demo, servers: Vec::new() };
+    let url = lines.find_map(|line| Some(line.strip_prefix("export DATABASE_URL=")?.to_owned())).unwrap();
+    let database = connect(&url).await;
+    let reporting = "select count(*) from instance_actors where jsonb_array_length(actors) > 0";
+    until(&database, reporting, "1").await;
+    let first = rows(&database, "select instance_id from instance_actors").await.remove(0);
+    let successors = format!("{reporting} and instance_id <> '{first}'");
+    // A panic that is ordered while the actor waits for its restart is dropped, so it may take more than six.
+    let wait = Wait::new();
+    while rows(&database, &successors).await == ["0"] {
+        wait.pause("no new process has started").await;
+        run_on(&url, &["actors", "crash", "ResultApplier", "--how", "panic", "--instance", &first]);
+    }
+    assert!(lines.any(|line| line.contains("the service ended by itself: exit status: 70")));
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_demo_keeps_to_the_enabled_languages() {
     for (languages, expected) in [("plaintext, PY3", "Every program got"), ("plaintext", "Nothing was judged")] {
-        let output = demo(&["--judge", "local"]).env("JUDGER_ONLY_LANGUAGES", languages).output().unwrap();
+        let output =
+            demo(&["--judge", "local", "--no-crashes"]).env("JUDGER_ONLY_LANGUAGES", languages).output().unwrap();
         assert!(output.status.success() && String::from_utf8_lossy(&output.stdout).contains(expected), "{output:?}");
     }
 }
@@ -107,7 +141,7 @@ fn the_demo_keeps_to_the_enabled_languages() {
 #[test]
 #[ignore = "slow"]
 fn without_isolation_the_demo_says_so() {
-    let output = demo(&["--judge", "local"]).env("JUDGER_ISOLATION", "none").output().unwrap();
+    let output = demo(&["--judge", "local", "--no-crashes"]).env("JUDGER_ISOLATION", "none").output().unwrap();
     let log = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{output:?}");
     assert!(log.contains("resource limits only") && log.contains("http://127.0.0.1:"), "{log}");

@@ -120,7 +120,7 @@ pub async fn examine(
     connections_max: usize,
 ) -> anyhow::Result<Findings> {
     let client = &database.connection().await?.client;
-    let mut findings = counts(client).await?;
+    let mut findings = count(database, &evidence.answered).await?;
     let mut found = violations(client).await?;
     for rule in event_log::RULES {
         found.extend(sentences(client, rule).await?);
@@ -130,9 +130,7 @@ pub async fn examine(
     let rows = table(client, controller::ROWS).await?;
     let rows: Vec<controller::Row> = rows.into_iter().filter_map(row).collect();
     let kept: HashSet<&str> = rows.iter().map(|row| &*row.submission).collect();
-    let missing: Vec<_> = evidence.answered.iter().filter(|(id, _)| !kept.contains(&***id)).collect();
-    findings.lost += missing.len() as u64;
-    found.extend(missing.iter().map(|(id, key)| format!("submission {id} ({key}) was answered 202 and is not there")));
+    found.append(&mut findings.violations);
     let unheard = kept.iter().filter(|id| !evidence.answered.contains_key(**id));
     found.extend(unheard.map(|id| format!("submission {id} is there, and no 202 named it")));
     found.extend(evidence.jobs.iter().flat_map(|jobs| controller::violations(&rows, jobs)));
@@ -156,7 +154,16 @@ pub async fn examine(
     Ok(findings)
 }
 
-async fn counts(client: &Client) -> anyhow::Result<Findings> {
+/// Only counts the submissions, and those that are lost or doubled. `answered` is as in [`Observations`].
+///
+/// # Errors
+/// PostgreSQL does not answer.
+pub async fn count(database: &Database, answered: &HashMap<String, String>) -> anyhow::Result<Findings> {
+    let client = &database.connection().await?.client;
+    let kept: HashSet<String> = sentences(client, "select id::text from submissions").await?.into_iter().collect();
+    let missing = answered.iter().filter(|(id, _)| !kept.contains(*id));
+    let violations: Vec<String> =
+        missing.map(|(id, key)| format!("submission {id} ({key}) was answered 202 and is not there")).collect();
     let row = table(client, tables::COUNTS).await?.into_iter().next().context("the counts have no row")?;
     let number = |at: usize| row.get(at)?.as_deref()?.parse::<u64>().ok();
     let last_verdict = row.get(6).and_then(|text| text.as_deref()?.parse().ok());
@@ -164,10 +171,11 @@ async fn counts(client: &Client) -> anyhow::Result<Findings> {
         submissions: number(0).context("no count of submissions")?,
         judged: number(1).context("no count of verdicts")?,
         parked: number(2).context("no count of parked ones")?,
-        lost: number(3).context("no count of unfinished ones")?,
+        lost: number(3).context("no count of unfinished ones")? + violations.len() as u64,
         doubled: number(4).context("no count of doubled effects")?,
         generations: number(5).unwrap_or_default(),
         last_verdict: last_verdict.map(|seconds| UNIX_EPOCH + Duration::from_secs_f64(seconds)),
+        violations,
         ..Findings::default()
     })
 }
