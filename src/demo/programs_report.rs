@@ -106,7 +106,7 @@ impl ProgramsReport {
         let rows: Vec<Vec<String>> = self.programs.iter().map(row).collect();
         let mut text = table(&["", "language", "program", "verdict", "ms", "MiB"], &rows) + "\n\n";
         if !self.crashes.is_empty() {
-            text += "While these programs were submitted and judged again and again:\n";
+            text += "While the quick ones were submitted and judged again and again:\n";
             for Crash { what, how, back_after_seconds } in &self.crashes {
                 text += &format!("   {what:<16}  {how:<10}  and was back after {back_after_seconds:.1} s\n");
             }

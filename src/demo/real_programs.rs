@@ -28,6 +28,8 @@ const ALTERNATIVES: &str = "Alternatives: --judge URL uses a go-judge (docs/oper
 const FAULT_LIMIT: Duration = Duration::from_secs(8);
 /// During the crashes, programs are submitted again to keep at least this many submissions open.
 const OPEN: i64 = 10;
+/// A slow judge gets no more than this many, so that the demo ends soon after the crashes.
+const OPEN_MAX: i64 = 3 * OPEN;
 
 /// The variables of a stack with a judger, and the warning about its sandbox, which is `local` or the URL of a go-judge.
 pub fn prepare(sandbox: &str) -> anyhow::Result<(Variables, Option<String>)> {
@@ -116,9 +118,10 @@ impl Load {
         let is_quick = |program: &&&Program| matches!(program.verdict, Verdict::Accepted | Verdict::WrongAnswer);
         let mut quick = programs.iter().filter(is_quick).cycle();
         while !is_over.get() {
-            let missing = usize::try_from(OPEN - self.open().await?).unwrap_or(0);
+            let open = self.open().await?;
             // Even while the judge is the bottleneck, the actors before it must have work.
-            for program in quick.by_ref().take(missing.max(1)) {
+            let further = (OPEN - open).max(1).min(OPEN_MAX - open);
+            for program in quick.by_ref().take(usize::try_from(further).unwrap_or(0)) {
                 self.submit(program).await?;
             }
             tokio::time::sleep(LOOK_EVERY).await;
@@ -136,7 +139,16 @@ impl Load {
                 (open, moved_at) = (still_open, Instant::now());
             }
         }
+        while self.may_repeat_work().await? && moved_at.elapsed() < STANDSTILL {
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
         Ok(())
+    }
+
+    /// Whether an outbox row or a result is still to be sent again. The count must see what they cause.
+    async fn may_repeat_work(&self) -> anyhow::Result<bool> {
+        let undelivered = self.client.get("/v1/status").await?["controller"]["undelivered"].as_u64();
+        Ok(undelivered > Some(0) || totals::progress(&self.pool).await?.unpublished > 0)
     }
 }
 
