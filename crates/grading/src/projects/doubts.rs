@@ -13,6 +13,7 @@ use super::failure::first_sentence;
 use super::graded::Graded;
 use super::inventory::{Inventory, name_of};
 use super::plan::Read;
+use super::references::References;
 use super::tries::{Progress, Project, Start};
 
 /// The most doubts of one hand-in that are reported, and the most files that each names.
@@ -109,7 +110,11 @@ fn of_other_starts(project: &Project, chosen: &Start, best: &Graded) -> Vec<Doub
         (!files.is_empty()).then(|| Doubt::new(chosen, files, text, true))
     };
     let is_better = |start: &Start| start.best().is_some_and(|result| result.merit() > best.merit());
-    let is_untried = |start: &Start| start.tries.is_empty() || start.best().is_some_and(|one| one.verdict.is_none());
+    let is_untried = |start: &Start| match start.tries.first().map(|one| &one.progress) {
+        // A start that ignores the input is no loss beside one that reads it.
+        None | Some(Progress::Refused(_)) => !start.rank.ignores_input || chosen.rank.ignores_input,
+        Some(_) => start.best().is_some_and(|one| one.verdict.is_none()),
+    };
     let advice = "Remove the files that should not count, or choose with --pattern";
     let better = doubt(&is_better, "seems to be the main file, but does worse than", advice);
     better.into_iter().chain(doubt(&is_untried, "was judged, but the program may start at", advice)).collect()
@@ -127,8 +132,15 @@ fn of_sources(start: &Start, result: &Graded, read: Read<'_>) -> Option<Doubt> {
     let symbol = first.failure.missing_symbol().filter(|symbol| result.failure.missing_symbol() != Some(*symbol))?;
     let added = Vec::from_iter(result.used.iter().filter(|file| !first.used.contains(file)).cloned());
     let text = format!("{name} compiles neither with nor without {}; remove any stray source", names(&added));
-    let has_symbol = added.iter().any(|file| String::from_utf8_lossy(&read(file).unwrap_or_default()).contains(symbol));
+    let has_symbol = added.iter().any(|file| may_declare(file, &read(file).unwrap_or_default(), symbol));
     has_symbol.then(|| Doubt::new(start, added, text, true))
+}
+
+/// A Java source can only supply a class. The search misses some definitions of C and C++, so there any word counts.
+fn may_declare(file: &Path, content: &[u8], symbol: &str) -> bool {
+    let is_java = name_of(file).ends_with(".java");
+    let references = References::of(if is_java { "java" } else { "cpp" }, &String::from_utf8_lossy(content));
+    references.offered.contains(symbol) || (!is_java && references.undeclared.contains(symbol))
 }
 
 /// Where the judge differs from the student's computer, or has refused a try. A further file can move the program to

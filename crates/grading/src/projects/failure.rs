@@ -15,6 +15,8 @@ const MISSING_FILE: &str = r"(?mx) No\ module\ named\ '([^'.]+)
     | [Nn]o\ such\ file\ or\ directory(?::|,\ \w+)\ '([^']+)'
     | (?:FileNotFound|NoSuchFile)Exception:\ (.+?) (?:\ \(|$)
     | ([^\s:]+):\ No\ such\ file";
+/// Captures a package that javac has not found. A misspelt name such as `system.out` has neither dots nor an import.
+const MISSING_PACKAGE: &str = r"package (\w+\.\S+) does not exist|package (\w+) does not exist\s+import\b";
 /// Captures the name whose definition the linker or javac has not found.
 const MISSING_SYMBOL: &str = r"undefined reference to `(?:[^(']*[: ])?(\w+)|symbol:\s+\w+ (\w+)";
 
@@ -64,7 +66,8 @@ impl Failure {
 
     /// Whether javac misses a package that is not Java's own.
     pub(super) fn lacks_package(&self) -> bool {
-        self.compile_error().is_some_and(|line| line.ends_with(" does not exist") && !line.contains("package java."))
+        self.compile_error().is_some_and(|line| line.ends_with(" does not exist"))
+            && captured(MISSING_PACKAGE, &self.compile_message).is_some_and(|package| !package.starts_with("java."))
     }
 
     /// The name of a file or module, in lower case.

@@ -21,12 +21,18 @@ pub(super) struct Candidate<'a> {
 /// The candidates with the least rank are the main files.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Rank {
+    pub is_named_draft: bool,
     /// As an IDE's template does.
     pub ignores_input: bool,
-    pub is_named_draft: bool,
     mark: Mark,
     /// The number of candidates with the same name that are less deep in the folders.
     outer_namesakes: usize,
+}
+
+impl Rank {
+    pub fn apart_from_input(self) -> Rank {
+        Rank { ignores_input: false, ..self }
+    }
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]

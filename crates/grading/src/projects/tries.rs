@@ -10,6 +10,7 @@ use judge_relay_protocol::problem::FurtherFiles;
 use super::doubts::{self, Clues};
 use super::failure::shortened;
 use super::graded::Graded;
+use super::starts::Rank;
 use crate::download::file_types;
 use crate::download::zips::{ReadError, Reader};
 
@@ -79,6 +80,7 @@ pub struct Start {
     pub file: PathBuf,
     /// Its path below the folder that has all sources.
     pub name: String,
+    pub(super) rank: Rank,
     /// A rival is less likely than the main files. It is only compared with them, and earns nothing.
     pub is_rival: bool,
     /// Empty if the hand-in has too many starts.
@@ -108,13 +110,14 @@ impl Start {
         result.has_verdict(Verdict::CompileError) && self.ended().next().is_some_and(|(_, first)| first.has_compiled())
     }
 
-    /// A program lacks nothing if a further file has ended its crash, or if its compiler misses no definition.
+    /// A program lacks nothing if the whole project has ended its crash, or if its compiler misses no definition.
     fn may_lack_files(&self) -> bool {
         let has_crashed = |(_, result): (&Try, &Graded)| result.has_verdict(Verdict::RuntimeError);
-        self.results().last().is_some_and(|last @ (_, result)| match result.verdict {
+        self.results().last().is_some_and(|last @ (one, result)| match result.verdict {
             None => false,
             Some(_) if !result.has_compiled() => result.failure.lacks_source(),
-            Some(_) => !result.is_accepted() && (has_crashed(last) || !self.results().any(has_crashed)),
+            Some(_) if result.is_accepted() => false,
+            Some(_) => one.extent == Extent::OwnFolder || has_crashed(last) || !self.results().any(has_crashed),
         })
     }
 

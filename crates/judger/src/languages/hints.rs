@@ -121,9 +121,26 @@ pub fn find(language: &str, sources: &[&str], driver: Option<&str>) -> Vec<Hint>
 fn awaits_questions(sources: &[&str]) -> bool {
     let tokens = Vec::from_iter(sources.iter().flat_map(|source| tokenizer::code("javascript", source)));
     let awaits = |pair: &[&str]| pair[1] == "await" && !matches!(pair[0], "return" | "for");
-    let mut after_loop = tokens.windows(2).skip_while(|pair| !matches!(pair[0], "do" | "for" | "while"));
     tokens.windows(2).any(|pair| pair == [".", "question"])
-        && (tokens.windows(2).filter(|pair| awaits(pair)).count() > 1 || after_loop.any(awaits))
+        && (tokens.windows(2).filter(|pair| awaits(pair)).count() > 1 || repeated_pairs(&tokens).any(awaits))
+}
+
+/// The pairs of neighbouring tokens that a JavaScript loop repeats.
+fn repeated_pairs<'a>(tokens: &'a [&'a str]) -> impl Iterator<Item = &'a [&'a str]> {
+    // `depth` counts the open brackets of the outermost loop. The list after its `of` is computed only once.
+    let mut depth: Option<i32> = None;
+    let mut is_list = false;
+    tokens.windows(2).filter(move |pair| {
+        depth = match (pair[0], depth) {
+            ("do" | "for" | "while", None) => Some(0),
+            ("}", Some(..=1)) | (";" | "const" | "let", Some(..=0)) => None,
+            ("(" | "{", Some(open)) => Some(open + 1),
+            (")" | "}", Some(open)) => Some(open - 1),
+            _ => depth,
+        };
+        is_list = (is_list && depth > Some(0)) || (pair[0] == "of" && depth == Some(1));
+        depth.is_some() && !is_list
+    })
 }
 
 fn has_main_without_int(tokens: &[&str]) -> bool {
@@ -207,6 +224,10 @@ mod tests {
         for (source, is_found) in [
             ("const a = await ask(); const b = await ask();", true),
             ("while (true) { sum += await ask(); }", true),
+            ("for (const a of b) { if (a) {} sum += await ask(); }", true),
+            ("for (let i = 0; i < 2; i++) sum += await ask();", true),
+            ("for (const a of b) { f(a); } while (a) f(); line = await ask();", false),
+            ("for (const word of (await ask()).split(' ')) {}", false),
             ("const line = await ask(); for (const word of line) {} // await ask()", false),
             ("lines.question('', (a) => lines.question('', print));", false),
         ] {

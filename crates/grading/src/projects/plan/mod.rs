@@ -48,13 +48,15 @@ impl Plan {
         self.skipped = std::mem::take(&mut self.skipped).into_iter().map(|(file, why)| (file, excused(why))).collect();
     }
 
-    /// Begins with a try that an earlier run has accepted, unless its start is a rival. The hand-in then lacks nothing,
-    /// whatever the search guesses.
+    /// Begins with a try that an earlier run has accepted, unless another file is the main file. The hand-in then lacks
+    /// nothing, whatever the search guesses.
     pub fn keep(&mut self, file: &Path, earlier: Try) {
         let starts = &mut self.project.starts;
         let mut start = match starts.iter().position(|start| start.file == file) {
-            Some(at) if starts[at].is_rival => return,
-            Some(at) => starts.remove(at),
+            // A start that was accepted need not read any input.
+            Some(at) if starts[at].rank.apart_from_input() > starts[0].rank.apart_from_input() => return,
+            Some(at) => Start { is_rival: false, ..starts.remove(at) },
+            None if !starts.is_empty() => return,
             None => Start { file: file.to_owned(), name: super::inventory::name_of(file), ..Start::default() },
         };
         let used = start.tries.drain(..).find(|one| one.further_files == earlier.further_files).map(|one| one.used);

@@ -41,15 +41,12 @@ impl<'a> Planner<'a, '_> {
             let File { path, name, .. } = &files[candidate.start];
             let name = name.strip_prefix(self.starts.uses.top).unwrap_or(name).to_owned();
             let is_rival = candidate.rank != first;
-            let mut start = Start { file: path.clone(), name, is_rival, ..Start::default() };
+            let mut start = Start { file: path.clone(), name, rank: candidate.rank, is_rival, ..Start::default() };
             if at < STARTS_MAX {
                 start.clues = self.clues(candidate);
                 self.add_tries(&mut start, candidate, &all_starts);
             }
-            // A start that ignores the input is no loss beside one that reads it.
-            if !start.tries.is_empty() || candidate.rank.ignores_input == first.ignores_input {
-                project.starts.push(start);
-            }
+            project.starts.push(start);
         }
         Plan { project, skipped: self.skipped }
     }

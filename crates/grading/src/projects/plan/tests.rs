@@ -59,13 +59,17 @@ fn tries(texts: Files<'_>) -> String {
     Vec::from_iter(start.tries.iter().map(|one| describe(start, one))).join(" | ")
 }
 
-/// The doubts once each try has ended. `message` gets the index of a try, and tells its verdict before a `: `.
-fn doubts_after(texts: Files<'_>, message: impl Fn(usize) -> &'static str) -> String {
+/// The project once each try has ended. `message` gets the index of a try, and tells its verdict before a `: `.
+fn judged(texts: Files<'_>, message: impl Fn(usize) -> &'static str) -> Project {
     let mut project = plan(&Vec::from_iter(texts.iter().copied().filter(|(name, _)| !name.starts_with('.')))).project;
     for count in 0.. {
         let Some((at, index)) = project.next_try() else { break };
         let start = &mut project.starts[at];
         let (verdict, text) = message(count).split_once(": ").unwrap_or((message(count), ""));
+        if verdict == "refused" {
+            start.tries[index].progress = Progress::Refused(text.to_owned());
+            continue;
+        }
         let used = start.tries[index].used.clone();
         let id = uuid::Uuid::from_u128(count as u128);
         let mut result = Graded { id, verdict: Some(verdict.to_owned()), used, ..Graded::default() };
@@ -73,6 +77,11 @@ fn doubts_after(texts: Files<'_>, message: impl Fn(usize) -> &'static str) -> St
         result.failure.compile_message = text.to_owned();
         start.tries[index].progress = Progress::Ended(Box::new(result));
     }
+    project
+}
+
+fn doubts_after(texts: Files<'_>, message: impl Fn(usize) -> &'static str) -> String {
+    let project = judged(texts, message);
     let mut inventory = Inventory::default();
     texts.iter().for_each(|(name, _)| inventory.add(Path::new(""), Path::new(name), false));
     let mut read = |path: &Path| Ok(texts.iter().find(|(name, _)| path == Path::new(name)).unwrap().1.into());
@@ -205,11 +214,25 @@ fn the_main_file_is_marked_and_reads() {
         (&[("demo.py", reads), ("main.py", reads), ("backup/main.py", reads), ("v1/main.py", reads)], "main.py"),
         (&[("a.py", reads), ("a_old.py", reads), ("v1/a.py", reads), ("src/b.py", reads)], "a.py | src/b.py"),
         (&[("a.py", reads), ("main.py", "print('Hi')")], "a.py"),
+        (&[("main_old.py", reads), ("backup/main.py", reads), ("main.py", "print(42)")], "main.py"),
         (&[("a.py", reads), ("main.py", "def main(): input()")], "main.py"),
         (&[("a.js", "f('/dev/stdin')"), ("index.js", "f(process.stdin)")], "index.js"),
         (&[("app.py", reads), ("run.py", "import app\nf()")], "app.py | run.py app.py"),
         (&[("a.py", "import b\ngame = b.Game()"), ("b.py", "f()")], "a.py b.py | b.py"),
     ]);
+}
+
+#[test]
+fn only_a_main_file_is_kept() {
+    for (texts, expected) in [
+        ([("solution.py", "print(input())"), ("main.py", "import solution")], "main.py solution.py"),
+        ([("main.py", "print(1)"), ("ex2.py", "input()")], "main.py | ex2.py"),
+        ([("demo.py", "print(1)"), ("main.py", "input()")], "main.py"),
+    ] {
+        let mut plan = plan(&texts);
+        plan.keep(Path::new(texts[0].0), Try::default());
+        assert_eq!(submitted(&plan), expected);
+    }
 }
 
 #[test]
@@ -331,6 +354,9 @@ fn the_whole_project_is_tried_next() {
     assert_eq!(tries(&[("a.py", "system('python3 b.py')"), ("b.py", "f()"), ("c.py", "f()")]), "a.py | a.py b.py");
     assert_eq!(tries(&[("a.py", "import_module(name)"), ("b.py", "register()")]), "a.py | a.py b.py");
     assert_eq!(tries(&[("a.rs", ""), ("1.txt", "")]), "a.rs");
+    let verdicts = ["runtime_error", "wrong_answer", "accepted"];
+    let project = judged(&[main, ("hw/1.txt", ""), ("2.txt", "")], |count| verdicts[count]);
+    assert!(project.best().unwrap().is_accepted());
 }
 
 /// The doubts if `other` lies beside so many numbered files, and each try fails.
@@ -370,6 +396,8 @@ fn a_message_names_what_no_try_has() {
         (("requirements.txt", "Rich==1\n"), "runtime_error: No module named 'rich'", true),
         (("package.json", r#"{"name": "own"}"#), "runtime_error: Cannot find module 'own'", false),
         (("lib/b.jar", "\0"), "compile_error: A.java:1: error: package org.b does not exist", true),
+        (("lib/b.jar", "\0"), "compile_error: A.java:1: error: package b does not exist\nimport b.B;", true),
+        (("lib/b.jar", "\0"), "compile_error: A.java:1: error: package system does not exist\nsystem.out", false),
         (("lib/b.jar", "\0"), "compile_error: A.java:1: error: ';' expected", false),
     ] {
         assert_eq!(doubts_after(&[("a.py", "f()"), other], |_| message).is_empty(), !is_doubted, "{message}");
@@ -384,6 +412,9 @@ fn the_same_error_is_the_students() {
         |text, second| doubts_after(&[("a.c", "int main() {}"), ("b.c", text)], |count| [undefined, second][count]);
     assert_eq!(after("DEFINE(f)", undefined) + &after("", stray), "");
     assert!(after("DEFINE(f)", stray).starts_with("a.c compiles neither with nor without b.c"));
+    assert_eq!(after("float x // f", stray), "");
+    let messages = ["compile_error: cannot find symbol\nsymbol: variable n", stray];
+    assert_eq!(doubts_after(&[("A.java", JAVA_MAIN), ("B.java", "class B { int n }")], |count| messages[count]), "");
 }
 
 #[test]
@@ -391,6 +422,8 @@ fn a_better_or_untried_start_is_named() {
     let texts = [("main.py", "f()"), ("b.py", "f()")];
     let line = doubts_after(&texts, |count| ["wrong_answer", "accepted"][count]);
     assert!(line.starts_with("main.py seems to be the main file, but does worse than b.py."), "{line}");
+    let refused = |main| doubts_after(&[("main.py", main), texts[1]], |count| ["wrong_answer", "refused"][count]);
+    assert!(refused("f()").contains("may start at b.py.") && refused("input()").is_empty());
     assert_eq!(with_many(STARTS_MAX - 1, ("py", "f()"), texts[0]), "");
     assert!(with_many(STARTS_MAX, ("py", "f()"), texts[0]).contains("may start at d/20.py."));
     assert_eq!(with_many(STARTS_MAX, ("py", "f()"), ("main.py", "input()")), "");
