@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::job::result::ProblemProgram;
 use judge_relay_protocol::languages::extension_of;
-use judge_relay_protocol::problem::{Convention, Definition, Judging, Limits, MEMORY_MIB, NamedFiles, TIME_MS};
+use judge_relay_protocol::problem::{Convention, Definition, Judging, Limits, MEMORY_MIB, NamedFiles, Policy, TIME_MS};
 use judge_relay_store::delivery::controller;
 use judge_relay_store::problems::Version;
 use serde::Serialize;
@@ -171,6 +171,7 @@ pub fn rules_of_output(stored: &Definition, last_case: usize) -> Definition {
     Definition {
         cases: stored.cases.iter().take(last_case + 1).cloned().collect(),
         limits: Limits { time_ms: *TIME_MS.end(), memory_mib: *MEMORY_MIB.end(), ..stored.limits },
+        policy: Policy::All,
         time_percent: BTreeMap::new(),
         named_files: NamedFiles::default(),
         groups: Vec::new(),

@@ -31,6 +31,9 @@ pub struct Plan {
     /// For each stage that has begun, the id of the version with its rules.
     #[serde(default)]
     pub judged_by: BTreeMap<Stage, uuid::Uuid>,
+    /// Only filled in the stored form: 0.8.0 cannot read this stage among the `entries`, and ignores this field.
+    #[serde(default)]
+    empty_output: Vec<Entry>,
 }
 
 /// The programs of a stage are judged by the same rules, once the earlier stages have ended.
@@ -114,11 +117,21 @@ impl Plan {
     }
 
     pub fn of(row: &VerificationRow) -> Outcome<Plan> {
-        Plan::deserialize(&row.plan).map_err(|_| {
+        let mut plan = Plan::deserialize(&row.plan).map_err(|_| {
             OperationError::NotNow(
                 "another release of judge-relay has stored this verification; verify again".to_owned(),
             )
-        })
+        })?;
+        plan.entries.append(&mut plan.empty_output);
+        Ok(plan)
+    }
+
+    /// If a replica of 0.8.0 takes a step, the verification goes on without the empty output.
+    pub fn into_stored(mut self) -> serde_json::Value {
+        // That stage has one trial, so its rules are not needed again.
+        self.judged_by.remove(&Stage::EmptyOutput);
+        let (empty_output, entries) = self.entries.into_iter().partition(|entry| entry.stage == Stage::EmptyOutput);
+        serde_json::json!(Plan { entries, empty_output, ..self })
     }
 
     pub fn in_stage(&self, stage: Stage) -> impl Iterator<Item = &Entry> {

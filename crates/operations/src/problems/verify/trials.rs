@@ -73,6 +73,10 @@ impl Ending {
         };
         let report: Value = serde_json::from_str(&report).unwrap_or_default();
         let Details { cases, compile_message, explanations, .. } = Details::for_operators(&report);
+        // An empty output is tried for the last case. The checker may reject it in those before.
+        let is_last_accepted = cases.get(entry.index).is_some_and(|case| case.kind.as_deref() == Some("Accepted"));
+        let accepts_empty = entry.stage == Stage::EmptyOutput && is_last_accepted;
+        let verdict = verdict.map(|first| if accepts_empty { Verdict::Accepted } else { first });
         let compile_message = compile_message.filter(|text| !text.trim().is_empty());
         let failing_number = cases.iter().position(|case| case.kind.as_deref() != Some("Accepted")).map(|at| at + 1);
         let explanation = explanations.into_iter().find(|explanation| Some(explanation.case) == failing_number);
