@@ -215,5 +215,5 @@ fn the_out_of_a_sample_is_shown() {
     assert_eq!(Vec::from_iter(fitting.details.shown_answers.keys()), [&0, &1]);
     let too_large = with_outputs((64 << 10) + 1);
     assert_eq!(json!(too_large.details.shown_answers), json!({"0": "a\n"}));
-    assert_warns(&too_large, "the .ans in place of data/sample/2.out");
+    assert_warns(&too_large, "submitters do not see data/sample/2.out");
 }

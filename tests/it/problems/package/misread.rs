@@ -173,7 +173,7 @@ fn hoj_asks_for_a_program() {
 fn a_checker_of_hustoj_is_named() {
     let files = format!("{}@config.yaml\nchecker_type: hustoj\nchecker: spj.c\n@spj.c\n", cases("1"));
     assert_refused(&files, json!({}), "takes the answer before the program's output");
-    assert_warns(&read_with(&files, json!({"checker": "spj.c"})), "takes the answer before the program's output");
+    assert_warns(&read_with(&files, json!({"checker": "spj.c"})), "so without a wrapper it may accept an empty output");
 }
 
 #[test]

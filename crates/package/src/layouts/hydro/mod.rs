@@ -158,8 +158,8 @@ fn way(
     let checker_type = settings.text("checker_type")?;
     if checker_type.as_deref() == Some("hustoj") {
         let finding = format!(
-            "{} is hustoj: such a checker takes the answer before the program's output, so here it may accept an \
-             empty output; the option checker must name it within the wrapper of docs/reference/formats.md",
+            "{} is hustoj: such a checker takes the answer before the program's output, so without a wrapper it may \
+             accept an empty output; make sure that the option checker names the wrapper of docs/reference/formats.md",
             settings.place("checker_type")
         );
         if !context.options.states_judging() {

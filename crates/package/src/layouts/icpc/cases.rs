@@ -89,8 +89,7 @@ pub fn shown_answers(tree: &Tree, cases: &[Case], warnings: &mut Vec<String>) ->
     }
     if !unused.is_empty() {
         warnings.push(format!(
-            "submitters see the .ans in place of {}; the .out files must be text of at most {SHOWN_BYTES_MAX} bytes \
-             together",
+            "submitters do not see {}; the .out files must be text of at most {SHOWN_BYTES_MAX} bytes together",
             some_of(unused.iter().map(String::as_str))
         ));
     }
