@@ -55,6 +55,7 @@ async fn grades_and_feedback() {
             &the_offered_rejudge_updates_old_results,
             &feedback_has_the_best_try_and_no_secret_case,
             &feedback_hides_cases_that_are_no_longer_open,
+            &feedback_hides_an_interactors_texts,
             &feedback_quotes_no_secret_driver,
         ],
     )
@@ -121,6 +122,25 @@ async fn feedback_hides_cases_that_are_no_longer_open(site: &TestApp<Processes>)
     upload_echo(&site.database, json!({"policy": "all"})).await;
     let text = course.feedback("ann");
     assert!(text.contains("hello hello") && !text.contains(SECRET), "{text}");
+}
+
+async fn feedback_hides_an_interactors_texts(site: &TestApp<Processes>) {
+    let course = Course { site, id: "interactive" };
+    let zip = zip_of(&[
+        ("problem.yaml", "validation: custom interactive"),
+        ("output_validator/v.py", "exit(43)"),
+        ("data/sample/1.in", SECRET),
+        ("data/sample/1.ans", SECRET),
+    ]);
+    for is_open in [true, false] {
+        let options = serde_json::from_value(json!({"open": is_open})).unwrap();
+        upload_zip(&site.database.pool, "default", "echo", &zip, options).await.unwrap();
+        if is_open {
+            course.judge("ann", "python", "pass").await;
+        }
+        let text = course.feedback("ann");
+        assert_eq!((text.contains(SECRET), text.contains("input: not shown")), (is_open, !is_open), "{text}");
+    }
 }
 
 async fn feedback_quotes_no_secret_driver(site: &TestApp<Processes>) {

@@ -2,6 +2,7 @@
 
 use judge_relay_protocol::job::notes;
 use judge_relay_protocol::job::result::{Excerpt, is_error_line};
+use judge_relay_protocol::problem::Judging;
 use judge_relay_store::problems::{self, Version};
 use judge_relay_store::reports::journey::{self, SubmissionRow};
 use uuid::Uuid;
@@ -47,6 +48,11 @@ pub async fn read(session: Session<'_>, id: Uuid) -> Outcome<Option<Feedback>> {
             *case = secret_case(index, case.verdict);
         }
     }
+    if let Some(version) = judged_with.as_ref().filter(|version| is_closed || !version.details.is_open)
+        && matches!(version.definition.judging, Judging::Interactor(_))
+    {
+        remove_interactors_texts(&mut details, version);
+    }
     // A later upload may have made the files secret.
     let versions = || judged_with.iter().chain(&current);
     let secret_files: Vec<&str> = versions().flat_map(secret_file_names).collect();
@@ -71,6 +77,17 @@ fn secret_case(index: usize, verdict: &'static str) -> ReportedCase {
         memory: None,
         limit: None,
         extra_message: None,
+    }
+}
+
+/// A result has them if the problem was open, or if an older judger gave it. The text of a sample's `.out` stays.
+fn remove_interactors_texts(details: &mut Details, version: &Version) {
+    for explanation in &mut details.explanations {
+        let shown = explanation.case.checked_sub(1).and_then(|index| version.details.shown_answers.get(&index));
+        explanation.expected.take_if(|expected| shown.is_none_or(|text| !text.starts_with(&expected.text)));
+        explanation.input = Excerpt { text: String::new(), truncated: true };
+        explanation.output = None;
+        explanation.difference = None;
     }
 }
 
