@@ -14,7 +14,7 @@
         cause in ('submit', 'rejudge') and claimed_at is null as is_new,
         case
             when cause in ('submit', 'rejudge') then occurred_at
-            when fair_tag >= {first_deferred_tag} then now() + interval '1 minute'
+            when fair_tag >= {first_deferred_tag} then clock_timestamp() + interval '1 minute'
             else available_at
         end as due_at
     from outbox_events
