@@ -1,5 +1,6 @@
 //! What people look through is read through indexes, however long the tables are.
 
+use judge_relay_protocol::fair_order::FairTag;
 use judge_relay_store::reports::audit_log;
 use judge_relay_store::reports::journey::{self, JourneyKey};
 use judge_relay_store::reports::outbox_reads;
@@ -57,10 +58,10 @@ async fn no_list_reads_a_whole_table() {
     let by_actor = audit_log::AuditFilter { actor: Some(String::new()), ..Default::default() };
     let by_target = audit_log::AuditFilter { target: Some(String::new()), ..Default::default() };
     for (sql, values, index) in [
-        (outbox_reads::summary_sql(), String::new(), "outbox_events_due"),
+        (outbox_reads::summary_sql(), FairTag::DEFERRED.to_string(), "outbox_events_due"),
         (
             outbox_reads::waiting_sql(&waiting, 51),
-            format!("'t', 'judge:default', {nil}, null, 51"),
+            format!("'t', 'judge:default', {nil}, null, 51, {}", FairTag::DEFERRED),
             "outbox_events_due",
         ),
         (any.sql("", &[], 51), record("null, null, null"), "operator_actions_by_tenant"),
