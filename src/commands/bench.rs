@@ -29,7 +29,7 @@ Each figure has a baseline (`floor` in the output): the same work done in the si
   waits         the service itself without open waits
   publish       an insert into a table with only a primary key; one row per transaction, 4 connections
   import        inserts into a copy of the table submissions with its indexes, 1,000 rows a statement; one round
-  end-to-end    the SQL of a submission's life alone, 100 rows a statement, 4 connections
+  end-to-end    plain SQL that stores submissions and their verdicts, 100 rows a statement, 4 connections
   idle-latency  the same SQL, a row a statement
   judger        cases/s and a run: the same sandbox called directly; the time to a verdict: the program compiled and run
                 without a sandbox, one case after the other. This part runs real programs in the judger.
