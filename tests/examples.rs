@@ -16,6 +16,7 @@ use judge_relay_lab::ports::free_port;
 use pages::{pages, quoted};
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use serde_json::Value;
+use tempfile::NamedTempFile;
 
 /// Only ends a test that has failed, such as an example that polls for something that never happens.
 const LIMIT: Duration = Duration::from_secs(900);
@@ -161,19 +162,22 @@ fn run(page: &str, exports: &str) -> Result<usize, String> {
 struct Demo {
     process: Child,
     exports: String,
+    /// The file of its standard output.
+    report: NamedTempFile,
 }
 
 impl Demo {
     fn start(options: &[&str]) -> Demo {
+        let report = NamedTempFile::new().unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
         command
             .args(["demo", "--serve"])
             .args(options)
             .env("JUDGE_RELAY_STORE_TIMEOUT_FACTOR", "10")
             .stdin(Stdio::null())
-            .stdout(Stdio::null())
+            .stdout(report.reopen().unwrap())
             .stderr(Stdio::piped());
-        let mut demo = Demo { process: command.spawn().unwrap(), exports: String::new() };
+        let mut demo = Demo { process: command.spawn().unwrap(), exports: String::new(), report };
         let stderr = BufReader::new(demo.process.stderr.take().unwrap());
         let (sender, lines) = mpsc::channel();
         // Reads to the end, so that later log lines cannot fill the pipe.
@@ -242,9 +246,20 @@ fn a_backup_of_up_is_restored() {
     run_without_demo(BACKUPS);
 }
 
+/// The words of a demo's report. Numbers other than 0 differ from run to run, so each becomes `N`.
+fn masked_words(report: &str) -> Vec<&str> {
+    report.split_whitespace().map(|word| if word != "0" && word.parse::<f64>().is_ok() { "N" } else { word }).collect()
+}
+
 #[test]
 fn examples_with_real_programs_work_against_the_demo_with_a_judger() {
-    assert!(run_pages(&Demo::start(&["--judge", "local", "--no-crashes"]), true) > 0);
+    let demo = Demo::start(&["--judge", "local"]);
+    let report = fs::read_to_string(&demo.report).unwrap();
+    let (_, block) = include_str!("../README.md").split_once("```text\n").unwrap();
+    let (shown, _) = block.split_once("```").unwrap();
+    assert!(masked_words(&report).ends_with(&masked_words(shown)), "the README shows other last lines than:\n{report}");
+
+    assert!(run_pages(&demo, true) > 0);
 }
 
 #[test]

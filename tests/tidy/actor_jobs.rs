@@ -1,4 +1,4 @@
-//! actors.md against the jobs that the page Actors and `actors list` show.
+//! actors.md and the README against the jobs that the page Actors and `actors list` show.
 
 use std::collections::BTreeSet;
 
@@ -42,8 +42,10 @@ fn each_section_begins_with_the_job() {
 
 #[test]
 fn the_first_table_has_the_core() {
-    let book = text_of("actors.md");
-    let rows = book.lines().skip_while(|line| !line.starts_with("| [")).take_while(|line| line.starts_with('|'));
     let expected = ActorJob::CORE.map(|job| format!("| {} | {} |", job.actor(), job.english()));
-    assert_eq!(rows.map(plain).collect::<Vec<_>>(), expected);
+    for page in ["README.md", "actors.md"] {
+        let text = text_of(page);
+        let table = text.lines().skip_while(|line| !line.starts_with('|')).take_while(|line| line.starts_with('|'));
+        assert_eq!(table.skip(2).map(plain).collect::<Vec<_>>(), expected, "{page}");
+    }
 }

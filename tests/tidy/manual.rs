@@ -53,6 +53,24 @@ fn every_code_of_the_status_is_listed() {
     assert_none(&problems);
 }
 
+/// The number or range in front of the first "verdicts a second".
+fn throughput(text: &str) -> Vec<&str> {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let is_unit = |three: &[&str]| three[..2] == ["verdicts", "a"] && three[2].starts_with("second");
+    let unit_at = words.windows(3).position(is_unit).expect("a figure of verdicts a second");
+    let is_of_figure = |word: &&str| *word == "to" || word.starts_with(|first: char| first.is_ascii_digit());
+    let figure_at = words[..unit_at].iter().rposition(|word| !is_of_figure(word)).map_or(0, |before| before + 1);
+    assert!(figure_at < unit_at, "no number is in front of the verdicts a second");
+    words[figure_at..unit_at].to_vec()
+}
+
+#[test]
+fn the_readme_has_the_measured_throughput() {
+    let page = text_of("docs/operating/performance.md");
+    let (_, section) = page.split_once("\n## The service alone\n").expect("the section");
+    assert_eq!(throughput(&text_of("README.md")), throughput(section));
+}
+
 /// The anchors that GitHub gives to a page's headings.
 fn anchors(page: &str) -> impl Iterator<Item = String> {
     prose(page).filter(|line| line.starts_with('#')).map(|heading| {
