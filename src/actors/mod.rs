@@ -40,15 +40,17 @@ pub struct Engine {
     /// This process: the owner of leases, the name of its consumers.
     pub instance: Uuid,
     pub addresses: Addresses,
-    /// The JudgeDispatcher's batches whose POSTs or outcomes are in progress; the shutdown waits for them.
+    /// The JudgeDispatcher's batches whose POSTs or outcomes are in progress. The shutdown waits for them, and cannot
+    /// ask an actor that may hang.
     pub dispatching: AtomicUsize,
-    /// What this process remembers in case PostgreSQL loses data.
+    /// What this process remembers in case PostgreSQL loses data. It must survive restarts and full mailboxes.
     pub evidence: Evidence,
-    /// Why it refuses submissions or cannot use Redis; shared with the HTTP server.
+    /// Why it refuses submissions or cannot use Redis. The HTTP server must report that while actors are down.
     pub health: Arc<Health>,
     /// The OutboxPoller's latest [`Backlog`], for the HTTP server.
     pub has_backlog: Arc<AtomicBool>,
-    /// The database may be a copy, so no job and no webhook is sent. Start-up sets and clears it.
+    /// The database may be a copy, so no job and no webhook is sent. Start-up sets and clears it, because an actor
+    /// must know it before its first pass.
     pub may_be_copy: AtomicBool,
     /// The EventLogWriter tells the open waits of the HTTP server that events were logged.
     pub logged: Arc<Notify>,

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use super::{ActorFile, actor_files, assert_none, text_of};
 
-/// What an actor without a boundary says.
+/// What the header of an actor without a boundary says. Its section in `actors.md` has no such line.
 const NONE: &str = "none; repeating its work is harmless.";
 
 /// The rest of each line that begins with `start`.
@@ -24,11 +24,12 @@ fn each_boundary_has_one_owner() {
         let heading = format!("## {}\n", module.replace('_', ""));
         let section = book.split("\n#").find(|section| section.to_lowercase().starts_with(&heading));
         let in_book = lines_after("* **Boundary:** ", section.unwrap_or_default());
-        let in_header = lines_after("//! Boundary: ", text);
+        let mut in_header = lines_after("//! Boundary: ", text);
+        in_header.retain(|boundary| *boundary != NONE);
         if in_header != in_book {
             problems.push(format!("{path} has the boundary {in_header:?}, but actors.md has {in_book:?}"));
         }
-        for boundary in in_header.into_iter().filter(|boundary| *boundary != NONE) {
+        for boundary in in_header {
             if boundary.starts_with("none") || boundary.contains('→') || !boundary.ends_with('.') {
                 problems.push(format!("{path}: name the uncertain state in a sentence of one line, or write {NONE:?}"));
             }
