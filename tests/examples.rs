@@ -1,4 +1,11 @@
-//! Runs the manual's examples against the demo or `up`. docs/internals/testing.md explains the marks that a page may use.
+//! Runs the manual's `sh` and `sql` blocks against the demo or `up`. The blocks of a page share one shell, and any
+//! failing command fails the test.
+//!
+//! In a block, `# prints: TEXT` requires that text in its output. The line above a block may have one of these marks:
+//!
+//! * `<!-- printed above -->`: this `json` block must have the fields that the previous example printed.
+//! * `<!-- keeps running -->`: the block starts `judge-relay up`. The previous one is stopped.
+//! * `<!-- not run: REASON -->`: the block is skipped, but the names and options of its commands are checked.
 #![allow(clippy::panic, clippy::expect_used, clippy::unwrap_used, reason = "all of it is tests")]
 
 #[path = "tidy/pages.rs"]

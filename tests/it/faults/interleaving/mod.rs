@@ -1,5 +1,7 @@
 //! The crash sweep: a seed interleaves the actors of several processes and crashes (cuts) them. One such run is a
-//! `Story`. docs/internals/testing.md explains what a seed determines, and how to run more seeds.
+//! `Story`. `TEST_SWEEP_SEEDS=5000` runs more seeds. `TEST_SWEEP_SEED=4711 TEST_SWEEP_SEEDS=1` repeats one, and with
+//! `--nocapture` shows every request. Redis's clock and PostgreSQL's timeouts are not controlled, so a repeat can
+//! diverge on a busy machine.
 
 mod callers;
 mod cuts;
