@@ -35,8 +35,8 @@ pub use self::route::{Route, SharedRoute};
 
 /// Busy connections are replaced this often, so that they follow a change in DNS.
 const CONNECTION_AGE_MAX: Duration = Duration::from_secs(300);
-/// Maximum size of an answer; enough for the status of several thousand judgers.
-const ANSWER_BYTES_MAX: usize = 2 * 1024 * 1024;
+/// Maximum size of an answer; enough for a judger's status with 5,000 sandboxes that each lack some languages.
+const ANSWER_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// How much of an answer is stored.
 const ANSWER_KEPT_MAX: usize = 2_000;
 /// The controller has no such route. Its 404 names the path that it saw.

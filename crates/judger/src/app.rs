@@ -16,7 +16,7 @@ use tokio::time::{sleep, sleep_until, timeout};
 use crate::actors::job_scheduler::{Close, Drain};
 use crate::server::{self, Api};
 use crate::settings::Settings;
-use crate::{Options, actors};
+use crate::{Options, actors, open_files};
 
 const STUCK_AFTER: Duration = Duration::from_secs(60);
 /// The time for deleting the judger's files in the sandboxes.
@@ -40,6 +40,7 @@ impl Judger {
         };
         let key = |name: &str| secret(name)?.with_context(|| format!("{name} must be set, to the service's value"));
         let credentials = Credentials::new(key("HENG_AK")?, &key("HENG_SK")?);
+        open_files::raise_limit();
         let settings = Arc::new(Settings::new(options, secret("JUDGER_SANDBOX_TOKEN")?)?);
         let listener = judge_relay_base::listener::listen(options.listen)
             .with_context(|| format!("--listen: cannot listen on {}", options.listen))?;

@@ -11,6 +11,8 @@ use judge_relay_http_client::{HttpClient, NoAddress, root_cause};
 use percent_encoding::percent_decode_str;
 use url::{Position, Url};
 
+use crate::open_files;
+
 /// It never quotes the URL, which may be secret.
 #[derive(Debug, thiserror::Error)]
 pub enum HttpError {
@@ -39,7 +41,9 @@ pub async fn send(client: &HttpClient, request: Builder, body: Bytes) -> Result<
     let request = request.body(Full::new(body)).map_err(|error| HttpError::Failed(error.to_string()))?;
     client.request(request).await.map_err(|error| match root_cause(&error) {
         cause if matches!(cause.downcast_ref(), Some(NoAddress::Refused(_))) => HttpError::AddressRefused,
-        cause if error.is_connect() => HttpError::NoConnection(cause.to_string()),
+        cause if error.is_connect() => {
+            HttpError::NoConnection(open_files::advice_for(cause).unwrap_or_else(|| cause.to_string()))
+        }
         cause => HttpError::Failed(cause.to_string()),
     })
 }

@@ -47,7 +47,7 @@ pub use step::{Output, Step, StepError, Task};
 use crate::job::{AdmittedJob, LogIds, Role};
 use crate::metrics::Counter;
 use crate::sandbox::local::IdleSandboxes;
-use crate::scheduling::{Neighbours, Preference};
+use crate::scheduling::{Names, Neighbours, Placement};
 use crate::test_data::Archive;
 
 /// How far a job may run ahead of its first unfinished case.
@@ -113,26 +113,26 @@ impl Judging {
         self.progress.cases_done()
     }
 
+    /// Whether it may refuse a sandbox that has its languages.
+    pub fn refuses_sandboxes(&self) -> bool {
+        !self.unsuited.is_empty() || self.shortage.is_some()
+    }
+
     /// Of the sandboxes that have the job's languages, those that may run its next step.
-    pub fn choose_sandboxes<'a>(&self, mut able: Vec<&'a str>) -> Vec<(&'a str, Preference)> {
-        let is_suited = |name: &&str| !self.unsuited.contains(*name);
-        if able.iter().any(is_suited) {
-            able.retain(is_suited);
+    pub fn placement<'a>(&'a self, mut usable: Names<'a>) -> Placement<'a> {
+        if !self.unsuited.is_empty() {
+            narrow(&mut usable, |name| !self.unsuited.contains(name));
         }
         // The job empties the sandbox that had no room for it. Then it rather waits for another one than return there.
         if let Some(Shortage { sandbox, needs_emptying }) = &self.shortage {
-            let is_wanted = |name: &&str| (name == sandbox) == *needs_emptying;
-            if able.iter().any(is_wanted) {
-                able.retain(is_wanted);
-            }
+            narrow(&mut usable, |name| (name == sandbox) == *needs_emptying);
         }
         let avoided = self.run_being_repeated().filter(|run| run.prefers_other_sandbox());
-        let preference = |name: &str| match avoided {
-            Some(run) if run.sandbox == name => Preference::Avoided,
-            _ if self.programs.contains_key(name) => Preference::HasProgram,
-            _ => Preference::Neutral,
-        };
-        able.into_iter().map(|name| (name, preference(name))).collect()
+        Placement {
+            usable,
+            with_program: self.programs.keys().map(String::as_str).collect(),
+            avoided: avoided.map(|run| run.sandbox.as_str()),
+        }
     }
 
     fn run_being_repeated(&self) -> Option<&Run> {
@@ -326,6 +326,13 @@ impl Judging {
             report_unconfirmed(earlier, &self.job.log_ids);
         }
         true
+    }
+}
+
+/// Keeps only the wanted sandboxes, unless none is wanted.
+fn narrow(names: &mut Names<'_>, is_wanted: impl Fn(&str) -> bool) {
+    if names.iter().any(|name| is_wanted(name)) {
+        *names = names.iter().copied().filter(|name| is_wanted(name)).collect();
     }
 }
 

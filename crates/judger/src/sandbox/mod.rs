@@ -3,6 +3,7 @@
 mod cores;
 pub mod go_judge;
 pub mod local;
+pub mod silence;
 
 use std::io;
 use std::sync::Arc;

@@ -8,16 +8,19 @@
 
 mod neighbours;
 mod order;
+mod placement;
 mod shares;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::cell::Cell;
+use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 use std::time::Duration;
 
 use judge_relay_protocol::job::Origin;
-use order::{Candidate, Class, Order};
+use order::{Class, Contest, Order, occupy};
+pub use placement::{Names, Placement};
 use shares::Claim;
 
 /// An ordinary job keeps its slot for this long after its compilation, because it would have to compile again in
@@ -40,8 +43,7 @@ pub type Demands<'a> = BTreeMap<JobNumber, Demand<'a>>;
 /// What a job could do now.
 #[derive(Default)]
 pub struct Demand<'a> {
-    /// The sandboxes that can run its next step.
-    pub sandboxes: Vec<(&'a str, Preference)>,
+    pub placement: Placement<'a>,
     /// Whether its first unfinished step is running.
     pub is_in_step: bool,
     /// Whether it must still download or compile.
@@ -49,15 +51,6 @@ pub struct Demand<'a> {
     /// How many further cases it could run in borrowed slots.
     pub further_cases: usize,
     pub neighbours: Neighbours,
-}
-
-/// The best comes first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Preference {
-    HasProgram,
-    Neutral,
-    /// The sandbox may have caused the failure that is being repeated.
-    Avoided,
 }
 
 /// What else may run in a job's sandbox.
@@ -89,7 +82,7 @@ pub enum Continuation {
 }
 
 /// A lane, a tenant and a user id. What a user's programs do in one lane, as in a rejudge, has no effect in another.
-type User = Rc<[String; 3]>;
+type UserName = Rc<[String; 3]>;
 
 #[derive(Default)]
 pub struct Schedule {
@@ -97,23 +90,32 @@ pub struct Schedule {
     order: Order,
     /// By sandbox: the slots that may be lent, and that no job there can use.
     spare_slots: BTreeMap<String, usize>,
-    /// Until when each user is slow.
-    slow_users: BTreeMap<User, Duration>,
+    /// Those who have a job, or are slow.
+    users: HashMap<UserName, Rc<User>>,
     /// The last [`Job::turn`] that was given out.
     last_turn: u64,
     /// The time of the last plan.
     now: Duration,
 }
 
+/// What the jobs of one user share.
+#[derive(Default)]
+struct User {
+    name: UserName,
+    /// How many of them hold a slot.
+    slots: Cell<usize>,
+    slow_until: Cell<Duration>,
+    class: Cell<Class>,
+}
+
 struct Job {
     lane: Rc<str>,
-    user: User,
+    user: Rc<User>,
     /// Its place in the queue of jobs that have not begun.
     turn: u64,
     has_begun: bool,
     /// Whether it makes its user slow.
     is_slow: bool,
-    class: Class,
     slot: Option<Slot>,
 }
 
@@ -129,6 +131,10 @@ struct Slot {
 }
 
 impl Job {
+    fn class(&self) -> Class {
+        self.user.class.get()
+    }
+
     fn release_slot(&mut self, order: &mut Order) {
         if self.slot.take().is_some() {
             order.note_slot_released(self);
@@ -138,7 +144,7 @@ impl Job {
 
 impl Slot {
     fn suits(&self, demand: &Demand<'_>) -> bool {
-        self.neighbours == demand.neighbours && demand.sandboxes.iter().any(|(sandbox, _)| *sandbox == self.sandbox)
+        self.neighbours == demand.neighbours && demand.placement.allows(&self.sandbox)
     }
 
     fn start_slice_if_prepared(&mut self, now: Duration, demand: &Demand<'_>) {
@@ -155,13 +161,14 @@ impl Slot {
 impl Schedule {
     pub fn add(&mut self, number: JobNumber, origin: &Origin) {
         self.last_turn += 1;
+        let name = Rc::new([origin.lane.clone(), origin.tenant.clone(), origin.user.clone()]);
+        let user = self.users.entry(Rc::clone(&name)).or_insert_with(|| Rc::new(User { name, ..User::default() }));
         let job = Job {
             lane: self.order.set_weight(&origin.lane, origin.weight),
-            user: Rc::new([origin.lane.clone(), origin.tenant.clone(), origin.user.clone()]),
+            user: Rc::clone(user),
             turn: self.last_turn,
             has_begun: false,
             is_slow: false,
-            class: Class::Ordinary,
             slot: None,
         };
         self.jobs.insert(number, job);
@@ -171,7 +178,7 @@ impl Schedule {
     pub fn remove(&mut self, number: JobNumber) {
         let Some(mut ended) = self.jobs.remove(&number).filter(|job| job.has_begun) else { return };
         ended.release_slot(&mut self.order);
-        for job in self.jobs.values_mut().filter(|job| job.user == ended.user) {
+        for job in self.jobs.values_mut().filter(|job| Rc::ptr_eq(&job.user, &ended.user)) {
             self.last_turn += 1;
             job.turn = self.last_turn;
         }
@@ -181,7 +188,7 @@ impl Schedule {
     pub fn mark_slow(&mut self, number: JobNumber) {
         if let Some(job) = self.jobs.get_mut(&number) {
             job.is_slow = true;
-            self.slow_users.insert(Rc::clone(&job.user), self.now + SLOW_FOR);
+            job.user.slow_until.set(self.now + SLOW_FOR);
         }
     }
 
@@ -200,7 +207,7 @@ impl Schedule {
         let Some(spare) = self.spare_slots.get_mut(&slot.sandbox) else { return Continuation::AwaitsPlan };
         slot.start_slice_if_prepared(now, demand);
         let keeps_slot = slot.suits(demand) && (demand.is_in_step || slot.is_in_slice(now));
-        if !keeps_slot || self.slow_users.contains_key(user) {
+        if !keeps_slot || self.now < user.slow_until.get() {
             return Continuation::AwaitsPlan;
         }
         // While a slot is spare, the neighbours have all that they can use.
@@ -231,15 +238,14 @@ impl Schedule {
 
     fn classify(&mut self) {
         for job in self.jobs.values().filter(|job| job.is_slow) {
-            self.slow_users.insert(Rc::clone(&job.user), self.now + SLOW_FOR);
+            job.user.slow_until.set(self.now + SLOW_FOR);
         }
-        self.slow_users.retain(|_, until| self.now < *until);
+        self.users.retain(|_, user| Rc::strong_count(user) > 1 || self.now < user.slow_until.get());
+        self.users.values().for_each(|user| user.class.set(Class::Ordinary));
         // Even a slow user's first job takes its first step in the ordinary way. Until then it counts towards the
         // service's limit on unstarted jobs, and so would keep the jobs of others from getting here.
-        let begun = self.jobs.values().filter(|job| job.has_begun && self.slow_users.contains_key(&job.user));
-        let slow: BTreeSet<_> = begun.map(|job| Rc::clone(&job.user)).collect();
-        for job in self.jobs.values_mut() {
-            job.class = if slow.contains(&job.user) { Class::Slow } else { Class::Ordinary };
+        for job in self.jobs.values().filter(|job| job.has_begun && self.now < job.user.slow_until.get()) {
+            job.user.class.set(Class::Slow);
         }
     }
 
@@ -251,7 +257,7 @@ impl Schedule {
                 continue;
             };
             slot.start_slice_if_prepared(self.now, demand);
-            let is_in_slice = job.class == Class::Ordinary && slot.is_in_slice(self.now);
+            let is_in_slice = job.user.class.get() == Class::Ordinary && slot.is_in_slice(self.now);
             let keeps_slot = demand.is_in_step || (slot.suits(demand) && (is_in_slice || slot.awaits_neighbours));
             if !keeps_slot {
                 job.release_slot(&mut self.order);
@@ -269,21 +275,22 @@ impl Schedule {
         for slot in self.slots() {
             occupy(&mut free, &slot.sandbox, slot.neighbours);
         }
-        while let Some((number, sandbox)) = self.next_for(&free, demands) {
+        let mut contest = self.contest(free, demands);
+        while let Some((number, sandbox)) = self.order.next(&mut contest) {
             self.give_slot(number, sandbox, demands);
-            occupy(&mut free, sandbox, demands[&number].neighbours);
+            contest.occupy(sandbox, demands[&number].neighbours);
         }
     }
 
-    /// The job that gets one of these slots, and the best sandbox for it.
-    fn next_for<'a>(&self, free: &Capacity<'_>, demands: &Demands<'a>) -> Option<(JobNumber, &'a str)> {
-        if free.is_empty() {
-            return None;
-        }
-        let waiting = self.jobs.iter().filter(|(_, job)| job.slot.is_none());
-        let candidates = waiting.filter_map(|(number, job)| Candidate::new(*number, job, demands.get(number)?, free));
-        let next = self.order.next(candidates.collect())?;
-        Some((next.number, next.sandbox))
+    /// The jobs that have no slot and could use one.
+    fn waiting<'a>(&self, demands: &'a Demands<'a>) -> impl Iterator<Item = (JobNumber, &Job, &'a Placement<'a>)> {
+        let without_slot = self.jobs.iter().filter(|(_, job)| job.slot.is_none());
+        let placed = without_slot.filter_map(|(number, job)| Some((*number, job, &demands.get(number)?.placement)));
+        placed.filter(|(_, _, placement)| !placement.usable.is_empty())
+    }
+
+    fn contest<'a>(&self, free: Capacity<'a>, demands: &'a Demands<'a>) -> Contest<'a> {
+        self.order.contest(free, self.waiting(demands))
     }
 
     fn give_slot(&mut self, number: JobNumber, sandbox: &str, demands: &Demands<'_>) {
@@ -306,22 +313,21 @@ impl Schedule {
             let slot = job.slot.as_ref().filter(|slot| self.now < slot.interruptible_until)?;
             self.order.is_out_of_turn(job).then(|| (*number, slot.sandbox.clone()))
         });
-        for (number, sandbox) in interruptible.collect::<Vec<_>>() {
-            if !self.has_waiting_job_in_turn(demands) {
-                return;
+        let interruptible: Vec<_> = interruptible.collect();
+        let waiting = self.waiting(demands).take_while(|_| !interruptible.is_empty());
+        let in_turn = waiting.filter(|(_, job, _)| !self.order.is_out_of_turn(job));
+        let mut in_turn: BTreeMap<_, _> = in_turn.map(|(number, _, placement)| (number, placement)).collect();
+        for (number, sandbox) in interruptible {
+            let is_wanted = in_turn.values().any(|placement| placement.allows(&sandbox));
+            if !is_wanted || self.slots().any(|slot| slot.neighbours == Neighbours::None && slot.sandbox == sandbox) {
+                continue;
             }
-            let is_reserved = self.slots().any(|slot| slot.sandbox == sandbox && slot.neighbours == Neighbours::None);
-            let Some((successor, _)) = self.next_for(&Capacity::from([(&*sandbox, 1)]), demands) else { continue };
-            if !is_reserved && !self.order.is_out_of_turn(&self.jobs[&successor]) {
+            let next = self.order.next(&mut self.contest(Capacity::from([(&*sandbox, 1)]), demands));
+            if let Some((successor, _)) = next.filter(|(successor, _)| in_turn.remove(successor).is_some()) {
                 self.jobs.entry(number).and_modify(|job| job.release_slot(&mut self.order));
                 self.give_slot(successor, &sandbox, demands);
             }
         }
-    }
-
-    fn has_waiting_job_in_turn(&self, demands: &Demands<'_>) -> bool {
-        let mut in_turn = self.jobs.iter().filter(|(_, job)| job.slot.is_none() && !self.order.is_out_of_turn(job));
-        in_turn.any(|(number, _)| demands.get(number).is_some_and(|demand| !demand.sandboxes.is_empty()))
     }
 
     fn use_idle_slots(&mut self, capacity: &Capacity<'_>, demands: &Demands<'_>) {
@@ -346,20 +352,10 @@ impl Schedule {
                     Claim::Holds { slots: capacity.get(slot.sandbox.as_str()).copied().unwrap_or(1) }
                 }
                 Some(_) => Claim::Holds { slots: 1 },
-                None if demands.get(number).is_some_and(|demand| !demand.sandboxes.is_empty()) => Claim::Waits,
+                None if demands.get(number).is_some_and(|demand| !demand.placement.usable.is_empty()) => Claim::Waits,
                 None => continue,
             };
             self.order.claim(job, claim);
-        }
-    }
-}
-
-/// Takes a job's slots from the free ones. A full sandbox has no entry there.
-fn occupy(free: &mut Capacity<'_>, sandbox: &str, neighbours: Neighbours) {
-    match free.get_mut(sandbox) {
-        Some(count) if *count > 1 && neighbours != Neighbours::None => *count -= 1,
-        _ => {
-            free.remove(sandbox);
         }
     }
 }

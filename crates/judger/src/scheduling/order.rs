@@ -4,21 +4,22 @@
 //! 2. Within a lane, the *slow* users, whose programs time out, share a quarter of the time while others wait.
 //! 3. Among the others, the user with the fewest slots is next, and a job that has begun goes before a new one.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
+use super::placement::{Placement, Preference};
 use super::shares::{Claim, Shares};
-use super::{Capacity, Demand, Job, JobNumber, Preference, User};
+use super::{Capacity, Job, JobNumber, Neighbours, User, UserName};
 
 /// A lane may have this many begun jobs for each slot. Each keeps its program and its test data.
 pub(super) const BEGUN_PER_SLOT: usize = 2;
 /// It may have this many more for users who hold no slot.
 pub(super) const BEGUN_RESERVE: usize = 32;
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Class {
+    #[default]
     Ordinary,
     Slow,
 }
@@ -45,27 +46,57 @@ struct Lane {
     weight: u32,
     /// How many of its jobs hold a slot.
     slots: usize,
-    /// The same for each user who has such a job.
-    slots_by_user: HashMap<User, usize>,
     class_shares: Shares<Class>,
-    slow_user_shares: Shares<User>,
+    slow_user_shares: Shares<UserName>,
 }
 
-/// A waiting job, and the best of the sandboxes that have a free slot for it.
-#[derive(Clone, Copy)]
-pub(super) struct Candidate<'j, 's> {
-    pub number: JobNumber,
-    pub sandbox: &'s str,
-    job: &'j Job,
+/// The free slots of one plan, and the waiting jobs that can use one of them.
+pub(super) struct Contest<'a> {
+    free: Capacity<'a>,
+    by_lane: BTreeMap<Rc<str>, Vec<Candidate<'a>>>,
+}
+
+/// All that decides a job's rank. It is compared once for each free slot, so that must need no lookup.
+struct Candidate<'a> {
+    number: JobNumber,
+    user: Rc<User>,
+    has_begun: bool,
+    turn: u64,
+    class_lead: Duration,
+    /// `None` unless the user is slow.
+    user_lead: Option<Duration>,
+    placement: &'a Placement<'a>,
+    /// The best that the job can get, at least as long as `sandbox` has a free slot.
     preference: Preference,
+    sandbox: &'a str,
 }
 
-impl<'j, 's> Candidate<'j, 's> {
-    pub fn new(number: JobNumber, job: &'j Job, demand: &Demand<'s>, free: &Capacity<'_>) -> Option<Self> {
-        let usable = demand.sandboxes.iter().filter(|(sandbox, _)| free.contains_key(sandbox));
-        let &(sandbox, preference) =
-            usable.min_by_key(|(sandbox, preference)| (*preference, Reverse(free[sandbox])))?;
-        Some(Candidate { number, sandbox, job, preference })
+impl Contest<'_> {
+    pub fn occupy(&mut self, sandbox: &str, neighbours: Neighbours) {
+        occupy(&mut self.free, sandbox, neighbours);
+        if self.free.contains_key(sandbox) {
+            return;
+        }
+        for candidates in self.by_lane.values_mut() {
+            candidates.retain_mut(|one| {
+                if one.sandbox != sandbox {
+                    return true;
+                }
+                let Some(other) = one.placement.any_of_the_best(&self.free) else { return false };
+                (one.sandbox, one.preference) = other;
+                true
+            });
+        }
+    }
+}
+
+/// Takes a job's slots from the free ones. A full sandbox has no entry there.
+pub(super) fn occupy(free: &mut Capacity<'_>, sandbox: &str, neighbours: Neighbours) {
+    match free.get_mut(sandbox) {
+        Some(count) if *count > 1 && neighbours != Neighbours::None => *count -= 1,
+        _ => {
+            free.remove(sandbox);
+        }
     }
 }
 
@@ -80,23 +111,21 @@ impl Order {
     pub fn note_slot_given(&mut self, job: &Job) {
         let Some(lane) = self.lanes.get_mut(&job.lane) else { return };
         lane.slots += 1;
-        *lane.slots_by_user.entry(Rc::clone(&job.user)).or_default() += 1;
+        job.user.slots.update(|slots| slots + 1);
     }
 
     pub fn note_slot_released(&mut self, job: &Job) {
         let Some(lane) = self.lanes.get_mut(&job.lane) else { return };
         lane.slots -= 1;
-        if let Some(slots @ 2..) = lane.slots_by_user.remove(&job.user) {
-            lane.slots_by_user.insert(Rc::clone(&job.user), slots - 1);
-        }
+        job.user.slots.update(|slots| slots - 1);
     }
 
     pub fn claim(&mut self, job: &Job, claim: Claim) {
         let Some(lane) = self.lanes.get_mut(&job.lane) else { return };
         self.lane_shares.claim(&job.lane, lane.weight, claim);
-        lane.class_shares.claim(&job.class, job.class.weight(), claim);
-        if job.class == Class::Slow {
-            lane.slow_user_shares.claim(&job.user, 1, claim);
+        lane.class_shares.claim(&job.class(), job.class().weight(), claim);
+        if job.class() == Class::Slow {
+            lane.slow_user_shares.claim(&job.user.name, 1, claim);
         }
     }
 
@@ -111,37 +140,65 @@ impl Order {
 
     /// Whether the job's lane, or the slow users to which it belongs, have had more than their share.
     pub fn is_out_of_turn(&self, job: &Job) -> bool {
-        let is_slow_and_ahead = job.class == Class::Slow && self.lanes[&job.lane].class_shares.is_ahead(&Class::Slow);
+        let is_slow_and_ahead = job.class() == Class::Slow && self.lanes[&job.lane].class_shares.is_ahead(&Class::Slow);
         is_slow_and_ahead || self.lane_shares.is_ahead(&job.lane)
     }
 
-    pub fn next<'j, 's>(&self, mut candidates: Vec<Candidate<'j, 's>>) -> Option<Candidate<'j, 's>> {
-        let waiting_lanes = self.lanes.iter().filter(|(name, _)| candidates.iter().any(|one| one.job.lane == **name));
-        let (name, lane) = waiting_lanes.min_by_key(|(name, lane)| {
+    pub fn contest<'a, 'j>(
+        &self,
+        free: Capacity<'a>,
+        waiting: impl Iterator<Item = (JobNumber, &'j Job, &'a Placement<'a>)>,
+    ) -> Contest<'a> {
+        let mut by_lane: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (number, job, placement) in waiting.take_while(|_| !free.is_empty()) {
+            let Some((sandbox, preference)) = placement.any_of_the_best(&free) else { continue };
+            let lane = &self.lanes[&job.lane];
+            by_lane.entry(Rc::clone(&job.lane)).or_default().push(Candidate {
+                number,
+                user: Rc::clone(&job.user),
+                has_begun: job.has_begun,
+                turn: job.turn,
+                class_lead: lane.class_shares.lead(&job.class()),
+                user_lead: (job.class() == Class::Slow).then(|| lane.slow_user_shares.lead(&job.user.name)),
+                placement,
+                preference,
+                sandbox,
+            });
+        }
+        Contest { free, by_lane }
+    }
+
+    /// Removes the job that gets the next slot from the contest. Returns it with the best sandbox for it.
+    pub fn next<'a>(&self, contest: &mut Contest<'a>) -> Option<(JobNumber, &'a str)> {
+        let waiting_lanes = contest.by_lane.iter_mut().filter(|(_, candidates)| !candidates.is_empty());
+        let (name, candidates) = waiting_lanes.min_by_key(|(name, _)| {
+            let lane = &self.lanes[*name];
             // Among equal leads, the one that would grow least.
             (self.lane_shares.lead(name), Duration::from_secs(1 + lane.slots as u64) / lane.weight)
         })?;
-        candidates.retain(|one| one.job.lane == *name);
-        lane.next(candidates, BEGUN_PER_SLOT * self.slots)
+        let index = self.lanes[name].next(candidates, BEGUN_PER_SLOT * self.slots)?;
+        let next = candidates.swap_remove(index);
+        Some((next.number, next.placement.emptiest(&contest.free, next.preference)?))
     }
 }
 
 impl Lane {
-    fn next<'j, 's>(&self, mut candidates: Vec<Candidate<'j, 's>>, begun_max: usize) -> Option<Candidate<'j, 's>> {
-        let slots_of = |job: &Job| self.slots_by_user.get(&job.user).copied().unwrap_or(0);
-
-        let begun = self.slots + candidates.iter().filter(|one| one.job.has_begun).count();
+    /// Returns the index of a candidate.
+    fn next(&self, candidates: &[Candidate<'_>], begun_max: usize) -> Option<usize> {
+        let begun = self.slots + candidates.iter().filter(|one| one.has_begun).count();
         let is_full = begun >= begun_max + BEGUN_RESERVE;
-        candidates.retain(|one| one.job.has_begun || begun < begun_max || (!is_full && slots_of(one.job) == 0));
+        let may_run =
+            |one: &Candidate<'_>| one.has_begun || begun < begun_max || (!is_full && one.user.slots.get() == 0);
 
-        candidates.into_iter().min_by_key(|&Candidate { job, preference, .. }| {
-            let continues_only_job = job.class == Class::Ordinary && job.has_begun && slots_of(job) == 0;
-            let class_rank = (self.class_shares.lead(&job.class), job.class);
+        let (index, _) = candidates.iter().enumerate().filter(|(_, one)| may_run(one)).min_by_key(|(_, one)| {
+            let class = one.user.class.get();
+            let slots = one.user.slots.get();
+            let continues_only_job = class == Class::Ordinary && one.has_begun && slots == 0;
             // In a full lane the slow users take no turns, so that one of their jobs ends soon.
-            let takes_turns = job.class == Class::Slow && !is_full;
-            let user_rank = (takes_turns.then(|| self.slow_user_shares.lead(&job.user)), slots_of(job));
-            let job_rank = (!job.has_begun, preference == Preference::Neutral, job.turn);
-            (!continues_only_job, class_rank, user_rank, job_rank)
-        })
+            let user_rank = (one.user_lead.filter(|_| !is_full), slots);
+            let job_rank = (!one.has_begun, one.preference == Preference::Neutral, one.turn);
+            (!continues_only_job, (one.class_lead, class), user_rank, job_rank)
+        })?;
+        Some(index)
     }
 }

@@ -99,6 +99,15 @@ fn the_judger_may_open_more_files_than_programs() {
     assert!(getrlimit(Resource::Nofile).current >= Some(2 * programs_files));
 }
 
+#[test]
+fn go_judge_alone_raises_the_open_files() {
+    let sandbox = GoJudge::at("127.0.0.1:0".parse().unwrap(), Traits::default());
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    setrlimit(Resource::Nofile, Rlimit { current: Some(1_000), maximum }).unwrap();
+    let _judger = judger(&[&sandbox], "plaintext", &[]);
+    assert!(getrlimit(Resource::Nofile).current > Some(1_000));
+}
+
 /// The ids of the processes with this text in their command line.
 fn processes_with(marker: &str) -> Vec<String> {
     let ids = fs::read_dir("/proc").unwrap().flatten().map(|entry| entry.file_name().to_string_lossy().into_owned());

@@ -1,7 +1,7 @@
 //! CallbackSender: delivers each job's callbacks in order, and repeats the last one until the service confirms it.
 //!
 //! Boundary: the callback may or may not have reached the service.
-//! Takes: `Callback` from JobScheduler, and `ProbeService` and `DropResult` from the HTTP server.
+//! Takes: `Callbacks` from JobScheduler, and `ProbeService` and `DropResult` from the HTTP server.
 //! Leaves: nothing once the service has confirmed a callback.
 //! If it dies here: it keeps its callbacks and sends them again; the service ignores duplicates.
 //! Poison: a callback that is never confirmed delays no other job's.
@@ -40,8 +40,11 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_BASE: Duration = Duration::from_millis(200);
 const RETRY_MAX: Duration = Duration::from_secs(5);
 
-#[derive(Clone, Message)]
+#[derive(Message)]
 #[rtype("()")]
+pub struct Callbacks(pub Vec<Callback>);
+
+#[derive(Clone)]
 pub struct Callback {
     job: Uuid,
     log_ids: LogIds,
@@ -231,19 +234,21 @@ impl StreamHandler<Tried> for CallbackSender {
     }
 }
 
-impl Handler<Callback> for CallbackSender {
+impl Handler<Callbacks> for CallbackSender {
     type Result = ();
 
-    fn handle(&mut self, callback: Callback, _: &mut Context<Self>) {
-        let job = callback.job;
-        let callbacks = self.pending.entry(job).or_default();
-        // Of the updates that wait, only the newest is worth sending.
-        if callbacks.len() > 1 && !callback.is_finish {
-            callbacks.pop_back_if(|last| !last.is_finish);
-        }
-        callbacks.push_back(callback);
-        if callbacks.len() == 1 {
-            self.send_first(job, Duration::ZERO);
+    fn handle(&mut self, Callbacks(new): Callbacks, _: &mut Context<Self>) {
+        for callback in new {
+            let job = callback.job;
+            let callbacks = self.pending.entry(job).or_default();
+            // Of the updates that wait, only the newest is worth sending.
+            if callbacks.len() > 1 && !callback.is_finish {
+                callbacks.pop_back_if(|last| !last.is_finish);
+            }
+            callbacks.push_back(callback);
+            if callbacks.len() == 1 {
+                self.send_first(job, Duration::ZERO);
+            }
         }
     }
 }

@@ -8,8 +8,10 @@ use anyhow::anyhow;
 use judge_relay_supervision::catch_item;
 use tokio::time::Instant;
 
-use super::open_job::{OpenJob, RunningStep};
+use super::able_sandboxes::AbleSandboxes;
+use super::open_job::{Purpose, RunningStep};
 use super::{EndedStep, JobScheduler};
+use crate::actors::callback_sender::Callbacks;
 use crate::judging::{Step, StepError};
 use crate::scheduling::{Capacity, Continuation, Demands, JobNumber, Neighbours};
 
@@ -52,7 +54,8 @@ impl JobScheduler {
             return self.request_plan(ctx);
         }
         let Some(open) = self.jobs.get_mut(&number) else { return };
-        let demand = open.demand(&self.sandboxes, self.settings.options.parallel_cases);
+        let may_borrow = self.settings.options.parallel_cases;
+        let demand = open.demand(&mut AbleSandboxes::among(&self.sandboxes), Purpose::Continuation, may_borrow);
         let continuation = self.schedule.continue_job(self.created.elapsed(), number, &demand);
         // Even a job that must wait ends its void cases now, so that their results cannot arrive before the plan.
         let mut steps = open.follow(self.schedule.grant(number));
@@ -68,10 +71,12 @@ impl JobScheduler {
     fn plan(&mut self) {
         let working = self.sandboxes.values().filter(|state| !state.has_fault());
         let capacity: Capacity<'_> = working.map(|state| (&*state.name, state.slots)).collect();
-        let demand = |open: &OpenJob| open.demand(&self.sandboxes, self.settings.options.parallel_cases);
+        let may_borrow = self.settings.options.parallel_cases;
+        let mut able = AbleSandboxes::among(&self.sandboxes);
         let admitted = self.jobs.iter().filter(|(_, open)| !self.is_draining || open.updates.has_started());
         let admitted = admitted.filter(|(_, open)| !self.awaits_transfer(open));
-        let demands: Demands<'_> = admitted.map(|(number, open)| (*number, demand(open))).collect();
+        let demands: Demands<'_> =
+            admitted.map(|(number, open)| (*number, open.demand(&mut able, Purpose::Plan, may_borrow))).collect();
         self.schedule.plan(self.created.elapsed(), &capacity, &demands);
     }
 
@@ -80,7 +85,7 @@ impl JobScheduler {
         let Some(open) = self.jobs.get_mut(&number) else { return };
         let Some(state) = open.sandbox.as_ref().and_then(|name| self.sandboxes.get_mut(name)) else { return };
         for step in steps {
-            let update = open.updates.before(step).map(|update| self.sender.send(update));
+            let update = open.updates.before(step).map(|update| self.sender.send(Callbacks(vec![update])));
             let task = open.judging.task(step, &state.runner);
             let data = Rc::clone(&self.data);
             let future = self.steps.spawn(async move {

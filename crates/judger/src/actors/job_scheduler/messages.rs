@@ -46,7 +46,7 @@ impl Handler<Submit> for JobScheduler {
     type Result = Result<(), Refusal>;
 
     fn handle(&mut self, Submit { job, undelivered }: Submit, ctx: &mut Context<Self>) -> Self::Result {
-        if self.number_of(job.spec.id).is_some() || self.ended.contains(&job.spec.id) {
+        if self.numbers.contains_key(&job.spec.id) {
             return Ok(());
         }
         if self.is_draining || self.jobs.len() + undelivered >= JOBS_MAX {
@@ -61,6 +61,7 @@ impl Handler<Submit> for JobScheduler {
         }
         self.accepted += 1;
         self.schedule.add(self.accepted, &open.job().spec.origin);
+        self.numbers.insert(open.job().spec.id, self.accepted);
         self.jobs.insert(self.accepted, open);
         self.request_plan(ctx);
         Ok(())
@@ -76,7 +77,7 @@ impl Handler<Withdraw> for JobScheduler {
     type Result = ();
 
     fn handle(&mut self, Withdraw(id): Withdraw, ctx: &mut Context<Self>) {
-        if let Some(number) = self.number_of(id) {
+        if let Some(number) = self.numbers.get(&id).copied() {
             self.remove(number);
             self.request_plan(ctx);
         }

@@ -6,6 +6,7 @@
 //! If it dies here: it keeps its jobs with their finished cases, and starts the interrupted steps again.
 //! Poison: a job that panics, or at one of whose cases sandboxes fail three times, ends as a system error.
 
+mod able_sandboxes;
 mod dispatch;
 mod faults;
 mod lending;
@@ -18,7 +19,7 @@ mod stuck;
 mod transfers;
 mod updates;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,12 +29,13 @@ use actix::{Actor, ActorFutureExt, Addr, AsyncContext, Context, SpawnHandle, Str
 use judge_relay_protocol::job::result::{Finish, Kind};
 pub use messages::{Checked, Close, Drain, DueTest, Found, GetStatus, IsDraining, Refusal, Submit, Tested, Withdraw};
 use open_job::OpenJob;
+use probes::EndedProbe;
 use sandbox_state::SandboxState;
 use tokio::time::Instant;
 use transfers::{FailedTransfer, Transfer};
 use uuid::Uuid;
 
-use super::callback_sender::{Callback, CallbackSender};
+use super::callback_sender::{Callback, CallbackSender, Callbacks};
 use crate::job::{AdmittedJob, InvalidJob};
 use crate::judging::{Output, Step, StepError, deciding_kind, system_error};
 use crate::metrics::Counter;
@@ -65,11 +67,14 @@ pub struct JobScheduler {
     /// Set while a plan waits for that time.
     plan_timer: Option<SpawnHandle>,
     steps: Tasks<EndedStep>,
+    probes: Tasks<EndedProbe>,
     /// The number of the last job.
     accepted: JobNumber,
     jobs: BTreeMap<JobNumber, OpenJob>,
     /// Jobs stay here until CallbackSender has their finish, so that no status misses them.
     finishing: BTreeMap<JobNumber, (Rc<AdmittedJob>, Finish)>,
+    /// Of the open jobs and those in `ended`.
+    numbers: HashMap<Uuid, JobNumber>,
     ended: VecDeque<Uuid>,
     is_draining: bool,
 }
@@ -95,24 +100,20 @@ impl JobScheduler {
             pause_end: Instant::now(),
             plan_timer: None,
             steps: Tasks::default(),
+            probes: Tasks::default(),
             accepted: 0,
             jobs: BTreeMap::new(),
             finishing: BTreeMap::new(),
+            numbers: HashMap::new(),
             ended: VecDeque::new(),
             is_draining: false,
         }
     }
 
-    fn number_of(&self, id: Uuid) -> Option<JobNumber> {
-        self.jobs.iter().find(|(_, open)| open.job().spec.id == id).map(|(number, _)| *number)
-    }
-
     fn tick(&mut self, ctx: &mut Context<Self>) {
-        for open in self.jobs.values_mut() {
-            open.updates.send_if_due(open.judging.cases_done(), &self.sender);
-        }
+        self.send_due_updates();
         self.sandboxes.values().for_each(|state| state.runner.forget_expired_programs());
-        self.start_due_probes(ctx);
+        self.start_due_probes();
         self.retry_due_transfers(ctx);
         self.request_plan(ctx);
     }
@@ -154,7 +155,9 @@ impl JobScheduler {
         open.follow(None);
         self.schedule.remove(number);
         self.ended.push_front(open.job().spec.id);
-        self.ended.truncate(ENDED_MAX);
+        for forgotten in self.ended.drain(self.ended.len().min(ENDED_MAX)..) {
+            self.numbers.remove(&forgotten);
+        }
         Some(open.judging.job)
     }
 
@@ -179,7 +182,7 @@ impl JobScheduler {
     /// Gives a finish to CallbackSender.
     fn hand_over(&self, number: JobNumber, ctx: &mut Context<Self>) {
         let Some((job, finish)) = self.finishing.get(&number) else { return };
-        let sending = wrap_future::<_, Self>(self.sender.send(Callback::finish(job, finish)));
+        let sending = wrap_future::<_, Self>(self.sender.send(Callbacks(vec![Callback::finish(job, finish)])));
         ctx.spawn(sending.map(move |_, scheduler, _| drop(scheduler.finishing.remove(&number))));
     }
 
@@ -205,6 +208,7 @@ impl Actor for JobScheduler {
     fn started(&mut self, ctx: &mut Context<Self>) {
         // A restart has dropped all futures.
         self.steps.attach(ctx);
+        self.probes.attach(ctx);
         self.jobs.values_mut().for_each(|open| open.running.clear());
         self.sandboxes.values_mut().for_each(|state| state.probe.is_running = false);
         self.transfers.values_mut().for_each(|failed| failed.is_running = false);

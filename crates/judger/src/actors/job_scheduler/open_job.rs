@@ -6,8 +6,8 @@ use std::rc::Rc;
 use futures_util::future::AbortHandle;
 use tokio::time::Instant;
 
+use super::able_sandboxes::AbleSandboxes;
 use super::lending::Mark;
-use super::sandbox_state::SandboxState;
 use super::updates::Updates;
 use crate::job::AdmittedJob;
 use crate::judging::{Judging, Step};
@@ -32,6 +32,14 @@ pub struct OpenJob {
 pub struct RunningStep {
     pub future: AbortHandle,
     pub start: Mark,
+}
+
+/// What a job's demand is needed for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    Plan,
+    /// To decide whether it keeps its slot.
+    Continuation,
 }
 
 impl Drop for RunningStep {
@@ -68,7 +76,7 @@ impl OpenJob {
         self.sandbox.as_deref() == Some(sandbox)
     }
 
-    pub fn demand<'a>(&self, sandboxes: &'a BTreeMap<String, SandboxState>, may_borrow: bool) -> Demand<'a> {
+    pub fn demand<'a>(&'a self, able: &mut AbleSandboxes<'a>, purpose: Purpose, may_borrow: bool) -> Demand<'a> {
         let mut demand = Demand { neighbours: self.judging.neighbours(), is_preparing: true, ..Demand::default() };
         if let Some(sandbox) = &self.sandbox {
             let next = self.judging.next_step(sandbox);
@@ -76,13 +84,10 @@ impl OpenJob {
             demand.is_preparing = !matches!(next, Step::Case(_));
             demand.further_cases = if may_borrow { self.further_cases(sandbox).count() } else { 0 };
         }
-        // A job cannot move during a step, so the other sandboxes need no look.
-        let reachable = match &self.sandbox {
-            Some(own) if demand.is_in_step => sandboxes.range::<String, _>(own..=own),
-            _ => sandboxes.range::<String, _>(..),
-        };
-        let able = reachable.filter(|(_, state)| !state.has_fault() && state.can_judge(self.job()));
-        demand.sandboxes = self.judging.choose_sandboxes(able.map(|(name, _)| name.as_str()).collect());
+        // Other sandboxes matter only if the job can move there, or would leave its own for one of them.
+        let others_matter = !demand.is_in_step && (purpose == Purpose::Plan || self.judging.refuses_sandboxes());
+        let own = self.sandbox.as_deref().filter(|_| !others_matter);
+        demand.placement = self.judging.placement(able.for_job(self.job(), own));
         demand
     }
 

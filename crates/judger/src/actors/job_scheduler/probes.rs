@@ -6,11 +6,10 @@
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use actix::fut::wrap_future;
-use actix::{ActorFutureExt, AsyncContext, Context};
-use tokio::time::timeout;
+use actix::{Context, StreamHandler};
 
 use super::JobScheduler;
+use crate::sandbox::silence::timeout_excluding_stalls;
 
 /// The time without an ended command after which a sandbox is probed, if the judger has jobs or the last probe failed.
 const BUSY_INTERVAL: Duration = Duration::from_secs(2);
@@ -31,8 +30,13 @@ impl Probe {
     }
 }
 
+pub struct EndedProbe {
+    sandbox: String,
+    fault: Option<String>,
+}
+
 impl JobScheduler {
-    pub(super) fn start_due_probes(&mut self, ctx: &mut Context<Self>) {
+    pub(super) fn start_due_probes(&mut self) {
         let language_count = self.settings.languages.all().len();
         for state in self.sandboxes.values_mut() {
             // Self-tests prove the sandbox themselves, and may take all its spare capacity.
@@ -50,21 +54,22 @@ impl JobScheduler {
             }
             state.probe.is_running = true;
             let runner = Rc::clone(&state.runner);
-            let name = state.name.clone();
-            let probe = wrap_future::<_, Self>(async move {
+            self.probes.spawn(async move {
                 let began_at = Instant::now();
-                match timeout(LIMIT, runner.run_true()).await {
-                    Ok(result) => result.err().map(|error| error.to_string()),
-                    Err(_) if runner.ran_at.get() > Some(began_at) => None,
-                    Err(_) => Some(format!("it hangs: even the command `true` has not ended after {LIMIT:?}")),
-                }
+                let fault = match timeout_excluding_stalls(LIMIT, runner.run_true()).await {
+                    Some(result) => result.err().map(|error| error.to_string()),
+                    None if runner.ran_at.get() > Some(began_at) => None,
+                    None => Some(format!("it hangs: even the command `true` has not ended after {LIMIT:?}")),
+                };
+                EndedProbe { sandbox: runner.name.clone(), fault }
             });
-            ctx.spawn(probe.map(move |fault, scheduler, _| scheduler.end_probe(&name, fault)));
         }
     }
+}
 
-    fn end_probe(&mut self, sandbox: &str, fault: Option<String>) {
-        let Some(state) = self.sandboxes.get_mut(sandbox) else { return };
+impl StreamHandler<EndedProbe> for JobScheduler {
+    fn handle(&mut self, EndedProbe { sandbox, fault }: EndedProbe, _: &mut Context<Self>) {
+        let Some(state) = self.sandboxes.get_mut(&sandbox) else { return };
         match (&state.probe.fault, &fault) {
             (None, Some(fault)) => log::warn!("sandbox {sandbox} runs no programs: {fault}"),
             (Some(_), None) => log::info!("sandbox {sandbox} runs programs again"),

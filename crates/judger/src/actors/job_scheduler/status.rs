@@ -1,6 +1,6 @@
 //! JobScheduler's part of the judger's status: jobs, sandboxes and languages.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use judge_relay_protocol::flow::deferral::Missing;
 use judge_relay_protocol::judger_status::{HeldJob, JobState, JudgerStatus, KnownLanguage, SandboxStatus};
@@ -14,7 +14,12 @@ use crate::sandbox::LOCAL;
 
 impl JobScheduler {
     pub(super) fn status(&self) -> JudgerStatus {
-        let all = self.sandboxes.values().map(|state| (state.is_unlisted, self.sandbox_status(state)));
+        let mut loads: HashMap<&str, usize> = HashMap::new();
+        for sandbox in self.jobs.values().filter_map(|open| open.sandbox.as_deref()) {
+            *loads.entry(sandbox).or_default() += 1;
+        }
+        let load = |state: &SandboxState| loads.get(state.name.as_str()).copied().unwrap_or(0);
+        let all = self.sandboxes.values().map(|state| (state.is_unlisted, self.sandbox_status(state, load(state))));
         let (ended, sandboxes): (Vec<_>, Vec<_>) =
             all.partition(|(is_unlisted, status)| *is_unlisted && status.fault.is_some());
         let unresolved = self.unresolved.iter().map(|host| SandboxStatus {
@@ -46,7 +51,7 @@ impl JobScheduler {
             status.jobs.push(HeldJob { id: job.spec.id, state: JobState::Running, missing: None });
         }
         let working = || self.sandboxes.values().filter(|state| !state.has_fault());
-        let mut candidates: Vec<_> = working().filter(|state| self.load(state) < state.slots).collect();
+        let mut candidates: Vec<_> = working().filter(|state| load(state) < state.slots).collect();
         if candidates.is_empty() {
             candidates = working().collect();
         }
@@ -67,8 +72,8 @@ impl JobScheduler {
         status
     }
 
-    fn sandbox_status(&self, state: &SandboxState) -> SandboxStatus {
-        let mut status = state.status(self.load(state));
+    fn sandbox_status(&self, state: &SandboxState, load: usize) -> SandboxStatus {
+        let mut status = state.status(load);
         if state.name == LOCAL {
             status.warnings.extend(self.settings.local_warning.map(str::to_owned));
         }
@@ -87,10 +92,6 @@ impl JobScheduler {
                  install the same version in both, and restart the judger"
             )
         })
-    }
-
-    fn load(&self, state: &SandboxState) -> usize {
-        self.jobs.values().filter(|open| open.is_in(&state.name)).count()
     }
 
     fn known(&self, language: &Language) -> KnownLanguage {

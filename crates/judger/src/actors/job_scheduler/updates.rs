@@ -3,11 +3,11 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use actix::Addr;
 use judge_relay_protocol::job::result::Update;
 use tokio::time::Instant;
 
-use crate::actors::callback_sender::{Callback, CallbackSender};
+use super::JobScheduler;
+use crate::actors::callback_sender::{Callback, Callbacks};
 use crate::job::AdmittedJob;
 use crate::judging::Step;
 
@@ -48,26 +48,40 @@ impl Updates {
     /// The update for a step that starts, unless the job has reached its stage before.
     pub fn before(&mut self, step: Step) -> Option<Callback> {
         let stage = if matches!(step, Step::Case(_)) { Stage::Judging } else { Stage::Preparing };
-        self.last.is_none_or(|last| last.stage < stage).then(|| self.update(stage, None))
+        if self.last.is_some_and(|last| last.stage >= stage) {
+            return None;
+        }
+        let update = SentUpdate { stage, cases_done: None, at: Instant::now() };
+        self.last = Some(update);
+        Some(self.callback(update))
     }
 
-    /// Sends an update if one is due. If the mailbox is full, it stays due.
-    pub fn send_if_due(&mut self, cases_done: usize, sender: &Addr<CallbackSender>) {
-        let Some(last) = self.last else { return };
+    /// The update that is due, if there is one.
+    fn due(&self, cases_done: usize) -> Option<SentUpdate> {
+        let last = self.last?;
         let cases_done = (last.stage == Stage::Judging).then_some(cases_done);
         let interval = if cases_done == last.cases_done { RENEWAL_INTERVAL } else { PROGRESS_INTERVAL };
-        if last.at.elapsed() >= interval && sender.try_send(self.update(last.stage, cases_done)).is_err() {
-            self.last = Some(last);
-        }
+        (last.at.elapsed() >= interval).then(|| SentUpdate { cases_done, at: Instant::now(), ..last })
     }
 
-    fn update(&mut self, stage: Stage, cases_done: Option<usize>) -> Callback {
-        self.last = Some(SentUpdate { stage, cases_done, at: Instant::now() });
+    fn callback(&self, SentUpdate { stage, cases_done, .. }: SentUpdate) -> Callback {
         let state = match stage {
             Stage::Preparing => "preparing",
             Stage::Judging => "judging",
         };
         let cases_total = cases_done.map(|_| self.job.spec.cases.len());
         Callback::update(&self.job, &Update { state: state.to_owned(), cases_done, cases_total })
+    }
+}
+
+impl JobScheduler {
+    /// All go in one message, because hundreds can be due, and a mailbox is small. If it is full, they stay due.
+    pub(super) fn send_due_updates(&mut self) {
+        let due = self.jobs.values_mut().filter_map(|open| Some((open.updates.due(open.judging.cases_done())?, open)));
+        let due: Vec<_> = due.collect();
+        let callbacks = due.iter().map(|(update, open)| open.updates.callback(*update)).collect();
+        if !due.is_empty() && self.sender.try_send(Callbacks(callbacks)).is_ok() {
+            due.into_iter().for_each(|(update, open)| open.updates.last = Some(update));
+        }
     }
 }

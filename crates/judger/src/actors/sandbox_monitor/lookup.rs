@@ -10,9 +10,10 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use judge_relay_base::dns::{Dns, Listing};
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use crate::sandbox::go_judge::GoJudge;
+use crate::sandbox::silence::timeout_excluding_stalls;
 use crate::sandbox::{LOCAL, Place, Sandbox, Source};
 
 /// How long an omitted sandbox stays, unless the lookups are known to be partial.
@@ -58,9 +59,11 @@ impl Discovery {
                 None => omitted.push((name, known)),
             }
         }
-        let checks = join_all(omitted.iter().map(|(_, known)| timeout(CHECK_LIMIT, known.sandbox.check()))).await;
+        let checks =
+            join_all(omitted.iter().map(|(_, known)| timeout_excluding_stalls(CHECK_LIMIT, known.sandbox.check())))
+                .await;
         for ((name, known), check) in omitted.into_iter().zip(checks) {
-            let works = matches!(check, Ok(Ok(())));
+            let works = matches!(check, Some(Ok(())));
             if works && name.parse().is_ok_and(|address| self.listing.may_have(address, OMITTED_FOR, now)) {
                 found.insert(name, FoundSandbox { is_unlisted: true, ..known });
             } else if works || known.is_unlisted {

@@ -13,9 +13,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::fut::wrap_future;
-use actix::{Actor, ActorFutureExt, Addr, AsyncContext, Context, MailboxError, SpawnHandle, Supervised};
+use actix::{Actor, ActorFutureExt, Addr, AsyncContext, Context, MailboxError, StreamHandler, Supervised};
 use futures_util::StreamExt;
-use futures_util::future::join_all;
+use futures_util::future::{AbortHandle, join_all};
 use futures_util::stream::FuturesUnordered;
 use judge_relay_base::dns::Dns;
 use tokio::time::{Instant, sleep, timeout};
@@ -26,6 +26,7 @@ use crate::judging::Runner;
 use crate::languages::Language;
 use crate::sandbox::{Place, Sandbox, SandboxError};
 use crate::settings::Settings;
+use crate::tasks::Tasks;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The interval while self-tests run, because a job may arrive that needs another one.
@@ -40,13 +41,21 @@ pub struct SandboxMonitor {
     dns: Arc<Dns>,
     /// One for each source.
     found: Vec<Discovery>,
-    watched: HashMap<String, (Arc<dyn Sandbox>, Option<SpawnHandle>)>,
+    watched: HashMap<String, (Arc<dyn Sandbox>, Option<AbortHandle>)>,
+    watches: Tasks<Result<(), MailboxError>>,
 }
 
 impl SandboxMonitor {
     pub fn new(settings: Arc<Settings>, scheduler: Addr<JobScheduler>) -> SandboxMonitor {
         let found = vec![Discovery::default(); settings.sources.len()];
-        SandboxMonitor { settings, scheduler, dns: Arc::default(), found, watched: HashMap::new() }
+        SandboxMonitor {
+            settings,
+            scheduler,
+            dns: Arc::default(),
+            found,
+            watched: HashMap::new(),
+            watches: Tasks::default(),
+        }
     }
 
     fn look_up_all(&mut self, ctx: &mut Context<Self>) {
@@ -69,7 +78,7 @@ impl SandboxMonitor {
         let mut sandboxes: Sandboxes = self.found.iter().flat_map(|found| found.sandboxes.clone()).collect();
         let removed = self.found.iter().flat_map(|found| found.removed.clone()).collect();
         for (_, (_, watch)) in self.watched.extract_if(|name, _| !sandboxes.contains_key(name)) {
-            watch.map(|watch| ctx.cancel_future(watch));
+            watch.inspect(AbortHandle::abort);
         }
         for (name, FoundSandbox { sandbox, .. }) in &mut sandboxes {
             // Two sources may have the same server, which must have only one client.
@@ -77,7 +86,7 @@ impl SandboxMonitor {
             *sandbox = Arc::clone(first);
             watch.get_or_insert_with(|| {
                 let runner = Runner::new(name.clone(), Arc::clone(sandbox), 0);
-                ctx.spawn(wrap_future::<_, Self>(watch_one(runner, self.scheduler.clone())).map(|_, _, _| ()))
+                self.watches.spawn(watch_one(runner, self.scheduler.clone()))
             });
         }
         let sources = self.settings.sources.iter().zip(&self.found);
@@ -95,6 +104,7 @@ impl Actor for SandboxMonitor {
 
     fn started(&mut self, ctx: &mut Context<Self>) {
         // A restart has dropped the futures.
+        self.watches.attach(ctx);
         self.watched.values_mut().for_each(|(_, watch)| *watch = None);
         self.look_up_all(ctx);
     }
@@ -102,7 +112,11 @@ impl Actor for SandboxMonitor {
 
 impl Supervised for SandboxMonitor {}
 
-/// Ends only with JobScheduler.
+impl StreamHandler<Result<(), MailboxError>> for SandboxMonitor {
+    /// A watch ends only with JobScheduler, and so with the process.
+    fn handle(&mut self, _: Result<(), MailboxError>, _: &mut Context<Self>) {}
+}
+
 async fn watch_one(runner: Runner, scheduler: Addr<JobScheduler>) -> Result<(), MailboxError> {
     loop {
         let fault = watch_until_fault(&runner, &scheduler).await?;

@@ -4,7 +4,6 @@ mod files;
 mod long_errors;
 mod placement;
 mod signals;
-mod silence;
 mod wire;
 
 use std::net::SocketAddr;
@@ -21,10 +20,10 @@ use hyper::{Method, Request, StatusCode};
 use judge_relay_http_client::HttpClient;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use silence::{Answers, sleep_excluding_stalls};
 use tokio::time::{Instant, timeout};
 
 use super::cores::Cores;
+use super::silence::{Answers, sleep_excluding_stalls, timeout_excluding_stalls};
 use super::{Beginning, Command, File, Outcome, Sandbox, SandboxError};
 use crate::content::Content;
 use crate::http_client::{self, HttpError};
@@ -230,11 +229,7 @@ impl GoJudge {
                 status => Err(failed(format!("answers {path} with {}: {text}", status.as_u16()))),
             }
         };
-        tokio::select! {
-            biased;
-            answer = exchange => answer,
-            () = sleep_excluding_stalls(limit) => Err(no_answer_within(limit)),
-        }
+        timeout_excluding_stalls(limit, exchange).await.unwrap_or_else(|| Err(no_answer_within(limit)))
     }
 
     fn hold(&self, id: String) -> File {

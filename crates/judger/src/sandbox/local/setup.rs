@@ -4,12 +4,11 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::{fs, process};
 
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-
 use super::cgroup::Cgroups;
 use super::toolchains::Toolchains;
 use super::trial::Trial;
 use super::{Isolation, LocalSandbox, READ_ONLY, children};
+use crate::open_files;
 use crate::sandbox::SandboxError;
 use crate::work_folder::{self, WorkFolder};
 
@@ -20,8 +19,6 @@ const WATCHER_OBJECT: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/watcher.
 const LINKER_HARDENING: &str = "-Wl,-z,relro,-z,now,-z,noexecstack";
 /// The watcher exits with this if it gets no command.
 const USAGE_EXIT_CODE: i32 = 2;
-/// Far more than a program may have.
-const OPEN_FILES: u64 = 65_536;
 
 /// The first of these isolations that works on this machine. The error names the causes and the fix. It blocks for a
 /// moment. It also divides a delegated cgroup, so `up` must call it before it starts its parts.
@@ -38,7 +35,9 @@ pub fn check_local_sandbox_in(folder: &WorkFolder, isolations: &[Isolation]) -> 
 impl LocalSandbox {
     /// Links the watcher into `folder`, and tries the isolations in their order.
     pub fn new(folder: &Path, isolations: &[Isolation], toolchains: &Toolchains) -> Result<LocalSandbox, String> {
-        raise_open_files();
+        // The kernel counts the descriptors that all processes of a user have sent and not yet received, and refuses a
+        // sender whose limit is below that sum. So under a low limit, a program could block requests to watchers.
+        open_files::raise_limit();
         link_watcher(folder, &[])?;
         let cgroups = Cgroups::claim().inspect_err(|why| log::info!("programs get no cgroup: {why:#}")).ok();
         let mut failures = Vec::new();
@@ -73,17 +72,6 @@ impl LocalSandbox {
             link_watcher(&self.folder, &[]).map_err(SandboxError::Failed)?;
         }
         Ok(())
-    }
-}
-
-/// The kernel counts the descriptors that all processes of a user have sent and not yet received, and refuses a sender
-/// whose limit on open files is below that sum. So under a low limit, a program could block requests to watchers.
-fn raise_open_files() {
-    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    let wanted = maximum.unwrap_or(OPEN_FILES).min(OPEN_FILES);
-    let current = current.map(|files| files.max(wanted));
-    if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current, maximum }) {
-        log::debug!("the limit on open files stays as it is: {error}");
     }
 }
 

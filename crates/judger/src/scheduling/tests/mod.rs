@@ -2,12 +2,14 @@
 
 mod simulation;
 
+use std::time::Duration;
+
 use judge_relay_protocol::job::Origin;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use simulation::{COMPILE_MS, HANGING_MS, Program, Simulation};
 
-use super::Schedule;
+use super::{Capacity, Demand, Demands, Placement, Schedule};
 
 const SLOTS: [usize; 3] = [1, 2, 64];
 const ANN: usize = 1_000_000;
@@ -196,5 +198,30 @@ fn only_many_jobs_delay_a_plan() {
         let mut schedule = Schedule::default();
         (0..jobs).for_each(|number| schedule.add(number, &Origin::default()));
         assert_eq!(schedule.pause_after_plan().as_millis(), pause_ms);
+    }
+}
+
+#[test]
+fn a_job_gets_its_best_free_sandbox() {
+    let capacity = Capacity::from([("a", 1), ("b", 3), ("c", 1), ("d", 1)]);
+    let jobs = [
+        // The usable sandboxes, those with its program, the avoided one, and what it gets.
+        (vec!["a", "b", "c"], vec!["c"], None, Some("c")),
+        // The first job has filled the sandbox that has its program.
+        (vec!["a", "b", "c"], vec!["c"], None, Some("b")),
+        (vec!["a", "b"], vec!["b"], Some("b"), Some("a")),
+        (vec!["a", "b"], vec![], Some("b"), Some("b")),
+        (vec!["a", "c"], vec![], None, None),
+    ];
+    let mut schedule = Schedule::default();
+    let mut demands = Demands::new();
+    for (number, (usable, with_program, avoided, _)) in (0..).zip(jobs.clone()) {
+        schedule.add(number, &Origin::default());
+        let placement = Placement { usable: usable.into(), with_program, avoided };
+        demands.insert(number, Demand { placement, ..Demand::default() });
+    }
+    schedule.plan(Duration::ZERO, &capacity, &demands);
+    for (number, (.., expected)) in (0..).zip(jobs) {
+        assert_eq!(schedule.grant(number).map(|grant| grant.sandbox), expected, "job {number}");
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use judge_relay_protocol::job::Origin;
 
 use crate::scheduling::order::{BEGUN_PER_SLOT, BEGUN_RESERVE};
-use crate::scheduling::{Capacity, Continuation, Demand, Demands, JobNumber, Neighbours, Preference, Schedule};
+use crate::scheduling::{Capacity, Continuation, Demand, Demands, JobNumber, Neighbours, Placement, Schedule};
 
 const SANDBOXES: [&str; 4] = ["a", "b", "c", "d"];
 pub const COMPILE_MS: u64 = 200;
@@ -41,10 +41,9 @@ impl Job {
     }
 
     fn demand(&self, capacity: &Capacity<'static>) -> Demand<'static> {
-        let preference =
-            |name| if self.compiled_in.contains(name) { Preference::HasProgram } else { Preference::Neutral };
+        let with_program = self.compiled_in.iter().copied().collect();
         Demand {
-            sandboxes: capacity.keys().map(|name| (*name, preference(name))).collect(),
+            placement: Placement { usable: capacity.keys().copied().collect(), with_program, avoided: None },
             is_in_step: self.step_end.is_some(),
             is_preparing: !self.is_compiled(),
             // The job asks for idle slots, but gains nothing by them.

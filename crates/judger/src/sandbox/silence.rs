@@ -36,8 +36,18 @@ pub async fn sleep_excluding_stalls(time: Duration) {
     }
 }
 
+/// `None` if the time is over first.
+pub async fn timeout_excluding_stalls<T>(limit: Duration, future: impl Future<Output = T>) -> Option<T> {
+    tokio::select! {
+        biased;
+        output = future => Some(output),
+        () = sleep_excluding_stalls(limit) => None,
+    }
+}
+
 #[cfg(test)]
 mod tests {
+    use std::future::pending;
     use std::pin::pin;
 
     use futures_util::FutureExt;
@@ -60,7 +70,7 @@ mod tests {
         let answers = Answers::default();
         tokio::join!(
             outlasts_a_stall(answers.until_silent_for(LIMIT)),
-            outlasts_a_stall(sleep_excluding_stalls(LIMIT))
+            outlasts_a_stall(timeout_excluding_stalls(LIMIT, pending::<()>()).map(drop))
         );
     }
 }
