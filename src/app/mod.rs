@@ -154,7 +154,9 @@ impl App {
             if let Some(watchdog) = watchdog.upgrade() {
                 watchdog.watch("http", &Arbiter::current());
             }
-            let (api, check, panels) = (api.clone(), check.clone(), panels.clone());
+            let api = api.clone();
+            let check = check.clone();
+            let panels = panels.clone();
             WebApp::new()
                 .wrap(actix_web::middleware::from_fn(judge_relay_api::limit_anonymous))
                 .configure(|service| callback_endpoint::configure(service, check))

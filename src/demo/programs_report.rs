@@ -100,7 +100,8 @@ impl ProgramsReport {
         }
         let row = |one: &Judged| {
             let mark = if one.problem().is_none() { "✓" } else { "✗" };
-            let (time, memory) = (one.time_ms.to_string(), one.memory_bytes.div_ceil(1 << 20).to_string());
+            let time = one.time_ms.to_string();
+            let memory = one.memory_bytes.div_ceil(1 << 20).to_string();
             [mark, one.language, one.what, &one.verdict, &time, &memory].map(str::to_owned).to_vec()
         };
         let rows: Vec<Vec<String>> = self.programs.iter().map(row).collect();

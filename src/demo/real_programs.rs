@@ -131,7 +131,8 @@ impl Load {
 
     /// Waits until no submission is open, or none has ended for a long time. The count then shows the rest as lost.
     async fn until_ended(&self) -> anyhow::Result<()> {
-        let (mut open, mut moved_at) = (self.open().await?, Instant::now());
+        let mut open = self.open().await?;
+        let mut moved_at = Instant::now();
         while open > 0 && moved_at.elapsed() < STANDSTILL {
             tokio::time::sleep(LOOK_EVERY).await;
             let still_open = self.open().await?;

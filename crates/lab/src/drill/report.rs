@@ -148,7 +148,8 @@ impl DrillRunReport {
     /// The result in one sentence.
     pub fn sentence(&self) -> String {
         let sum = |count: fn(&DrillReport) -> u64| self.drills.iter().map(count).sum::<u64>();
-        let (lost, doubled) = (sum(|drill| drill.lost), sum(|drill| drill.doubled));
+        let lost = sum(|drill| drill.lost);
+        let doubled = sum(|drill| drill.doubled);
         let harm = format!("{lost} lost, {doubled} doubled");
         let failed: Vec<&str> = self.drills.iter().filter(|drill| !drill.ok).map(|drill| drill.drill).collect();
         if !failed.is_empty() {
@@ -161,7 +162,8 @@ impl DrillRunReport {
             (drills, 0) => format!("All {} drills", drills.len()),
             (drills, left_out) => format!("The {} of {} drills that ran", drills.len(), drills.len() + left_out),
         };
-        let (submissions, faults) = (sum(|drill| drill.submissions), sum(|drill| drill.faults.len() as u64));
+        let submissions = sum(|drill| drill.submissions);
+        let faults = sum(|drill| drill.faults.len() as u64);
         // The drill `own-events` submits nothing.
         let submissions = if submissions > 0 { format!("{submissions} submissions, ") } else { String::new() };
         format!("{drills} passed: {submissions}{faults} faults, {harm}.")
