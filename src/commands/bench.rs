@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{err, out};
-use judge_relay_lab::bench::{self, Axis, BenchPart, BenchReport, BenchSettings, Judgement, Shown};
+use judge_relay_lab::bench::{self, Axis, BenchPart, BenchReport, BenchSettings, Judgement, Layout, Shown};
 use serde::Serialize;
 
 /// The default log filter. The bench prints its progress itself, and the replicas write separate logs.
@@ -33,7 +33,7 @@ Each figure has a baseline (`floor` in the output): the same work done in the si
   idle-latency  the same SQL, a row a statement
   judger        cases/s and a run: the same sandbox called directly; the time to a verdict: the program compiled and run
                 without a sandbox, one case after the other. This part runs real programs in the judger.
-  slots         the judger with 8 slots instead of 256, measured first. The sandboxes are stand-ins that run no programs.
+  slots         short cases: 8 slots instead of 256; long cases: 256 slots. The sandboxes are stand-ins that run no programs.
   backlog       the service's own statements in empty tables
   bloat         the same load for as long without the transaction
 `idle`, `memory` and `desk` (dashboard latency) have no baseline.
@@ -89,6 +89,9 @@ pub(super) struct Arguments {
     /// judger: `local` for the local sandbox, or the URL of a go-judge.
     #[arg(long, value_name = "local|URL", default_value = "local")]
     judge: String,
+    /// slots: the sandboxes for long cases, as their number times the slots of each.
+    #[arg(long, value_name = "NxSLOTS", value_delimiter = ',', default_value = "250x8,1000x2,32x64")]
+    sandboxes: Vec<Layout>,
     /// A quarter of the work of each round.
     #[arg(long, conflicts_with = "count")]
     quick: bool,
@@ -139,6 +142,7 @@ impl Arguments {
             imported: size(1_000_000),
             programs: size(100).min(100),
             sandbox: self.judge.clone(),
+            layouts: self.sandboxes.clone(),
             held_seconds: self.held.into(),
             idle_seconds: self.watched.into(),
         }

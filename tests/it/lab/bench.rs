@@ -121,10 +121,11 @@ fn real_programs_are_measured_beside_their_sandbox() {
 
 #[test]
 #[ignore = "slow"]
-fn one_judger_feeds_256_slots() {
-    let output = bench(&["slots", "--count", "8", "--rounds", "1", "--json"]);
+fn one_judger_feeds_many_slots() {
+    let output = bench(&["slots", "--sandboxes", "300x2", "--count", "8", "--rounds", "1", "--json"]);
     let report: BenchReport = serde_json::from_str(&said(&output)).unwrap();
     assert_eq!(report.figures[0].id, "slots/case_ms");
+    assert!(report.figures.iter().any(|figure| figure.id == "slots/300x2/busy"), "{report:?}");
     assert!(report.figures.iter().all(|figure| figure.figure > 0.0), "{report:?}");
 }
 

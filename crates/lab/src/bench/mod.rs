@@ -41,6 +41,7 @@ pub use machine::Machine;
 pub use page::renew as renew_page;
 pub use report::{BenchReport, Figure, Shown};
 use serde::{Deserialize, Serialize};
+pub use slots::Layout;
 pub use targets::{Judgement, target_ids};
 
 use crate::stores::installed_versions;
@@ -74,7 +75,7 @@ pub enum BenchPart {
     EndToEnd,
     /// How fast real programs are judged through the service and the judger.
     Judger,
-    /// What a case costs the judger with 256 slots of stand-in sandboxes.
+    /// How many slots of stand-in sandboxes one judger keeps busy, and what a case costs it.
     Slots,
     /// The latency of one submission on an idle system.
     IdleLatency,
@@ -129,6 +130,8 @@ pub struct BenchSettings {
     pub programs: usize,
     /// Where they run: `local`, or the URL of a go-judge.
     pub sandbox: String,
+    /// The stand-in sandboxes that one judger is to keep busy.
+    pub layouts: Vec<Layout>,
     /// How long a transaction is held open.
     pub held_seconds: u64,
     /// How long an idle replica is watched.
@@ -152,6 +155,7 @@ impl Default for BenchSettings {
             imported: 1_000_000,
             programs: 100,
             sandbox: "local".to_owned(),
+            layouts: Vec::new(),
             held_seconds: 600,
             idle_seconds: 60,
         }
