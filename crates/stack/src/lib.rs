@@ -3,6 +3,7 @@
 
 pub mod backup;
 mod folder;
+mod liveness;
 pub mod local_sandbox;
 mod parts;
 pub mod ports;

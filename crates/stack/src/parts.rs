@@ -14,6 +14,7 @@ use anyhow::{Context, bail};
 use tokio::time::timeout;
 
 use crate::folder::{POSTGRES, REDIS};
+use crate::liveness::Liveness;
 use crate::ports::free_port;
 use crate::replica::{Replica, is_ready};
 use crate::spawning::SpawningThread;
@@ -84,6 +85,7 @@ pub struct PrivateStack {
     /// Those given, and those that connect the parts.
     pub(crate) variables: Variables,
     address: SocketAddr,
+    judger_address: Option<SocketAddr>,
 }
 
 impl PrivateStack {
@@ -92,6 +94,7 @@ impl PrivateStack {
         let mut stack = PrivateStack::start_stores(storage, variables)?;
         if stack.variables.get("HENG_BASE_URL").is_none() {
             let address = choose_address(&mut stack.variables, "JUDGER_LISTEN")?;
+            stack.judger_address = Some(address);
             stack.variables.set("HENG_BASE_URL", format!("http://{address}/c/v1"));
             let mut variables = stack.variables.only(|name| name.starts_with("JUDGER_") || FOR_JUDGER.contains(&name));
             if let Storage::Lasting { folder, .. } = storage {
@@ -114,7 +117,15 @@ impl PrivateStack {
         }
         let address = choose_address(&mut variables, LISTEN)?;
         variables.set_default("BASE_URL", format!("http://{address}"));
-        let mut stack = PrivateStack { service: None, judger: None, redis: None, postgres: None, variables, address };
+        let mut stack = PrivateStack {
+            service: None,
+            judger: None,
+            redis: None,
+            postgres: None,
+            variables,
+            address,
+            judger_address: None,
+        };
         if stack.variables.get("DATABASE_URL").is_none() {
             let postgres = stack.postgres.insert(PrivatePostgres::start(&storage.postgres())?);
             stack.variables.set("DATABASE_URL", postgres.url());
@@ -164,11 +175,18 @@ impl PrivateStack {
         service.start()
     }
 
-    /// Restarts each part that dies, until `stop` completes. The restart of a store blocks the thread.
+    /// Restarts each part that dies, and a frozen judger or service, until `stop` completes. A silent store is left
+    /// alone, because it may be recovering or waiting for its disk. The restart of a store blocks the thread.
     pub async fn supervise(&mut self, stop: impl Future<Output = ()>) {
         let mut stop = pin!(stop);
         let mut pause = PAUSE_MIN;
+        let mut judger = Liveness::default();
+        let mut service = Liveness::default();
         while timeout(pause, &mut stop).await.is_err() {
+            tokio::join!(
+                judger.kill_if_frozen(self.judger.as_mut().zip(self.judger_address), pause),
+                service.kill_if_frozen(self.service.as_mut().zip(Some(self.address)), pause),
+            );
             let restarts = self.restart_dead_parts();
             pause = if restarts.is_empty() { PAUSE_MIN } else { PAUSE_MAX.min(pause * 2) };
             for error in restarts.into_iter().filter_map(Result::err) {

@@ -99,6 +99,10 @@ impl Replica {
         Ok(())
     }
 
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
     /// Its process while it runs.
     pub fn process_id(&self) -> Option<u32> {
         self.child.as_ref().map(Child::id)
@@ -187,9 +191,14 @@ impl Drop for Replica {
 
 /// Whether a replica or a judger answers 200 at `/readyz`.
 pub async fn is_ready(address: SocketAddr) -> io::Result<bool> {
+    Ok(get(address, "/readyz").await?.starts_with(b"HTTP/1.1 200"))
+}
+
+/// The whole response, with its head.
+pub(crate) async fn get(address: SocketAddr, path: &str) -> io::Result<Vec<u8>> {
     let mut stream = TcpStream::connect(address).await?;
-    stream.write_all(b"GET /readyz HTTP/1.1\r\nHost: front\r\nConnection: close\r\n\r\n").await?;
-    let mut answer = Vec::new();
-    stream.read_to_end(&mut answer).await?;
-    Ok(answer.starts_with(b"HTTP/1.1 200"))
+    stream.write_all(format!("GET {path} HTTP/1.1\r\nHost: front\r\nConnection: close\r\n\r\n").as_bytes()).await?;
+    let mut response = Vec::new();
+    stream.read_to_end(&mut response).await?;
+    Ok(response)
 }

@@ -20,8 +20,8 @@ use judge_relay_stack::{
 
 /// The end of `--help`.
 pub(super) const HELP: &str = "\
-Runs until Ctrl-C or SIGTERM, logs to standard error, and restarts a part that dies. PostgreSQL and Redis \
-(or Valkey) must be installed, not running.
+Runs until Ctrl-C or SIGTERM, logs to standard error, and restarts a part that dies, and a judger or service that \
+is frozen for 60 s. PostgreSQL and Redis (or Valkey) must be installed, not running.
 
 The first start writes secrets and the address, usually 127.0.0.1:8080, into DIR/settings.env. The variables of `serve` \
 and `judger` apply, from the environment or else from that file: JUDGE_RELAY_LISTEN changes the address, and \

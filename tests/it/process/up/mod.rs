@@ -80,6 +80,24 @@ fn each_dead_part_is_restarted() {
 
 #[test]
 #[ignore = "slow"]
+fn frozen_parts_are_restarted_but_no_store() {
+    let mut installation = DataFolder::new();
+    installation.start(&[]);
+    installation.shell("upload");
+    let parts = children_of(installation.id());
+    parts.iter().for_each(|part| signal(*part, Signal::STOP));
+    let remaining = || children_of(installation.id()).into_iter().filter(|part| parts.contains(part));
+    eventually("two parts are replaced", || remaining().count() == 2);
+    remaining().for_each(|store| signal(store, Signal::CONT));
+    let output = installation.shell("until judge-relay health; do sleep 0.2; done; submit ann 'print(42)' --wait");
+    assert!(output.contains("verdict: accepted"), "{output}");
+    assert_eq!(remaining().count(), 2);
+    let log = installation.log();
+    assert!(log.contains("the judger has not responded") && log.contains("the service has not responded"), "{log}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_stores_start_on_what_a_power_cut_leaves() {
     let mut installation = DataFolder::new();
     installation.spawn(&["--stores-only"]);
