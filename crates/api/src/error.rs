@@ -11,7 +11,7 @@ use actix_web::{HttpResponse, HttpResponseBuilder};
 use judge_relay_operations::{InvalidField, OperationError};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::cursor::Cursor;
-use judge_relay_protocol::link::ERROR_TYPE_PREFIX;
+use judge_relay_protocol::link::{ERROR_TYPE_PREFIX, FILE_DAMAGED};
 use judge_relay_store::problems::runs::{OPEN_MAX, OPEN_OF_USER_MAX};
 use judge_relay_store::{OwnRule, RefusedRows, StoreError};
 use judge_relay_stream::StreamError;
@@ -100,6 +100,8 @@ pub enum ApiError {
     TooManyReports,
     /// 503: the replica shuts down before it could answer a wait.
     ShuttingDown,
+    /// 503: the stored copy of a problem's file differs from what was uploaded, or cannot be read.
+    FileDamaged,
     /// 503: Redis did not answer in time.
     StreamsUnavailable,
     /// 500: a database constraint was violated, which validation should have prevented.
@@ -157,6 +159,7 @@ impl ApiError {
             ApiError::TooManyRuns => StatusCode::TOO_MANY_REQUESTS,
             ApiError::StoreUnavailable
             | ApiError::StreamsUnavailable
+            | ApiError::FileDamaged
             | ApiError::Overloaded
             | ApiError::BatchOverloaded
             | ApiError::BatchUnanswered
@@ -227,6 +230,7 @@ impl ApiError {
                 ("store-unavailable", "PostgreSQL does not answer")
             }
             ApiError::StreamsUnavailable => ("streams-unavailable", "Redis does not answer"),
+            ApiError::FileDamaged => (FILE_DAMAGED, "The stored file is damaged"),
             ApiError::Internal => ("internal", "The service failed"),
         }
     }
@@ -322,6 +326,7 @@ impl ApiError {
             ApiError::StreamsUnavailable => {
                 "Submissions and callbacks are still accepted; /v1/admin/outbox shows the backlog.".to_owned()
             }
+            ApiError::FileDamaged => "Upload the same files of the problem again, which repairs it.".to_owned(),
             ApiError::Internal => "Nothing was changed. The cause is in the service's log.".to_owned(),
         }
     }

@@ -7,9 +7,10 @@ use actix_web::body::SizedStream;
 use actix_web::{HttpResponse, web};
 use futures_util::{StreamExt, stream};
 use judge_relay_protocol::problem::FileHash;
-use judge_relay_store::StoreResult;
 use judge_relay_store::problems::downloads;
 use judge_relay_store::problems::files::{self, StoredFile};
+use judge_relay_store::{StoreError, StoreResult};
+use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use super::Api;
@@ -30,6 +31,9 @@ query! {
         /// The expiry and the signature of the URL
         #[param(value_type = String)]
         ticket: Option<String> = verbatim(),
+        /// Compare the stored file with its hash first
+        #[param(value_type = Option<bool>)]
+        verify: bool = flag(),
     }
 }
 
@@ -44,7 +48,7 @@ query! {
         (status = 200, description = "The file", content_type = "application/octet-stream"),
         (status = 404, description = "The ticket is wrong, or the version was deleted"),
         (status = 410, description = "The URL has expired"),
-        (status = 503, description = "PostgreSQL does not answer"),
+        (status = 503, description = "PostgreSQL does not answer, or the stored file is damaged"),
     ),
 )]
 pub async fn download_problem_file(
@@ -52,6 +56,7 @@ pub async fn download_problem_file(
     path: web::Path<(String, String)>,
     query: QueryString<FileQuery>,
 ) -> Reply {
+    let query = query.read_lenient().map_err(|_| ApiError::UrlInvalid)?;
     let (version, hash, expires) = signed_file(&call.api, &path, &query).ok_or(ApiError::UrlInvalid)?;
     if judge_relay_base::clock::now().timestamp() >= expires {
         return Err(ApiError::UrlExpired);
@@ -59,8 +64,18 @@ pub async fn download_problem_file(
     authenticated(&call.request);
     let find = async || downloads::find(&call.api.download_pool, version, hash).await;
     let file = with_retries(&call.api, find).await?.ok_or(ApiError::UrlInvalid)?;
+    let refusal = |error: StoreError| {
+        if !files::is_damage(&error) {
+            return ApiError::from(error);
+        }
+        log::error!("the stored file {hash} of problem version {version} is damaged: {}", error.message());
+        ApiError::FileDamaged
+    };
+    if query.verify {
+        verify(&call.api, &file, hash).await.map_err(refusal)?;
+    }
     // Once the response has begun, a failure looks like one of the network.
-    let first = chunk(&call.api, &file, 0).await?;
+    let first = chunk(&call.api, &file, 0).await.map_err(refusal)?;
     let rest = stream::iter(1..file.chunks()).then(move |number| {
         let api = call.api.clone();
         async move {
@@ -72,16 +87,26 @@ pub async fn download_problem_file(
     Ok(HttpResponse::Ok().content_type("application/octet-stream").body(body))
 }
 
-fn signed_file(
-    api: &Api,
-    (version, hash): &(String, String),
-    query: &QueryString<FileQuery>,
-) -> Option<(Uuid, FileHash, i64)> {
+fn signed_file(api: &Api, (version, hash): &(String, String), query: &FileQuery) -> Option<(Uuid, FileHash, i64)> {
     let version = version.parse().ok()?;
     let hash = hash.parse().ok()?;
-    let ticket = query.read_lenient().ok()?.ticket?;
-    let expires = api.events.keys.verify_file_ticket(version, hash, &ticket)?;
+    let expires = api.events.keys.verify_file_ticket(version, hash, query.ticket.as_deref()?)?;
     Some((version, hash, expires))
+}
+
+/// Reads the whole file, so a judger asks for this only after wrong or too few bytes have arrived.
+async fn verify(api: &Api, file: &StoredFile, hash: FileHash) -> StoreResult<()> {
+    let mut hasher = Sha256::new();
+    let mut bytes = 0;
+    for number in 0..file.chunks() {
+        let content = chunk(api, file, number).await?;
+        hasher.update(&content);
+        bytes += content.len() as u64;
+    }
+    if FileHash(hasher.finalize().into()) != hash || bytes != file.bytes.unsigned_abs() {
+        return Err(StoreError::refused("its content differs from what was uploaded".to_owned()));
+    }
+    Ok(())
 }
 
 async fn chunk(api: &Api, file: &StoredFile, number: i32) -> StoreResult<web::Bytes> {

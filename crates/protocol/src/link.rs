@@ -10,6 +10,8 @@ pub const NOT_STORED: &str = "not stored, send again";
 pub const NO_SUCH_CALLBACK: &str = "no such callback";
 /// How the type of each error of the service's API begins.
 pub const ERROR_TYPE_PREFIX: &str = "urn:judge-relay:";
+/// The rest of that type if the stored copy of a problem's file is damaged.
+pub const FILE_DAMAGED: &str = "file-damaged";
 /// The judger's status for a job that must be sent again later, because it [cannot start](crate::flow::deferral).
 pub const DEFERRED: u16 = 424;
 /// So many attempts of a judging may fail on their way to the judger without spending its budget: five minutes or more.
@@ -69,6 +71,12 @@ impl FailedTries {
     pub fn after(earlier: Option<&FailedTries>, last: FailedTry, now: Instant) -> FailedTries {
         let since = earlier.and_then(|earlier| earlier.counted_since).unwrap_or(now);
         FailedTries { counted_since: (!last.is_by_service).then_some(since), last, last_at: now }
+    }
+
+    /// For a last try that had been failing for this long when it was given up.
+    pub fn lasting(self, time: Duration) -> FailedTries {
+        let began = self.last_at.checked_sub(time).unwrap_or(self.last_at);
+        FailedTries { counted_since: self.counted_since.map(|since| since.min(began)), ..self }
     }
 
     pub fn link(&self) -> Link {

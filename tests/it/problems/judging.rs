@@ -100,6 +100,29 @@ async fn a_signed_url_opens_one_file_until_it_expires() {
 }
 
 #[actix::test]
+async fn damage_is_found_and_an_upload_repairs_it() {
+    let service = builder().variable("JUDGE_RELAY_CALLBACK_KEYS", NEW_KEY).serve().await;
+    let database = &service.database.client;
+    upload(&service, "lines", &[]);
+    let found = rows(database, "select id, definition ->> 'data' from problem_versions").await.remove(0);
+    let (version, hash) = found.split_once(' ').unwrap();
+    let keys = CallbackKeys::parse(NEW_KEY).unwrap();
+    let url = keys.file_url(&service.base, version.parse().unwrap(), hash.parse().unwrap(), i64::MAX) + "&verify=true";
+    for damage in [
+        "update problem_file_chunks set content = set_byte(content, 9, get_byte(content, 9) # 1) where number = 1",
+        "update problem_file_chunks set content = substr(content, 2) where number = 2",
+        "delete from problem_file_chunks where number = 1",
+        "update problem_files set bytes = bytes - 1",
+    ] {
+        database.batch_execute(damage).await.unwrap();
+        let refusal = service.get(&url, "").await;
+        assert!(refusal.status == 503 && refusal.text.contains("file-damaged"), "{damage}: {}", refusal.status);
+        upload(&service, "lines", &[]);
+        assert_eq!(service.get(&url, "").await.status, 200, "{damage}");
+    }
+}
+
+#[actix::test]
 async fn heng_controller_gets_pairs_with_a_deadline_that_fits_but_never_the_icpc_rules() {
     let service = builder().serve().await;
     let database = &service.database.client;

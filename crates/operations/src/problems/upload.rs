@@ -140,7 +140,9 @@ impl Upload {
             return Ok(UploadedProblem { current, changed, dry_run: true, changes, warnings, outdated_verdicts: None });
         }
         for file in &package.files {
-            store_file(session, &package, file).await?;
+            if store_file(session, &package, file).await? {
+                warnings.push(format!("the stored file {} was damaged, and is repaired now", file.hash));
+            }
         }
         let (version, changed) = add_version(session, new).await?;
         Ok(UploadedProblem::of(session, &version, changed, changes, warnings).await)
@@ -182,22 +184,25 @@ async fn preview_version(
     Ok((version, true))
 }
 
-async fn store_file(session: Session<'_>, package: &Arc<Package>, file: &PackageFile) -> Outcome<()> {
+/// Returns whether it has replaced a damaged chunk.
+async fn store_file(session: Session<'_>, package: &Arc<Package>, file: &PackageFile) -> Outcome<bool> {
     let (hash, bytes) = (file.hash.to_string(), i64::try_from(file.size).unwrap_or(i64::MAX));
     let (stored, missing) = session.store(files::reserve(session.pool, session.tenant, &hash, bytes)).await?;
-    for number in missing {
+    let mut was_damaged = false;
+    for number in 0..stored.chunks() {
         let (package, file) = (Arc::clone(package), *file);
         let content = on_thread(move || {
             let offset = u64::from(number.unsigned_abs()) * CHUNK_BYTES as u64;
             let mut content = vec![0; usize::try_from(file.size - offset).unwrap_or(CHUNK_BYTES).min(CHUNK_BYTES)];
             package.read_at(&file, offset, &mut content).map(|()| content)
         });
-        store_chunk(session, &stored, number, &content.await?).await?;
+        let is_written = store_chunk(session, &stored, number, &content.await?).await?;
+        was_damaged |= is_written && !missing.contains(&number);
     }
-    Ok(())
+    Ok(was_damaged)
 }
 
-async fn store_chunk(session: Session<'_>, file: &StoredFile, number: i32, content: &[u8]) -> Outcome<()> {
+async fn store_chunk(session: Session<'_>, file: &StoredFile, number: i32, content: &[u8]) -> Outcome<bool> {
     let write = || session.store(files::write_chunk(session.pool, file, number, content));
     for _ in 1..CHUNK_TRIES {
         match write().await {

@@ -1,7 +1,7 @@
 //! The files of problems, by tenant and SHA-256. Each call takes a connection for one statement, so a slow transfer holds none.
 //!
-//! The hash decides the content of every chunk. Two uploads of one file may therefore write at once, and an upload continues where
-//! a failed one stopped. Readers find a file only once a version names it.
+//! The hash decides the content of every chunk. Two uploads of one file may therefore write at once, and an upload
+//! completes or repairs what an earlier one has stored. Readers find a file only once a version names it.
 
 use std::ops::Range;
 
@@ -14,6 +14,8 @@ use crate::{Pool, StoreError, StoreResult};
 
 /// The size of every chunk but a file's last. Stored files depend on it.
 pub const CHUNK_BYTES: usize = 512 * 1024;
+/// `data_corrupted` and `index_corrupted`.
+const CORRUPTED: [&str; 2] = ["XX001", "XX002"];
 
 row! {
     /// A file's row.
@@ -57,6 +59,15 @@ pub async fn chunk(pool: &Pool, file: &StoredFile, number: i32) -> StoreResult<O
     content.map(Some).ok_or_else(|| StoreError::refused(format!("chunk {number} of the file {} is gone", file.id)))
 }
 
+/// Whether [`chunk`] has failed because the chunk is gone, or PostgreSQL finds it corrupted.
+pub fn is_damage(error: &StoreError) -> bool {
+    match error {
+        StoreError::Refused(_) => true,
+        StoreError::Temporary { sqlstate, .. } => CORRUPTED.contains(&&**sqlstate),
+        StoreError::Unavailable { .. } => false,
+    }
+}
+
 /// A small part of a file. Chunks are stored uncompressed, so PostgreSQL reads no more than that.
 pub async fn read_range(pool: &Pool, file: &StoredFile, range: Range<u64>) -> StoreResult<Vec<u8>> {
     // A start before the chunk's first byte shortens the result accordingly.
@@ -88,7 +99,7 @@ pub async fn read(pool: &Pool, tenant: &str, sha256: &str) -> StoreResult<Option
 pub async fn reserve(pool: &Pool, tenant: &str, sha256: &str, bytes: i64) -> StoreResult<(StoredFile, Vec<i32>)> {
     let statement = sql!(
         "insert into problem_files as f (id, tenant, sha256, bytes) values ({id}, {tenant}, {sha256}, {bytes})
-         on conflict (tenant, sha256) do update set used_at = clock_timestamp()
+         on conflict (tenant, sha256) do update set used_at = clock_timestamp(), bytes = excluded.bytes
          returning id, array(select number from problem_file_chunks where file_id = f.id order by number)",
         id = Uuid::now_v7(),
         tenant,
@@ -100,15 +111,14 @@ pub async fn reserve(pool: &Pool, tenant: &str, sha256: &str, bytes: i64) -> Sto
     Ok((file, (0..file.chunks()).filter(|number| stored.binary_search(number).is_err()).collect()))
 }
 
-/// Stores a chunk, unless another upload has.
-pub async fn write_chunk(pool: &Pool, file: &StoredFile, number: i32, content: &[u8]) -> StoreResult<()> {
+/// Stores a chunk. Returns false if it was there with this content.
+pub async fn write_chunk(pool: &Pool, file: &StoredFile, number: i32, content: &[u8]) -> StoreResult<bool> {
     let statement = sql!(
-        "insert into problem_file_chunks (file_id, number, content) values ({id}, {number}, {content})
-         on conflict do nothing",
+        "insert into problem_file_chunks as c (file_id, number, content) values ({id}, {number}, {content})
+         on conflict (file_id, number) do update set content = excluded.content where c.content <> excluded.content",
         id = file.id,
         number,
         content
     );
-    statement.execute(&mut pool.get().await?).await?;
-    Ok(())
+    Ok(statement.execute(&mut pool.get().await?).await? > 0)
 }

@@ -69,6 +69,16 @@ async fn an_upload_that_fails_halfway_leaves_nothing_usable_and_the_next_one_com
 }
 
 #[tokio::test]
+async fn only_a_repair_is_reported() {
+    let database = TestDatabase::fresh().await;
+    let warnings = async || upload_pairs(&database.pool, TENANT, "p", &[("1", "1")]).await.warnings.concat();
+    assert!(!warnings().await.contains("repaired"));
+    database.execute("update problem_file_chunks set content = set_byte(content, 0, 0)").await;
+    assert!(warnings().await.contains("repaired"));
+    assert!(!warnings().await.contains("repaired"));
+}
+
+#[tokio::test]
 async fn no_version_is_added_whose_file_lacks_a_chunk() {
     let database = TestDatabase::fresh().await;
     let id =
