@@ -1,9 +1,11 @@
 //! Programs whose result is known. They show whether a sandbox and its languages work.
 
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use judge_relay_protocol::job::{Defaults, File, Limits, Program};
 use judge_relay_protocol::problem::Convention;
+use tokio::time::timeout;
 
 use super::compiler::Executable;
 use super::confirmation::ExtraTime;
@@ -24,6 +26,9 @@ const MEMORY_MARGIN: u64 = 32 << 20;
 const BUSY_LOOP: &str = "count=0; while [ $count -lt 30000 ]; do count=$((count + 1)); done";
 /// Bounds the wall time of a repeated run.
 const SLOWDOWN_MAX: u32 = 30;
+/// A repeated self-test may take this many times as long as the last one, and at least [`REPEAT_LIMIT_MIN`].
+const REPEAT_FACTOR: u32 = 10;
+const REPEAT_LIMIT_MIN: Duration = Duration::from_secs(20);
 
 /// The inner error is the language's, and the outer one the sandbox's.
 type Tested<T> = Result<Result<T, String>, SandboxError>;
@@ -35,11 +40,39 @@ pub struct PassedTest {
     /// What the operator should change in its set-up.
     pub warning: Option<String>,
     pub is_preferred_toolchain: bool,
+    pub duration: Duration,
 }
 
 impl Runner {
-    /// The self-test of a language, which also chooses its toolchain.
-    pub async fn test(&self, language: &Arc<Language>) -> Tested<PassedTest> {
+    /// The self-test of a language, which also chooses its toolchain. Its commands have their limits beside `limit`.
+    pub async fn test(&self, language: &Arc<Language>, limit: Duration) -> Tested<PassedTest> {
+        self.within(limit, self.test_toolchains(language)).await
+    }
+
+    pub fn note_passed_test(&self, language: &str, passed: &PassedTest) {
+        self.test_durations.borrow_mut().insert(language.to_owned(), passed.duration);
+    }
+
+    /// The time for the next self-test of a language that is thought to work. The first one has no such limit.
+    pub fn repeat_limit(&self, language: &str) -> Duration {
+        repeat_limit(self.test_durations.borrow().get(language).copied())
+    }
+
+    /// Like [`Runner::try_known_good`], within the time of a repeated self-test, because jobs wait for it.
+    pub(super) async fn run_known_good(&self, language: &Arc<Language>, compiles_anew: bool) -> Tested<()> {
+        self.within(self.repeat_limit(&language.name), self.try_known_good(language, compiles_anew)).await
+    }
+
+    async fn within<T>(&self, limit: Duration, test: impl Future<Output = Tested<T>>) -> Tested<T> {
+        if let Ok(ended) = timeout(limit, test).await {
+            return ended;
+        }
+        // The language is not to blame if the sandbox runs nothing.
+        self.run_true().await?;
+        Ok(Err(format!("its self-test hangs: it has not ended after {} s", limit.as_secs())))
+    }
+
+    async fn test_toolchains(&self, language: &Arc<Language>) -> Tested<PassedTest> {
         let Some(preferred) = &language.preferred else { return self.test_toolchain(language).await };
         let reason = match self.test_toolchain(preferred).await? {
             Ok(passed) => {
@@ -57,12 +90,14 @@ impl Runner {
     }
 
     async fn test_toolchain(&self, language: &Arc<Language>) -> Tested<PassedTest> {
-        if let Err(reason) = self.run_known_good(language, true).await? {
+        let began_at = Instant::now();
+        if let Err(reason) = self.try_known_good(language, true).await? {
             return Ok(Err(reason));
         }
         let version = cut(&self.first_line(language, &language.version).await?, VERSION_BYTES).to_owned();
         let advice = self.first_line(language, &language.setup_check).await?;
-        Ok(Ok(PassedTest { version, warning: (!advice.is_empty()).then_some(advice), is_preferred_toolchain: false }))
+        let warning = (!advice.is_empty()).then_some(advice);
+        Ok(Ok(PassedTest { version, warning, is_preferred_toolchain: false, duration: began_at.elapsed() }))
     }
 
     /// The first line that a command prints in the language's environment. Empty if the command is empty or fails.
@@ -81,7 +116,7 @@ impl Runner {
     }
 
     /// Runs the language's known good program. Unless `compiles_anew`, an earlier compilation of it will do.
-    pub(super) async fn run_known_good(&self, language: &Arc<Language>, compiles_anew: bool) -> Tested<()> {
+    async fn try_known_good(&self, language: &Arc<Language>, compiles_anew: bool) -> Tested<()> {
         let result = match self.compile_and_run(language, compiles_anew).await {
             Err(error @ SandboxError::NotStarted(_)) => Err(error.to_string()),
             other => other?,
@@ -155,6 +190,10 @@ impl Runner {
     }
 }
 
+fn repeat_limit(last_duration: Option<Duration>) -> Duration {
+    last_duration.map_or(Duration::MAX, |last| REPEAT_LIMIT_MIN.max(last * REPEAT_FACTOR))
+}
+
 /// A command that needs no files.
 pub(super) fn tool(arguments: &[impl ToString], limits: Limits) -> Command<'static> {
     let descriptors = vec![Empty, Message(MESSAGE_BYTES), Message(MESSAGE_BYTES)];
@@ -177,4 +216,17 @@ fn known_good(language: &Arc<Language>) -> Result<AdmittedProgram, SandboxError>
     let recipe = language.known_good().map_err(SandboxError::NotStarted)?;
     // The sandbox keeps it like a checker.
     Ok(AdmittedProgram { role: Role::Checker, spec, recipe, convention: Convention::Heng, arguments: Vec::new() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repeated_test_gets_ten_times_as_long() {
+        assert_eq!(repeat_limit(None), Duration::MAX);
+        for (last_ms, limit_ms) in [(1, 20_000), (2_000, 20_000), (2_001, 20_010)] {
+            assert_eq!(repeat_limit(Some(Duration::from_millis(last_ms))), Duration::from_millis(limit_ms));
+        }
+    }
 }

@@ -1,10 +1,10 @@
 //! One sandbox, with the test data and the compiled programs that it keeps for later jobs.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 
@@ -32,6 +32,8 @@ pub struct Runner {
     pub(super) headers: RefCell<Headers>,
     /// The languages whose preferred toolchain has worked here.
     preferring: RefCell<BTreeSet<String>>,
+    /// How long the last passed self-test of each language has taken.
+    pub(super) test_durations: RefCell<BTreeMap<String, Duration>>,
     /// When a command last ended here.
     pub ran_at: Cell<Option<Instant>>,
 }
@@ -46,6 +48,7 @@ impl Runner {
             recent_programs: RefCell::new(RecentPrograms::new(cache_bytes / RECENT_PROGRAMS_DIVISOR)),
             headers: RefCell::default(),
             preferring: RefCell::default(),
+            test_durations: RefCell::default(),
             ran_at: Cell::default(),
         }
     }

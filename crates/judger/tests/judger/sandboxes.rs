@@ -212,6 +212,24 @@ fn a_slow_self_test_delays_no_other_language() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_self_test_that_hangs_frees_its_slot() {
+    let folder = tempfile::tempdir().unwrap();
+    let marker = folder.path().join("hangs");
+    let compiler = format!("while [ -e {} ]; do sleep 0.1; done; gcc {{source}} -o {{program}}", marker.display());
+    let languages = languages_file(&format!("c.compile = ['sh', '-c', '{compiler}']"));
+    let flags = ["--languages", languages.to_str().unwrap(), "--isolation", "none", "--slots", "1"];
+    let rig = Rig::new(Sandbox::Local, "c,plaintext", &flags);
+    fs::write(&marker, "").unwrap();
+    let hanging = rig.submit(&with(job("c", "int main() {}", &[("", "")]), "/program/compiler_limits/cpu_ms", 3000));
+    rig.expect(&plain(), "Accepted");
+    let failed = rig.status().sandboxes.remove(0).failed_languages;
+    assert!(failed[0].reason.contains("self-test hangs"), "{failed:?}");
+    fs::remove_file(&marker).unwrap();
+    assert_eq!(kinds_of(&rig.result(hanging)), "Accepted");
+}
+
+#[test]
 fn a_host_with_an_old_env_judges() {
     let sandbox = GoJudge::start();
     let rig = judger(&[&sandbox], "shell", &[]).ready();

@@ -135,6 +135,9 @@ pub struct DueTest {
     pub language: Arc<Language>,
     /// Whether a job needs the language.
     pub is_awaited: bool,
+    /// Whether its last test has failed.
+    pub has_failed: bool,
+    pub limit: Duration,
 }
 
 impl Handler<Checked> for JobScheduler {
@@ -146,7 +149,7 @@ impl Handler<Checked> for JobScheduler {
             let due = self.settings.languages.all().iter().filter(|language| state.is_due(&language.name));
             let awaited = || self.jobs.values().flat_map(|open| open.job().languages());
             let is_awaited = |language: &Language| awaited().any(|name| *name == language.name);
-            let tests = due.cloned().map(|language| DueTest { is_awaited: is_awaited(&language), language });
+            let tests = due.map(|language| state.due_test(Arc::clone(language), is_awaited(language)));
             return tests.collect();
         };
         state.fail(fault.to_string());

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use judge_relay_protocol::controller::refusal::{RefusalCode, UNUSED_LANGUAGE};
@@ -9,6 +10,7 @@ use judge_relay_protocol::judger_status::{FailedLanguage, SandboxStatus};
 use log::Level;
 use tokio::time::Instant;
 
+use super::DueTest;
 use super::lending::Lending;
 use super::probes::Probe;
 use crate::job::{AdmittedJob, InvalidJob};
@@ -88,6 +90,7 @@ impl SandboxState {
                 if passed.is_preferred_toolchain {
                     self.runner.use_preferred_toolchain(language);
                 }
+                self.runner.note_passed_test(&language.name, &passed);
                 self.have_worked.insert(language.name.clone());
                 self.tests.insert(language.name.clone(), SelfTest::Passed(passed));
             }
@@ -139,6 +142,13 @@ impl SandboxState {
         self.tests
             .get(language)
             .is_none_or(|test| matches!(test, SelfTest::Failed { due, .. } if *due <= Instant::now()))
+    }
+
+    /// A test that has failed gets its full limits, because the host may only have become slower.
+    pub fn due_test(&self, language: Arc<Language>, is_awaited: bool) -> DueTest {
+        let has_failed = self.failure(&language.name).is_some();
+        let limit = if has_failed { Duration::MAX } else { self.runner.repeat_limit(&language.name) };
+        DueTest { language, is_awaited, has_failed, limit }
     }
 
     pub fn can_judge(&self, job: &AdmittedJob) -> bool {

@@ -8,7 +8,7 @@
 
 pub mod lookup;
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ use crate::tasks::Tasks;
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The interval while self-tests run, because a job may arrive that needs another one.
 const TESTING_INTERVAL: Duration = Duration::from_millis(200);
-/// Self-tests at once in one sandbox. They take memory and time beside its slots.
+/// Self-tests at once in one queue of a sandbox. They take memory and time beside its slots.
 const TESTS_MAX: usize = 3;
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -125,10 +125,11 @@ async fn watch_one(runner: Runner, scheduler: Addr<JobScheduler>) -> Result<(), 
     }
 }
 
-/// Self-tests run one after the other. Those that jobs wait for start at once.
+/// Self-tests run one after the other. Those that jobs wait for start at once. Those that have failed
+/// before may hang, so they have a queue of their own.
 async fn watch_until_fault(runner: &Runner, scheduler: &Addr<JobScheduler>) -> Result<SandboxError, MailboxError> {
     let mut tests = FuturesUnordered::new();
-    let mut being_tested = BTreeSet::new();
+    let mut being_tested = HashMap::new();
     loop {
         if let Err(fault) = runner.sandbox.check().await {
             return Ok(fault);
@@ -136,10 +137,12 @@ async fn watch_until_fault(runner: &Runner, scheduler: &Addr<JobScheduler>) -> R
         let mut due = scheduler.send(Checked { sandbox: runner.name.clone(), fault: None }).await?;
         // The sandbox counts as working from its first test on, so the quick ones come first.
         due.sort_by_cached_key(|test| (!test.is_awaited, has_compiler(&test.language)));
-        for DueTest { language, is_awaited } in due {
-            let may_start = tests.is_empty() || (is_awaited && tests.len() < TESTS_MAX);
-            if may_start && being_tested.insert(language.name.clone()) {
-                tests.push(self_test(runner, language));
+        for DueTest { language, is_awaited, has_failed, limit } in due {
+            let running = being_tested.values().filter(|other_has_failed| **other_has_failed == has_failed).count();
+            let may_start = running == 0 || (is_awaited && running < TESTS_MAX);
+            if may_start && !being_tested.contains_key(&language.name) {
+                being_tested.insert(language.name.clone(), has_failed);
+                tests.push(self_test(runner, language, limit));
             }
         }
         match timeout(TESTING_INTERVAL, tests.next()).await {
@@ -158,8 +161,8 @@ fn has_compiler(language: &Arc<Language>) -> bool {
     language.known_good().is_ok_and(|recipe| !recipe.compile.is_empty())
 }
 
-async fn self_test(runner: &Runner, language: Arc<Language>) -> Result<Tested, SandboxError> {
-    let result = runner.test(&language).await?;
+async fn self_test(runner: &Runner, language: Arc<Language>, limit: Duration) -> Result<Tested, SandboxError> {
+    let result = runner.test(&language, limit).await?;
     let warnings = runner.warnings().await?;
     Ok(Tested { sandbox: runner.name.clone(), language, result, warnings })
 }
