@@ -62,10 +62,10 @@ pub struct Options {
     /// Largest download, and largest file in a zip
     #[arg(long, env = "JUDGER_DOWNLOAD_BYTES", default_value_t = 256 << 20, value_name = "BYTES")]
     pub download_bytes: u64,
-    /// Longest time to download and unpack one file
-    #[arg(long, env = "JUDGER_DOWNLOAD_MS", default_value_t = 60_000, value_name = "MS")]
+    /// Longest time to download and unpack one file; by default 60000, and for an uploaded problem any time at 100 kB/s
+    #[arg(long, env = "JUDGER_DOWNLOAD_MS", value_name = "MS")]
     #[arg(value_parser = value_parser!(u64).range(100..=3_600_000))]
-    pub download_ms: u64,
+    pub download_ms: Option<u64>,
     /// Largest size of all files of a zip together
     #[arg(long, env = "JUDGER_UNPACKED_BYTES", default_value_t = 1 << 30, value_name = "BYTES")]
     pub unpacked_bytes: u64,

@@ -86,10 +86,6 @@ impl Settings {
             folder,
         })
     }
-
-    pub fn download_time(&self) -> Duration {
-        Duration::from_millis(self.options.download_ms)
-    }
 }
 
 fn sources(

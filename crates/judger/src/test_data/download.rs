@@ -10,10 +10,11 @@ use hyper::body::{Body, Incoming};
 use hyper::header::{DATE, ETAG, HeaderName, HeaderValue, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED, LOCATION};
 use hyper::{HeaderMap, Method, Response};
 use judge_relay_http_client::HttpClient;
-use judge_relay_protocol::link::ServiceResponse;
+use judge_relay_protocol::link::{FILE_DAMAGED, ServiceResponse};
 use tokio::time::timeout;
 use url::{Position, Url};
 
+use super::pace::{BYTES_PER_SECOND_MIN, Pace};
 use crate::content::{Content, ContentWriter};
 use crate::http_client::{self, HttpError};
 use crate::settings::Settings;
@@ -21,6 +22,8 @@ use crate::settings::Settings;
 const REDIRECTS_MAX: usize = 5;
 const ERROR_BYTES_MAX: u64 = 4 << 10;
 const ERROR_BODY_LIMIT: Duration = Duration::from_secs(3);
+/// The wait for the service to verify a file, for which it reads all of it.
+const VERIFY_LIMIT: Duration = Duration::from_secs(60);
 const ADDRESS_REFUSED: &str = "the URL must not lead to a loopback, link-local, metadata or denied address; use \
                                another host, or add its address to the judger's --download-allow";
 
@@ -37,6 +40,18 @@ pub enum TransferError {
     Status { status: u16, response: ServiceResponse },
     #[error("{0}")]
     Broken(String),
+    #[error("the connection ended before the file")]
+    Cut,
+    #[error(
+        "it arrives at less than {} kB/s; mend the network, or set the judger's --download-ms to allow that",
+        BYTES_PER_SECOND_MIN / 1000
+    )]
+    Crawls,
+    #[error(
+        "its copy in PostgreSQL is damaged; upload the same files of the problem again, or if that fails, restore the \
+         database"
+    )]
+    Damaged,
     #[error("nothing has arrived for {} s", .0.as_secs())]
     Silent(Duration),
     #[error("{0}")]
@@ -47,14 +62,17 @@ pub enum TransferError {
 
 impl TransferError {
     fn is_transient(&self) -> bool {
-        matches!(self, TransferError::Broken(_) | TransferError::Status { status: 500.., .. })
+        matches!(self, TransferError::Broken(_) | TransferError::Cut | TransferError::Status { status: 500.., .. })
     }
 
     async fn of_status(response: Response<Incoming>) -> TransferError {
         let status = response.status().as_u16();
         let body = timeout(ERROR_BODY_LIMIT, http_client::read(response, ERROR_BYTES_MAX)).await;
         let body = body.ok().and_then(Result::ok).unwrap_or_default();
-        TransferError::Status { status, response: ServiceResponse::of(status, &body) }
+        match ServiceResponse::of(status, &body) {
+            ServiceResponse::Busy if String::from_utf8_lossy(&body).contains(FILE_DAMAGED) => TransferError::Damaged,
+            response => TransferError::Status { status, response },
+        }
     }
 }
 
@@ -64,20 +82,36 @@ pub struct Source<'a> {
     pub url: &'a Url,
     /// How the URLs of the service's own files begin.
     pub service: Option<&'a str>,
-    /// The longest wait for the next bytes.
-    pub silence_limit: Duration,
+    pub rules: Rules,
     pub furthest: &'a Cell<Furthest>,
 }
 
-/// The most bytes of a file that any try has stored, and when.
+/// How one try is made.
+#[derive(Clone, Copy)]
+pub struct Rules {
+    /// The longest wait while another try of the same file is under way.
+    pub turn_limit: Duration,
+    /// The longest wait for the next bytes.
+    pub silence_limit: Duration,
+    /// The longest time for a stretch of [`Pace`]. `None` if the total time is limited instead.
+    pub crawl_limit: Option<Duration>,
+    /// Whether the service must first compare its stored copy with the hash.
+    pub verifies: bool,
+}
+
+/// The most bytes of a file that any try has stored without crawling, and when.
 #[derive(Clone, Copy, Default)]
 pub struct Furthest {
     bytes: u64,
     pub at: Option<Instant>,
 }
 
-/// The caller limits the total time.
 pub async fn get(settings: &Settings, source: Source<'_>, known: Option<&Validator>) -> Downloaded {
+    if source.rules.verifies {
+        let mut url = source.url.clone();
+        url.query_pairs_mut().append_pair("verify", "true");
+        return get_once(settings, &settings.patient_client, Source { url: &url, ..source }, known).await;
+    }
     with_retry(settings, |client| get_once(settings, client, source, known)).await
 }
 
@@ -104,7 +138,8 @@ async fn get_once(
     source: Source<'_>,
     known: Option<&Validator>,
 ) -> Downloaded {
-    let Source { url, service, silence_limit, .. } = source;
+    let Source { url, service, rules, .. } = source;
+    let silence_limit = if rules.verifies { VERIFY_LIMIT } else { rules.silence_limit };
     let mut url = url.clone();
     for hop in 0..=REDIRECTS_MAX {
         let client = if is_of_service(&url, service) { service_client } else { &settings.guarded_client };
@@ -156,16 +191,23 @@ async fn send(client: &HttpClient, url: &Url, known: Option<&Validator>) -> anyh
 async fn save(settings: &Settings, mut body: Incoming, source: Source<'_>) -> anyhow::Result<Content> {
     let (announced, limit) = (body.size_hint().lower(), settings.options.download_bytes);
     let mut file = ContentWriter::new(settings.folder.path())?;
+    let Rules { silence_limit, crawl_limit, .. } = source.rules;
+    let mut pace = None;
     loop {
         ensure!(
             file.size.max(announced) <= limit,
             "it has more than {limit} bytes; raise the judger's --download-bytes"
         );
-        let Some(frame) = unless_silent(source.silence_limit, body.frame()).await? else { return Ok(file.finish()) };
-        let frame = frame.map_err(|_| TransferError::Broken("the connection ended before the file".to_owned()))?;
+        let Some(frame) = unless_silent(silence_limit, body.frame()).await? else { return Ok(file.finish()) };
+        let frame = frame.map_err(|_| TransferError::Cut)?;
         file.append(&frame.into_data().unwrap_or_default()).context("the judger's --work-dir cannot be written")?;
-        if file.size > source.furthest.get().bytes {
-            source.furthest.set(Furthest { bytes: file.size, at: Some(Instant::now()) });
+        let now = Instant::now();
+        // A proxy may send nothing until it has the whole file, so the measurement begins with the first bytes.
+        let pace = pace.get_or_insert_with(|| Pace::new(now));
+        let crawls = crawl_limit.is_some_and(|limit| pace.stretch_time(file.size, now) >= limit);
+        ensure!(!crawls || body.is_end_stream(), TransferError::Crawls);
+        if file.size > source.furthest.get().bytes && (crawl_limit.is_none() || pace.is_fast(file.size, now)) {
+            source.furthest.set(Furthest { bytes: file.size, at: Some(now) });
         }
     }
 }

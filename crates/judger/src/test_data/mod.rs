@@ -1,24 +1,27 @@
 //! The files of a job: downloaded, unpacked and cached.
 
 mod download;
+mod pace;
 mod unavailable;
 mod zip;
 
 use std::cell::Cell;
 use std::collections::HashMap;
+use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail, ensure};
 pub use download::Furthest;
-use download::{Source, TransferError, Validator};
+use download::{Rules, Source, TransferError, Validator};
 use judge_relay_protocol::job::File;
-use judge_relay_protocol::link::FailedTry;
+pub use pace::CRAWL_LIMIT;
 use serde::Serialize;
 use serde_json::json;
-use tokio::time::{Instant, timeout_at};
-pub use unavailable::{Unavailable, WantedFile};
+use tokio::time::{Instant, timeout};
+use unavailable::NoTurn;
+pub use unavailable::{Cause, Failure, Unavailable, WantedFile};
 use url::{Position, Url};
 pub use zip::{Archive, normalised};
 
@@ -31,7 +34,18 @@ use crate::settings::Settings;
 /// A file takes at least this much of the disk.
 const BLOCK_BYTES: u64 = 4096;
 /// A job gives up its slot if the service sends nothing of a file for this long. Its own 503 can take 11 s.
-pub const SILENCE_LIMIT: Duration = Duration::from_secs(13);
+const SILENCE_LIMIT: Duration = Duration::from_secs(13);
+/// Later tries wait longer, for a proxy that sends nothing until it has the whole file.
+const SILENCE_LIMIT_MAX: Duration = Duration::from_secs(40);
+/// A job gives up its slot if it waits this long for another job's download.
+const TURN_LIMIT: Duration = Duration::from_secs(1);
+/// The default of `--download-ms`. For an uploaded problem, it limits only the unpacking.
+const TIME_LIMIT: Duration = Duration::from_secs(60);
+/// A crawl is reported already, and its jobs hold no slot. So the next try may be this much slower, and still arrive.
+const CRAWL_FACTOR: u32 = 10;
+/// For a file that a submission names itself.
+const OWN_URL: Rules =
+    Rules { turn_limit: Duration::MAX, silence_limit: Duration::MAX, crawl_limit: None, verifies: false };
 
 pub struct TestData {
     settings: Arc<Settings>,
@@ -89,28 +103,46 @@ impl TestData {
         self.fetch(file, true, reader).await
     }
 
-    /// Tries again to get a file into the cache. `None` if its jobs need not wait any more.
+    /// Tries again to get a file into the cache, whose tries have failed for `span`, last for `cause`. `None` if its
+    /// jobs need not wait any more.
     pub async fn retry(
         &self,
         wanted: &WantedFile,
-        silence_limit: Duration,
+        cause: Cause,
+        span: Duration,
         furthest: &Cell<Furthest>,
-    ) -> Option<FailedTry> {
+    ) -> Option<Failure> {
+        let rules = Rules {
+            turn_limit: Duration::MAX,
+            silence_limit: span.clamp(SILENCE_LIMIT, SILENCE_LIMIT_MAX),
+            crawl_limit: self.crawl_limit(if cause == Cause::Crawl { span * CRAWL_FACTOR } else { CRAWL_LIMIT }),
+            verifies: matches!(cause, Cause::WrongBytes | Cause::Damage),
+        };
         let WantedFile { file, is_zip, reader, .. } = wanted;
-        unavailable::failed_try(&self.through_cache(file, *is_zip, reader, silence_limit, furthest).await.err()?)
+        unavailable::failure(&self.through_cache(file, *is_zip, reader, rules, furthest).await.err()?, rules.verifies)
     }
 
     /// The error is an [`Unavailable`] if the job is not to blame.
     async fn fetch(&self, file: &File, is_zip: bool, reader: &Reader) -> anyhow::Result<Rc<Archive>> {
         let furthest = Cell::default();
         let File::Uploaded { sha256, .. } = file else {
-            return self.through_cache(file, is_zip, reader, Duration::MAX, &furthest).await;
+            return self.through_cache(file, is_zip, reader, OWN_URL, &furthest).await;
         };
-        self.through_cache(file, is_zip, reader, SILENCE_LIMIT, &furthest).await.map_err(|error| {
-            let Some(failed) = unavailable::failed_try(&error) else { return error };
+        let crawl_limit = self.crawl_limit(CRAWL_LIMIT);
+        let rules = Rules { turn_limit: TURN_LIMIT, silence_limit: SILENCE_LIMIT, crawl_limit, verifies: false };
+        self.through_cache(file, is_zip, reader, rules, &furthest).await.map_err(|error| {
+            let failure = unavailable::failure(&error, rules.verifies);
+            if failure.is_none() && !error.is::<NoTurn>() {
+                return error;
+            }
             let wanted = WantedFile { hash: sha256.clone(), file: file.clone(), is_zip, reader: reader.clone() };
-            Unavailable { wanted, failed }.into()
+            Unavailable { wanted, failure }.into()
         })
+    }
+
+    /// A `--download-ms` that is set replaces the rule of speed.
+    fn crawl_limit(&self, limit: Duration) -> Option<Duration> {
+        self.settings.options.download_ms.is_none().then_some(limit)
     }
 
     async fn through_cache(
@@ -118,7 +150,7 @@ impl TestData {
         file: &File,
         is_zip: bool,
         reader: &Reader,
-        silence_limit: Duration,
+        rules: Rules,
         furthest: &Cell<Furthest>,
     ) -> anyhow::Result<Rc<Archive>> {
         let (url, hash) = match file {
@@ -137,20 +169,28 @@ impl TestData {
             _ => Audience::Tenant(reader.tenant.clone()),
         };
         let key = json!([is_zip, hash, audience]).to_string();
-        let limit = self.settings.download_time();
-        let deadline = Instant::now() + limit;
+        let time_limit = self.settings.options.download_ms.map_or(TIME_LIMIT, Duration::from_millis);
+        let limit = if rules.crawl_limit.is_some() { Duration::MAX } else { time_limit };
+        let deadline = Instant::now().checked_add(limit);
+        let has_turn = Cell::new(false);
         let fetching = self.cache.get(&key, async |cached: Option<Download>| {
+            has_turn.set(true);
             if cached.is_some() && matches!(audience, Audience::Ticket(_)) {
                 download::check_ticket(&self.settings, &url).await?;
             }
-            let source = Source { url: &url, service, silence_limit, furthest };
+            let source = Source { url: &url, service, rules, furthest };
             let (outcome, download) = self.renew(source, hash.as_deref(), is_zip, cached, deadline).await?;
             Counter::Downloads.count(outcome);
             let bytes = download.files.values().map(|file| file.size.max(BLOCK_BYTES)).sum();
             anyhow::Ok((download, bytes))
         });
         let too_slow = |_| Err(anyhow!("it takes longer than {limit:?}; raise the judger's --download-ms"));
-        let download = timeout_at(deadline, fetching).await.unwrap_or_else(too_slow);
+        let mut fetching = pin!(async { timeout(limit, fetching).await.unwrap_or_else(too_slow) });
+        let download = match timeout(rules.turn_limit, &mut fetching).await {
+            Ok(download) => download,
+            Err(_) if has_turn.get() => fetching.await,
+            Err(_) => bail!(NoTurn),
+        };
         // The query and the user may be secret.
         let shown = || format!("{}{}", url.origin().ascii_serialization(), url.path());
         Ok(download.inspect_err(|_| Counter::Downloads.count("failed")).with_context(shown)?.files)
@@ -163,7 +203,7 @@ impl TestData {
         hash: Option<&str>,
         is_zip: bool,
         cached: Option<Download>,
-        deadline: Instant,
+        deadline: Option<Instant>,
     ) -> anyhow::Result<(&'static str, Download)> {
         if let Some(cached) = cached.clone().filter(|_| hash.is_some()) {
             return Ok(("cached", cached));
@@ -182,6 +222,7 @@ impl TestData {
                 // The zip itself need not stay on the disk while it is unpacked.
                 drop(content);
                 let settings = Arc::clone(&self.settings);
+                let deadline = deadline.unwrap_or_else(|| Instant::now() + TIME_LIMIT);
                 let unpack = move || {
                     let _reservation = reservation;
                     zip::unpack(&bytes, &settings, deadline.into_std())

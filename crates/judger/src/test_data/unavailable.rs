@@ -10,10 +10,32 @@ use super::download::TransferError;
 
 /// The judger cannot get a file now, so its jobs must wait.
 #[derive(Debug, thiserror::Error)]
-#[error("{}", .failed.error)]
+#[error("the file {} has not arrived", .wanted.hash)]
 pub struct Unavailable {
     pub wanted: WantedFile,
-    pub failed: FailedTry,
+    /// `None` if the job only lacks its turn.
+    pub failure: Option<Failure>,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("another job is downloading it")]
+pub(super) struct NoTurn;
+
+#[derive(Debug)]
+pub struct Failure {
+    pub tried: FailedTry,
+    pub cause: Cause,
+}
+
+/// What the next try must know of a failure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cause {
+    Crawl,
+    /// Wrong or too few bytes have arrived. Only the service can tell whether it has sent them so.
+    WrongBytes,
+    /// The service's stored copy is damaged.
+    Damage,
+    Other,
 }
 
 /// All that another try needs.
@@ -32,25 +54,38 @@ impl fmt::Debug for WantedFile {
     }
 }
 
-/// `None` if waiting would not help: the service refuses the file, or it is damaged or exceeds a limit.
-pub(super) fn failed_try(error: &anyhow::Error) -> Option<FailedTry> {
+/// `None` if waiting would not help: the service refuses the file, or it is no valid zip or exceeds a limit.
+pub(super) fn failure(error: &anyhow::Error, was_verified: bool) -> Option<Failure> {
     let failed = |link| FailedTry { link, error: format!("{error:#}"), is_by_service: false };
     if let Some(cause) = error.downcast_ref::<io::Error>() {
         // A deleted folder is made again at once.
         let is_of_disk = cause.kind() != io::ErrorKind::NotFound && !is_of_zip(cause);
-        return is_of_disk.then(|| failed(Link::Disk));
+        return is_of_disk.then(|| Failure { tried: failed(Link::Disk), cause: Cause::Other });
     }
-    match error.downcast_ref::<TransferError>()? {
-        TransferError::Status { response: ServiceResponse::Refused, .. } => None,
-        TransferError::Status { response: ServiceResponse::Busy, .. } => {
-            Some(FailedTry { is_by_service: true, ..failed(Link::Downloads) })
+    let mut tried = failed(Link::Downloads);
+    let cause = match error.downcast_ref::<TransferError>()? {
+        TransferError::Status { response: ServiceResponse::Refused, .. } => return None,
+        TransferError::Status { response, .. } => {
+            tried.is_by_service = *response == ServiceResponse::Busy;
+            Cause::Other
+        }
+        TransferError::Damaged => {
+            tried.is_by_service = true;
+            Cause::Damage
         }
         TransferError::WrongHash(_) => {
-            let error = format!("{error}: something other than the file arrives, such as the page of a proxy");
-            Some(FailedTry { error, ..failed(Link::Downloads) })
+            let reason = match was_verified {
+                true => "something other than the file arrives, such as the page of a proxy",
+                false => "it has the wrong hash, so the service will verify its stored copy",
+            };
+            tried.error = format!("{error}: {reason}");
+            Cause::WrongBytes
         }
-        _ => Some(failed(Link::Downloads)),
-    }
+        TransferError::Cut => Cause::WrongBytes,
+        TransferError::Crawls => Cause::Crawl,
+        TransferError::Broken(_) | TransferError::Silent(_) | TransferError::Misdirected(_) => Cause::Other,
+    };
+    Some(Failure { tried, cause })
 }
 
 fn is_of_zip(error: &io::Error) -> bool {

@@ -36,10 +36,30 @@ fn jobs_wait_for_their_data_without_a_slot() {
     until(|| rig.status().jobs, |all| all.iter().all(|job| job.missing == Some(missing)));
     rig.expect(&plain(), "Accepted");
     rig.web.file("/data", "page");
+    rig.web.on("/data?verify=true", |_| answer(503, "", br#"{"type": "urn:judge-relay:file-damaged"}"#));
+    until_failing(&rig, Link::Downloads, "upload the same files");
+    assert!(!rig.status().link_failures[0].is_lasting);
+    rig.web.file("/data?verify=true", "page");
     until_failing(&rig, Link::Downloads, "page of a proxy");
-    rig.web.file("/data", data);
+    rig.web.file("/data?verify=true", data);
     assert_eq!(waiting.map(|job| kinds_of(&rig.result(job))), ["Accepted"; STUCK_MAX]);
     assert_eq!(rig.status().link_failures, []);
+}
+
+#[test]
+fn jobs_that_share_a_download_take_one_slot() {
+    let rig = Rig::new(Sandbox::Local, "plaintext", &["--download-allow", "loopback", "--slots", "2"]);
+    let data = zip([("a", &b"1"[..])]);
+    let response = answer(200, "", &data);
+    let web = rig.web.clone();
+    let url = rig.web.on("/data", move |_| {
+        web.until_request("/job/4/finish");
+        response.clone()
+    });
+    let waiting = [(); 3].map(|()| rig.submit(&job_with_data(&url, &data)));
+    rig.expect(&plain(), "Accepted");
+    assert_eq!(waiting.map(|job| kinds_of(&rig.result(job))), ["Accepted"; 3]);
+    assert_eq!(rig.web.requests("/data").len(), 1);
 }
 
 #[test]

@@ -41,7 +41,7 @@ impl JobScheduler {
             open.upload_waits += 1;
             let transfer = Transfer::Upload { runner: Rc::clone(&state.runner), bytes: *bytes };
             let failed = transfer.failed_upload(why);
-            self.await_transfer(number, transfer, failed);
+            self.await_transfer(number, transfer, Some(failed));
             return None;
         }
         let why = if has_failed {

@@ -32,7 +32,7 @@ use open_job::OpenJob;
 use probes::EndedProbe;
 use sandbox_state::SandboxState;
 use tokio::time::Instant;
-use transfers::{FailedTransfer, Transfer};
+use transfers::{AwaitedTransfer, Transfer};
 use uuid::Uuid;
 
 use super::callback_sender::{Callback, CallbackSender, Callbacks};
@@ -54,7 +54,7 @@ pub struct JobScheduler {
     settings: Arc<Settings>,
     sender: Addr<CallbackSender>,
     data: Rc<TestData>,
-    transfers: BTreeMap<String, FailedTransfer>,
+    transfers: BTreeMap<String, AwaitedTransfer>,
     sandboxes: BTreeMap<String, SandboxState>,
     /// The sandboxes that were recently removed on purpose, and when.
     removed: BTreeMap<String, Instant>,
@@ -135,8 +135,8 @@ impl JobScheduler {
                 open.judging.record(step, &sandbox, Ok(output))
             }
             Err(StepError::Job(error)) => match error.downcast() {
-                Ok(Unavailable { wanted, failed }) => {
-                    self.await_transfer(number, Transfer::Download(wanted), failed);
+                Ok(Unavailable { wanted, failure }) => {
+                    self.await_transfer(number, Transfer::Download(wanted), failure);
                     None
                 }
                 Err(error) => open.judging.record(step, &sandbox, Err(error)),
@@ -211,7 +211,7 @@ impl Actor for JobScheduler {
         self.probes.attach(ctx);
         self.jobs.values_mut().for_each(|open| open.running.clear());
         self.sandboxes.values_mut().for_each(|state| state.probe.is_running = false);
-        self.transfers.values_mut().for_each(|failed| failed.is_running = false);
+        self.transfers.values_mut().for_each(|awaited| awaited.running = None);
         self.finishing.keys().for_each(|number| self.hand_over(*number, ctx));
         ctx.run_interval(TICK, Self::tick);
         self.dispatch_all();

@@ -29,8 +29,8 @@ impl JobScheduler {
         });
         let (running, waiting): (Vec<_>, Vec<_>) = self.jobs.values().partition(|open| open.sandbox.is_some());
         let awaited = waiting.iter().filter_map(|open| self.transfer_of(open));
-        let downloading = awaited.filter(|failed| failed.is_progressing()).count();
-        let failing = self.transfers.values().filter(|failed| !failed.is_progressing());
+        let downloading = awaited.filter(|transfer| transfer.failing().is_none()).count();
+        let failing = self.transfers.values().filter_map(|transfer| transfer.failing());
         let mut status = JudgerStatus {
             draining: self.is_draining,
             queued: waiting.len() - downloading,
@@ -43,7 +43,7 @@ impl JobScheduler {
                 .chain(ended.into_iter().map(|(_, status)| status.name))
                 .collect(),
             languages: self.settings.languages.all().iter().map(|language| self.known(language)).collect(),
-            link_failures: Vec::from_iter(FailedTries::worst(failing.map(|failed| &failed.tries))),
+            link_failures: Vec::from_iter(FailedTries::worst(failing)),
             ..JudgerStatus::default()
         };
         let finishing = self.finishing.values().map(|(job, _)| &**job);

@@ -24,7 +24,7 @@ impl JobScheduler {
             return None;
         }
         let reason = if self.transfers.contains_key(name) {
-            "the judger cannot get this job's test data now".to_owned()
+            "the judger does not have this job's test data yet".to_owned()
         } else {
             format!("the language {name} works in no sandbox now")
         };

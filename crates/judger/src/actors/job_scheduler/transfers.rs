@@ -1,5 +1,6 @@
-//! Files that do not reach the judger's disk or a sandbox. Their jobs wait without a slot, while one transfer for each
-//! file is repeated. The status reports the failures, so that the service can choose another judger.
+//! Files that do not reach the judger's disk or a sandbox, or that another job is still downloading. Their jobs wait
+//! without a slot, while one transfer for each file is repeated. The status reports the failures, so that the service
+//! can choose another judger.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -8,18 +9,19 @@ use std::time::{Duration, Instant};
 
 use actix::fut::wrap_future;
 use actix::{ActorFutureExt, AsyncContext, Context};
+use futures_util::future::{AbortHandle, abortable};
 use judge_relay_protocol::link::{FailedTries, FailedTry, Link};
 
 use super::{JobScheduler, OpenJob};
-use crate::judging::Runner;
+use crate::judging::{Runner, Step};
 use crate::sandbox::{LOCAL, SandboxError};
 use crate::scheduling::JobNumber;
-use crate::test_data::{Furthest, SILENCE_LIMIT, TestData, WantedFile};
+use crate::test_data::{CRAWL_LIMIT, Cause, Failure, Furthest, TestData, WantedFile};
 
 const PAUSE_MIN: Duration = Duration::from_secs(2);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// Later tries wait longer, for a proxy that sends nothing until it has the whole file.
-const SILENCE_LIMIT_MAX: Duration = Duration::from_secs(40);
+/// The service reads the whole file for each try.
+const PAUSE_IF_DAMAGED: Duration = Duration::from_secs(5);
 /// A download progresses if it has got further than all earlier tries within this time.
 const PROGRESS_WITHIN: Duration = Duration::from_secs(5);
 /// The most transfers that are repeated at once. A failing link can leave one for each problem.
@@ -31,11 +33,23 @@ pub enum Transfer {
     Upload { runner: Rc<Runner>, bytes: u64 },
 }
 
-pub struct FailedTransfer {
+pub struct AwaitedTransfer {
     transfer: Transfer,
-    pub tries: FailedTries,
-    pub is_running: bool,
+    /// `None` while no try has failed.
+    tries: Option<FailedTries>,
+    /// Of the last failure.
+    cause: Cause,
+    pub running: Option<RunningTry>,
     furthest: Rc<Cell<Furthest>>,
+}
+
+/// Dropping this ends the try, and its result never arrives.
+pub struct RunningTry(AbortHandle);
+
+impl Drop for RunningTry {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
 }
 
 impl Transfer {
@@ -46,38 +60,53 @@ impl Transfer {
         }
     }
 
-    /// `None` if the jobs can go on. They meet any other error again themselves.
-    async fn retry(&self, data: &TestData, silence_limit: Duration, furthest: &Cell<Furthest>) -> Option<FailedTry> {
-        match self {
-            Transfer::Download(wanted) => data.retry(wanted, silence_limit, furthest).await,
-            Transfer::Upload { runner, bytes } => match runner.check_room(*bytes as usize).await {
-                Err(SandboxError::UploadFailed { why, .. }) => Some(self.failed_upload(&why)),
-                _ => None,
-            },
-        }
-    }
-
-    pub fn failed_upload(&self, why: &str) -> FailedTry {
-        FailedTry { link: Link::Sandbox, error: format!("{}: {why}", self.key()), is_by_service: false }
+    pub fn failed_upload(&self, why: &str) -> Failure {
+        let tried = FailedTry { link: Link::Sandbox, error: format!("{}: {why}", self.key()), is_by_service: false };
+        Failure { tried, cause: Cause::Other }
     }
 }
 
-impl FailedTransfer {
-    pub fn is_progressing(&self) -> bool {
-        self.furthest.get().at.is_some_and(|at| at > self.tries.last_at && at.elapsed() < PROGRESS_WITHIN)
+impl AwaitedTransfer {
+    /// Its failures, unless it progresses.
+    pub fn failing(&self) -> Option<&FailedTries> {
+        let progressed_at = self.furthest.get().at.filter(|at| at.elapsed() < PROGRESS_WITHIN);
+        self.tries.as_ref().filter(|tries| progressed_at.is_none_or(|at| at <= tries.last_at))
     }
 
     /// A failed download must succeed soon after an outage of the service, or it would cause a takeover. Other tries
     /// become rarer, because they take room or memory from other jobs.
     fn is_due(&self) -> bool {
-        let pause_max = if self.tries.link() == Link::Downloads { PAUSE_MIN } else { PAUSE_MAX };
-        !self.is_running && self.tries.last_at.elapsed() >= self.tries.span().clamp(PAUSE_MIN, pause_max)
+        let pause = |tries: &FailedTries| match tries.link() {
+            Link::Downloads if self.cause == Cause::Damage => PAUSE_IF_DAMAGED,
+            Link::Downloads => PAUSE_MIN,
+            _ => tries.span().clamp(PAUSE_MIN, PAUSE_MAX),
+        };
+        self.running.is_none() && self.tries.as_ref().is_none_or(|tries| tries.last_at.elapsed() >= pause(tries))
+    }
+
+    /// The try gives `None` if the jobs can go on. They meet any other error again themselves.
+    fn next_try(&self, data: Rc<TestData>) -> impl Future<Output = Option<Failure>> + use<> {
+        let transfer = self.transfer.clone();
+        let cause = self.cause;
+        let span = self.tries.as_ref().map_or(Duration::ZERO, FailedTries::span);
+        let furthest = Rc::clone(&self.furthest);
+        async move {
+            match &transfer {
+                Transfer::Download(wanted) => data.retry(wanted, cause, span, &furthest).await,
+                Transfer::Upload { runner, bytes } => match runner.check_room(*bytes as usize).await {
+                    Err(SandboxError::UploadFailed { why, .. }) => Some(transfer.failed_upload(&why)),
+                    _ => None,
+                },
+            }
+        }
     }
 }
 
 impl JobScheduler {
-    pub(super) fn transfer_of(&self, open: &OpenJob) -> Option<&FailedTransfer> {
-        self.transfers.get(open.needed_transfer()?)
+    /// The job that is downloading a file keeps its slot while others wait for that.
+    pub(super) fn transfer_of(&self, open: &OpenJob) -> Option<&AwaitedTransfer> {
+        let awaited = self.transfers.get(open.needed_transfer()?)?;
+        (awaited.tries.is_some() || !open.running.contains_key(&Step::Download)).then_some(awaited)
     }
 
     pub(super) fn awaits_transfer(&self, open: &OpenJob) -> bool {
@@ -85,24 +114,22 @@ impl JobScheduler {
     }
 
     /// Makes this job wait for a transfer, and with it all jobs that have yet to download the same test data.
-    pub(super) fn await_transfer(&mut self, number: JobNumber, transfer: Transfer, failed: FailedTry) {
+    pub(super) fn await_transfer(&mut self, number: JobNumber, transfer: Transfer, failure: Option<Failure>) {
         let Some(open) = self.jobs.get_mut(&number) else { return };
         let key = transfer.key();
         open.awaited_transfer = Some(key.clone());
-        if self.transfers.contains_key(&key) {
-            return;
+        let new =
+            AwaitedTransfer { transfer, tries: None, cause: Cause::Other, running: None, furthest: Rc::default() };
+        let awaited = self.transfers.entry(key.clone()).or_insert(new);
+        if let Some(failure) = failure.filter(|_| awaited.tries.is_none()) {
+            let ids = &open.job().log_ids;
+            log::warn!(
+                submission_id = ids.submission, attempt_id:% = ids.attempt;
+                "jobs wait for a file, whose transfer is repeated: {}",
+                failure.tried.error
+            );
+            self.record_failure(&key, failure);
         }
-        let ids = &open.job().log_ids;
-        log::warn!(
-            submission_id = ids.submission, attempt_id:% = ids.attempt;
-            "jobs wait for a file, whose transfer is repeated: {}",
-            failed.error
-        );
-        if failed.link == Link::Disk {
-            self.empty_caches();
-        }
-        let tries = FailedTries::after(None, failed, Instant::now());
-        self.transfers.insert(key, FailedTransfer { transfer, tries, is_running: false, furthest: Rc::default() });
     }
 
     pub(super) fn retry_due_transfers(&mut self, ctx: &mut Context<Self>) {
@@ -111,35 +138,43 @@ impl JobScheduler {
         }
         let needed: BTreeSet<&str> = self.jobs.values().filter_map(OpenJob::needed_transfer).collect();
         self.transfers.retain(|key, _| needed.contains(&**key));
-        let running = self.transfers.values().filter(|failed| failed.is_running).count();
-        let mut due: Vec<_> = self.transfers.values_mut().filter(|failed| failed.is_due()).collect();
-        due.sort_by_key(|failed| failed.tries.last_at);
-        for failed in due.into_iter().take(RETRIES_MAX.saturating_sub(running)) {
-            failed.is_running = true;
-            let transfer = failed.transfer.clone();
-            let key = transfer.key();
-            let furthest = Rc::clone(&failed.furthest);
-            let data = Rc::clone(&self.data);
-            let silence_limit = failed.tries.span().clamp(SILENCE_LIMIT, SILENCE_LIMIT_MAX);
-            let retry = wrap_future::<_, Self>(async move { transfer.retry(&data, silence_limit, &furthest).await });
-            ctx.spawn(retry.map(move |failure, scheduler, _| scheduler.end_retry(&key, failure)));
+        let running = self.transfers.values().filter(|awaited| awaited.running.is_some()).count();
+        let mut due: Vec<_> = self.transfers.values_mut().filter(|awaited| awaited.is_due()).collect();
+        due.sort_by_key(|awaited| awaited.tries.as_ref().map(|tries| tries.last_at));
+        for awaited in due.into_iter().take(RETRIES_MAX.saturating_sub(running)) {
+            let key = awaited.transfer.key();
+            let (retry, handle) = abortable(awaited.next_try(Rc::clone(&self.data)));
+            awaited.running = Some(RunningTry(handle));
+            ctx.spawn(wrap_future::<_, Self>(retry).map(move |ended, scheduler, ctx| match ended {
+                Ok(Some(failure)) => scheduler.record_failure(&key, failure),
+                Ok(None) => scheduler.end_transfer(&key, ctx),
+                Err(_aborted) => {}
+            }));
         }
     }
 
-    fn end_retry(&mut self, key: &str, failure: Option<FailedTry>) {
-        let Some(earlier) = self.transfers.remove(key) else { return };
-        let Some(failure) = failure else {
+    fn end_transfer(&mut self, key: &str, ctx: &mut Context<Self>) {
+        if self.transfers.remove(key).is_some_and(|awaited| awaited.tries.is_some()) {
             log::info!("the jobs that waited for a file go on");
-            for open in self.jobs.values_mut() {
-                open.awaited_transfer.take_if(|awaited| awaited == key);
-            }
-            return;
-        };
-        if failure.link == Link::Disk && earlier.tries.link() != Link::Disk {
+        }
+        for open in self.jobs.values_mut() {
+            open.awaited_transfer.take_if(|awaited| awaited == key);
+        }
+        self.request_plan(ctx);
+    }
+
+    /// Also ends a try that began before the failure, because the next one must follow from its cause.
+    fn record_failure(&mut self, key: &str, Failure { tried, cause }: Failure) {
+        let Some(awaited) = self.transfers.get_mut(key) else { return };
+        let is_new_on_disk =
+            tried.link == Link::Disk && awaited.tries.as_ref().map(FailedTries::link) != Some(Link::Disk);
+        let tries = FailedTries::after(awaited.tries.as_ref(), tried, Instant::now());
+        awaited.tries = Some(if cause == Cause::Crawl { tries.lasting(CRAWL_LIMIT) } else { tries });
+        awaited.cause = cause;
+        awaited.running = None;
+        if is_new_on_disk {
             self.empty_caches();
         }
-        let tries = FailedTries::after(Some(&earlier.tries), failure, Instant::now());
-        self.transfers.insert(key.to_owned(), FailedTransfer { tries, is_running: false, ..earlier });
     }
 
     /// The local sandbox keeps its files on the same disk.

@@ -13,8 +13,8 @@ use crate::judging::Step;
 
 /// The shortest time before an update with a new number of cases. A shorter job so costs the service no further write.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
-/// An unchanged update is repeated this often, which renews the job's deadline. Every step of a job has a time limit,
-/// so this cannot hide a job that hangs.
+/// An unchanged update is repeated this often, which renews the job's deadline. Every step of a job has a time limit
+/// or a least speed, so this cannot hide a job that hangs.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(5);
 
 pub struct Updates {

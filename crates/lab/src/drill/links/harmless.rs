@@ -14,11 +14,14 @@ use crate::programs::ONE_LINE;
 
 /// Longer than the service needs to report a stall or to replace a judger.
 const SECONDS: usize = 40;
+/// Within [`SECONDS`], its zip arrives at twice the speed that a judger demands.
+const SLOW_INPUT_BYTES: usize = 16_000_000;
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Harmless {
     LongCases,
+    /// As many jobs as there are slots need it, and those of another problem must go on.
     SlowDownload,
     BrokenChecker,
     PausedLane,
@@ -86,15 +89,27 @@ async fn begin(harmless: Harmless, installation: &Installation<'_>) -> anyhow::R
         }
         installation.submit_small(CORRECT).await.map(drop)
     };
-    let submit_large = async |link, action| {
-        installation.inject(Fault { link, action, is_large_only: true })?;
-        installation.submit(installation.prepare_large().await?).await.map(drop)
-    };
+    let trickle = Fault { link: Link::Data, action: Action::Trickle { seconds: SECONDS }, is_large_only: true };
     let environment = &installation.environment;
     match harmless {
         Harmless::LongCases => fill_slots(SECONDS).await,
-        Harmless::SlowDownload => submit_large(Link::Data, Action::Trickle { seconds: SECONDS }).await,
-        Harmless::BusyService => submit_large(Link::Callbacks, Action::Respond { status: 503, body: NOT_STORED }).await,
+        Harmless::SlowDownload => {
+            let slow = installation.prepare_with_input(SLOW_INPUT_BYTES).await?;
+            installation.inject(trickle)?;
+            for _ in 0..SLOTS {
+                installation.submit(slow.clone()).await?;
+            }
+            let small = installation.submit_small(CORRECT).await?;
+            installation.until(&format!("(select state from submissions where id = '{small}') = 'judged'")).await?;
+            let judged = installation.count("problem_id like 'large%' and state = 'judged'").await?;
+            installation.record.at_most("verdicts for the slow problem before another's", judged, 0.0);
+            Ok(())
+        }
+        Harmless::BusyService => {
+            let action = Action::Respond { status: 503, body: NOT_STORED };
+            installation.inject(Fault { link: Link::Callbacks, action, is_large_only: true })?;
+            installation.submit(installation.prepare_large().await?).await.map(drop)
+        }
         Harmless::BrokenChecker => {
             let mut request = ONE_LINE.request(1);
             let judge = &mut request["judge"];
@@ -109,10 +124,11 @@ async fn begin(harmless: Harmless, installation: &Installation<'_>) -> anyhow::R
             installation.submit(large).await.map(drop)
         }
         Harmless::SlowRetry => {
-            submit_large(Link::Data, Action::Refuse).await?;
+            let slow = installation.prepare_with_input(SLOW_INPUT_BYTES).await?;
+            installation.inject(Fault { action: Action::Refuse, ..trickle })?;
+            installation.submit(slow).await?;
             installation.until("(select report ->> 'last_error' from controller_reports) is not null").await?;
-            let action = Action::Trickle { seconds: SECONDS };
-            installation.inject(Fault { link: Link::Data, action, is_large_only: true })
+            installation.inject(trickle)
         }
         Harmless::PausedLane => {
             environment.database.ask("update lanes set paused = true").await?;

@@ -162,10 +162,15 @@ impl<'a> Installation<'a> {
     /// Uploads a new problem, and returns a submission to it that is large on every link: it has a long source,
     /// uncached test data, and a result that quotes its wrong output.
     pub async fn prepare_large(&self) -> anyhow::Result<Value> {
+        self.prepare_with_input(LARGE_BYTES).await
+    }
+
+    /// The same with an input of this size, which its zip halves.
+    pub async fn prepare_with_input(&self, bytes: usize) -> anyhow::Result<Value> {
         let problem = format!("large-{}", self.submitted.get());
-        let noise: String = (0..LARGE_BYTES / 32).map(|_| Uuid::new_v4().simple().to_string()).collect();
-        self.upload(&problem, &noise).await?;
-        let source = format!("print('2' * 4000) # verdict: wrong_answer {noise}");
+        let noise = |bytes: usize| (0..bytes / 32).map(|_| Uuid::new_v4().simple().to_string()).collect::<String>();
+        self.upload(&problem, &noise(bytes)).await?;
+        let source = format!("print('2' * 4000) # verdict: wrong_answer {}", noise(LARGE_BYTES));
         Ok(json!({ "problem_id": problem, "language": "python", "source": source }))
     }
 

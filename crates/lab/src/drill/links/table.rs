@@ -46,11 +46,12 @@ const LINKS: [(&str, Link); 6] = [
     ("sandbox", Link::Sandbox),
     ("disk", Link::Disk),
 ];
-const ACTIONS: [(&str, Action); 9] = [
+const ACTIONS: [(&str, Action); 10] = [
     ("refused", Action::Refuse),
     ("silent", Action::Ignore),
     ("stalled", Action::Stall),
     ("cut", Action::Cut),
+    ("crawling", Action::Trickle { seconds: 60 }),
     ("4xx", FORBIDDEN),
     ("5xx", Action::Respond { status: 503, body: PAGE }),
     ("page", Action::Respond { status: 200, body: PAGE }),
@@ -80,6 +81,7 @@ impl Fault {
     fn applies(self) -> bool {
         let is_refusal = matches!(self.action, Action::Refuse);
         match self.link {
+            link if matches!(self.action, Action::Trickle { .. }) => link == Link::Data,
             Link::Jobs => true,
             Link::Polls => !self.is_large_only,
             Link::Callbacks | Link::Data | Link::Sandbox => is_refusal || !self.is_large_only,
