@@ -18,7 +18,7 @@ use actix_rt::Arbiter;
 use actix_web::dev::ServerHandle;
 use actix_web::{App as WebApp, HttpServer, web};
 use anyhow::Context as _;
-use judge_relay_api::{Api, ApiOptions, OpenFiles};
+use judge_relay_api::{Api, ApiOptions, Connections, OpenFiles};
 use judge_relay_base::environment::hostname;
 use judge_relay_config::Config;
 use judge_relay_protocol::Destination;
@@ -50,7 +50,7 @@ pub struct App {
     listener: TcpListener,
     verifier: actix::Addr<CallbackVerifier>,
     api: web::Data<Api>,
-    open_files: OpenFiles,
+    connections: Arc<Connections>,
     watchdog: Arc<Watchdog>,
 }
 
@@ -74,7 +74,8 @@ impl App {
         let open_files = OpenFiles::raise(&config.access);
         let options = api_options(&engine, pools.edge.clone(), &registry, open_files)?;
         let api = web::Data::new(Api::new(options, &intake_thread)?);
-        Ok(App { config, engine, registry, pools, listener, verifier, api, open_files, watchdog: Arc::new(watchdog) })
+        let connections = Connections::new(&config.access, open_files);
+        Ok(App { config, engine, registry, pools, listener, verifier, api, connections, watchdog: Arc::new(watchdog) })
     }
 
     /// The address that the server listens on.
@@ -90,7 +91,7 @@ impl App {
     /// Runs until `shutdown` completes, then drains. Submissions and callbacks are accepted until the end.
     pub async fn run(self, shutdown: impl Future<Output = ()>) -> anyhow::Result<()> {
         let Some(address) = &self.config.probe_listen else { return self.serve(shutdown).await };
-        let probes = probes::server(address, self.api.clone())?;
+        let probes = probes::server(address, self.api.clone(), Arc::clone(&self.connections))?;
         tokio::select! {
             ended = self.serve(shutdown) => ended,
             ended = probes => ended.context("the HTTP server for probes failed"),
@@ -163,7 +164,7 @@ impl App {
                 .configure(|service| judge_relay_dashboard::configure(service, panels))
                 .configure(|service| judge_relay_api::configure(service, api))
         });
-        let connections = judge_relay_api::Connections::new(&self.config.access, self.open_files);
+        let connections = Arc::clone(&self.connections);
         let server = server
             .on_connect(move |stream, data| {
                 connections.admit(stream, data);

@@ -11,6 +11,7 @@ pub mod listener;
 pub mod password_file;
 pub mod per_thread;
 pub mod retries;
+pub mod socket_group;
 pub mod stale_connections;
 pub mod table;
 pub mod telemetry;

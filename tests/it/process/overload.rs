@@ -4,8 +4,10 @@ use std::cell::Cell;
 use std::time::Instant;
 
 use futures_util::future::join_all;
+use judge_relay_base::socket_group::BURST_MAX;
 use judge_relay_lab::ports::free_port;
 use judge_relay_lab::variables::ADMIN_TOKEN;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::{Value, json};
 
 use crate::harness::app::{Processes, TestApp};
@@ -93,6 +95,40 @@ async fn the_port_for_probes_serves_nothing_else() {
     for (path, status) in [("healthz", 200), ("readyz", 200), ("metrics", 404), ("v1/status", 404)] {
         assert_eq!(service.get(&format!("http://{address}/{path}"), ADMIN_TOKEN).await.status, status, "{path}");
     }
+}
+
+/// Each sends the headers of a request, but never its body.
+async fn stalled_clients(base: &str, path: &str, count: usize) -> Vec<Socket> {
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }).unwrap();
+    let headers = format!("POST {path} HTTP/1.1\r\nhost: x\r\ncontent-length: 1\r\n\r\n");
+    let mut clients = Vec::new();
+    for _ in 0..count {
+        clients.push(Socket::open(base, &headers).await);
+    }
+    clients
+}
+
+/// Of 1,024 files, anonymous connections get two groups of 128.
+#[actix::test]
+async fn silent_clients_give_way_to_probes() {
+    let address = format!("127.0.0.1:{}", free_port().unwrap());
+    let service = TestApp::builder().open_files(1_024).variable("JUDGE_RELAY_PROBE_LISTEN", &address).serve().await;
+    let mut silent = Vec::new();
+    for _ in 0..300 {
+        silent.push(Socket::open(&address, "").await);
+    }
+    assert_eq!(service.get(&format!("http://{address}/healthz"), ADMIN_TOKEN).await.status, 200);
+    assert_eq!(silent[0].until_closed().await, "", "it is closed before its timeout would send 408");
+}
+
+#[actix::test]
+async fn stalled_clients_give_way_at_the_judger() {
+    let mut service = TestApp::builder().judger("plaintext").serve().await;
+    let base = service.judger().base_url().replace("/c/v1", "");
+    let mut stalled = stalled_clients(&base, "/c/v1/judges", BURST_MAX + 1).await;
+    stalled[0].until_closed().await;
+    assert_eq!(service.get(&format!("{base}/healthz"), ADMIN_TOKEN).await.status, 200);
 }
 
 /// Opens waits of a tenant until this many are open in all.

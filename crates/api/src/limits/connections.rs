@@ -7,7 +7,7 @@
 
 use std::any::Any;
 use std::cell::{Cell, OnceCell, RefCell};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::net::{Shutdown, TcpStream};
 use std::os::fd::AsFd;
 use std::pin::pin;
@@ -24,6 +24,7 @@ use actix_web::http::header::TRANSFER_ENCODING;
 use actix_web::middleware::Next;
 use actix_web::{HttpMessage, HttpRequest};
 use futures_util::{StreamExt, stream};
+use judge_relay_base::socket_group::SocketGroup;
 use judge_relay_config::AccessConfig;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
@@ -42,50 +43,27 @@ pub struct Connections {
     of_party: Mutex<HashMap<Arc<str>, usize>>,
     open_files: OpenFiles,
     next_id: AtomicU64,
-    new: Group,
-    slow: Group,
+    new: SocketGroup,
+    slow: SocketGroup,
     timeout: Duration,
 }
 
-/// Duplicates of sockets, oldest first. actix has no other way to close a connection from outside.
-struct Group {
-    capacity: usize,
-    sockets: Mutex<BTreeMap<u64, TcpStream>>,
-}
-
-impl Group {
-    fn insert(&self, id: u64, socket: TcpStream) {
-        let mut sockets = lock(&self.sockets);
-        sockets.insert(id, socket);
-        if sockets.len() > self.capacity
-            && let Some((_, oldest)) = sockets.pop_first()
-        {
-            close(&oldest, "anonymous_connections");
-        }
+fn join(group: &SocketGroup, id: u64, socket: TcpStream) {
+    if group.insert(id, socket) {
+        count_hit("anonymous_connections");
     }
-
-    fn remove(&self, id: u64) -> Option<TcpStream> {
-        lock(&self.sockets).remove(&id)
-    }
-}
-
-fn close(socket: &TcpStream, limit: &str) {
-    count_hit(limit);
-    // It fails only if the peer has closed first.
-    socket.shutdown(Shutdown::Both).ok();
 }
 
 impl Connections {
     /// None is open yet.
     pub fn new(config: &AccessConfig, open_files: OpenFiles) -> Arc<Connections> {
-        let group = |capacity| Group { capacity, sockets: Mutex::default() };
         Arc::new(Connections {
             open: AtomicUsize::new(0),
             of_party: Mutex::default(),
             open_files,
             next_id: AtomicU64::new(0),
-            new: group(open_files.new),
-            slow: group(open_files.slow),
+            new: SocketGroup::new(open_files.new),
+            slow: SocketGroup::new(open_files.slow),
             timeout: config.anonymous_timeout,
         })
     }
@@ -96,7 +74,7 @@ impl Connections {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         // Without a file for the duplicate, the time limits for headers and body still apply.
         if let Ok(duplicate) = stream.as_fd().try_clone_to_owned() {
-            self.new.insert(id, duplicate.into());
+            join(&self.new, id, duplicate.into());
         }
         #[expect(clippy::disallowed_methods, reason = "a timer that cannot panic and ends with its connection")]
         let timer = actix_rt::spawn(Arc::clone(self).expire(id));
@@ -113,10 +91,12 @@ impl Connections {
     async fn expire(self: Arc<Self>, id: u64) {
         sleep(NEW_FOR).await;
         let Some(socket) = self.new.remove(id) else { return };
-        self.slow.insert(id, socket);
+        join(&self.slow, id, socket);
         sleep(self.timeout).await;
         if let Some(socket) = self.slow.remove(id) {
-            close(&socket, "anonymous_time");
+            count_hit("anonymous_time");
+            // It fails only if the peer has closed first.
+            socket.shutdown(Shutdown::Both).ok();
         }
     }
 }

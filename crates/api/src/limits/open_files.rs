@@ -3,13 +3,9 @@
 //! An eighth is for the service's own connections and files, and up to half for anonymous connections. The rest is for
 //! clients with a token.
 
+use judge_relay_base::socket_group::{BURST_MAX, FILES_PER_SOCKET, SocketGroup};
 use judge_relay_config::{AccessConfig, EventsConfig};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-
-/// New connections at once: twice the listen backlog, which can be accepted before any of it is read.
-const NEW_MAX: usize = 2_048;
-/// An anonymous connection also has a duplicate.
-const FILES_PER_ANONYMOUS: usize = 2;
 
 /// The most connections of each kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,10 +31,10 @@ impl OpenFiles {
     }
 
     fn divide(limit: usize, slow: usize) -> OpenFiles {
-        let group_max = limit / 4 / FILES_PER_ANONYMOUS;
-        let new = NEW_MAX.min(group_max);
+        let group_max = SocketGroup::capacity_within(limit);
+        let new = BURST_MAX.min(group_max);
         let slow = slow.min(group_max);
-        let kept = limit - limit / 8 - FILES_PER_ANONYMOUS * (new + slow);
+        let kept = limit - limit / 8 - FILES_PER_SOCKET * (new + slow);
         OpenFiles { limit, new, slow, kept, short: kept + new }
     }
 

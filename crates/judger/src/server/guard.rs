@@ -11,7 +11,7 @@ use judge_relay_protocol::heng::signing::{
 };
 use subtle::ConstantTimeEq;
 
-use super::Rejection;
+use super::{Rejection, anonymous};
 
 const SKEW_SECONDS_MAX: u64 = 60;
 /// Longer than a timestamp is valid.
@@ -72,6 +72,7 @@ impl Guard {
         if !self.is_new(header(NONCE)) {
             return Err(Rejection::new(403, "the nonce must not be empty or used before"));
         }
+        anonymous::authenticated(request);
         Ok(())
     }
 

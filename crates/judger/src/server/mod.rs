@@ -1,5 +1,6 @@
 //! The judger's HTTP server: jobs in its own format and in heng-controller's, the status, health checks and metrics.
 
+mod anonymous;
 mod farewell;
 mod guard;
 
@@ -12,6 +13,7 @@ use actix_web::http::StatusCode;
 use actix_web::http::header::RETRY_AFTER;
 use actix_web::middleware::DefaultHeaders;
 use actix_web::{App, HttpRequest, HttpResponse, HttpServer, ResponseError, web};
+use anonymous::AnonymousConnections;
 use farewell::Farewell;
 use guard::Guard;
 use judge_relay_protocol::controller::refusal::{REFUSAL_HEADER, RefusalCode};
@@ -189,7 +191,9 @@ pub fn listen(listener: TcpListener, api: web::Data<Api>) -> std::io::Result<Ser
             .route("/metrics", web::get().to(scrape))
             .default_service(web::to(unknown))
     };
-    Ok(HttpServer::new(app).workers(1).disable_signals().listen(listener)?.run())
+    let anonymous = AnonymousConnections::new();
+    let server = HttpServer::new(app).on_connect(move |stream, data| anonymous.admit(stream, data));
+    Ok(server.workers(1).disable_signals().listen(listener)?.run())
 }
 
 async fn post_heng_request(api: web::Data<Api>, request: HttpRequest, body: web::Bytes) -> HttpResponse {
