@@ -52,6 +52,16 @@ fn print(report: &InstallationReport) {
         "{}",
         table(&["submissions", "verdicts", "events", "client errors", "restarts", "crashes", "slowest"], &[row])
     );
+    if *crashes > 0 {
+        out!("The drill crashed {crashes} actors.");
+    } else if *restarts > 0 {
+        out!(
+            "The drill crashed no actor; it only restarted them. For crashes, give the replicas \
+             JUDGE_RELAY_DRILLS=true; with Helm, set env.JUDGE_RELAY_DRILLS=true."
+        );
+    } else {
+        out!("The drill crashed no actor.");
+    }
     for problem in &report.problems {
         out!("problem: {}", visible::line(problem));
     }

@@ -70,6 +70,15 @@ async fn each_actor_crashes_where_it_may_and_restarts_elsewhere() {
 }
 
 #[actix::test]
+#[ignore = "slow"]
+async fn the_log_says_how_to_get_crashes() {
+    let service = TestApp::builder().serve().await;
+    let output = service.command(&["drill", "installation", "--url", &service.base]).output().unwrap();
+    let log = String::from_utf8_lossy(&output.stdout);
+    assert!(log.contains("crashed no actor") && log.contains("env.JUDGE_RELAY_DRILLS=true"), "{output:?}");
+}
+
+#[actix::test]
 async fn the_load_repeats_what_is_refused_and_reuses_its_tenant() {
     let service = TestApp::builder().serve().await;
     let database = connect(service.database_url()).await;
