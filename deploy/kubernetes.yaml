@@ -2,7 +2,7 @@
 # Set the image, and create the Secret judge-relay with the variables first.
 # See docs/operating/kubernetes.md#without-helm.
 ---
-# A drain takes one pod at a time, also if it is the only one.
+# A drain may take at least one pod at a time, also if it is the only one.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -69,15 +69,26 @@ spec:
         runAsUser: 10001
         seccompProfile:
           type: RuntimeDefault
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: judge-relay
+              topologyKey: topology.kubernetes.io/zone
+            weight: 50
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/name: judge-relay
+        matchLabelKeys:
+        - pod-template-hash
+        maxSkew: 1
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
       # For preStop and JUDGE_RELAY_DRAIN_MS.
       terminationGracePeriodSeconds: 40
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: { app.kubernetes.io/name: judge-relay }
-          matchLabelKeys: [pod-template-hash]
       containers:
         - name: judge-relay
           image: "judge-relay:0.8.0"

@@ -58,8 +58,15 @@ archive:
 extraVolumes: []
 extraVolumeMounts: []
 podAnnotations: {}
+
+# Where the replicas run. The judger and the sandboxes have the same five values.
 nodeSelector: {}
 tolerations: []
+priorityClassName: ""
+# The chart spreads pods over the nodes, and over the zones by a podAntiAffinity. One here replaces that.
+affinity: {}
+# These replace both. A constraint without a labelSelector gets the one for its pods.
+topologySpreadConstraints: []
 
 # Overrides for the security contexts of all pods but the sandboxes. "" removes a field.
 # OpenShift assigns the ids itself, and needs podSecurityContext: {runAsUser: "", runAsGroup: "", fsGroup: ""}
@@ -108,20 +115,30 @@ judger:
   env: {}
   # The contents of the files that JUDGER_LANGUAGES, JUDGER_TESTLIB and JUDGER_CA_FILE name, by variable.
   files: {}
-  # For the cache of downloads, and the files of running jobs beyond it.
+  # Half is the cache of downloads, unless env has JUDGER_CACHE_BYTES. The rest is for the files of running jobs.
   workSize: 8Gi
-  # Each slot may hold a case's output and expected output.
+  # A memory of "" follows the slots of all sandboxes: below 100 slots it requests 256Mi, with a limit of 2048Mi.
+  # Request a whole core for a large site. See docs/operating/performance.md#sizing.
   resources:
-    requests: { cpu: 100m, memory: 256Mi }
-    limits: { memory: 2Gi }
+    requests: { cpu: 100m, memory: "" }
+    limits: { memory: "" }
   nodeSelector: {}
   tolerations: []
+  priorityClassName: ""
+  affinity: {}
+  topologySpreadConstraints: []
 
 # The judger's sandboxes. They are privileged and run your users' programs, so give them nodes of their own.
 sandbox:
   # Built from deploy/go-judge.
   image: judge-relay-sandbox:0.8.0
+  # An existing namespace that admits privileged pods; by default the release's.
+  namespace: ""
+  # By default the account `default`. With `create`, the chart makes one, by default named like the sandboxes.
+  serviceAccount: { create: false, name: "" }
   replicas: 2
+  # The share or number that an upgrade or a drain takes at a time; at least one.
+  maxUnavailable: 10%
   # Sets the number of sandboxes in place of `replicas`. It needs the cluster's metrics server.
   autoscaling:
     enabled: false
@@ -137,15 +154,20 @@ sandbox:
   # The image of deploy/go-judge still logs warnings and errors.
   env: { ES_SILENT: true }
   # go-judge's file cache, which counts as memory. By default 2Gi, and 768Mi for each slot.
+  # The cache of test data follows it, unless judger.env has JUDGER_SANDBOX_CACHE_BYTES.
   cacheSize: ""
-  # A core for each slot keeps times comparable. Unless you set a memory limit, the memory follows from the slots:
-  # two request 7168Mi, with a limit of 9984Mi. See docs/reference/sandbox.md.
+  # A core for each slot keeps times comparable. Unless you set a memory limit, the memory follows from the slots
+  # and the cache: two request 7168Mi, with a limit of 9984Mi. See docs/reference/sandbox.md.
   resources:
     requests: { cpu: 2 }
   nodeSelector: {}
   tolerations: []
+  priorityClassName: ""
+  affinity: {}
+  topologySpreadConstraints: []
 
 # `helm test` runs `judge-relay drill installation` with these further arguments.
+# It restarts each actor. With env.JUDGE_RELAY_DRILLS=true, it crashes them instead.
 drill:
   args: []
 

@@ -5,6 +5,12 @@
 {{ ternary .Release.Name (print .Release.Name "-judge-relay") (contains "judge-relay" .Release.Name) | trunc 52 | trimSuffix "-" }}
 {{- end }}
 
+{{/* The namespace of the sandboxes. Empty if it is the release's. */}}
+{{- define "judge-relay.sandboxNamespace" }}
+{{- $namespace := .Values.sandbox.namespace | default .Release.Namespace }}
+{{- if and .Values.judger.enabled (ne $namespace .Release.Namespace) }}{{ $namespace }}{{ end }}
+{{- end }}
+
 {{/* root, name. Selectors use only the first label. */}}
 {{- define "judge-relay.labels" -}}
 app.kubernetes.io/name: {{ .name }}
@@ -12,10 +18,13 @@ app.kubernetes.io/instance: {{ .root.Release.Name | quote }}
 app.kubernetes.io/part-of: judge-relay
 {{- end }}
 
-{{/* root, name; optionally more labels. No object names its namespace, so that the plain manifest works in any. */}}
+{{/* root, name; optionally more labels, and a namespace. No object names the release's, so that the plain manifest works in any. */}}
 {{- define "judge-relay.metadata" -}}
 metadata:
   name: {{ .name }}
+  {{- with .namespace }}
+  namespace: {{ quote . }}
+  {{- end }}
   labels:
     {{- include "judge-relay.labels" . | nindent 4 }}
     {{- with .labels }}{{ toYaml . | nindent 4 }}{{ end }}
@@ -35,7 +44,7 @@ securityContext:
   {{- toYaml $context | nindent 2 }}
 {{- end }}
 
-{{/* root, user; placement is the part of the values with nodeSelector and tolerations. */}}
+{{/* root, user; optionally placement, the part of the values with nodeSelector, and spread, the name of pods to keep apart. */}}
 {{- define "judge-relay.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
@@ -54,32 +63,52 @@ imagePullSecrets:
   - name: {{ quote . }}
   {{- end }}
 {{- end }}
-{{- range $field, $value := pick (.placement | default .root.Values) "nodeSelector" "tolerations" }}
+{{- $placement := .placement | default .root.Values }}
+{{- $fields := pick $placement "nodeSelector" "tolerations" "priorityClassName" }}
+{{- if .spread }}
+{{- $fields = include "judge-relay.spread" (dict "root" .root "name" .spread "placement" $placement) | fromJson | merge $fields }}
+{{- else }}
+{{- /* A rule that keeps the replicas apart could leave the drill no node. */}}
+{{- $_ := pick ($placement.affinity | default dict) "nodeAffinity" | set $fields "affinity" }}
+{{- end }}
+{{- range $field, $value := $fields }}
 {{- if $value }}
-{{ $field }}: {{ toJson $value }}
+{{ dict $field $value | toYaml }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{/* The name of the pods to put on different nodes. Those of an earlier rollout do not count, since they are about to go. */}}
-{{- define "judge-relay.spread" -}}
-topologySpreadConstraints:
-  - maxSkew: 1
-    topologyKey: kubernetes.io/hostname
-    whenUnsatisfiable: ScheduleAnyway
-    labelSelector:
-      matchLabels: { app.kubernetes.io/name: {{ . }} }
-    matchLabelKeys: [pod-template-hash]
+{{/*
+root, name, placement: `topologySpreadConstraints` and `affinity` as JSON. Pods of an earlier rollout do not count, since they
+are about to go. Zones are no second constraint, because the scheduler would then ignore both on nodes without a zone.
+*/}}
+{{- define "judge-relay.spread" }}
+{{- $selector := dict "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" .name)) }}
+{{- $sameRollout := merge (dict "matchLabelKeys" (list "pod-template-hash")) $selector }}
+{{- $affinity := deepCopy (.placement.affinity | default dict) }}
+{{- $given := .placement.topologySpreadConstraints }}
+{{- if not (or $given (hasKey $affinity "podAntiAffinity")) }}
+{{- /* Before 1.31, an affinity has no matchLabelKeys. */}}
+{{- $peers := semverCompare ">=1.31.0-0" .root.Capabilities.KubeVersion.Version | ternary $sameRollout $selector }}
+{{- $zones := dict "weight" 50 "podAffinityTerm" (merge (dict "topologyKey" "topology.kubernetes.io/zone") $peers) }}
+{{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list $zones)) }}
+{{- end }}
+{{- $nodes := dict "maxSkew" 1 "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" "ScheduleAnyway" }}
+{{- $constraints := list }}
+{{- range $given | default (list $nodes) }}
+{{- $constraints = hasKey . "labelSelector" | ternary . (merge (deepCopy .) $sameRollout) | append $constraints }}
+{{- end }}
+{{- dict "topologySpreadConstraints" $constraints "affinity" $affinity | toJson }}
 {{- end }}
 
-{{/* root, name */}}
+{{/* root, name; optionally maxUnavailable. */}}
 {{- define "judge-relay.disruptionBudget" -}}
-# A drain takes one pod at a time, also if it is the only one.
+# A drain may take at least one pod at a time, also if it is the only one.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 {{ include "judge-relay.metadata" . }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ .maxUnavailable | default 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app.kubernetes.io/name: {{ .name }} }

@@ -42,6 +42,12 @@
 {{- toJson $contents | sha256sum }}
 {{- end }}
 
+{{/* The sandboxes' token as the cluster has it, in Base64. Empty for tools that only render the chart. */}}
+{{- define "judge-relay.storedSandboxToken" }}
+{{- $source := include "judge-relay.secretKey" (dict "root" . "variable" "JUDGER_SANDBOX_TOKEN") | fromJson }}
+{{- lookup "v1" "Secret" .Release.Namespace $source.name | dig "data" $source.key "" }}
+{{- end }}
+
 {{/* Not empty if the chart makes a Secret. */}}
 {{- define "judge-relay.hasSecret" }}
 {{- if or .Values.secrets .Values.trial.enabled }}yes{{ end }}

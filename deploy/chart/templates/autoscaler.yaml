@@ -10,7 +10,7 @@
 {{- end }}
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
-{{ include "judge-relay.metadata" (dict "root" . "name" $name) }}
+{{ include "judge-relay.metadata" (dict "root" . "name" $name "namespace" (include "judge-relay.sandboxNamespace" .)) }}
 spec:
   scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: {{ $name }} }
   minReplicas: {{ $scaling.minReplicas }}

@@ -3,15 +3,21 @@
 {{- $name := print (include "judge-relay.name" .) "-judger" }}
 {{- $this := dict "root" . "name" $name }}
 {{- $secrets := dict "root" . "variables" (list "HENG_AK" "HENG_SK" "JUDGER_SANDBOX_TOKEN") }}
-{{- $own := dict "JUDGER_LISTEN" "[::]:8180" "JUDGER_SLOTS" .Values.sandbox.slots "JUDGER_SANDBOX" (printf "http://%s-sandbox:5050" (include "judge-relay.name" .)) }}
+{{- $sandboxes := print (include "judge-relay.name" .) "-sandbox" }}
+{{- with include "judge-relay.sandboxNamespace" . }}{{ $sandboxes = printf "%s.%s.svc" $sandboxes . }}{{ end }}
+{{- $own := dict "JUDGER_LISTEN" "[::]:8180" "JUDGER_SLOTS" .Values.sandbox.slots "JUDGER_SANDBOX" (printf "http://%s:5050" $sandboxes) }}
 {{- range $variable, $_ := $judger.files }}
 {{- $_ := set $own $variable (print "/etc/judger/" $variable) }}
 {{- end }}
 {{- range $variable, $_ := $own }}
 {{- if hasKey $judger.env $variable }}
-{{- fail (printf "judger.env.%s is set by the chart, from the values sandbox or judger.files. Remove it." $variable) }}
+{{- fail (printf "judger.env.%s is set by the chart, from the values sandbox or judger.files. Remove it. For sandboxes in another namespace, set sandbox.namespace." $variable) }}
 {{- end }}
 {{- end }}
+{{- $caches := include "judge-relay.caches" . | fromYaml }}
+{{- range $variable, $_ := $judger.env }}{{ $_ := unset $caches $variable }}{{ end }}
+{{- /* Tools that only render the chart do not show its notes. */}}
+{{- include "judge-relay.sizeWarnings" . | replace "\n" "\n# " }}
 apiVersion: apps/v1
 kind: Deployment
 {{ include "judge-relay.metadata" $this }}
@@ -35,8 +41,7 @@ spec:
         checksum/secrets: {{ include "judge-relay.checksum" $secrets | quote }}
         checksum/files: {{ toJson $judger.files | sha256sum | quote }}
     spec:
-      {{- include "judge-relay.pod" (dict "root" . "user" 10001 "placement" $judger) | nindent 6 }}
-      {{- include "judge-relay.spread" $name | nindent 6 }}
+      {{- include "judge-relay.pod" (dict "root" . "user" 10001 "placement" $judger "spread" $name) | nindent 6 }}
       terminationGracePeriodSeconds: {{ div ($judger.env.JUDGER_DRAIN_MS | default 25000) 1000 | add 10 }}
       containers:
         - name: judger
@@ -44,11 +49,11 @@ spec:
           args: [judger]
           env:
             {{- include "judge-relay.secretEnv" $secrets | trim | nindent 12 }}
-            {{- include "judge-relay.env" (merge $own $judger.env) | trim | nindent 12 }}
+            {{- include "judge-relay.env" (merge $own $judger.env $caches) | trim | nindent 12 }}
           ports:
             - { name: http, containerPort: 8180 }
           resources:
-            {{- toYaml $judger.resources | nindent 12 }}
+            {{- toYaml (include "judge-relay.judgerSizes" . | fromJson).resources | nindent 12 }}
           volumeMounts:
             - { name: work, mountPath: /tmp }
             - { name: files, mountPath: /etc/judger }

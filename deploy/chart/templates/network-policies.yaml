@@ -13,10 +13,11 @@
 {{- $callers = merge $callers (dict "-postgres" (list "") "-redis" (list "")) }}
 {{- end }}
 {{- range $part, $parts := $callers }}
+{{- $namespace := eq $part "-sandbox" | ternary (include "judge-relay.sandboxNamespace" $) "" }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-{{ include "judge-relay.metadata" (dict "root" $ "name" (print $name $part)) }}
+{{ include "judge-relay.metadata" (dict "root" $ "name" (print $name $part) "namespace" $namespace) }}
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: {{ $name }}{{ $part }} }
@@ -26,6 +27,9 @@ spec:
     - from:
         {{- range $parts }}
         - podSelector: { matchLabels: { app.kubernetes.io/name: {{ $name }}{{ . }} } }
+          {{- if $namespace }}
+          namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote $.Release.Namespace }} } }
+          {{- end }}
         {{- end }}
         {{- with get $peers $part }}{{ toYaml . | nindent 8 }}{{ end }}
 {{- end }}

@@ -1,18 +1,23 @@
 {{- if .Values.judger.enabled }}
 {{- $sandbox := .Values.sandbox }}
 {{- $name := print (include "judge-relay.name" .) "-sandbox" }}
-{{- $this := dict "root" . "name" $name }}
-{{- /* In MiB; docs/reference/sandbox.md explains the numbers. */}}
-{{- $files := mul $sandbox.slots 768 }}
-{{- $programs := mul $sandbox.slots 2304 }}
-{{- $cacheSize := $sandbox.cacheSize | default (printf "%dMi" (add 2048 $files)) }}
-{{- $unit := get (dict "M" 1 "G" 1024 "T" 1048576) (regexFind "[MGT]" $cacheSize) }}
-{{- $cache := regexFind "[0-9.]+" $cacheSize | mulf $unit | ceil | int }}
-{{- $resources := deepCopy ($sandbox.resources | default dict) }}
-{{- if not (dig "limits" "memory" "" $resources) }}
-{{- $request := dict "memory" (printf "%dMi" (add 2560 $programs)) }}
-{{- $limit := dict "memory" (printf "%dMi" (add 256 $cache $files $programs)) }}
-{{- $resources = merge $resources (dict "requests" $request "limits" $limit) }}
+{{- $namespace := include "judge-relay.sandboxNamespace" . }}
+{{- $this := dict "root" . "name" $name "namespace" $namespace }}
+{{- $sizes := include "judge-relay.sandboxSizes" . | fromJson }}
+{{- /* `helm upgrade --reuse-values` does not bring the defaults of a newer chart. */}}
+{{- $share := $sandbox.maxUnavailable | default "10%" }}
+{{- $account := $sandbox.serviceAccount | default dict }}
+{{- $accountName := $account.name | default ($account.create | default false | ternary $name "default") }}
+{{- $token := include "judge-relay.secretKey" (dict "root" . "variable" "JUDGER_SANDBOX_TOKEN") }}
+{{- if $namespace }}
+{{- $token = dict "name" $name "key" "JUDGER_SANDBOX_TOKEN" | toJson }}
+{{- end }}
+{{- if $account.create }}
+apiVersion: v1
+kind: ServiceAccount
+{{ include "judge-relay.metadata" (dict "root" . "name" $accountName "namespace" $namespace) }}
+automountServiceAccountToken: false
+---
 {{- end }}
 apiVersion: apps/v1
 kind: Deployment
@@ -23,8 +28,8 @@ spec:
   {{- end }}
   # Their nodes may have no room for one more.
   strategy:
-    rollingUpdate: { maxUnavailable: 1, maxSurge: 0 }
-  # Before the next old sandbox goes, the new one must have passed the 30 s of DNS's cache, and have been tested.
+    rollingUpdate: { maxUnavailable: {{ $share }}, maxSurge: 0 }
+  # Before the next old sandboxes go, the new ones must have passed the 30 s of DNS's cache, and have been tested.
   minReadySeconds: 40
   selector:
     matchLabels: { app.kubernetes.io/name: {{ $name }} }
@@ -35,8 +40,9 @@ spec:
       annotations:
         checksum/secrets: {{ include "judge-relay.checksum" (dict "root" . "variables" (list "JUDGER_SANDBOX_TOKEN")) | quote }}
     spec:
-      {{- include "judge-relay.pod" (dict "root" . "placement" $sandbox) | nindent 6 }}
-      {{- include "judge-relay.spread" $name | nindent 6 }}
+      {{- include "judge-relay.pod" (dict "root" . "placement" $sandbox "spread" $name) | nindent 6 }}
+      # Always named, because Kubernetes keeps the former account if the field is removed.
+      serviceAccountName: {{ quote $accountName }}
       terminationGracePeriodSeconds: 60
       containers:
         - name: go-judge
@@ -50,12 +56,12 @@ spec:
                  -no-fallback, -container-cred-start, "40000"]
           env:
             - name: ES_AUTH_TOKEN
-              valueFrom: { secretKeyRef: {{ include "judge-relay.secretKey" (dict "root" . "variable" "JUDGER_SANDBOX_TOKEN") }} }
+              valueFrom: { secretKeyRef: {{ $token }} }
             {{- include "judge-relay.env" $sandbox.env | trim | nindent 12 }}
           ports:
             - { name: http, containerPort: 5050 }
           resources:
-            {{- toYaml $resources | nindent 12 }}
+            {{- toYaml $sizes.resources | nindent 12 }}
           volumeMounts:
             - { name: cache, mountPath: /dev/shm }
           # A sandbox outlives its address in the caches of DNS. The judger then knows that it was removed, not lost.
@@ -71,10 +77,10 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
       volumes:
-        - { name: cache, emptyDir: { medium: Memory, sizeLimit: {{ $cacheSize }} } }
+        - { name: cache, emptyDir: { medium: Memory, sizeLimit: {{ $sizes.volume }} } }
 ---
 # Headless: the judger finds each sandbox by this name, and keeps a job on one.
 {{ include "judge-relay.innerService" (merge (dict "port" 5050 "portName" "http" "isHeadless" true) $this) }}
 ---
-{{ include "judge-relay.disruptionBudget" $this }}
+{{ include "judge-relay.disruptionBudget" (merge (dict "maxUnavailable" $share) $this) }}
 {{- end }}

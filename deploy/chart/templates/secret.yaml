@@ -1,6 +1,6 @@
-{{- if include "judge-relay.hasSecret" . }}
 {{- $name := include "judge-relay.name" . }}
-{{- $secrets := deepCopy .Values.secrets }}
+{{- $secrets := deepCopy (.Values.secrets | default dict) }}
+{{- if include "judge-relay.hasSecret" . }}
 {{- if .Values.trial.enabled }}
 {{- $seed := .Values.trial.seed }}
 {{- $variables := list "JUDGE_RELAY_CALLBACK_KEYS" "JUDGE_RELAY_ADMIN_TOKEN" "HENG_AK" "HENG_SK" "POSTGRES_PASSWORD" "REDIS_PASSWORD" }}
@@ -23,4 +23,19 @@ data:
   {{- range $variable, $value := $secrets }}
   {{ $variable }}: {{ b64enc $value }}
   {{- end }}
+{{- end }}
+{{- /* A pod reads only the Secrets of its own namespace, so the sandboxes get a copy of their token. */}}
+{{- with include "judge-relay.sandboxNamespace" . }}
+{{- $token := include "judge-relay.storedSandboxToken" $ }}
+{{- if not (hasKey $.Values.secretKeys "JUDGER_SANDBOX_TOKEN") }}
+{{- $token = get $secrets "JUDGER_SANDBOX_TOKEN" | b64enc | default $token }}
+{{- end }}
+{{- if $token }}
+---
+apiVersion: v1
+kind: Secret
+{{ include "judge-relay.metadata" (dict "root" $ "name" (print $name "-sandbox") "namespace" .) }}
+data:
+  JUDGER_SANDBOX_TOKEN: {{ quote $token }}
+{{- end }}
 {{- end }}

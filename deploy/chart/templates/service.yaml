@@ -28,10 +28,9 @@ spec:
       annotations:
         {{- merge dict .Values.podAnnotations $annotations | toYaml | nindent 8 }}
     spec:
-      {{- include "judge-relay.pod" (dict "root" . "user" 10001) | nindent 6 }}
+      {{- include "judge-relay.pod" (dict "root" . "user" 10001 "spread" $name) | nindent 6 }}
       # For preStop and JUDGE_RELAY_DRAIN_MS.
       terminationGracePeriodSeconds: {{ div (.Values.env.JUDGE_RELAY_DRAIN_MS | default 25000) 1000 | add 15 }}
-      {{- include "judge-relay.spread" $name | nindent 6 }}
       containers:
         - name: judge-relay
           {{- include "judge-relay.container" $this | nindent 10 }}

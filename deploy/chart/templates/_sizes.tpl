@@ -1,0 +1,83 @@
+{{/* The memory and the caches that follow from other values. Numbers are MiB; docs/operating/performance.md explains them. */}}
+
+{{/* A quantity of Kubernetes, or a number of bytes, rounded up. */}}
+{{- define "judge-relay.mebibytes" }}
+{{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $unit := regexFind "(k|Ki|[MGT]i?)$" (toString .) }}
+{{- divf (toString . | trimSuffix $unit | mulf (get $units $unit)) 1048576 | ceil | int64 }}
+{{- end }}
+
+{{/* A sandbox's `resources`, its `volume`, and the `testData` that fits there, as JSON. */}}
+{{- define "judge-relay.sandboxSizes" }}
+{{- $sandbox := .Values.sandbox }}
+{{- /* docs/reference/sandbox.md has these numbers. */}}
+{{- $files := mul $sandbox.slots 768 }}
+{{- $programs := mul $sandbox.slots 2304 }}
+{{- $usualCache := add 2048 $files }}
+{{- $volume := $sandbox.cacheSize | default (printf "%dMi" $usualCache) }}
+{{- $cache := include "judge-relay.mebibytes" $volume | int64 }}
+{{- $usable := $cache }}
+{{- $resources := deepCopy ($sandbox.resources | default dict) }}
+{{- with dig "limits" "memory" "" $resources }}
+{{- /* The volume is memory, so the limit bounds it too. */}}
+{{- $usable = sub (include "judge-relay.mebibytes" .) (add 256 $files $programs) | min $cache }}
+{{- else }}
+{{- $request := dict "memory" (sub $cache $usualCache | max 0 | add 2560 $programs | printf "%dMi") }}
+{{- $limit := dict "memory" (add 256 $cache $files $programs | printf "%dMi") }}
+{{- $resources = merge $resources (dict "requests" $request "limits" $limit) }}
+{{- end }}
+{{- /* The usual cache holds 1,024 MiB. Compiled programs take a ninth of any further room. */}}
+{{- $besideLargestCases := div (sub $usable $usualCache | mul 8) 9 | add 1024 }}
+{{- $besideSmallCases := div $cache 3 | min 1024 }}
+{{- dict "resources" $resources "volume" $volume "testData" (max $besideLargestCases $besideSmallCases) | toJson }}
+{{- end }}
+
+{{/* A judger's `resources`, the `slots` that it may get, and the `memory` that those need, as JSON. */}}
+{{- define "judge-relay.judgerSizes" }}
+{{- $sandbox := .Values.sandbox }}
+{{- $scaling := $sandbox.autoscaling | default dict }}
+{{- $slots := ternary $scaling.maxReplicas $sandbox.replicas (eq $scaling.enabled true) | mul $sandbox.slots }}
+{{- $perSlot := 10 }}
+{{- /* In steps, because a change replaces the judgers. */}}
+{{- $counted := div $slots 100 | mul 100 }}
+{{- $resources := deepCopy (.Values.judger.resources | default dict) }}
+{{- $givenRequest := dig "requests" "memory" nil $resources }}
+{{- $givenLimit := dig "limits" "memory" nil $resources }}
+{{- $request := add 256 $counted }}
+{{- $limit := mul $counted $perSlot | add 2048 }}
+{{- /* Kubernetes refuses a request above the limit, which was rounded up here. */}}
+{{- with $givenLimit }}{{ $request = sub (include "judge-relay.mebibytes" .) 1 | min $request }}{{ end }}
+{{- with $givenRequest }}{{ $limit = include "judge-relay.mebibytes" . | max $limit }}{{ end }}
+{{- if eq (toJson $givenRequest) `""` }}{{ $_ := set $resources.requests "memory" (printf "%dMi" $request) }}{{ end }}
+{{- if eq (toJson $givenLimit) `""` }}{{ $_ := set $resources.limits "memory" (printf "%dMi" $limit) }}{{ end }}
+{{- dict "resources" $resources "slots" $slots "memory" (mul $slots $perSlot | add 512) | toJson }}
+{{- end }}
+
+{{/* The judger's variables for the caches that judger.env does not set, as YAML. */}}
+{{- define "judge-relay.caches" }}
+JUDGER_CACHE_BYTES: "{{ div (include "judge-relay.mebibytes" .Values.judger.workSize) 2 | mul 1048576 }}"
+JUDGER_SANDBOX_CACHE_BYTES: "{{ (include "judge-relay.sandboxSizes" . | fromJson).testData | mul 1048576 }}"
+{{- end }}
+
+{{/* One line for each size that was set and does not fit. */}}
+{{- define "judge-relay.sizeWarnings" }}
+{{- $judger := .Values.judger }}
+{{- $work := include "judge-relay.mebibytes" $judger.workSize | int64 }}
+{{- $downloads := include "judge-relay.mebibytes" ($judger.env.JUDGER_CACHE_BYTES | default 0) | int64 }}
+{{- /* 1,024 MiB are the files of one zip. */}}
+{{- $room := sub $work 1024 | max (div $work 2) }}
+{{- if gt $downloads $room }}
+WARNING: judger.env.JUDGER_CACHE_BYTES is {{ $downloads }} MiB, but judger.workSize has room for {{ $room }} MiB beside running jobs. Kubernetes evicts a judger whose volume overflows. Remove the variable, or raise judger.workSize.
+{{- end }}
+{{- $testData := include "judge-relay.mebibytes" ($judger.env.JUDGER_SANDBOX_CACHE_BYTES | default 0) | int64 }}
+{{- $fitting := (include "judge-relay.sandboxSizes" . | fromJson).testData | int64 }}
+{{- if gt $testData $fitting }}
+WARNING: judger.env.JUDGER_SANDBOX_CACHE_BYTES is {{ $testData }} MiB, but a sandbox has room for {{ $fitting }} MiB beside running jobs. Remove the variable, or raise sandbox.cacheSize, and the sandboxes' memory limit if you have set one.
+{{- end }}
+{{- $sizes := include "judge-relay.judgerSizes" . | fromJson }}
+{{- with dig "limits" "memory" "" $sizes.resources }}
+{{- if lt (include "judge-relay.mebibytes" . | int64) (int64 $sizes.memory) }}
+WARNING: judger.resources.limits.memory is {{ . }}, but {{ int64 $sizes.slots }} slots can need {{ int64 $sizes.memory }} MiB. Raise it, or set it to "", so that it follows the slots.
+{{- end }}
+{{- end }}
+{{- end }}
