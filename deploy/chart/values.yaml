@@ -117,8 +117,8 @@ judger:
   files: {}
   # Half is the cache of downloads, unless env has JUDGER_CACHE_BYTES. The rest is for the files of running jobs.
   workSize: 8Gi
-  # A memory of "" follows the slots of all sandboxes: below 100 slots it requests 256Mi, with a limit of 2048Mi.
-  # Request a whole core for a large site. See docs/operating/performance.md#sizing.
+  # A memory of "" follows the slots of all sandboxes: a request of 256Mi and a limit of 2048Mi, plus 100Mi and 1000Mi
+  # for each full 100 slots. Request a whole core for a large site. See docs/reference/judger.md.
   resources:
     requests: { cpu: 100m, memory: "" }
     limits: { memory: "" }
