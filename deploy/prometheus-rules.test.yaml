@@ -336,6 +336,45 @@ tests:
         eval_time: 35m
         exp_samples:
           - { labels: '{alertname="JudgeRelayJudgingStalled"}', value: 1 }
+  - name: A stall is reported once for each stage
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="stalled"}', values: '0x20 1x20' }
+      - { series: 'judge_relay_stage_stalled{stage="publish"}', values: '0x20 1x20' }
+      - { series: 'judge_relay_stage_stalled{stage="test_data"}', values: '0x20 1x20' }
+      - { series: 'judge_relay_stage_stalled{stage="webhook"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname, stage) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayJudgingStalled", stage="publish"}', value: 1 }
+          - { labels: '{alertname="JudgeRelayJudgingStalled", stage="test_data"}', value: 1 }
+          - { labels: '{alertname="JudgeRelayJudgingStalled", stage="webhook"}', value: 1 }
+  - name: A fault of the judge hides only the stages before a result
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="no_judger"}', values: '0x20 1x20' }
+      - { series: 'judge_relay_controller_problem{problem="language_waiting"}', values: '0x20 1x20' }
+      - { series: 'judge_relay_stage_stalled{stage="judge"}', values: '0x20 1x20' }
+      - { series: 'judge_relay_stage_stalled{stage="log"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname, stage) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayNoJudger"}', value: 1 }
+          - { labels: '{alertname="JudgeRelayJudgingStalled", stage="log"}', value: 1 }
+  - name: A failing language
+    interval: 1m
+    input_series:
+      - { series: 'judge_relay_actor_up{actor="OutboxPoller", instance="a"}', values: '1x40' }
+      - { series: 'judge_relay_controller_problem{problem="language_waiting"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="JudgeRelayLanguageMissing"}', value: 1 }
   - name: JudgeRelayLanguageMissing
     interval: 1m
     input_series:

@@ -239,24 +239,30 @@ groups:
           summary: Jobs, test data or results keep failing on their way to or from the active judger
           action: The status names the step and quotes the error. The submissions go on by themselves after the repair.
 
+      # Other alerts explain a stall before the result. Replicas of 0.8.0 report one without its stage.
       - alert: JudgeRelayJudgingStalled
         expr: >-
-          max(judge_relay_controller_problem{problem="stalled"}) == 1
-          unless max(judge_relay_controller_problem{problem=~"no_judger|callbacks_blocked|link_failing|language_missing"}) == 1
-          unless max(judge_relay_breaker_open) == 1
+          max by (stage) (judge_relay_stage_stalled{stage=~"store|log"}) == 1
+          or (max by (stage) (judge_relay_stage_stalled{stage="webhook"}) == 1 unless on () max(judge_relay_awaits_copy_decision) > 0)
+          or ((max by (stage) (judge_relay_stage_stalled{stage!~"store|log|webhook"}) == 1
+              or max(judge_relay_controller_problem{problem="stalled"}) == 1 unless on () judge_relay_stage_stalled)
+            unless on () max(judge_relay_controller_problem{problem=~"no_judger|callbacks_blocked|link_failing|language_missing"}) == 1
+            unless on () max(judge_relay_breaker_open) == 1)
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: Submissions are due, but judging makes no progress
-          action: The status names the cause, or else the stage at which the work stands and the last error there.
+          summary: 'Work is due, but makes no progress{{ with $labels.stage }} at the stage {{ . }}{{ end }}'
+          action: '"judge-relay status" names the actor, problem or endpoint, its last error, and a session that holds a lock.'
 
       - alert: JudgeRelayLanguageMissing
-        expr: max(judge_relay_controller_problem{problem="language_missing"}) == 1
-        for: 5m
+        expr: >-
+          max(judge_relay_controller_problem{problem=~"language_missing|language_waiting"}) == 1
+          unless max(judge_relay_controller_problem{problem="no_judger"}) == 1
+        for: 1m
         labels: { severity: page }
         annotations:
-          summary: Submissions wait for a language that the active judger lacks
-          action: The status names the language. Start a judger that has it.
+          summary: Submissions wait for a language that works in no sandbox of the active judger
+          action: The status names the language. Repair its compiler, or start a judger that has it.
 
       - alert: JudgeRelayStandbyUnready
         expr: max(judge_relay_controller_problem{problem="standby_unready"}) == 1

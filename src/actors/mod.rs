@@ -5,6 +5,7 @@
 
 pub mod addresses;
 pub mod delivery;
+mod errors;
 pub mod events;
 mod isolation;
 mod messages;
@@ -27,6 +28,7 @@ use tokio::sync::Notify;
 use uuid::Uuid;
 
 use self::addresses::Addresses;
+use self::errors::ActorErrors;
 pub use self::messages::*;
 use self::recovery::loss_detector::Evidence;
 
@@ -47,6 +49,8 @@ pub struct Engine {
     pub evidence: Evidence,
     /// Why it refuses submissions or cannot use Redis. The HTTP server must report that while actors are down.
     pub health: Arc<Health>,
+    /// Why the actors of the journey have last failed.
+    errors: ActorErrors,
     /// The OutboxPoller's latest [`Backlog`], for the HTTP server.
     pub has_backlog: Arc<AtomicBool>,
     /// The database may be a copy, so no job and no webhook is sent. Start-up sets and clears it, because an actor
@@ -68,6 +72,7 @@ impl Engine {
             dispatching: AtomicUsize::new(0),
             evidence: Evidence::default(),
             health: Arc::new(Health::default()),
+            errors: ActorErrors::default(),
             has_backlog: Arc::new(AtomicBool::new(false)),
             may_be_copy: AtomicBool::new(false),
             logged: Arc::new(Notify::new()),

@@ -10,7 +10,7 @@ use judge_relay_operations::reports::status::{Facts, Notice, StoreFacts, oldest_
 use judge_relay_store::delivery::controller::status as controller;
 use judge_relay_store::delivery::controller::status::ControllerStatus;
 use judge_relay_store::delivery::lanes::{self, Lane};
-use judge_relay_store::{Pool, StoreError, StoreResult};
+use judge_relay_store::{Pool, StoreResult};
 use judge_relay_supervision::ActorStatus;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -132,11 +132,16 @@ pub async fn status(call: Call<ReadStatus>) -> Reply {
         log::debug!("the status is shown without its lanes: {cause}");
     }
     let outage = lanes.as_ref().err().filter(|error| !error.is_overload());
-    let controller = if lanes.is_ok() { call.api.within_limit(controller::read(call.pool())).await.ok() } else { None };
+    let controller = match &lanes {
+        Ok(_) => call.api.within_limit(controller::read(call.pool())).await,
+        Err(error) => Err(error.clone()),
+    };
     // Read separately: this is the slowest part under a large backlog, and the rest is useful without it.
-    let facts = Facts::read(call.pool(), whose(&call.caller), oldest_seconds());
-    let facts = if controller.is_some() { call.api.within_limit(facts).await.ok() } else { None };
-    let problems = problems(&call.api, &call.caller, call.caller.view(facts), outage).await;
+    let facts = match &controller {
+        Ok(_) => call.api.within_limit(Facts::read(call.pool(), whose(&call.caller), oldest_seconds())).await,
+        Err(error) => Err(error.clone()),
+    };
+    let problems = problems(&call.api, &call.caller, facts, outage.is_some()).await;
     let reasons = call.api.registry.ready().err().unwrap_or_default();
     Ok(HttpResponse::Ok().json(Status {
         version: env!("CARGO_PKG_VERSION"),
@@ -146,27 +151,24 @@ pub async fn status(call: Call<ReadStatus>) -> Reply {
         store_answers: outage.is_none(),
         problems,
         lanes: lanes.ok(),
-        controller: call.caller.view(controller),
+        controller: call.caller.view(controller.ok()),
         callbacks: call.caller.view(self_test::found()),
         actors: call.caller.view(call.api.registry.snapshot()),
     }))
 }
 
 /// Without `facts`, only what is known about the stores. An empty list would then claim too much.
-async fn problems(
-    api: &Api,
-    caller: &Caller,
-    facts: Option<Facts>,
-    outage: Option<&StoreError>,
-) -> Option<Vec<Notice>> {
-    if let Some(mut facts) = facts {
-        facts.stores.add_own(&api.health, caller.is_environment_admin);
-        facts.stores.add_shared(&api.streams).await;
-        return Some(facts.problems());
-    }
-    let mut stores = match outage {
-        Some(error) => StoreFacts::unreadable(&api.pool, error).await,
-        None => StoreFacts::default(),
+async fn problems(api: &Api, caller: &Caller, facts: StoreResult<Facts>, is_outage: bool) -> Option<Vec<Notice>> {
+    let mut stores = match facts {
+        Ok(facts) => {
+            let mut facts = caller.view(facts);
+            facts.stores.add_own(&api.health, caller.is_environment_admin);
+            facts.stores.add_shared(&api.streams).await;
+            return Some(facts.problems());
+        }
+        Err(error) if error.is_overload() => StoreFacts::default(),
+        Err(error) if is_outage => StoreFacts::unreadable(&api.pool, &error, api.store_limit / 2).await,
+        Err(error) => StoreFacts::partly_unreadable(&api.pool, &error, api.store_limit / 2).await,
     };
     stores.add_own(&api.health, caller.is_environment_admin);
     if api.registry.on_hold().is_some() {

@@ -1,12 +1,14 @@
 //! `status`: the problems and counts of the dashboard's overview, without needing a running service.
 
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::Args;
 use judge_relay_base::visible;
 use judge_relay_operations::reports::status::{Facts, Notice, StoreFacts, incidents};
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::judger_status::SandboxStatus;
+use judge_relay_store::db::locks;
 use judge_relay_store::operator::dead_letters::TenantScope;
 use judge_relay_store::recovery::reconciliation::{self, CountsByKind, ReconciliationCounts};
 use judge_relay_store::reports::gauges;
@@ -19,6 +21,7 @@ use super::operation::{CommandOutput, Operation, table};
 const HELP: &str = "Reads the database directly, so it answers with no service running, too. With REDIS_URL it also\nreports \
      replicas that cannot write to the database, and an outdated server.\n\nExit codes: 0 nothing is urgent, 1 \
      something is, or the database does not answer, 2 invalid command line.";
+const LOCK_SEARCH_LIMIT: Duration = Duration::from_secs(5);
 
 /// Only the common options.
 #[derive(Args)]
@@ -43,7 +46,7 @@ pub(super) fn status(arguments: &Arguments) -> ExitCode {
     arguments.operation.run_unchecked(async |pool, streams| match look(pool, streams, &arguments.operation).await {
         Ok(said) => Ok(said),
         Err(error) => {
-            let problems = StoreFacts::unreadable(pool, &error).await.problems();
+            let problems = StoreFacts::unreadable(pool, &error, LOCK_SEARCH_LIMIT).await.problems();
             let text = problems_text(&problems).trim_end().to_owned();
             Ok(CommandOutput::of(&serde_json::json!({ "problems": problems }), text, false))
         }
@@ -52,6 +55,7 @@ pub(super) fn status(arguments: &Arguments) -> ExitCode {
 
 async fn look(pool: &Pool, streams: Option<&Streams>, operation: &Operation) -> StoreResult<CommandOutput> {
     pool.connector().check_requirements().await?;
+    locks::limit_waits(pool).await?;
     if let Some(refusal) = operation.unknown_tenant(pool).await? {
         return Ok(refusal);
     }

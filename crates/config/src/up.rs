@@ -4,5 +4,12 @@
 pub const POSTGRES_PORT: &str = "JUDGE_RELAY_POSTGRES_PORT";
 /// Set by `up` for the status. The file exists while a newer PostgreSQL is installed, and says how to move to it.
 pub const UPGRADE_NOTE_FILE: &str = "JUDGE_RELAY_UPGRADE_NOTE_FILE";
+/// Set by `up` for the status: the variables that lead to the parts that it runs itself.
+pub const SET_BY_UP: &str = "JUDGE_RELAY_SET_BY_UP";
 
-pub const VARIABLES: [&str; 2] = [POSTGRES_PORT, UPGRADE_NOTE_FILE];
+pub const VARIABLES: [&str; 3] = [POSTGRES_PORT, UPGRADE_NOTE_FILE, SET_BY_UP];
+
+/// Whether `up` runs the part that this variable leads to, so that no operator has set it.
+pub fn has_set(variable: &str) -> bool {
+    std::env::var(SET_BY_UP).is_ok_and(|names| names.split(',').any(|name| name == variable))
+}

@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use crate::flow::deferral::Missing;
 use crate::job::Features;
-use crate::link::{Link, LinkFailure};
+use crate::link::{FailingTransfer, Link, LinkFailure};
 
 /// The route below the prefix. It takes a GET signed with `HENG_AK`; heng-controller answers 404.
 pub const ROUTE: &str = "/judger/status";
@@ -108,6 +108,8 @@ pub struct JudgerStatus {
     pub service: Option<ServiceProbe>,
     /// At most one for the files that jobs wait for, and one for results. Empty from a judger of 0.7.0.
     pub link_failures: Vec<LinkFailure>,
+    /// The files that stuck jobs wait for, unless they are arriving. Empty from a judger of 0.8.0.
+    pub failing_transfers: Vec<FailingTransfer>,
 }
 
 impl JudgerStatus {

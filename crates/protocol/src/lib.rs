@@ -42,6 +42,7 @@ mod outbox_cause;
 pub mod position;
 pub mod problem;
 pub mod random;
+pub mod stall;
 pub mod states;
 pub mod token;
 pub mod tokenizer;

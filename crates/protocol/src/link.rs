@@ -4,6 +4,8 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
+use crate::flow::deferral::Missing;
+
 /// The body of the service's 503 to a callback. Judgers recognise the service by it, so it must not change.
 pub const NOT_STORED: &str = "not stored, send again";
 /// The body of the service's 404 to a callback. It must not change either.
@@ -48,6 +50,15 @@ pub struct LinkFailure {
     pub is_lasting: bool,
 }
 
+/// A file that the judger keeps failing to get, whoever is at fault.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailingTransfer {
+    pub missing: Missing,
+    pub error: String,
+    /// The time since its first failure.
+    pub failing_ms: u64,
+}
+
 /// Why one try of a step has failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FailedTry {
@@ -61,6 +72,7 @@ pub struct FailedTry {
 #[derive(Clone, Debug)]
 pub struct FailedTries {
     last: FailedTry,
+    first_at: Instant,
     /// The first failure since the service itself last refused.
     counted_since: Option<Instant>,
     pub last_at: Instant,
@@ -69,8 +81,9 @@ pub struct FailedTries {
 impl FailedTries {
     /// Adds a failure to the earlier ones.
     pub fn after(earlier: Option<&FailedTries>, last: FailedTry, now: Instant) -> FailedTries {
+        let first_at = earlier.map_or(now, |earlier| earlier.first_at);
         let since = earlier.and_then(|earlier| earlier.counted_since).unwrap_or(now);
-        FailedTries { counted_since: (!last.is_by_service).then_some(since), last, last_at: now }
+        FailedTries { counted_since: (!last.is_by_service).then_some(since), last, first_at, last_at: now }
     }
 
     /// For a last try that had been failing for this long when it was given up.
@@ -92,8 +105,18 @@ impl FailedTries {
     pub fn worst<'a>(all: impl IntoIterator<Item = &'a FailedTries>) -> Option<LinkFailure> {
         let worst = all.into_iter().max_by_key(|tries| tries.span())?;
         let is_lasting = worst.span() >= LASTING_AFTER;
-        // PostgreSQL cannot store U+0000.
-        Some(LinkFailure { link: worst.link(), error: worst.last.error.replace('\0', ""), is_lasting })
+        Some(LinkFailure { link: worst.link(), error: worst.error(), is_lasting })
+    }
+
+    /// These failures as those of the transfer with this name.
+    pub fn of_transfer(&self, name: &str, now: Instant) -> FailingTransfer {
+        let failing_ms = (now - self.first_at).as_millis() as u64;
+        FailingTransfer { missing: Missing::named(name), error: self.error(), failing_ms }
+    }
+
+    /// PostgreSQL cannot store U+0000.
+    fn error(&self) -> String {
+        self.last.error.replace('\0', "")
     }
 }
 

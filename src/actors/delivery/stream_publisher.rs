@@ -120,6 +120,7 @@ pub async fn publish(engine: &Engine, batch: PublishBatch) -> PublishReport {
             }
             Appended::Refused(why) => {
                 METRICS.outbox_errors_total.with_label_values(&["refused"]).inc();
+                engine.errors.note(NAME, format_args!("Redis refuses an entry: {why}"));
                 // WRONGTYPE and ERR concern one stream. Other errors concern the server: it is full, read-only, or
                 // without a disk.
                 if !why.starts_with("WRONGTYPE") && !why.starts_with("ERR") {
@@ -171,7 +172,7 @@ async fn record_outcomes(
             Err(error) => outage = Some(error.to_string()),
         }
     }
-    report.outage = outage;
+    report.outage = outage.inspect(|why| engine.errors.note(NAME, why));
     report
 }
 

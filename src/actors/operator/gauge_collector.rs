@@ -12,12 +12,13 @@ use std::time::Duration;
 use judge_relay_base::telemetry::{METRICS, Metrics};
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::{Availability, elapsed};
+use judge_relay_protocol::stall::{Stage, Stall};
 use judge_relay_store::Pool;
-use judge_relay_store::delivery::controller::stall;
 use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
+use judge_relay_store::delivery::instances::actors;
 use judge_relay_store::recovery::reconciliation::{self, ReconciliationCounts};
-use judge_relay_store::reports::gauges;
 use judge_relay_store::reports::open_transactions::OpenTransactions;
+use judge_relay_store::reports::{gauges, stalls};
 use judge_relay_supervision::{Progress, rest_after};
 use tokio::time::Instant;
 
@@ -109,6 +110,7 @@ fn clear_tables(metrics: &Metrics) {
         &metrics.ledger,
         &metrics.controller_state,
         &metrics.controller_problem,
+        &metrics.stage_stalled,
     ] {
         gauges.reset();
     }
@@ -137,7 +139,7 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let reconciliation = reconciliation::read(&engine.pool).await?;
     let counts = gauges::counts(&engine.pool).await?;
     let controller = status::read(&engine.pool).await?;
-    let stall = stall::read(&engine.pool, controller.now).await?;
+    let stalls = stalls::read(&engine.pool, controller.now, &actors::list(&engine.pool).await?, None).await?;
     // A lane or cause that no longer exists must not keep its last value.
     clear_tables(metrics);
     for row in &backlog {
@@ -160,9 +162,18 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     metrics.submissions_open.with_label_values(&["judging"]).set(reconciliation.at_controller);
     show_reconciliation(metrics, &reconciliation);
     show_controller(metrics, &controller);
-    metrics.controller_problem.with_label_values(&["stalled"]).set(i64::from(stall.is_some()));
+    show_stalls(metrics, &stalls.all);
     reading.is_shown = true;
     Ok(())
+}
+
+fn show_stalls(metrics: &Metrics, stalls: &[Stall]) {
+    for label in Stage::LABELS {
+        let is_stalled = stalls.iter().any(|stall| stall.stage.label() == label);
+        metrics.stage_stalled.with_label_values(&[label]).set(i64::from(is_stalled));
+    }
+    let stops_verdicts = stalls.iter().any(|stall| stall.stage.stops_verdicts());
+    metrics.controller_problem.with_label_values(&["stalled"]).set(i64::from(stops_verdicts));
 }
 
 fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
@@ -184,6 +195,7 @@ fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
         ("callbacks_blocked", controller.service_error.is_some()),
         ("link_failing", controller.link_failure.is_some()),
         ("language_missing", controller.has_deferred_jobs),
+        ("language_waiting", controller.waiting_languages.keys().any(|language| !controller.can_judge(language))),
         ("standby_unready", !controller.unready_standbys.is_empty()),
         ("standby_lost", controller.has_lost_standby),
         ("sandbox_failing", controller.sandboxes.iter().flatten().any(|sandbox| sandbox.fault.is_some())),

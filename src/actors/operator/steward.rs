@@ -99,7 +99,8 @@ impl Steward {
     }
 
     async fn report(&mut self) -> anyhow::Result<()> {
-        let actors: Vec<ActorSnapshot> = self.registry.snapshot().into_iter().map(snapshot_of).collect();
+        let snapshot = |status| snapshot_of(status, &self.engine);
+        let actors: Vec<ActorSnapshot> = self.registry.snapshot().into_iter().map(snapshot).collect();
         let keys = |actor: &ActorSnapshot| {
             (actor.state.to_string(), actor.restarts, actor.consecutive_errors > 0, actor.blocked_by.is_some())
         };
@@ -116,7 +117,7 @@ impl Steward {
 }
 
 /// An actor's status as it is stored: strings that any version can read, without secrets.
-pub fn snapshot_of(status: ActorStatus) -> ActorSnapshot {
+fn snapshot_of(status: ActorStatus, engine: &Engine) -> ActorSnapshot {
     let word = |value: serde_json::Value| value.as_str().unwrap_or("unknown").to_owned();
     let failure = |failure: judge_relay_supervision::FailureStatus| ReportedFailure {
         kind: word(serde_json::json!(failure.kind)),
@@ -132,6 +133,7 @@ pub fn snapshot_of(status: ActorStatus) -> ActorSnapshot {
         ReportedPass { outcome: outcome.to_owned(), error, at: pass.at }
     };
     ActorSnapshot {
+        errors: engine.errors.of(&status.name),
         name: status.name,
         state: status.state.into(),
         waits_for: status.waits_for,

@@ -12,7 +12,7 @@ use clap::Args;
 use judge_relay_base::telemetry::logging;
 use judge_relay_cli::output::fail;
 use judge_relay_cli::{asked_to_stop, err};
-use judge_relay_config::up::{POSTGRES_PORT, UPGRADE_NOTE_FILE};
+use judge_relay_config::up::{POSTGRES_PORT, SET_BY_UP, UPGRADE_NOTE_FILE};
 use judge_relay_judger::Isolation;
 use judge_relay_stack::{
     DATA_VARIABLE, DataFolder, PrivateStack, Storage, Variables, local_sandbox, settings, temporary_files,
@@ -136,11 +136,15 @@ fn variables(options: &UpOptions, folder: &DataFolder) -> anyhow::Result<Variabl
         Some(sandbox) => variables.set("JUDGER_SANDBOX", sandbox),
         None => variables.set_default("JUDGER_SANDBOX", "local"),
     }
+    let mut own_parts = Vec::new();
     for (name, part) in [("DATABASE_URL", "PostgreSQL"), ("REDIS_URL", "Redis"), ("HENG_BASE_URL", "judger")] {
         if variables.get(name).is_some() {
             log::warn!("{name} is set, so `up` uses that server and starts no {part} of its own");
+        } else {
+            own_parts.push(name);
         }
     }
+    variables.set(SET_BY_UP, own_parts.join(","));
     Ok(variables)
 }
 

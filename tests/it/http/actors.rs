@@ -26,6 +26,7 @@ fn running(name: &str) -> ActorSnapshot {
         last_failure: None,
         last_pass: None,
         consecutive_errors: 0,
+        errors: None,
     }
 }
 

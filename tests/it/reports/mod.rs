@@ -6,5 +6,6 @@ mod reads;
 mod results;
 mod search;
 mod selection;
+mod stalls;
 mod statistics;
 mod status;

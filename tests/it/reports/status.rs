@@ -3,10 +3,10 @@
 use chrono::TimeDelta;
 use judge_relay_fake_controller::{StatusAnswer, When};
 use judge_relay_operations::reports::status::{Facts, Notice, NoticeCode};
-use judge_relay_store::delivery::controller::stall;
 use judge_relay_store::delivery::instances::heartbeat;
 use judge_relay_store::delivery::submissions::NewSubmission;
 use judge_relay_store::operator::dead_letters::TenantScope;
+use judge_relay_store::reports::stalls;
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -117,7 +117,8 @@ async fn problems(database: &TestDatabase) -> Vec<Notice> {
     register_replica(database, "pod-1", "test").await;
     let whose = TenantScope { tenant: TENANT, include_unowned: false };
     let mut facts = Facts::read(&database.pool, whose, Some(0.0)).await.unwrap();
-    facts.stall = stall::read(&database.pool, facts.controller.now + TimeDelta::minutes(1)).await.unwrap();
+    let later = facts.controller.now + TimeDelta::minutes(1);
+    facts.stalls = stalls::read(&database.pool, later, &facts.processes, None).await.unwrap();
     facts.problems()
 }
 
@@ -131,8 +132,8 @@ async fn each_lane_has_its_own_backlog() {
                  set cause = 'submit', occurred_at = now() - interval '1 hour',
                      published_at = null, stream_id = null";
     for (change, expected) in [
-        ("", vec!["the judge is idle, but submissions in lane contest"]),
-        ("update outbox_events set published_at = now(), stream_id = '1-1'", vec!["idle"]),
+        ("", vec!["idle, but OutboxPoller does not publish the submissions in lane contest"]),
+        ("update outbox_events set published_at = now(), stream_id = '1-1'", vec!["idle, but JudgeDispatcher"]),
         ("update outbox_events set occurred_at = now() + interval '1 hour'", vec![]),
         ("update outbox_events set cause = 'system_error', available_at = now() + interval '1 hour'", vec![]),
         ("update lanes set paused = true", vec![]),

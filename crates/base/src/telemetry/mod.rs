@@ -90,7 +90,7 @@ metrics! {
     outbox_publish_seconds: Histogram,
     /// Unpublished rows, by destination.
     outbox_pending: IntGaugeVec ["destination"],
-    /// Age of the oldest unpublished row, by destination.
+    /// Age of the oldest unpublished row that is not deferred, by destination.
     outbox_oldest_seconds: GaugeVec ["destination"],
     /// Rows in quarantine now.
     outbox_quarantined: Gauge,
@@ -138,6 +138,8 @@ metrics! {
     controller_state: IntGaugeVec ["state"],
     /// 1 while the judge has this problem, else 0.
     controller_problem: IntGaugeVec ["problem"],
+    /// 1 while this stage has had due work and no progress for 30 s, else 0.
+    stage_stalled: IntGaugeVec ["stage"],
     /// Jobs that were sent and have not started; with the judge's status also queued and undelivered jobs.
     controller_jobs: GaugeVec ["stage"],
     /// The current limit on unstarted jobs.

@@ -230,7 +230,7 @@ impl Answer {
     /// The fault that this answer to the check request shows. A healthy controller lists the fields that `{}` lacks.
     pub fn fault_of_check(&self) -> Option<RequestFault> {
         let unreachable = |why: &str| {
-            let advice = "Check that the judge runs, and HENG_BASE_URL";
+            let advice = "Check that the judge runs, and can be reached";
             RequestFault::new(Availability::Unreachable, &format!("no answer. {advice}"))
                 .quoting(&format!("{why}. {advice}"))
         };

@@ -10,7 +10,6 @@ pub mod lost_judgers;
 pub mod refusal;
 pub mod report;
 pub mod roster;
-pub mod stall;
 pub mod starts;
 #[cfg(test)]
 mod tests;

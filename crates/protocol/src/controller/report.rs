@@ -14,6 +14,7 @@ use super::{Time, elapsed, is_recent};
 use crate::flow::waiting_jobs::WaitingJobs;
 use crate::job::Feature;
 use crate::judger_status::{JudgerStatus, KIND, KnownLanguage, SandboxStatus, ServiceProbe};
+use crate::link::FailingTransfer;
 
 /// An older report decides nothing and is not shown.
 const FRESH: Duration = Duration::from_secs(5);
@@ -66,6 +67,7 @@ pub struct SystemStatus {
     pub waiting_languages: BTreeMap<String, usize>,
     /// The error of a step that the judger is repeating.
     pub last_error: Option<String>,
+    pub failing_transfers: Vec<FailingTransfer>,
 }
 
 impl SystemStatus {
@@ -129,6 +131,7 @@ impl SystemStatus {
             waiting: lists_jobs.then(|| WaitingJobs::after(self.waiting.as_ref(), &status.jobs)),
             waiting_languages: status.waiting_languages,
             last_error: status.link_failures.into_iter().next().map(|failure| failure.error),
+            failing_transfers: status.failing_transfers,
         }
     }
 

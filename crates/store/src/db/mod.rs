@@ -16,6 +16,7 @@ pub(crate) mod denied;
 pub(crate) mod error;
 pub mod hidden_tenant;
 pub mod known_tenants;
+pub mod locks;
 pub mod migrations;
 pub mod new_tables;
 pub(crate) mod or_unknown;

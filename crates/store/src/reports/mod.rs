@@ -6,6 +6,7 @@
 //! | Lists and counts of submissions | [`selection`] filters, [`search`] finds words, [`names`] has the display names |
 //! | The table of users by problems | [`result_table`] |
 //! | The service itself | [`gauges`], [`statistics`], [`storage`], [`open_transactions`], [`outbox_reads`], [`audit_log`] |
+//! | Work that makes no progress | [`stalls`] |
 //!
 //! Tables: `names`, `submission_search`, `submission_counts`, `submission_changes`, `journey_statistics`,
 //! `journey_statistics_mark`, `uncounted_submissions`, `storage_samples`.
@@ -26,5 +27,6 @@ pub mod programs;
 pub mod result_table;
 pub mod search;
 pub mod selection;
+pub mod stalls;
 pub mod statistics;
 pub mod storage;

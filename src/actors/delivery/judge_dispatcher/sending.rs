@@ -207,7 +207,8 @@ impl DispatcherState {
     }
 
     async fn begin_caught(&self, requests: &[JudgingRequest]) -> StoreResult<Vec<Begun>> {
-        isolation::caught(attempts::begin(&self.engine.pool, requests, &self.rules)).await
+        let begun = isolation::caught(attempts::begin(&self.engine.pool, requests, &self.rules)).await;
+        begun.inspect_err(|error| self.engine.errors.note(NAME, error))
     }
 
     /// Sends one attempt. If the answer does not show whether the job or the judge is at fault, a check request
@@ -337,6 +338,7 @@ impl DispatcherState {
     async fn record_together(&self, sent: &[Sent]) -> Result<(), String> {
         let mut failures = 0;
         while let Err(error) = attempts::record(&self.engine.pool, sent, &self.rules, jitter::fraction()).await {
+            self.engine.errors.note(NAME, &error);
             if matches!(error, StoreError::Refused(_)) || sent.len() > 1 && !error.is_outage() {
                 return Err(error.to_string());
             }
@@ -357,6 +359,7 @@ impl DispatcherState {
         }
         if let Err(error) = self.engine.streams.ack_entries(entries.iter().copied()).await {
             log::warn!("{NAME}: {} settled entries stay pending: {error}", entries.len());
+            self.engine.errors.note(NAME, error);
             return;
         }
         entries.iter().for_each(|entry| self.pending.borrow_mut().note_acked(entry));

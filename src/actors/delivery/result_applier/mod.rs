@@ -167,7 +167,10 @@ impl ApplyQueue {
             applied = self.apply(&finishes) => applied,
             // All callers have timed out, so every finish will arrive again. Applying it now would only cause a
             // duplicate.
-            _ = join_all(answers.iter_mut().map(Answer::closed)) => anyhow::bail!("all callers timed out"),
+            _ = join_all(answers.iter_mut().map(Answer::closed)) => {
+                self.engine.errors.note_timeout(NAME, "PostgreSQL did not store the results in time");
+                anyhow::bail!("all callers timed out")
+            }
         };
         match applied {
             Ok(effects) => {

@@ -77,7 +77,8 @@ impl Periodic for WebhookSender {
         }
         self.finished.retain(|endpoint, _| schedule.iter().any(|(id, _)| id == endpoint));
 
-        let (mut rest, mut failure) = (POLL, None);
+        let mut rest = POLL;
+        let mut failure: Option<anyhow::Error> = None;
         for (endpoint, seconds) in schedule {
             if self.suspended.contains(endpoint) {
                 continue;
@@ -93,6 +94,7 @@ impl Periodic for WebhookSender {
             }
             rest = rest.min(wait);
         }
+        let failure = failure.inspect(|error| self.engine.errors.note(NAME, format_args!("{error:#}")));
         failure.map_or(Ok(if rest.is_zero() { Progress::Done } else { Progress::Rest(rest) }), Err)
     }
 }

@@ -46,7 +46,7 @@ fn whom_to_ask(context: &PageContext, advice: T) -> Option<L> {
         | T::WebhookIsPausedAdvice
         | T::WebhookHasParkedAdvice
         | T::EndpointLagAdvice => (Permission::ManageTokens, L::AskAboutWebhooks),
-        T::LaneIsPausedAdvice | T::CapAdvice | T::BacklogAdvice | T::StuckBacklogAdvice => {
+        T::LaneIsPausedAdvice | T::CapAdvice | T::BacklogAdvice | T::SlotsAdvice | T::StuckBacklogAdvice => {
             (Permission::SharedControls, L::AskAboutLanes)
         }
         T::DeadLettersAdvice

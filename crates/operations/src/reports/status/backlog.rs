@@ -1,14 +1,13 @@
-//! The notices about waiting work: a paused lane, a cap that leaves slots idle, and a backlog or a stall that no other
-//! notice explains.
+//! The notices about waiting work: a paused lane, a cap that leaves slots idle, and a backlog that no other notice
+//! explains.
 
 use chrono::TimeDelta;
 use judge_relay_protocol::controller::report::Judger;
-use judge_relay_protocol::controller::stall::{Stage, Stall};
 use judge_relay_protocol::controller::{Availability, Time};
 use judge_relay_store::delivery::lanes::LaneReport;
 
 use super::{Facts, Harm, Notice, NoticeCode as C, StatusText as T, is_unhealthy};
-use crate::common::phrase::{Argument, Phrase};
+use crate::common::phrase::Argument;
 
 /// A backlog is reported when its oldest submission has waited this long.
 const OLD_AFTER: TimeDelta = TimeDelta::minutes(2);
@@ -17,10 +16,8 @@ const CAPPED_AFTER: TimeDelta = TimeDelta::seconds(10);
 /// Every lane waits while one of these actors fails.
 const SENDERS: [&str; 3] = ["OutboxPoller", "StreamPublisher", "JudgeDispatcher"];
 
-/// `found` has the notices about the stores, the replicas and the judge.
-pub(super) fn problems(facts: &Facts, found: &[Notice]) -> Vec<Notice> {
-    let stall = facts.stall.as_ref().filter(|_| !found.iter().any(explains_stall));
-    let is_stopped = has_outage(facts) || facts.stall.is_some();
+pub(super) fn problems(facts: &Facts) -> Vec<Notice> {
+    let is_stopped = has_outage(facts) || facts.stalls.all.iter().any(|stall| stall.stage.stops_verdicts());
     let capped = facts.controller.cap.zip(facts.controller.judgers.as_deref()).filter(|_| !is_stopped);
     let capped = capped.and_then(|(cap, workers)| idle_under_cap(cap, workers, &facts.lanes, facts.now));
     let is_explained = is_stopped || capped.is_some();
@@ -28,7 +25,7 @@ pub(super) fn problems(facts: &Facts, found: &[Notice]) -> Vec<Notice> {
         let notice = if lane.paused { paused(lane) } else { old(facts, lane).filter(|_| !is_explained)? };
         Some(in_lane(lane, notice))
     };
-    facts.lanes.iter().filter_map(of_lane).chain(capped).chain(stall.map(|stall| stalled(facts, stall))).collect()
+    facts.lanes.iter().filter_map(of_lane).chain(capped).collect()
 }
 
 fn paused(lane: &LaneReport) -> Notice {
@@ -44,6 +41,8 @@ fn old(facts: &Facts, lane: &LaneReport) -> Option<Notice> {
         T::CapAdvice
     } else if unchanged_for < OLD_AFTER {
         T::CatchUpAdvice
+    } else if facts.controller.is_judger {
+        T::SlotsAdvice
     } else {
         T::BacklogAdvice
     };
@@ -67,25 +66,6 @@ fn in_lane(lane: &LaneReport, notice: Notice) -> Notice {
     // No contestant waits for the lane of rejudges.
     let harm = if lane.name == "rejudge" { Harm::Nobody } else { notice.harm };
     Notice { harm, ..notice.on("lanes") }
-}
-
-fn stalled(facts: &Facts, stall: &Stall) -> Notice {
-    let (stage, advice) = match &stall.stage {
-        Stage::Waiting { lane } => (Phrase::new(T::StallInLane, [Argument::verbatim(lane)]), T::StuckBacklogAdvice),
-        Stage::Sending => (Phrase::new(T::StallInSending, []), T::JobsLinkAdvice),
-        Stage::Judging => (Phrase::new(T::StallInJudging, []), T::SilentAdvice),
-        Stage::Delivering => (Phrase::new(T::StallInDelivering, []), T::ServiceLinkAdvice),
-    };
-    let error = stall.error.as_ref().map(|error| Phrase::new(T::StallError, [Argument::message(error)]));
-    let error = error.map_or(Argument::Nothing, Argument::Phrase);
-    let values = [Argument::span(facts.now - stall.since), Argument::Phrase(stage), error];
-    Notice::new(C::BacklogOld, T::JudgingStalls, values, advice).severe_if(true).on("lanes")
-}
-
-/// Judging can go on beside the listed notices, however long they last.
-fn explains_stall(notice: &Notice) -> bool {
-    let unrelated = [C::DataLoss, C::SeveralPrimaries, C::DiskFilling, C::CheckerFailing, C::OlderReplica];
-    notice.urgent && notice.harm <= Harm::Many && !unrelated.contains(&notice.code)
 }
 
 /// Does another notice say why all lanes wait?

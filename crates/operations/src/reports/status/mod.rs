@@ -9,6 +9,7 @@ mod incidents;
 mod notice;
 mod roster;
 mod sandboxes;
+mod stalls;
 mod storage;
 mod stores;
 mod texts;
@@ -18,10 +19,8 @@ use chrono::{DateTime, Utc};
 use judge_relay_base::telemetry::{METRICS, by_label};
 use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::Availability;
-use judge_relay_protocol::controller::stall::Stall;
 use judge_relay_protocol::states::ActorState;
 use judge_relay_store::db::clock;
-use judge_relay_store::delivery::controller::stall;
 use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
 use judge_relay_store::delivery::instances;
 use judge_relay_store::delivery::instances::actors::{self, ActorSnapshot, InstanceActors};
@@ -31,6 +30,7 @@ use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint};
 use judge_relay_store::operator::dead_letters::{self, DeadLetterFilter, Group, TenantScope};
 use judge_relay_store::operator::rejudge_batches::cancelled::{self, CancelledRejudges};
 use judge_relay_store::operator::rejudge_batches::undecided::{self, Undecided};
+use judge_relay_store::reports::stalls::{self as stored_stalls, Stalls};
 use judge_relay_store::{Pool, StoreResult, cutover};
 use serde::Serialize;
 
@@ -56,6 +56,9 @@ const QUARANTINE_COUNTED: i64 = 100;
 pub struct Facts {
     /// The database's time when this was read.
     now: DateTime<Utc>,
+    /// The reader's tenant.
+    #[serde(skip)]
+    tenant: String,
     /// The lanes, with what waits in them.
     pub lanes: Vec<LaneReport>,
     pub dead_letters: Vec<Group>,
@@ -79,9 +82,9 @@ pub struct Facts {
     older_replicas: Vec<String>,
     /// The controller, and the judgers behind it.
     pub controller: ControllerStatus,
-    /// Work that is due while nothing progresses.
+    /// Work that is due while nothing progresses, as far as it concerns the reader.
     #[serde(skip)]
-    pub stall: Option<Stall>,
+    pub stalls: Stalls,
     /// Every live process, with its actors.
     pub processes: Vec<InstanceActors>,
     /// What is wrong with the stores.
@@ -105,21 +108,29 @@ impl Facts {
         let broken: Vec<String> = controller.failed_checkers.iter().map(|checker| checker.problem_id.clone()).collect();
         let parked_by_checkers =
             if broken.is_empty() { 0 } else { dead_letters::count_spent_budgets(pool, whose.tenant, &broken).await? };
+        let lanes = lanes::report(pool).await?;
+        let mut stalls = stored_stalls::read(pool, controller.now, &processes, Some(&lanes)).await?;
+        stalls.all.retain(|stall| whose.include_unowned || stall.stage.tenant().is_none_or(|one| one == whose.tenant));
+        let mut stores = StoreFacts::read(pool, whose, !processes.is_empty()).await?;
+        if !stalls.all.is_empty() || processes.is_empty() || stores.stops_postgres() {
+            stores.read_locks(pool, &stalls.endpoint_lockers).await?;
+        }
         Ok(Facts {
             now: clock::now(pool).await?,
+            tenant: whose.tenant.to_owned(),
             webhooks: endpoints::list(pool, Some(whose.tenant)).await?,
             comparisons: undecided::list(pool, whose.tenant).await?,
             cancelled_rejudges: cancelled::list(pool, whose.tenant, None).await?,
             live_from: cutover::rule(pool, whose.tenant).await?.live_from,
             older_replicas: instances::unsupported_hosts(pool).await?,
-            lanes: lanes::report(pool).await?,
+            lanes,
             dead_letters: dead_letters::groups(pool, whose, &open).await?,
             unknown_languages: dead_letters::count_unknown_languages(pool, whose.tenant).await?,
             parked_by_checkers,
             quarantined: i64::try_from(quarantined).unwrap_or(i64::MAX),
-            stall: stall::read(pool, controller.now).await?,
+            stalls,
             controller,
-            stores: StoreFacts::read(pool, whose, !processes.is_empty()).await?,
+            stores,
             processes,
             would_not_arrive: self_test::found().problem,
             oldest_seconds,
@@ -141,7 +152,8 @@ impl Facts {
         self.judgers(&mut found);
         self.waiting_for_people(&mut found);
         self.actors(&mut found);
-        found.extend(backlog::problems(self, &found));
+        found.extend(stalls::problems(self, &found));
+        found.extend(backlog::problems(self));
         if self.oldest_seconds.is_none() {
             found.push(Notice::new(C::GaugesMissing, T::NumbersAreMissing, [], T::NumbersAdvice).on("actors"));
         }
@@ -158,7 +170,8 @@ impl Facts {
     fn processes_and_controller(&self, found: &mut Vec<Notice>) {
         let controller = &self.controller;
         if self.processes.is_empty() && !self.stores.explains_missing_heartbeats() {
-            found.push(Notice::new(C::NoReplica, T::NobodyRuns, [], T::NobodyRunsAdvice).on("actors"));
+            let notice = Notice::new(C::NoReplica, T::NobodyRuns, [], T::NobodyRunsAdvice);
+            found.push(self.stores.with_locks(notice.on("actors")));
         }
         if !self.older_replicas.is_empty() {
             let hosts = [Argument::Verbatim(self.older_replicas.join(", "))];
@@ -168,9 +181,12 @@ impl Facts {
         let cause = Argument::message(controller.cause.as_deref().unwrap_or_default());
         found.extend(match controller.state {
             Availability::Available => None,
-            Availability::Unreachable => {
-                Some(Notice::new(C::ControllerUnreachable, T::ControllerIsUnreachable, [lasts, cause], T::OutageAdvice))
-            }
+            Availability::Unreachable => Some(Notice::new(
+                C::ControllerUnreachable,
+                T::ControllerIsUnreachable,
+                [lasts, cause],
+                T::UnreachableAdvice,
+            )),
             Availability::Rejecting => {
                 Some(Notice::new(C::ControllerRejecting, T::ControllerRejects, [lasts, cause], T::OutageAdvice))
             }
@@ -308,7 +324,10 @@ impl Redact for Facts {
         self.dead_letters.redact(clearance);
         self.controller.redact(clearance);
         self.processes.redact(clearance);
-        clearance.service_text(self.stall.as_mut().and_then(|stall| stall.error.as_mut()));
+        for stall in &mut self.stalls.all {
+            clearance.service_text(stall.judge_error.as_mut());
+            clearance.service_text(stall.actor_error.as_mut().map(|error| &mut error.text));
+        }
         clearance.service_text(self.would_not_arrive.as_mut());
     }
 }

@@ -52,6 +52,7 @@ impl Notice {
         advice: StatusText,
     ) -> Notice {
         let phrase = Phrase::new(text, values);
+        let advice = for_this_installation(advice);
         let Rule { is_urgent, harm, stands_for } = code.rule(false);
         Notice {
             urgent: is_urgent,
@@ -75,6 +76,10 @@ impl Notice {
         Notice { urgent: is_urgent, harm, stands_for, ..self }
     }
 
+    pub(super) fn advising(self, advice: StatusText) -> Notice {
+        Notice { advice: advice.english(), advice_key: advice, ..self }
+    }
+
     pub(super) fn about(self, subject: Subject) -> Notice {
         Notice { subject, ..self }
     }
@@ -82,6 +87,18 @@ impl Notice {
     pub(super) fn on(self, page: &str) -> Notice {
         Notice { page: Some(page.to_owned()), ..self }
     }
+}
+
+/// Advice about the address of a part, or the network to it, does not apply if `up` runs that part.
+fn for_this_installation(advice: StatusText) -> StatusText {
+    use StatusText::*;
+    let variable = match advice {
+        PostgresUnreachableAdvice => "DATABASE_URL",
+        RedisUnreachableAdvice => "REDIS_URL",
+        UnreachableAdvice | FrozenJudgerAdvice | SilentAdvice | JobsLinkAdvice | JudgersDifferAdvice => "HENG_BASE_URL",
+        _ => return advice,
+    };
+    if judge_relay_config::up::has_set(variable) { OwnPartAdvice } else { advice }
 }
 
 /// Sorts notices by their harm. With equal harm, urgent ones come first.

@@ -36,10 +36,12 @@ fn warnings(sandbox: &SandboxStatus) -> impl Iterator<Item = Notice> {
 /// Languages whose jobs wait while other jobs can start. That is urgent if no working sandbox has the language.
 pub(super) fn waiting_languages(controller: &ControllerStatus) -> impl Iterator<Item = Notice> {
     controller.waiting_languages.iter().map(|(language, jobs)| {
-        let mut sandboxes = controller.sandboxes.iter().flatten();
-        let is_served = sandboxes.any(|sandbox| sandbox.fault.is_none() && sandbox.languages.contains(language));
+        let is_served = controller.can_judge(language);
+        let mut failures = controller.sandboxes.iter().flatten().flat_map(|sandbox| &sandbox.failed_languages);
+        let reason =
+            failures.find(|failed| failed.language == *language).map(|failed| Argument::message(&failed.reason));
         let text = if is_served { T::LanguageIsBusy } else { T::LanguageHasNoSandbox };
-        let values = [Argument::verbatim(language), Argument::count(*jobs)];
+        let values = [Argument::verbatim(language), Argument::count(*jobs), Argument::optional(T::StallError, reason)];
         Notice::new(C::LanguageWaiting, text, values, T::WaitingLanguageAdvice).severe_if(!is_served)
     })
 }

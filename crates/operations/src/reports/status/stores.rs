@@ -6,6 +6,7 @@ use std::time::Duration;
 use judge_relay_base::dns::DnsFault;
 use judge_relay_protocol::consumer_lag::ConsumerLag;
 use judge_relay_protocol::health::{HealthCause, HealthReport, StoreFault};
+use judge_relay_store::db::locks::{self, Lock};
 use judge_relay_store::db::migrations::waits::{self, MigrationWait};
 use judge_relay_store::db::privileges::{self, WrongRights};
 use judge_relay_store::delivery::instances::health_checks;
@@ -35,6 +36,10 @@ pub struct StoreFacts {
     reports: Vec<HealthReport>,
     /// What the reader has found itself. The reports of the processes are more exact, so it counts only without one.
     found: Option<StoreFault>,
+    /// That fault concerns only some tables, so submissions may still be accepted.
+    is_partial: bool,
+    /// Read only if something waits.
+    locks: Vec<Lock>,
     /// Whether any replica has a heartbeat; `None`: not known.
     is_served: Option<bool>,
     migration_wait: Option<MigrationWait>,
@@ -65,6 +70,8 @@ impl StoreFacts {
         let migration_wait = waits::read(&mut *pool.get().await?).await?;
         Ok(StoreFacts {
             consumers,
+            is_partial: false,
+            locks: Vec::new(),
             is_served: Some(has_heartbeat),
             migration_wait,
             reports: health_checks::reports(pool).await?,
@@ -81,20 +88,38 @@ impl StoreFacts {
         })
     }
 
-    /// The tables could not be read. A pending migration may be why.
-    pub async fn unreadable(pool: &Pool, error: &StoreError) -> StoreFacts {
+    /// Adds the locks that hold the service up.
+    pub(super) async fn read_locks(&mut self, pool: &Pool, endpoint_lockers: &[String]) -> StoreResult<()> {
+        self.locks = locks::list(&mut *pool.get().await?, endpoint_lockers).await?;
+        Ok(())
+    }
+
+    /// The tables could not be read. A pending migration or a lock may be why; the search for locks ends after `limit`.
+    pub async fn unreadable(pool: &Pool, error: &StoreError, limit: Duration) -> StoreFacts {
         let fault = health::of_postgres(pool, error);
         let migration_wait = match fault.cause {
             HealthCause::Migrating | HealthCause::PostgresError => migration_wait_without_pool(pool).await,
             _ => None,
         };
+        let is_slow = fault.cause == HealthCause::PostgresSlow;
+        let locks = if is_slow { locks_without_pool(pool, limit).await.unwrap_or_default() } else { Vec::new() };
+        let lacks_right = fault.cause == HealthCause::PostgresDenied && matches!(error, StoreError::Temporary { .. });
         StoreFacts {
+            is_partial: lacks_right || locks.iter().any(|lock| lock.blocks_reads),
+            locks,
             found: Some(if migration_wait.is_some() { HealthCause::Migrating.into() } else { fault }),
             migration_wait,
             barred: pool.connector().barred_hosts(),
             dns_faults: pool.connector().dns_faults(),
             ..StoreFacts::default()
         }
+    }
+
+    /// The same if the first tables could be read. A timeout is then no fault by itself, because a backlog causes it too.
+    pub async fn partly_unreadable(pool: &Pool, error: &StoreError, limit: Duration) -> StoreFacts {
+        let facts = StoreFacts::unreadable(pool, error, limit).await;
+        let is_fault = |found: &StoreFault| facts.is_partial || found.cause != HealthCause::PostgresSlow;
+        StoreFacts { found: facts.found.clone().filter(is_fault), ..facts }
     }
 
     /// Adds what a process has left in Redis.
@@ -129,12 +154,35 @@ impl StoreFacts {
         !self.reports.is_empty() || self.found.is_some()
     }
 
-    /// Does a store's fault, or an open decision about it, keep jobs from being sent?
-    pub(super) fn stops_judging(&self) -> bool {
-        let mut causes = self.reports.iter().flat_map(|report| &report.troubles).map(|trouble| trouble.cause);
+    /// The causes that the replicas report, as far as they are faults of a store.
+    fn store_faults(&self) -> impl Iterator<Item = HealthCause> {
+        let causes = self.reports.iter().flat_map(|report| &report.troubles).map(|trouble| trouble.cause);
         let is_of_api =
             |cause| matches!(cause, HealthCause::Overloaded | HealthCause::ReadsOverloaded | HealthCause::Internal);
-        causes.any(|cause| !cause.is_start() && !is_of_api(cause)) || !self.undecided.is_empty()
+        causes.filter(move |cause| !cause.is_start() && !is_of_api(*cause))
+    }
+
+    /// Does a store's fault, or an open decision about it, keep jobs from being sent?
+    pub(super) fn stops_judging(&self) -> bool {
+        self.store_faults().next().is_some() || !self.undecided.is_empty()
+    }
+
+    /// Does a replica report a fault of PostgreSQL?
+    pub(super) fn stops_postgres(&self) -> bool {
+        self.store_faults().any(|cause| !cause.is_of_redis())
+    }
+
+    pub(super) fn has_locks(&self) -> bool {
+        !self.locks.is_empty()
+    }
+
+    /// Adds the sessions that hold locks to a notice about something that waits.
+    pub(super) fn with_locks(&self, notice: Notice) -> Notice {
+        if self.locks.is_empty() {
+            return notice;
+        }
+        let parts: Vec<String> = self.locks.iter().map(Lock::to_string).chain(notice.detail.clone()).collect();
+        Notice { detail: (!self.hides_details).then(|| parts.join("; ")), ..notice.advising(T::LockAdvice) }
     }
 
     /// One problem for each cause, with the hosts that report it, and one for each open loss.
@@ -145,8 +193,9 @@ impl StoreFacts {
                 causes.entry(trouble.cause).or_insert((trouble, BTreeSet::new())).1.insert(&report.hostname);
             }
         }
+        let has_refusal = causes.keys().any(|cause| cause.refuses_submissions());
         if let Some(found) = &self.found
-            && (found.cause == HealthCause::OutdatedServer || !causes.keys().any(|cause| cause.refuses_submissions()))
+            && (found.cause == HealthCause::OutdatedServer || self.is_partial || !has_refusal)
         {
             causes.entry(found.cause).or_insert((found, BTreeSet::new()));
         }
@@ -167,6 +216,7 @@ impl StoreFacts {
         debug_assert_eq!(code.as_str(), fault.cause.code(), "the metrics name the cause as the status does");
         let effect = match fault.cause {
             cause if cause.is_start() && self.is_served.is_none() => T::NotReadyYet,
+            _ if self.is_partial && hosts.is_empty() => T::StatusIsUnreadable,
             cause if cause.refuses_submissions() => T::SubmissionsAreRefused,
             HealthCause::ReadsOverloaded => T::ReadsAreRefused,
             _ => T::DispatchWaits,
@@ -177,7 +227,8 @@ impl StoreFacts {
             problem = Notice::new(code, T::OnHosts, values, advice);
         }
         let detail = fault.detail.clone().filter(|_| !self.hides_details);
-        Notice { detail, ..problem.severe_if(effect == T::SubmissionsAreRefused) }
+        let problem = Notice { detail, ..problem.severe_if(effect == T::SubmissionsAreRefused) };
+        if fault.cause == HealthCause::PostgresSlow { self.with_locks(problem) } else { problem }
     }
 
     fn of_dns(&self) -> Option<Notice> {
@@ -233,6 +284,12 @@ impl StoreFacts {
 async fn migration_wait_without_pool(pool: &Pool) -> Option<MigrationWait> {
     let read = async { waits::read(&mut *pool.connector().single().await?).await };
     tokio::time::timeout(SINGLE_LIMIT, read).await.ok()?.ok()?
+}
+
+/// The connections of the pool may all wait for the lock.
+async fn locks_without_pool(pool: &Pool, limit: Duration) -> Option<Vec<Lock>> {
+    let read = async { locks::list(&mut *pool.connector().single().await?, &[]).await };
+    tokio::time::timeout(limit, read).await.ok()?.ok()
 }
 
 fn upgrade_note() -> Option<String> {

@@ -11,6 +11,7 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use super::waits;
 use crate::StoreResult;
 use crate::db::connect::Connector;
+use crate::db::locks::describe_session;
 use crate::db::sql::{row, sql_file};
 
 /// Several looks fit into a migration's wait for a lock.
@@ -100,7 +101,7 @@ impl Blockers {
 
 impl Blocker {
     async fn log(&self, connection: &mut AsyncPgConnection) -> StoreResult<()> {
-        let holder = waits::describe(connection, self.pid).await?;
+        let holder = describe_session(connection, self.pid).await?;
         let lock = self.table.as_ref().map(|table| format!(", which has a lock on {table}")).unwrap_or_default();
         log::warn!(
             "the migration waits for {holder}{lock}. It continues when that transaction ends; running replicas keep \

@@ -8,6 +8,7 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 
 use crate::StoreResult;
 use crate::db::denied::unless_denied;
+use crate::db::locks::describe_session;
 use crate::db::sql::sql;
 
 /// The blocker's process id and the migration follow. PostgreSQL keeps 63 bytes, which may cut off the name.
@@ -44,25 +45,10 @@ pub async fn read(connection: &mut AsyncPgConnection) -> StoreResult<Option<Migr
     );
     let names = unless_denied(statement.load::<String>(connection).await)?.unwrap_or_default();
     let Some((pid, migration)) = names.iter().find_map(|name| parse(name)) else { return Ok(None) };
-    Ok(Some(MigrationWait { migration: migration.to_owned(), blocker: describe(connection, pid).await? }))
+    Ok(Some(MigrationWait { migration: migration.to_owned(), blocker: describe_session(connection, pid).await? }))
 }
 
 fn parse(name: &str) -> Option<(i32, &str)> {
     let (pid, migration) = name.strip_prefix(PREFIX)?.split_once(':')?;
     Some((pid.parse().ok()?, migration))
-}
-
-/// Names a session for an operator. Its statement is left out, because it may contain secrets.
-pub(super) async fn describe(connection: &mut AsyncPgConnection, pid: i32) -> StoreResult<String> {
-    let statement = sql!(
-        "select concat_ws(', ', coalesce(nullif(application_name, ''), backend_type), 'role ' || usename)
-         from pg_stat_activity where pid = {pid}",
-        pid
-    );
-    let session = unless_denied(statement.load::<String>(connection).await)?.unwrap_or_default().concat();
-    Ok(match pid {
-        0 => "a prepared transaction".to_owned(),
-        pid if session.is_empty() => format!("PostgreSQL's process {pid}"),
-        pid => format!("PostgreSQL's process {pid} ({session})"),
-    })
 }

@@ -4,7 +4,6 @@ pub mod held;
 mod idle_report;
 pub mod in_flight;
 pub mod listed_jobs;
-pub mod stall;
 pub mod status;
 
 use diesel::QueryDsl;

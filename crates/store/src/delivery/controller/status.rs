@@ -111,6 +111,13 @@ pub struct ControllerStatus {
     pub cap: Option<usize>,
 }
 
+impl ControllerStatus {
+    /// Whether a sandbox without a fault has this language.
+    pub fn can_judge(&self, language: &String) -> bool {
+        self.sandboxes.iter().flatten().any(|sandbox| sandbox.fault.is_none() && sandbox.languages.contains(language))
+    }
+}
+
 /// Reads the status.
 pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
     let super::CurrentModel { model, now } = super::read(pool).await?;

@@ -8,6 +8,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::named_enum;
 use judge_relay_protocol::states::ActorState;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -15,7 +16,7 @@ use crate::audit::{self, Action, DONE};
 use crate::db::sql::{clock_timestamp, decoded, json_row, sql, sql_file};
 use crate::delivery::instances::DEAD_AFTER_SECONDS;
 use crate::schema::actor_orders;
-use crate::{OrUnknown, Pool, StoreError, StoreResult};
+use crate::{OrUnknown, Pool, StoreResult};
 
 /// One actor as its replica reported it. The replica may run another version, so the values are plain strings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -40,6 +41,18 @@ pub struct ActorSnapshot {
     pub last_pass: Option<ReportedPass>,
     /// Passes in a row that ended in an error.
     pub consecutive_errors: u64,
+    /// Only for the status, so [`report`] stores it, but callers do not get it. A replica of 0.8.0 reports none.
+    #[serde(default, skip_serializing)]
+    pub errors: Option<ReportedErrors>,
+}
+
+/// The latest series of errors that an actor has noted. The ages are those at the time of the report.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReportedErrors {
+    /// The last error.
+    pub text: String,
+    pub first_ms_ago: u64,
+    pub last_ms_ago: u64,
 }
 
 /// How an actor failed.
@@ -88,7 +101,12 @@ json_row! {
 
 /// Stores the state of a replica's actors. Returns false if the replica has no row in `instances` yet.
 pub async fn report(pool: &Pool, instance: Uuid, drills: bool, actors: &[ActorSnapshot]) -> StoreResult<bool> {
-    let actors = serde_json::to_value(actors).map_err(|error| StoreError::refused(error.to_string()))?;
+    let stored = |actor: &ActorSnapshot| {
+        let mut stored = json!(actor);
+        stored["errors"] = json!(actor.errors);
+        stored
+    };
+    let actors: Value = actors.iter().map(stored).collect();
     let statement = sql!(
         "insert into instance_actors (instance_id, drills, actors)
          select instance_id, {drills}, {actors} from instances where instance_id = {instance}
@@ -182,7 +200,7 @@ async fn issue_in(connection: &mut AsyncPgConnection, request: &CommandRequest<'
         IssueOutcome::NoSuchActor(_) => return Ok(issued),
     };
     let instances: Vec<Uuid> = commands.iter().map(|command| command.instance_id).collect();
-    let details = serde_json::json!({ "count": commands.len(), "how": request.action, "instances": instances });
+    let details = json!({ "count": commands.len(), "how": request.action, "instances": instances });
     let action = if request.action == ActorAction::Restart { "actor.restart" } else { "actor.crash" };
     let action = Action { actor: request.by, action, target: request.actor, outcome, details };
     audit::record(connection, &action).await?;

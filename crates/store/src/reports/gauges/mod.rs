@@ -1,6 +1,7 @@
 //! The table counts behind the gauges. They are bounded, because a gauge must not scan millions of rows.
 
 use diesel_async::RunQueryDsl;
+use judge_relay_protocol::fair_order::FairTag;
 
 use crate::db::sql::sql_file;
 use crate::{Pool, StoreResult};
@@ -15,13 +16,14 @@ pub struct Backlog {
     pub destination: String,
     /// How many, at most `COUNT_MAX`.
     pub rows: i64,
-    /// Age of the oldest, seconds.
+    /// Age of the oldest that is not deferred, seconds.
     pub oldest_seconds: f64,
 }
 
 /// The backlog of each destination.
 pub async fn backlog(pool: &Pool) -> StoreResult<Vec<Backlog>> {
-    let rows: Vec<(String, i64, f64)> = sql_file!("backlog.sql").load(&mut pool.get().await?).await?;
+    let statement = sql_file!("backlog.sql", first_deferred_tag = FairTag::DEFERRED);
+    let rows: Vec<(String, i64, f64)> = statement.load(&mut pool.get().await?).await?;
     Ok(rows
         .into_iter()
         .map(|(destination, rows, oldest_seconds)| Backlog { destination, rows, oldest_seconds })
