@@ -8,13 +8,16 @@ use super::context::PageContext;
 use super::labels::Language;
 use super::parts::{verbatim, with_code};
 use super::preferences::Preferences;
-use super::translations::{actors, history, stage, status};
+use super::translations::{actors, history, notices, stage, status};
 
 /// The first digits of an attempt's id that are shown. The search finds an attempt by them.
 const ATTEMPT_DIGITS: usize = 16;
 
 fn wording(text: Text, language: Language) -> &'static str {
     let row = match text {
+        Text::Notice(_) | Text::Advice(_) if language == Language::English => return text.english(),
+        Text::Notice(code) => return notices::chinese(code)[0],
+        Text::Advice(code) => return notices::chinese(code)[1],
         Text::StatusText(key) => status::wording(key),
         Text::StageText(key) => stage::wording(key),
         Text::HistoryText(key) => history::wording(key),
@@ -84,7 +87,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use judge_relay_operations::operator::actor_jobs::ActorJob;
-    use judge_relay_operations::reports::status::StatusText;
+    use judge_relay_operations::reports::status::{NoticeCode, StatusText};
     use judge_relay_operations::reports::submissions::current_status::StageText;
     use judge_relay_operations::reports::submissions::history::HistoryText;
 
@@ -92,11 +95,12 @@ mod tests {
 
     #[test]
     fn every_text_is_translated_and_has_the_same_values_in_both_languages() {
+        let notices = NoticeCode::ALL.into_iter().flat_map(|code| [Text::Notice(code), Text::Advice(code)]);
         let status = StatusText::ALL.iter().copied().map(Text::from);
         let stages = StageText::ALL.iter().copied().map(Text::from);
         let history = HistoryText::ALL.iter().copied().map(Text::from);
         let jobs = ActorJob::ALL.iter().copied().map(Text::from);
-        for text in status.chain(stages).chain(history).chain(jobs) {
+        for text in notices.chain(status).chain(stages).chain(history).chain(jobs) {
             let phrase = Phrase::new(text, (1..=9).map(Argument::verbatim));
             let values = |wording| -> BTreeSet<String> {
                 phrase.pieces(wording).map(|(_, value)| value.to_string()).filter(|value| !value.is_empty()).collect()

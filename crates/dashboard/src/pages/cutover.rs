@@ -3,8 +3,8 @@
 use judge_relay_api::admin::cutover::ComparisonQuery;
 use judge_relay_api::error::ApiError;
 use judge_relay_api::paging::cursor_of;
-use judge_relay_operations::common::phrase::{Argument, Phrase};
-use judge_relay_operations::reports::status::StatusText;
+use judge_relay_operations::common::phrase::{Argument, Phrase, Text};
+use judge_relay_operations::reports::status::NoticeCode;
 use judge_relay_store::cutover::comparison::{self, Comparison, SCAN_MAX, ShadowDifference};
 use judge_relay_store::cutover::{self, CutoverRule};
 use judge_relay_store::reports::names::{self, NameKind, Names};
@@ -33,7 +33,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let body = html! {
         div.lead { div { h1 { (context.label(L::Cutover)) } p.quiet { (context.label(L::CutoverHelp)) } } }
         @if let Some(from) = rule.live_from.filter(|_| rule.live_from_is_future) {
-            p.tile.warn { b { (context.phrase(&Phrase::new(StatusText::WatermarkIsFuture, [Argument::Time(from)]))) } " " (with_code(context.preferences.text(StatusText::WatermarkAdvice))) }
+            p.tile.warn { b { (context.phrase(&Phrase::new(NoticeCode::CutoverInFuture, [Argument::Time(from)]))) } " " (with_code(context.preferences.text(Text::Advice(NoticeCode::CutoverInFuture)))) }
         }
         (rule_sheet(context, &rule))
         form.sheet.bar method="get" role="search" {

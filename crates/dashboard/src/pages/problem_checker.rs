@@ -2,11 +2,11 @@
 
 use judge_relay_api::error::ApiError;
 use judge_relay_api::listing::patience;
-use judge_relay_operations::common::phrase::{Argument, Phrase};
+use judge_relay_operations::common::phrase::{Argument, Phrase, Text};
 use judge_relay_operations::problems::report::{self, ProblemVersion};
 use judge_relay_operations::problems::sources::{self, JurySource};
 use judge_relay_operations::problems::verify::{self, CompileFailure, Verification};
-use judge_relay_operations::reports::status::StatusText;
+use judge_relay_operations::reports::status::NoticeCode;
 use judge_relay_protocol::job::result::ProblemProgram;
 use judge_relay_protocol::languages::extension_of;
 use maud::{Markup, html};
@@ -26,8 +26,8 @@ pub(super) async fn notice(context: &PageContext, problem_id: &str, submissions:
     Ok(html! { div #checker-notice data-key="notice" data-follows { @if let Some(age) = age {
         @let values = [Argument::verbatim(problem_id), Argument::span(age)];
         section.sheet.failing {
-            p { b { a href=(submissions) { (context.phrase(&Phrase::new(StatusText::CheckerFails, values))) } } }
-            p { (context.phrase(&Phrase::new(StatusText::CheckerAdvice, []))) }
+            p { b { a href=(submissions) { (context.phrase(&Phrase::new(NoticeCode::CheckerFailing, values))) } } }
+            p { (context.phrase(&Phrase::new(Text::Advice(NoticeCode::CheckerFailing), []))) }
         }
     } } })
 }

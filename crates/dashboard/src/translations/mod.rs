@@ -29,6 +29,7 @@ pub(crate) mod history;
 mod judgings;
 mod layout;
 mod lists;
+pub(crate) mod notices;
 mod overview;
 mod problems;
 mod rejudges;

@@ -10,7 +10,7 @@ use serde::{Serialize, Serializer};
 use uuid::Uuid;
 
 use crate::operator::actor_jobs::ActorJob;
-use crate::reports::status::StatusText;
+use crate::reports::status::{NoticeCode, StatusText};
 use crate::reports::submissions::current_status::StageText;
 use crate::reports::submissions::history::HistoryText;
 
@@ -45,15 +45,27 @@ pub(crate) use texts;
 /// A key of any table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Text {
+    /// The text of a notice.
+    Notice(NoticeCode),
+    /// Its advice.
+    Advice(NoticeCode),
     StatusText(StatusText),
     StageText(StageText),
     HistoryText(HistoryText),
     ActorJob(ActorJob),
 }
 
+impl From<NoticeCode> for Text {
+    fn from(code: NoticeCode) -> Text {
+        Text::Notice(code)
+    }
+}
+
 impl Text {
     pub const fn english(self) -> &'static str {
         match self {
+            Text::Notice(code) => code.english()[0],
+            Text::Advice(code) => code.english()[1],
             Text::StatusText(key) => key.english(),
             Text::StageText(key) => key.english(),
             Text::HistoryText(key) => key.english(),
@@ -221,7 +233,7 @@ mod tests {
 
     #[test]
     fn a_wording_may_reorder_and_omit_values() {
-        let phrase = Phrase::new(StatusText::LaneIsPaused, [Argument::verbatim("{2}"), Argument::count(7)]);
+        let phrase = Phrase::new(NoticeCode::LanePaused, [Argument::verbatim("{2}"), Argument::count(7)]);
         let worded = |wording| phrase.pieces(wording).map(|(text, value)| format!("{text}{value}")).collect::<String>();
         assert_eq!(phrase.to_string(), "Lane {2} is paused; waiting in it: 7");
         assert_eq!(worded("{2} wait in {1}."), "7 wait in {2}.");

@@ -7,7 +7,7 @@ mod tiles;
 
 use chrono::TimeDelta;
 use judge_relay_api::admin::dead_letter_reads::whose;
-use judge_relay_operations::reports::status::{Facts, Notice, StatusText, oldest_seconds};
+use judge_relay_operations::reports::status::{Facts, Notice, NoticeCode, StatusText, oldest_seconds};
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
@@ -122,7 +122,7 @@ fn controller(context: &PageContext, controller: &ControllerStatus) -> Markup {
         @match controller.judgers.as_deref() {
             None => p.quiet { (context.label(L::JudgersUnknown)) },
             Some([]) if controller.sandboxes.is_some() => p { (context.preferences.text(StatusText::NoSandbox)) },
-            Some([]) => p { (context.preferences.text(StatusText::NoJudger)) },
+            Some([]) => p { (context.preferences.text(NoticeCode::NoJudger)) },
             Some(judgers) => ul.judgers tabindex="0" aria-label=(context.label(judgers_label(controller))) { @for judger in judgers { li {
                 div { span.clip { (verbatim(&judger.name)) } span.number { (number(judger.load)) " / " (number(judger.capacity)) } }
                 progress max=(judger.capacity.max(1)) value=(judger.load) aria-label=(context.label(L::JudgerLoad)) {}

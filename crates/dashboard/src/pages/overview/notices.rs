@@ -1,8 +1,8 @@
 //! The panel with the notices. They are the `problems` of the status; in pages, a problem is a task.
 
 use judge_relay_api::auth::Permission;
-use judge_relay_operations::common::phrase::Phrase;
-use judge_relay_operations::reports::status::{Facts, Harm, Notice, StatusText as T, incidents};
+use judge_relay_operations::common::phrase::{Phrase, Text};
+use judge_relay_operations::reports::status::{Facts, Harm, Notice, NoticeCode as C, StatusText as T, incidents};
 use maud::{Markup, html};
 
 use crate::context::PageContext;
@@ -39,26 +39,27 @@ pub(super) fn is_alarm(notice: &Notice) -> bool {
 }
 
 /// Whom to ask, if the advice needs a page or a button that the reader does not have.
-fn whom_to_ask(context: &PageContext, advice: T) -> Option<L> {
+fn whom_to_ask(context: &PageContext, advice: Text) -> Option<L> {
     let (permission, label) = match advice {
-        T::WebhookFailsAdvice
-        | T::WebhookIsDisabledAdvice
-        | T::WebhookIsPausedAdvice
-        | T::WebhookHasParkedAdvice
-        | T::EndpointLagAdvice => (Permission::ManageTokens, L::AskAboutWebhooks),
-        T::LaneIsPausedAdvice | T::CapAdvice | T::BacklogAdvice | T::SlotsAdvice | T::StuckBacklogAdvice => {
+        Text::Advice(C::WebhookFailing | C::WebhookDisabled | C::WebhookPaused | C::WebhookParked | C::ConsumerLag) => {
+            (Permission::ManageTokens, L::AskAboutWebhooks)
+        }
+        Text::Advice(C::LanePaused | C::BacklogOld)
+        | Text::StatusText(T::CapAdvice | T::SlotsAdvice | T::StuckBacklogAdvice) => {
             (Permission::SharedControls, L::AskAboutLanes)
         }
-        T::DeadLettersAdvice
-        | T::UnknownLanguageAdvice
-        | T::QuarantineAdvice
-        | T::CancelledRejudgesAdvice
-        | T::ComparisonAdvice
-        | T::UnfinishedAdvice
-        | T::OlderReplicaAdvice
-        | T::CheckerAdvice
-        | T::SystemErrorsAdvice
-        | T::WatermarkAdvice => (Permission::Operate, L::AskAnOperator),
+        Text::Advice(
+            C::DeadLetters
+            | C::LanguageUnknown
+            | C::Quarantine
+            | C::RejudgeCancelled
+            | C::ComparisonWaiting
+            | C::OlderReplica
+            | C::CheckerFailing
+            | C::SystemErrors
+            | C::CutoverInFuture,
+        )
+        | Text::StatusText(T::UnfinishedAdvice) => (Permission::Operate, L::AskAnOperator),
         _ => return None,
     };
     (!context.caller.may(permission)).then_some(label)

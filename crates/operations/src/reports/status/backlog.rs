@@ -30,23 +30,23 @@ pub(super) fn problems(facts: &Facts) -> Vec<Notice> {
 
 fn paused(lane: &LaneReport) -> Notice {
     let values = [Argument::verbatim(&lane.name), Argument::count(lane.waiting)];
-    Notice::new(C::LanePaused, T::LaneIsPaused, values, T::LaneIsPausedAdvice)
+    Notice::new(C::LanePaused, values)
 }
 
 fn old(facts: &Facts, lane: &LaneReport) -> Option<Notice> {
     let waited = Some(facts.now - lane.waiting_since?).filter(|waited| *waited > OLD_AFTER)?;
     let values = [Argument::verbatim(&lane.name), Argument::span(waited)];
     let unchanged_for = facts.now - lane.updated_at;
-    let advice = if lane.is_at_cap() {
-        T::CapAdvice
+    let notice = Notice::new(C::BacklogOld, values);
+    Some(if lane.is_at_cap() {
+        notice.advising(T::CapAdvice)
     } else if unchanged_for < OLD_AFTER {
-        T::CatchUpAdvice
+        notice.advising(T::CatchUpAdvice)
     } else if facts.controller.is_judger {
-        T::SlotsAdvice
+        notice.advising(T::SlotsAdvice)
     } else {
-        T::BacklogAdvice
-    };
-    Some(Notice::new(C::BacklogOld, T::BacklogIsOld, values, advice))
+        notice
+    })
 }
 
 /// The notice if the cap, less the unused reserves, is below the judge's slots while submissions wait.
@@ -59,7 +59,7 @@ fn idle_under_cap(cap: usize, workers: &[Judger], lanes: &[LaneReport], now: Tim
     let has_waited = |lane: &LaneReport| lane.waiting_since.is_some_and(|since| now - since > CAPPED_AFTER);
     let lane = open().find(|lane| has_waited(lane) && !lane.is_at_cap()).filter(|_| usable.max(busy) < slots)?;
     let values = [Argument::count(cap), Argument::count(reserved), Argument::count(slots)];
-    Some(in_lane(lane, Notice::new(C::BacklogOld, T::CapLeavesSlotsIdle, values, T::GlobalCapAdvice)))
+    Some(in_lane(lane, Notice::new(C::BacklogOld, values).saying(T::CapLeavesSlotsIdle).advising(T::GlobalCapAdvice)))
 }
 
 fn in_lane(lane: &LaneReport, notice: Notice) -> Notice {

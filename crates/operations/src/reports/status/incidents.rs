@@ -47,15 +47,13 @@ fn with_folded(notice: &Notice, notices: &[Notice]) -> Notice {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::reports::status::StatusText;
 
     /// Reads `code` or `code@slot`; a `!` before it makes the case severe.
     fn notice(written: &str) -> Notice {
         let rest = written.trim_start_matches('!');
         let code = rest.split('@').next().unwrap().parse().unwrap();
         let subject = rest.split_once('@').map_or(Subject::Service, |(_, name)| Subject::Slot(name.to_owned()));
-        let text = StatusText::SystemErrors;
-        Notice::new(code, text, [], text).severe_if(written.starts_with('!')).about(subject)
+        Notice::new(code, []).severe_if(written.starts_with('!')).about(subject)
     }
 
     fn shown(written: &str) -> Vec<Notice> {

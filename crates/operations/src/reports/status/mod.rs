@@ -5,6 +5,7 @@
 
 mod backlog;
 mod code;
+mod declarations;
 mod incidents;
 mod notice;
 mod roster;
@@ -155,14 +156,11 @@ impl Facts {
         found.extend(stalls::problems(self, &found));
         found.extend(backlog::problems(self));
         if self.oldest_seconds.is_none() {
-            found.push(Notice::new(C::GaugesMissing, T::NumbersAreMissing, [], T::NumbersAdvice).on("actors"));
+            found.push(Notice::new(C::GaugesMissing, []).on("actors"));
         }
         found.extend(self.webhooks.iter().flat_map(webhooks::problems));
         if let Some(from) = self.live_from.filter(|from| *from > self.now) {
-            found.push(
-                Notice::new(C::CutoverInFuture, T::WatermarkIsFuture, [Argument::Time(from)], T::WatermarkAdvice)
-                    .on("cutover"),
-            );
+            found.push(Notice::new(C::CutoverInFuture, [Argument::Time(from)]).on("cutover"));
         }
         notice::ranked(found)
     }
@@ -170,53 +168,42 @@ impl Facts {
     fn processes_and_controller(&self, found: &mut Vec<Notice>) {
         let controller = &self.controller;
         if self.processes.is_empty() && !self.stores.explains_missing_heartbeats() {
-            let notice = Notice::new(C::NoReplica, T::NobodyRuns, [], T::NobodyRunsAdvice);
+            let notice = Notice::new(C::NoReplica, []);
             found.push(self.stores.with_locks(notice.on("actors")));
         }
         if !self.older_replicas.is_empty() {
             let hosts = [Argument::Verbatim(self.older_replicas.join(", "))];
-            found.push(Notice::new(C::OlderReplica, T::OlderReplicaRuns, hosts, T::OlderReplicaAdvice).on("relay"));
+            found.push(Notice::new(C::OlderReplica, hosts).on("relay"));
         }
         let lasts = Argument::span(self.now - controller.since.unwrap_or(self.now));
         let cause = Argument::message(controller.cause.as_deref().unwrap_or_default());
         found.extend(match controller.state {
             Availability::Available => None,
-            Availability::Unreachable => Some(Notice::new(
-                C::ControllerUnreachable,
-                T::ControllerIsUnreachable,
-                [lasts, cause],
-                T::UnreachableAdvice,
-            )),
-            Availability::Rejecting => {
-                Some(Notice::new(C::ControllerRejecting, T::ControllerRejects, [lasts, cause], T::OutageAdvice))
-            }
-            Availability::Silent => {
-                Some(Notice::new(C::ControllerSilent, T::ControllerIsSilent, [lasts], T::SilentAdvice))
-            }
+            Availability::Unreachable => Some(Notice::new(C::ControllerUnreachable, [lasts, cause])),
+            Availability::Rejecting => Some(Notice::new(C::ControllerRejecting, [lasts, cause])),
+            Availability::Silent => Some(Notice::new(C::ControllerSilent, [lasts])),
             Availability::Failing => {
                 let values = [lasts, Argument::count(controller.held)];
-                Some(Notice::new(C::ControllerFailing, T::JudgeFails, values, T::JudgeFailsAdvice))
+                Some(Notice::new(C::ControllerFailing, values))
             }
         });
         if !matches!(controller.state, Availability::Unreachable | Availability::Rejecting) {
             for (host, why) in self.blocked_replicas().filter(|_| !controller.has_just_returned) {
                 let values = [Argument::verbatim(host), Argument::message(why)];
-                found.push(Notice::new(C::ReplicaBlocked, T::ReplicaIsBlocked, values, T::ReplicaAdvice));
+                found.push(Notice::new(C::ReplicaBlocked, values));
             }
             if let Some(why) = &controller.observer_error {
                 let values = [Argument::message(why)];
                 found.push(if controller.is_judger {
-                    Notice::new(C::JudgerFrozen, T::JudgerIsFrozen, values, T::FrozenJudgerAdvice)
+                    Notice::new(C::JudgerFrozen, values)
                 } else {
-                    Notice::new(C::ObserverFailing, T::ObserverFails, values, T::ObserverAdvice)
+                    Notice::new(C::ObserverFailing, values)
                 });
             }
         }
         if let Some(why) = &self.would_not_arrive {
             let values = [Argument::message(why)];
-            found.push(
-                Notice::new(C::CallbackTestFailed, T::WouldNotArrive, values, T::WouldNotArriveAdvice).on("actors"),
-            );
+            found.push(Notice::new(C::CallbackTestFailed, values).on("actors"));
         }
     }
 
@@ -224,17 +211,17 @@ impl Facts {
         let controller = &self.controller;
         match (controller.no_judger, &controller.judgers) {
             (true, Some(_)) if controller.sandboxes.is_some() => {
-                found.push(Notice::new(C::NoJudger, T::NoSandbox, [], T::NoSandboxAdvice))
+                found.push(Notice::new(C::NoJudger, []).saying(T::NoSandbox).advising(T::NoSandboxAdvice))
             }
-            (true, Some(_)) => found.push(Notice::new(C::NoJudger, T::NoJudger, [], T::NoJudgerAdvice)),
-            (true, None) => found.push(Notice::new(C::NothingStarts, T::NothingStarts, [], T::SilentAdvice)),
+            (true, Some(_)) => found.push(Notice::new(C::NoJudger, [])),
+            (true, None) => found.push(Notice::new(C::NothingStarts, [])),
             (false, _) => {}
         }
         if let Some(lost) = controller.lost_judgers.filter(|_| !controller.no_judger) {
-            let text = if controller.sandboxes.is_some() { T::SandboxesAreLost } else { T::JudgersAreLost };
             let values =
                 [Argument::count(lost.count()), Argument::count(lost.before), Argument::span(self.now - lost.at)];
-            found.push(Notice::new(C::JudgersLost, text, values, T::LostJudgersAdvice).severe_if(lost.are_many()));
+            let notice = Notice::new(C::JudgersLost, values).severe_if(lost.are_many());
+            found.push(if controller.sandboxes.is_some() { notice.saying(T::SandboxesAreLost) } else { notice });
         }
         found.extend(roster::problems(controller));
         found.extend(sandboxes::problems(controller.sandboxes.as_deref().unwrap_or_default()));
@@ -242,29 +229,22 @@ impl Facts {
         for checker in &controller.failed_checkers {
             let values = [Argument::verbatim(&checker.problem_id), Argument::span(self.now - checker.at)];
             let encoded_id: String = checker.problem_id.bytes().map(|byte| format!("%{byte:02X}")).collect();
-            let problem = Notice::new(C::CheckerFailing, T::CheckerFails, values, T::CheckerAdvice);
+            let problem = Notice::new(C::CheckerFailing, values);
             found.push(problem.about(Subject::FailedCheckers).on(&format!("submissions?problem_id={encoded_id}")));
         }
         match controller.failing_since {
-            None if controller.judgers_at_fault => {
-                found.push(Notice::new(C::JudgerBroken, T::JudgerIsBroken, [], T::BrokenJudgerAdvice))
-            }
+            None if controller.judgers_at_fault => found.push(Notice::new(C::JudgerBroken, [])),
             None if controller.failing > 1 => {
-                let problem = Notice::new(C::SystemErrors, T::SystemErrors, [], T::SystemErrorsAdvice);
+                let problem = Notice::new(C::SystemErrors, []);
                 found.push(problem.about(Subject::FailedCheckers).on("submissions"));
             }
             _ => {}
         }
         if let Some(undelivered) = controller.undelivered.filter(|_| controller.undelivered_pile_up) {
-            found.push(Notice::new(
-                C::ResultsUndelivered,
-                T::ResultsPileUp,
-                [Argument::count(undelivered)],
-                T::PileAdvice,
-            ));
+            found.push(Notice::new(C::ResultsUndelivered, [Argument::count(undelivered)]));
         }
         if controller.updates_missing {
-            found.push(Notice::new(C::UpdatesMissing, T::UpdatesAreMissing, [], T::UpdatesAdvice).on("lanes"));
+            found.push(Notice::new(C::UpdatesMissing, []).on("lanes"));
         }
     }
 
@@ -272,34 +252,34 @@ impl Facts {
         let dead_letters: i64 = self.dead_letters.iter().map(|group| group.count).sum();
         if dead_letters > self.unknown_languages {
             let values = [Argument::count(dead_letters)];
-            let problem = Notice::new(C::DeadLetters, T::DeadLettersWait, values, T::DeadLettersAdvice);
+            let problem = Notice::new(C::DeadLetters, values);
             let has_other_causes = dead_letters > self.unknown_languages + self.parked_by_checkers;
             let subject = if has_other_causes { Subject::Service } else { Subject::FailedCheckers };
             found.push(problem.about(subject).on("dead-letters"));
         }
         if self.unknown_languages > 0 {
             let values = [Argument::count(self.unknown_languages)];
-            let problem = Notice::new(C::LanguageUnknown, T::LanguageIsUnknown, values, T::UnknownLanguageAdvice);
+            let problem = Notice::new(C::LanguageUnknown, values);
             found.push(problem.on("submissions?state=parked"));
         }
         if self.quarantined > 0 {
             let more = if self.quarantined >= QUARANTINE_COUNTED { "+" } else { "" };
             let values = [Argument::Verbatim(format!("{}{more}", self.quarantined))];
-            found.push(Notice::new(C::Quarantine, T::QuarantineWaits, values, T::QuarantineAdvice).on("quarantine"));
+            found.push(Notice::new(C::Quarantine, values).on("quarantine"));
         }
         for cancelled in &self.cancelled_rejudges {
             let values = [Argument::count(cancelled.count), Argument::verbatim(&cancelled.command)];
-            let note = Notice::new(C::RejudgeCancelled, T::RejudgesWereCancelled, values, T::CancelledRejudgesAdvice);
+            let note = Notice::new(C::RejudgeCancelled, values);
             found.push(Notice { page: cancelled.batch.map(|id| format!("rejudges/{id}")), ..note });
         }
         for batch in &self.comparisons {
-            let (text, advice) = match batch.unfinished {
-                0 => (T::ComparisonWaits, T::ComparisonAdvice),
-                _ => (T::ComparisonIsUnfinished, T::UnfinishedAdvice),
-            };
             let name = Argument::Verbatim(batch.reason.clone().unwrap_or_else(|| batch.id.to_string()));
             let values = [name, Argument::span(self.now - batch.since), Argument::count(batch.unfinished)];
-            found.push(Notice::new(C::ComparisonWaiting, text, values, advice).on(&format!("rejudges/{}", batch.id)));
+            let notice = Notice::new(C::ComparisonWaiting, values).on(&format!("rejudges/{}", batch.id));
+            found.push(match batch.unfinished {
+                0 => notice,
+                _ => notice.saying(T::ComparisonIsUnfinished).advising(T::UnfinishedAdvice),
+            });
         }
     }
 
@@ -312,7 +292,7 @@ impl Facts {
                     Argument::message(last_error(actor)),
                 ];
                 let is_down = actor.state.is_any_of(&[ActorState::Failing, ActorState::Stopped]);
-                let problem = Notice::new(C::ActorFailing, T::ActorFails, values, T::ActorAdvice);
+                let problem = Notice::new(C::ActorFailing, values);
                 found.push(problem.severe_if(is_down).on("actors"));
             }
         }

@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use super::code::Rule;
 use super::{Harm, NoticeCode, StatusText, Subject};
-use crate::common::phrase::{Argument, Phrase};
+use crate::common::phrase::{Argument, Phrase, Text};
 
 /// A problem that an operator should know about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
@@ -31,7 +31,7 @@ pub struct Notice {
     pub cause: Option<Phrase>,
     /// The source of `advice`.
     #[serde(skip)]
-    pub advice_key: StatusText,
+    pub advice_key: Text,
     /// The page with details, below `/dashboard/`.
     #[serde(skip)]
     pub page: Option<String>,
@@ -45,14 +45,10 @@ pub struct Notice {
 }
 
 impl Notice {
-    pub(super) fn new(
-        code: NoticeCode,
-        text: StatusText,
-        values: impl IntoIterator<Item = Argument>,
-        advice: StatusText,
-    ) -> Notice {
-        let phrase = Phrase::new(text, values);
-        let advice = for_this_installation(advice);
+    /// The notice with the text and the advice that are [declared](NoticeCode::english) for its code.
+    pub(super) fn new(code: NoticeCode, values: impl IntoIterator<Item = Argument>) -> Notice {
+        let phrase = Phrase::new(code, values);
+        let advice = for_this_installation(Text::Advice(code));
         let Rule { is_urgent, harm, stands_for } = code.rule(false);
         Notice {
             urgent: is_urgent,
@@ -76,7 +72,20 @@ impl Notice {
         Notice { urgent: is_urgent, harm, stands_for, ..self }
     }
 
+    /// Words a special case of its code, with the same values.
+    pub(super) fn saying(self, text: StatusText) -> Notice {
+        let phrase = Phrase::new(text, self.phrase.values);
+        Notice { text: phrase.to_string(), phrase, ..self }
+    }
+
+    /// Makes its text the first value of another, and `value` the second.
+    pub(super) fn within(self, text: StatusText, value: Argument) -> Notice {
+        let phrase = Phrase::new(text, [Argument::Phrase(self.phrase), value]);
+        Notice { text: phrase.to_string(), phrase, ..self }
+    }
+
     pub(super) fn advising(self, advice: StatusText) -> Notice {
+        let advice = for_this_installation(advice.into());
         Notice { advice: advice.english(), advice_key: advice, ..self }
     }
 
@@ -90,15 +99,16 @@ impl Notice {
 }
 
 /// Advice about the address of a part, or the network to it, does not apply if `up` runs that part.
-fn for_this_installation(advice: StatusText) -> StatusText {
-    use StatusText::*;
+fn for_this_installation(advice: Text) -> Text {
+    use NoticeCode::*;
     let variable = match advice {
-        PostgresUnreachableAdvice => "DATABASE_URL",
-        RedisUnreachableAdvice => "REDIS_URL",
-        UnreachableAdvice | FrozenJudgerAdvice | SilentAdvice | JobsLinkAdvice | JudgersDifferAdvice => "HENG_BASE_URL",
+        Text::Advice(PostgresUnreachable) => "DATABASE_URL",
+        Text::Advice(RedisUnreachable) => "REDIS_URL",
+        Text::Advice(ControllerUnreachable | JudgerFrozen | ControllerSilent | NothingStarts | DifferentJudgers)
+        | Text::StatusText(StatusText::SilentAdvice | StatusText::JobsLinkAdvice) => "HENG_BASE_URL",
         _ => return advice,
     };
-    if judge_relay_config::up::has_set(variable) { OwnPartAdvice } else { advice }
+    if judge_relay_config::up::has_set(variable) { StatusText::OwnPartAdvice.into() } else { advice }
 }
 
 /// Sorts notices by their harm. With equal harm, urgent ones come first.

@@ -11,40 +11,39 @@ pub(super) fn problems(controller: &ControllerStatus) -> Vec<Notice> {
     let mut found = Vec::new();
     if let Some(error) = &controller.service_error {
         let values = [Argument::message(error)];
-        found.push(Notice::new(C::CallbacksBlocked, T::CallbacksAreBlocked, values, T::BlockedCallbacksAdvice));
+        found.push(Notice::new(C::CallbacksBlocked, values));
     }
     if let Some(failure) = &controller.link_failure {
         let values = [failed_step(failure.link, &failure.error)];
-        found.push(Notice::new(C::LinkFailing, T::LinkFails, values, advice(failure.link)));
+        found.push(Notice::new(C::LinkFailing, values).advising(advice(failure.link)));
     }
     if !controller.missing_languages.is_empty() {
         let values = [Argument::Verbatim(controller.missing_languages.join(", "))];
-        let problem = Notice::new(C::LanguageMissing, T::LanguagesAreMissing, values, T::MissingLanguagesAdvice);
+        let problem = Notice::new(C::LanguageMissing, values);
         found.push(problem.severe_if(controller.has_deferred_jobs));
     }
     found.extend(controller.unready_standbys.iter().map(unready));
     if controller.has_lost_standby {
-        found.push(Notice::new(C::StandbyLost, T::StandbyIsLost, [], T::LostStandbyAdvice));
+        found.push(Notice::new(C::StandbyLost, []));
     }
     if controller.different_judgers {
-        found.push(Notice::new(C::DifferentJudgers, T::JudgersDiffer, [], T::JudgersDifferAdvice));
+        found.push(Notice::new(C::DifferentJudgers, []));
     }
     found
 }
 
 fn unready(standby: &UnreadyStandby) -> Notice {
     let error = Argument::message(&standby.error);
-    let (text, cause) = match &standby.obstacle {
-        Obstacle::NoSandbox | Obstacle::Starting => (T::StandbyHasNoSandbox, error),
-        Obstacle::NoService => (T::StandbyHasNoService, error),
-        Obstacle::NoStatus | Obstacle::Unlisted => (T::StandbyGivesNoStatus, error),
+    let notice = |cause| Notice::new(C::StandbyUnready, [Argument::verbatim(&standby.address), cause]);
+    match &standby.obstacle {
+        Obstacle::NoStatus | Obstacle::Unlisted => notice(error),
+        Obstacle::NoSandbox | Obstacle::Starting => notice(error).saying(T::StandbyHasNoSandbox),
+        Obstacle::NoService => notice(error).saying(T::StandbyHasNoService),
         Obstacle::Fails(link) => {
-            let values = [Argument::verbatim(&standby.address), failed_step(*link, &standby.error)];
-            return Notice::new(C::StandbyUnready, T::StandbyHasFailed, values, advice(*link));
+            notice(failed_step(*link, &standby.error)).saying(T::StandbyHasFailed).advising(advice(*link))
         }
-        Obstacle::Lacks(languages) => (T::StandbyLacksLanguages, Argument::Verbatim(languages.join(", "))),
-    };
-    Notice::new(C::StandbyUnready, text, [Argument::verbatim(&standby.address), cause], T::UnreadyStandbyAdvice)
+        Obstacle::Lacks(languages) => notice(Argument::Verbatim(languages.join(", "))).saying(T::StandbyLacksLanguages),
+    }
 }
 
 fn failed_step(link: Link, error: &str) -> Argument {

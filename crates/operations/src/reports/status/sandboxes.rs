@@ -13,7 +13,7 @@ pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Notice> {
         let name = Argument::verbatim(&sandbox.name);
         if let Some(fault) = &sandbox.fault {
             let values = [name, Argument::message(fault)];
-            return Some(Notice::new(C::SandboxFailing, T::SandboxFails, values, T::SandboxAdvice));
+            return Some(Notice::new(C::SandboxFailing, values));
         }
         // A language that no sandbox has is probably not offered. A request in it is parked with the reason.
         let failed = sandbox.failed_languages.iter();
@@ -21,7 +21,7 @@ pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Notice> {
             failed.filter(|failed| sandbox.languages.is_empty() || works_anywhere(&failed.language)).collect();
         let languages: Vec<&str> = failed.iter().map(|failed| &*failed.language).collect();
         let values = [name, Argument::verbatim(languages.join(", ")), Argument::message(&failed.first()?.reason)];
-        Some(Notice::new(C::LanguageFailing, T::LanguageFails, values, T::LanguageAdvice))
+        Some(Notice::new(C::LanguageFailing, values))
     };
     sandboxes.iter().filter_map(problem).chain(sandboxes.iter().flat_map(warnings)).collect()
 }
@@ -29,7 +29,7 @@ pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Notice> {
 fn warnings(sandbox: &SandboxStatus) -> impl Iterator<Item = Notice> {
     sandbox.warnings.iter().map(|warning| {
         let values = [Argument::verbatim(&sandbox.name), Argument::message(warning)];
-        Notice::new(C::SandboxWarning, T::SandboxWarns, values, T::SandboxWarningAdvice)
+        Notice::new(C::SandboxWarning, values)
     })
 }
 
@@ -40,9 +40,9 @@ pub(super) fn waiting_languages(controller: &ControllerStatus) -> impl Iterator<
         let mut failures = controller.sandboxes.iter().flatten().flat_map(|sandbox| &sandbox.failed_languages);
         let reason =
             failures.find(|failed| failed.language == *language).map(|failed| Argument::message(&failed.reason));
-        let text = if is_served { T::LanguageIsBusy } else { T::LanguageHasNoSandbox };
         let values = [Argument::verbatim(language), Argument::count(*jobs), Argument::optional(T::StallError, reason)];
-        Notice::new(C::LanguageWaiting, text, values, T::WaitingLanguageAdvice).severe_if(!is_served)
+        let notice = Notice::new(C::LanguageWaiting, values);
+        if is_served { notice.saying(T::LanguageIsBusy) } else { notice.severe_if(true) }
     })
 }
 

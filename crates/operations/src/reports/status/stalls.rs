@@ -41,8 +41,8 @@ fn notice(facts: &Facts, stall: &Stall) -> Notice {
         let values = [Argument::verbatim(&error.actor), Argument::message(&error.text)];
         Argument::Phrase(Phrase::new(T::StallActorError, values))
     });
-    let notice = Notice::new(C::BacklogOld, text, [lasts, place, of_judge, of_actor], advice(facts, stall));
-    let notice = facts.stores.with_locks(notice.severe_if(true).on(page));
+    let notice = Notice::new(C::BacklogOld, [lasts, place, of_judge, of_actor]).saying(text);
+    let notice = facts.stores.with_locks(notice.advising(advice(facts, stall)).severe_if(true).on(page));
     if stall.stage.stops_verdicts() { notice } else { Notice { harm: Harm::Many, ..notice } }
 }
 

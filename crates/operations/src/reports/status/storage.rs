@@ -2,7 +2,7 @@
 
 use judge_relay_store::reports::storage::Storage;
 
-use super::{Notice, NoticeCode as C, StatusText as T, Subject};
+use super::{Notice, NoticeCode as C, Subject};
 use crate::common::phrase::Argument;
 
 const MIB: f64 = 1_048_576.0;
@@ -22,30 +22,30 @@ pub(super) fn problems(storage: &Storage) -> Vec<Notice> {
         let mut add = |problem: Notice| found.push(problem.about(Subject::Slot(slot.name.clone())));
         if matches!(&*slot.wal_status, "lost" | "unreserved") {
             let values = [name(), Argument::verbatim(&slot.wal_status)];
-            add(Notice::new(C::SlotLosingWal, T::SlotLosesWal, values, T::LostSlotAdvice));
+            add(Notice::new(C::SlotLosingWal, values));
         } else if slot.bytes > RETAINED_BYTES_MAX || growth > GROWTH_MAX {
             let values = [name(), mib(slot.bytes), mib(growth * 3600.0)];
-            add(Notice::new(C::SlotBehind, T::SlotIsBehind, values, T::SlotAdvice));
+            add(Notice::new(C::SlotBehind, values));
         }
         if !slot.is_active && slot.wal_status != "lost" {
-            add(Notice::new(C::SlotInactive, T::SlotIsInactive, [name(), mib(slot.bytes)], T::SlotAdvice));
+            add(Notice::new(C::SlotInactive, [name(), mib(slot.bytes)]));
         }
     }
     for table in storage.tables.iter().filter(|table| table.dead_rows > table.live_rows.max(DEAD_ROWS_MAX)) {
         let values = [Argument::verbatim(&table.name), Argument::count(table.dead_rows)];
-        found.push(Notice::new(C::DeadRows, T::TableHasDeadRows, values, T::DeadRowsAdvice));
+        found.push(Notice::new(C::DeadRows, values));
     }
     if let Some(disk) = storage.disk {
         if let Some(seconds) = disk.full_in_seconds().filter(|seconds| *seconds < FULL_IN_SECONDS_MIN) {
-            found.push(Notice::new(C::DiskFilling, T::DiskFills, [Argument::seconds(seconds)], T::DiskAdvice));
+            found.push(Notice::new(C::DiskFilling, [Argument::seconds(seconds)]));
         } else if disk.bytes > disk.capacity * DISK_USED_MAX {
             let values = [mib(disk.bytes), mib(disk.capacity)];
-            found.push(Notice::new(C::DiskNearlyFull, T::DiskIsNearlyFull, values, T::DiskAdvice));
+            found.push(Notice::new(C::DiskNearlyFull, values));
         }
     }
     if storage.archive_oldest_seconds > ARCHIVE_SECONDS_MAX {
         let values = [Argument::seconds(storage.archive_oldest_seconds)];
-        found.push(Notice::new(C::ArchiveStalled, T::ArchiveIsStalled, values, T::ArchiveAdvice));
+        found.push(Notice::new(C::ArchiveStalled, values));
     }
     found
 }

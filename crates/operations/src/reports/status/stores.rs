@@ -212,7 +212,7 @@ impl StoreFacts {
 
     /// A start is urgent only if it is known that no other replica works.
     fn of_fault(&self, fault: &StoreFault, hosts: BTreeSet<&str>) -> Notice {
-        let (code, cause, advice) = wording(fault.cause);
+        let code = code_of(fault.cause);
         debug_assert_eq!(code.as_str(), fault.cause.code(), "the metrics name the cause as the status does");
         let effect = match fault.cause {
             cause if cause.is_start() && self.is_served.is_none() => T::NotReadyYet,
@@ -221,10 +221,9 @@ impl StoreFacts {
             HealthCause::ReadsOverloaded => T::ReadsAreRefused,
             _ => T::DispatchWaits,
         };
-        let mut problem = Notice::new(code, effect, [Argument::text(cause)], advice);
+        let mut problem = Notice::new(code, []).within(effect, Argument::Nothing);
         if !hosts.is_empty() {
-            let values = [Argument::Phrase(problem.phrase), Argument::Verbatim(Vec::from_iter(hosts).join(", "))];
-            problem = Notice::new(code, T::OnHosts, values, advice);
+            problem = problem.within(T::OnHosts, Argument::Verbatim(Vec::from_iter(hosts).join(", ")));
         }
         let detail = fault.detail.clone().filter(|_| !self.hides_details);
         let problem = Notice { detail, ..problem.severe_if(effect == T::SubmissionsAreRefused) };
@@ -234,15 +233,15 @@ impl StoreFacts {
     fn of_dns(&self) -> Option<Notice> {
         let faults: BTreeSet<String> = self.dns_faults.iter().map(ToString::to_string).collect();
         let detail = Vec::from_iter(faults).join("; ");
-        let problem = Notice::new(C::DnsFailing, T::DnsFails, [], T::DnsAdvice);
+        let problem = Notice::new(C::DnsFailing, []);
         (!detail.is_empty()).then(|| Notice { detail: (!self.hides_details).then_some(detail), ..problem })
     }
 
     fn of_migration(&self, wait: &MigrationWait) -> Notice {
-        let stops_service = self.is_served == Some(false);
-        let text = if stops_service { T::MigrationStopsService } else { T::MigrationWaits };
-        let values = [Argument::verbatim(&wait.migration)];
-        let problem = Notice::new(C::MigrationWaiting, text, values, T::MigrationWaitAdvice).severe_if(stops_service);
+        let mut problem = Notice::new(C::MigrationWaiting, [Argument::verbatim(&wait.migration)]);
+        if self.is_served == Some(false) {
+            problem = problem.saying(T::MigrationStopsService).severe_if(true);
+        }
         Notice { detail: (!self.hides_details).then(|| wait.blocker.clone()), ..problem }
     }
 
@@ -255,25 +254,24 @@ impl StoreFacts {
         };
         if !self.primaries.is_empty() {
             let servers = servers(&self.primaries);
-            found.push(Notice::new(C::SeveralPrimaries, T::SeveralPrimaries, servers, T::PrimariesAdvice));
+            found.push(Notice::new(C::SeveralPrimaries, servers));
         }
         if !self.barred.is_empty() {
-            found.push(Notice::new(C::ServerBarred, T::ServerIsBarred, servers(&self.barred), T::BarredAdvice));
+            found.push(Notice::new(C::ServerBarred, servers(&self.barred)));
         }
         if !self.undecided.is_empty() {
             let hosts = Argument::Verbatim(self.undecided.join(", "));
-            found.push(Notice::new(C::OriginalOrCopy, T::MayBeCopy, [hosts], T::MayBeCopyAdvice));
+            found.push(Notice::new(C::OriginalOrCopy, [hosts]));
         }
         for rights in &self.rights {
-            let (text, advice) = match rights.are_missing {
-                true => (T::RightsAreMissing, T::MissingRightsAdvice),
-                false => (T::RightsAreWide, T::WideRightsAdvice),
-            };
-            let problem = Notice::new(C::DatabaseRights, text, [Argument::verbatim(&rights.role)], advice);
+            let mut problem = Notice::new(C::DatabaseRights, [Argument::verbatim(&rights.role)]);
+            if rights.are_missing {
+                problem = problem.saying(T::RightsAreMissing).advising(T::MissingRightsAdvice);
+            }
             found.push(Notice { detail: Some(rights.commands.clone()), ..problem });
         }
         if self.upgrade_note.is_some() {
-            let problem = Notice::new(C::NewerPostgres, T::NewerPostgres, [], T::NewerPostgresAdvice);
+            let problem = Notice::new(C::NewerPostgres, []);
             found.push(Notice { detail: self.upgrade_note.clone(), ..problem });
         }
         found
@@ -310,41 +308,38 @@ fn lost(loss: &DataLoss) -> Notice {
         count => Argument::phrase(T::SomeAreMissing, [Argument::verbatim(count)]),
     };
     let values = [from, Argument::ExactTime(loss.lost_until), missing];
-    Notice::new(C::DataLoss, T::DataWasLost, values, T::DataLossAdvice)
+    Notice::new(C::DataLoss, values)
 }
 
 fn lagging(lag: &ConsumerLag) -> Notice {
-    let (text, advice) = match &*lag.kind {
-        "group" => (T::GroupLags, T::GroupLagAdvice),
-        "reader" => (T::ReaderLags, T::ReaderLagAdvice),
-        _ => (T::EndpointLags, T::EndpointLagAdvice),
-    };
     let name = if lag.tenant.is_empty() { lag.name.clone() } else { format!("{} ({})", lag.name, lag.tenant) };
-    let problem = Notice::new(C::ConsumerLag, text, [Argument::Verbatim(name), Argument::seconds(lag.seconds)], advice);
-    let endpoint = Subject::Endpoint { tenant: lag.tenant.clone(), name: lag.name.clone() };
-    if text == T::EndpointLags { problem.about(endpoint).on("webhooks") } else { problem }
+    let problem = Notice::new(C::ConsumerLag, [Argument::Verbatim(name), Argument::seconds(lag.seconds)]);
+    match &*lag.kind {
+        "group" => problem.saying(T::GroupLags).advising(T::GroupLagAdvice),
+        "reader" => problem.saying(T::ReaderLags).advising(T::ReaderLagAdvice),
+        _ => problem.about(Subject::Endpoint { tenant: lag.tenant.clone(), name: lag.name.clone() }).on("webhooks"),
+    }
 }
 
-/// The code, the text of the cause, and the advice.
-const fn wording(cause: HealthCause) -> (C, T, T) {
+const fn code_of(cause: HealthCause) -> C {
     use HealthCause::*;
     match cause {
-        OutdatedServer => (C::OutdatedServer, T::CauseOutdatedServer, T::OutdatedServerAdvice),
-        PostgresReadOnly => (C::PostgresReadOnly, T::CausePostgresReadOnly, T::PostgresReadOnlyAdvice),
-        PostgresNoStandby => (C::PostgresNoStandby, T::CausePostgresNoStandby, T::PostgresNoStandbyAdvice),
-        PostgresDiskFull => (C::PostgresDiskFull, T::CausePostgresDiskFull, T::PostgresDiskFullAdvice),
-        PostgresConnections => (C::PostgresConnections, T::CausePostgresConnections, T::PostgresConnectionsAdvice),
-        PostgresDenied => (C::PostgresDenied, T::CausePostgresDenied, T::PostgresDeniedAdvice),
-        PostgresUnreachable => (C::PostgresUnreachable, T::CausePostgresUnreachable, T::PostgresUnreachableAdvice),
-        PostgresSlow => (C::PostgresSlow, T::CausePostgresSlow, T::PostgresSlowAdvice),
-        PostgresError => (C::PostgresError, T::CausePostgresError, T::PostgresErrorAdvice),
-        Starting => (C::Starting, T::CauseStarting, T::StartingAdvice),
-        Migrating => (C::Migrating, T::CauseMigrating, T::MigratingAdvice),
-        Overloaded => (C::Overloaded, T::CauseOverloaded, T::OverloadedAdvice),
-        ReadsOverloaded => (C::ReadsOverloaded, T::CauseOverloaded, T::ReadsOverloadedAdvice),
-        RedisFull => (C::RedisFull, T::CauseRedisFull, T::RedisFullAdvice),
-        RedisReadOnly => (C::RedisReadOnly, T::CauseRedisReadOnly, T::RedisReadOnlyAdvice),
-        RedisUnreachable => (C::RedisUnreachable, T::CauseRedisUnreachable, T::RedisUnreachableAdvice),
-        Internal => (C::Internal, T::CauseInternal, T::InternalAdvice),
+        OutdatedServer => C::OutdatedServer,
+        PostgresReadOnly => C::PostgresReadOnly,
+        PostgresNoStandby => C::PostgresNoStandby,
+        PostgresDiskFull => C::PostgresDiskFull,
+        PostgresConnections => C::PostgresConnections,
+        PostgresDenied => C::PostgresDenied,
+        PostgresUnreachable => C::PostgresUnreachable,
+        PostgresSlow => C::PostgresSlow,
+        PostgresError => C::PostgresError,
+        Starting => C::Starting,
+        Migrating => C::Migrating,
+        Overloaded => C::Overloaded,
+        ReadsOverloaded => C::ReadsOverloaded,
+        RedisFull => C::RedisFull,
+        RedisReadOnly => C::RedisReadOnly,
+        RedisUnreachable => C::RedisUnreachable,
+        Internal => C::Internal,
     }
 }

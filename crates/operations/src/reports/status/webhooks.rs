@@ -13,22 +13,22 @@ pub(super) fn problems(endpoint: &WebhookEndpoint) -> Vec<Notice> {
     let mut found = Vec::new();
 
     let fault = match endpoint.state.known() {
-        Some(EndpointState::Failing) => Some((C::WebhookFailing, T::WebhookFails, T::WebhookFailsAdvice)),
-        Some(EndpointState::Disabled) => Some((C::WebhookDisabled, T::WebhookIsDisabled, T::WebhookIsDisabledAdvice)),
+        Some(EndpointState::Failing) => Some(C::WebhookFailing),
+        Some(EndpointState::Disabled) => Some(C::WebhookDisabled),
         _ => None,
     };
-    if let Some((code, text, advice)) = fault {
-        let problem = Notice::new(code, text, [name(), pending()], advice).severe_if(!endpoint.is_disabled_by_hand());
+    if let Some(code) = fault {
+        let problem = Notice::new(code, [name(), pending()]).severe_if(!endpoint.is_disabled_by_hand());
         found.push(Notice { cause: last_failure(endpoint), ..problem.on(&page) });
     }
     if endpoint.parked > 0 {
         let values = [name(), Argument::count(endpoint.parked)];
-        let problem = Notice::new(C::WebhookParked, T::WebhookHasParked, values, T::WebhookHasParkedAdvice);
+        let problem = Notice::new(C::WebhookParked, values);
         found.push(problem.on(&format!("{page}/deliveries?state=parked")));
     }
     if let Some(until) = endpoint.paused_until.filter(|_| endpoint.disabled_reason.is_none()) {
         let values = [name(), Argument::Time(until), pending()];
-        found.push(Notice::new(C::WebhookPaused, T::WebhookIsPaused, values, T::WebhookIsPausedAdvice).on(&page));
+        found.push(Notice::new(C::WebhookPaused, values).on(&page));
     }
     let subject = Subject::Endpoint { tenant: endpoint.tenant.clone(), name: endpoint.name.clone() };
     found.into_iter().map(|problem| problem.about(subject.clone())).collect()

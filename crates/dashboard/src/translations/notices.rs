@@ -1,0 +1,228 @@
+//! The text and the advice of each notice in Chinese.
+
+use judge_relay_operations::reports::status::{NoticeCode, StatusText as T};
+
+use super::status::wording;
+
+pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
+    use NoticeCode::*;
+    match code {
+        OutdatedServer => [
+            "唯一可写的 PostgreSQL 服务器比之前使用的更旧",
+            "请停止它并恢复较新的服务器。如果后者已无法恢复，请运行 `judge-relay data-loss accept-server`；仅存于较新服务器的数据将会丢失。",
+        ],
+        PostgresReadOnly => [
+            "PostgreSQL 处于只读状态",
+            "请提升备库，或将 `DATABASE_URL` 指向主库。托管服务器在磁盘写满时也会变为只读。",
+        ],
+        PostgresNoStandby => {
+            ["事务提交在等待 PostgreSQL 的同步备库", "请启动备库，或修改 `synchronous_standby_names`。"]
+        }
+        PostgresDiskFull => ["PostgreSQL 的磁盘已满", "请扩容磁盘，并检查是否有未使用的复制槽。"],
+        PostgresConnections => {
+            ["PostgreSQL 不允许更多连接", "请关闭其他客户端的连接，或提高 `max_connections` 或该角色的连接上限。"]
+        }
+        PostgresDenied => {
+            ["PostgreSQL 拒绝访问", "请检查 `DATABASE_URL` 中的用户名、密码和 TLS 设置，以及该角色的权限。"]
+        }
+        PostgresUnreachable => ["无法连接 PostgreSQL", "请检查服务器、网络和 `DATABASE_URL`。评测结果暂存于 Redis。"],
+        PostgresSlow => ["PostgreSQL 未能及时响应", "请检查服务器是否挂起或过载，并在 `pg_stat_activity` 中查看锁。"],
+        PostgresError => [
+            "PostgreSQL 报告了错误",
+            "`judge-relay status` 和日志会显示该错误。请检查迁移，以及表上新增的触发器或约束。",
+        ],
+        Overloaded => [
+            wording(T::CauseOverloaded)[0],
+            "副本会尽其写入能力接受提交，其余的由客户端重试。日志中写明了达到的限额。请找出发送过多的客户端，或为 PostgreSQL 增加处理器时间或更快的磁盘。只有 PostgreSQL 尚有余力时，增加副本才有帮助。",
+        ],
+        ReadsOverloaded => [
+            wording(T::CauseOverloaded)[0],
+            "提交和评测结果不受影响。日志中写明了达到的限额。请让客户端等待评测结果而不是轮询，调高 JUDGE_RELAY_DATABASE_CONNECTIONS 或日志中的限额，或增加副本。",
+        ],
+        Internal => ["服务出现内部错误", "该副本的日志中有错误信息。"],
+        RedisFull => [
+            "Redis 内存已满",
+            "请提高 maxmemory，或降低 `JUDGE_RELAY_EVENTS_AGE_MS`。提交仍会被接收，并在 PostgreSQL 中等待。",
+        ],
+        RedisReadOnly => {
+            ["Redis 不接受写入", "请确认它是主节点、副本数量足够且磁盘可写。提交仍会被接收，并在 PostgreSQL 中等待。"]
+        }
+        RedisUnreachable => {
+            ["无法连接 Redis", "请检查服务器、网络和 `REDIS_URL`。提交仍会被接收，并在 PostgreSQL 中等待。"]
+        }
+        DnsFailing => [
+            "PostgreSQL 或 Redis 主机名的 DNS 解析缓慢或失败",
+            "请检查主机名以及 /etc/resolv.conf 中的每个域名服务器。失效的域名服务器会拖慢每个新连接。",
+        ],
+        DataLoss => [
+            "PostgreSQL 丢失了从 {} 到 {} 写入的数据；{}",
+            "请先重新上传该时段的题目。然后客户端必须使用相同的幂等键重发该时段的请求。`judge-relay data-loss show` 会列出缺少的提交，但列表可能不完整。之后请使用该记录的编号运行 `judge-relay data-loss acknowledge`。",
+        ],
+        SeveralPrimaries => [
+            "有多台 PostgreSQL 服务器接受写入：{}",
+            "请停止不应作为主库的那一台，或将其从 `DATABASE_URL` 中移除。在最初一分钟内，只要有一个副本连不上正在使用的服务器，服务就会切换到已提升的备库，仅存于原服务器的数据将会丢失。",
+        ],
+        ServerBarred => [
+            "因数据陈旧而被禁用的 PostgreSQL 服务器：{}",
+            "它们与主库同时可写超过一分钟，因此不会故障切换到这些服务器。请将其重新设为备库。如果主库已无法恢复，请运行 `judge-relay data-loss allow-host HOST`；仅存于主库的数据将会丢失。",
+        ],
+        OriginalOrCopy => [
+            "{} 上的评测任务和 Webhook 正在等待：此数据库未见过 `BASE_URL` 和任何回调密钥，它可能是一份拷贝",
+            "若这是正式数据库，请运行 `judge-relay database original`。若是拷贝，请运行 `judge-relay database copy`，它会停用其 Webhook 端点并取消未完成的提交。",
+        ],
+        DatabaseRights => [
+            "数据库角色 {} 可以提交、修改本服务的表或读取其密钥",
+            "原因是恢复时未带授权，或设置了默认权限。请先将 `enqueue()` 和 `publish()` 授权给需要的角色，再以表的所有者身份运行这些命令。",
+        ],
+        NewerPostgres => [
+            "已安装更新的 PostgreSQL，但数据仍需要旧版本",
+            "迁移数据之前，请勿卸载旧版本（docs/operating/postgresql-upgrade.md）。",
+        ],
+        SlotLosingWal => [
+            "复制槽 {} 落后过多，其 `wal_status` 为 {}",
+            "若为 unreserved，请立即让读取方追上进度或调大 `max_slot_wal_keep_size`。若为 lost，请删除该槽并重新配置读取方（docs/guides/cdc.md）。",
+        ],
+        SlotInactive => ["复制槽 {} 没有读取方，保留了 {} MiB 日志", wording(T::SlotAdvice)[0]],
+        SlotBehind => ["复制槽 {} 保留了 {} MiB 日志，每小时增长 {} MiB", wording(T::SlotAdvice)[0]],
+        DeadRows => ["表 {} 有 {} 个死元组", "请查找阻碍 vacuum 的长事务或复制槽，并确认 autovacuum 正在运行。"],
+        DiskFilling => ["PostgreSQL 的磁盘将在约 {} 后写满", wording(T::DiskAdvice)[0]],
+        DiskNearlyFull => ["PostgreSQL 的磁盘即将写满：已使用约 {} MiB，共 {} MiB", wording(T::DiskAdvice)[0]],
+        ArchiveStalled => [
+            "过期的行已等待归档 {}",
+            "请确认有副本设置了 `JUDGE_RELAY_ARCHIVE_DIRECTORY` 且可写入。要关闭归档，请运行 `judge-relay archive stop`。",
+        ],
+        Starting => ["副本正在启动", "通常只需几秒。如果持续，其日志和 `/readyz` 会说明它在等待什么。"],
+        Migrating => [
+            "数据库尚未完成全部迁移",
+            "副本的日志会说明迁移正在运行、等待还是失败。若设置了 `JUDGE_RELAY_MIGRATE=false`，请运行 `judge-relay migrate`。",
+        ],
+        MigrationWaiting => [
+            "迁移 {} 正在等待另一个事务",
+            "该事务结束后迁移会继续，其间运行中的副本照常工作。请等待备份完成，或用 `pg_terminate_backend()` 结束该进程。",
+        ],
+        NoReplica => [
+            "没有正在运行的服务进程",
+            "提交被拒绝，回调无人应答，评测后端会重新发送。请启动服务。如果服务已在运行，则它无法写入此数据库，原因见其 /v1/status。",
+        ],
+        OlderReplica => [
+            "{} 上的副本版本低于 0.6.0，无法使用此数据库",
+            "它可能搁置提交，或写入没有分数的评测结果。请停止或升级该副本，然后重新投递被搁置的提交，并重测它运行期间评测的提交。",
+        ],
+        ReplicaBlocked => ["评测后端拒绝来自 {} 的请求：{}", "请将此副本的配置和网络与其他副本对比。"],
+        ActorFailing => ["执行者 {}（{}）无法正常工作：{}", "它会自动重试。错误信息说明了它在等待什么。"],
+        GaugesMissing => ["部分数据无法读取", "PostgreSQL 或 Redis 没有响应采集器。未知数据显示为短横线。"],
+        ControllerUnreachable => {
+            ["评测后端已有 {} 无法连接：{}", "请检查网络和 `HENG_BASE_URL`。在此期间提交会等待，且不计入尝试次数。"]
+        }
+        ControllerRejecting => {
+            ["评测后端已有 {} 拒绝所有请求：{}", "提交会等待，且不计入尝试次数；原因排除后会自动继续。"]
+        }
+        ControllerSilent => ["评测后端已沉默 {}：结果已超时，且没有任何回调", wording(T::SilentAdvice)[0]],
+        ControllerFailing => [
+            "评测节点已连续失败 {}；{} 个提交在等待",
+            "请检查评测节点。没有丢失，也不计入尝试次数；下一个结果出现后会自动继续。",
+        ],
+        ObserverFailing => [
+            "无法读取评测后端的状态：{}",
+            "评测仍会继续，但丢失的任务会更晚被发现。若使用 heng-controller，请检查 `HENG_OBSERVER_AK` 和 `HENG_OBSERVER_SK`。",
+        ],
+        JudgerFrozen => {
+            ["评测机已卡死或断开，无法给出状态：{}", "请检查其进程、主机和网络；若已卡死，请重启。在此期间提交会等待。"]
+        }
+        DifferentJudgers => [
+            "有多个评测机在接收任务",
+            "请为每个评测机分配独立的地址，不要使用负载均衡，并为所有副本设置相同的 `HENG_BASE_URL`。",
+        ],
+        StandbyUnready => [
+            "位于 {} 的备用评测机未给出状态：{}",
+            "它无法完全替代当前的评测机。请检查其日志，并为它配置相同的参数、密钥、编译器和网络访问权限。",
+        ],
+        StandbyLost => [
+            "已没有备用评测机",
+            "如果当前的评测机也发生故障，评测将停止。请再启动一个评测机，或检查其日志。此提醒会在掉线一小时后消失。",
+        ],
+        LanguageMissing => [
+            "接管的备用评测机缺少以下语言：{}",
+            "请启动同时具备这些语言和当前评测机所有语言的评测机，它会自动接管。相关提交会等待，并在切换一小时后被搁置。",
+        ],
+        LinkFailing => ["当前的评测机一直无法{}", wording(T::ServiceLinkAdvice)[0]],
+        CallbacksBlocked => [
+            "当前的评测机无法访问本服务，因此收不到评测结果：{}",
+            "请在评测机所在主机上检查到 BASE_URL 的通路：DNS、防火墙、--ca-file，以及代理是否放行 /heng/ 下的所有路径。",
+        ],
+        ResultsUndelivered => [
+            "评测后端中有 {} 个任务的结果尚未送达",
+            "请检查评测后端能否访问 `BASE_URL` 及其他客户端的回调地址。它丢失的任务也计入此数。",
+        ],
+        CallbackTestFailed => ["评测后端的回调无法到达这里：{}", "如果结果仍能到达，则只是本进程的这条路径不通。"],
+        UpdatesMissing => [
+            "只收到结果而没有进度更新，紧急提交会在评测后端的队列中等待",
+            "请放行 /heng/update，或将 `JUDGE_RELAY_IN_FLIGHT_CAP` 设为略高于评测节点的总容量。",
+        ],
+        NoJudger => {
+            ["没有已连接的评测节点", "请启动评测节点。如果 heng-controller 的 Redis 曾被清空，请重启评测节点。"]
+        }
+        NothingStarts => ["没有已连接的评测节点，或回调无法到达：任务 30 秒后仍未开始", wording(T::SilentAdvice)[0]],
+        JudgersLost => [
+            "{2} 个评测节点中有 {1} 个已掉线，最近一次在 {3}前",
+            "出结果会变慢。请启动或修复它们。如果是有意移除的，此提醒会在最后一次掉线的一小时后消失。",
+        ],
+        SandboxFailing => {
+            ["沙箱 {} 不接收任务：{}", "请启动或修复它。恢复后评测机会自动再次使用它，期间任务由其他沙箱承担。"]
+        }
+        SandboxWarning => ["沙箱 {} 需要调整：{}", "它仍会接收任务。配置方法见 docs/reference/sandbox.md。"],
+        LanguageFailing => ["沙箱 {} 无法评测 {}：{}", "请在其主机上安装编译器，并挂载编译器所需的目录。"],
+        LanguageWaiting => [
+            "没有可用的沙箱支持语言 {}；等待的任务：{}{}",
+            "请修复支持该语言的沙箱，或在更多沙箱中安装该语言。其他语言照常评测。",
+        ],
+        LanguageUnknown => [
+            "因评测机不提供其语言而搁置的提交：{}",
+            "`judge-relay languages` 会列出可用的名称。请撤回这些提交，或添加该语言后重新投递。",
+        ],
+        JudgerBroken => [
+            "一分钟内多道题目出现系统错误：有评测节点发生故障",
+            "请通过评测节点日志找到并停止它。这些错误不计入尝试次数。",
+        ],
+        CheckerFailing => [
+            "题目 {} 的驱动程序、校验器或交互器在 {} 前出错",
+            "操作员可在这些提交的页面上查看其错误输出。请修复后重判这些提交，否则它们会在最后一次尝试后被搁置。",
+        ],
+        SystemErrors => [
+            "最近的提交都以系统错误结束",
+            "提交的历史中有评测后端的消息。请先检查题目的校验器和测试数据，再检查评测节点。",
+        ],
+        DeadLetters => ["{} 个搁置项等待人工处理", "查看起因，排除后重新投递整组。"],
+        Quarantine => {
+            ["隔离区中有 {} 行", "它们无法按原样发布，相关提交或聚合的后续事件在等待。请修复、跳过或直接发送。"]
+        }
+        LanePaused => ["通道 {} 已暂停；等待中：{}", "恢复之前，其中的提交不会被评测。"],
+        BacklogOld => {
+            ["通道 {} 中最早的提交已等待发送 {}", "评测能力不足。请查看在途数量、上限和权重，或增加评测节点。"]
+        }
+        RejudgeCancelled => [
+            "被客户端取消的重判：{} 个。重新执行：{}",
+            "这些提交仍以旧结果为准。若重判带有补丁，请用 `--patch` 加上。请让网站在取消时使用 `only_unjudged=true`。",
+        ],
+        ComparisonWaiting => ["比较“{}”已等待决定 {}", "请查看差异，然后应用或放弃。在此之前仍以旧结果为准。"],
+        CutoverInFuture => ["在 {} 之前，新提交都只做影子评测。", "如果不符合计划，请检查切换规则中的时间和时区。"],
+        WebhookFailing => {
+            ["Webhook 端点 {} 持续失败；等待中的事件：{}", "错误见 Webhook 页面。接收方恢复后会自动继续发送。"]
+        }
+        WebhookDisabled => [
+            "Webhook 端点 {} 已停用；等待中的事件：{}",
+            "接收方恢复后，请在 Webhook 页面启用该端点。如不再需要，请将其删除。",
+        ],
+        WebhookPaused => [
+            "Webhook 端点 {} 通过 Retry-After 要求暂停至 {}；等待中的事件：{}",
+            "届时会自动继续发送。如需立即继续，请在 Webhook 页面重试该端点的投递。",
+        ],
+        WebhookParked => {
+            ["Webhook 端点 {} 拒收了部分事件；已搁置的投递：{}", "修复接收方后，请在 Webhook 页面重发已搁置的投递。"]
+        }
+        ConsumerLag => [
+            "Webhook 端点 {} 已落后 {}。",
+            "请查看其投递的最近错误。事件在 `JUDGE_RELAY_KEEP_EVENTS_DAYS` 之后即使未投递也会被删除。",
+        ],
+    }
+}
