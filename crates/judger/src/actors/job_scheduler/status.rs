@@ -1,6 +1,7 @@
 //! JobScheduler's part of the judger's status: jobs, sandboxes and languages.
 
 use std::collections::{BTreeSet, HashMap};
+use std::time::Instant;
 
 use judge_relay_protocol::flow::deferral::Missing;
 use judge_relay_protocol::judger_status::{HeldJob, JobState, JudgerStatus, KnownLanguage, SandboxStatus};
@@ -68,6 +69,10 @@ impl JobScheduler {
             };
             let missing = self.missing_for(open).map(Missing::named);
             status.jobs.push(HeldJob { id: open.job().spec.id, state, missing });
+        }
+        let now = Instant::now();
+        for (name, transfer) in &self.transfers {
+            status.failing_transfers.extend(transfer.failing().map(|tries| tries.of_transfer(name, now)));
         }
         status
     }
