@@ -143,6 +143,8 @@ fn completions(shell: clap_complete::Shell) -> ExitCode {
     // `generate` panics if it cannot write, as into a closed pipe.
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut definition(), "judge-relay", &mut script);
-    output::to_stdout(format_args!("{}", String::from_utf8_lossy(&script).trim_end()));
+    // For Bash, clap_complete 4.6 spells a program with a hyphen in two ways, and then finds none of its commands.
+    let script = String::from_utf8_lossy(&script).replace("judge__subcmd__relay", "judge__relay");
+    output::to_stdout(format_args!("{}", script.trim_end()));
     ExitCode::SUCCESS
 }

@@ -131,15 +131,6 @@ async fn verdicts_may_be_abbreviated_and_a_date_is_midnight_in_utc() {
     }
 }
 
-#[test]
-fn completions_have_the_commands_and_their_options() {
-    for shell in ["bash", "zsh", "fish"] {
-        let output = crate::harness::command::run_on("", &["completions", shell]);
-        let script = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success() && script.contains("dead-letters") && script.contains("in-lane"), "{shell}");
-    }
-}
-
 #[tokio::test]
 async fn conditions_without_a_match_get_a_warning() {
     let database = TestDatabase::fresh().await;

@@ -3,6 +3,7 @@
 mod alerts;
 mod check;
 mod clock;
+mod completion;
 mod control_characters;
 pub mod demo;
 mod idle;
