@@ -30,7 +30,15 @@ default /var/tmp.
 
 The operator commands find it through JUDGE_RELAY_DATA=DIR. `source DIR/env.sh` sets that, RELAY and TOKEN.
 
+RUST_LOG=info adds the details of the start to the log, such as why a language is missing.
+
 Exit codes: 0 after a signal, 1 it cannot start.";
+
+/// The default of `RUST_LOG`: that of `serve`, without the modules that describe an ordinary start.
+const LOG: &str = "warn,judge_relay=info,judge_relay::commands::serve=warn,judge_relay::commands::judger=warn,\
+    judge_relay::app::startup=warn,judge_relay::actors::delivery::controller_monitor::judgers=warn,\
+    judge_relay_judger::settings=warn,judge_relay_judger::sandbox::local=warn,\
+    judge_relay_judger::actors::job_scheduler::sandbox_state=warn";
 
 const UNOPTIMISED: &str = "This build is not optimised, so it needs much more processor time. For a lasting \
     installation, use the package, or `cargo build --release`. Both can continue with this folder.";
@@ -55,7 +63,7 @@ pub(super) struct UpOptions {
 
 /// Runs the installation until SIGTERM or SIGINT.
 pub(super) fn up(options: UpOptions) -> ExitCode {
-    logging::start(logging::SERVICE);
+    logging::start(LOG);
     match actix::System::new().block_on(run(options)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => fail(&format!("{error:#}")),
@@ -129,6 +137,7 @@ fn variables(options: &UpOptions, folder: &DataFolder) -> anyhow::Result<Variabl
         log::warn!("{warning}");
     }
     temporary_files::default_to_disk(&mut variables);
+    variables.set_default("RUST_LOG", LOG);
     if variables.get("DATABASE_URL").is_none() {
         variables.set(UPGRADE_NOTE_FILE, folder.upgrade_note_path().to_string_lossy());
     }

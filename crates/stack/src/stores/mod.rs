@@ -6,6 +6,7 @@
 
 mod address;
 mod directory;
+mod lasting_log;
 mod mariadb;
 mod postgres;
 mod postgres_data;

@@ -12,6 +12,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::address::Address;
 use super::directory::StoreDirectory;
+use super::lasting_log::LastingLog;
 use super::programs::Account;
 use super::{Listen, PrivateStoreError, StoreOptions};
 use crate::spawning::SpawningThread;
@@ -90,13 +91,18 @@ impl Server {
         if self.runs() {
             return Ok(());
         }
-        let child = self.spawn(command(self)?, io::stderr().into())?;
+        let mut command = command(self)?;
+        let log = self.directory.is_lasting().then(|| self.copy_output(&mut command)).transpose()?;
+        let child = self.spawn(command)?;
         let id = child.id();
         self.child = Some(child);
         let deadline = Instant::now() + READY_LIMIT;
         while !is_ready(self, id) {
             if let Some(status) = self.ended()? {
                 self.child = None;
+                if let Some(log) = log {
+                    log.finish();
+                }
                 return Err(PrivateStoreError::Ended { program: self.program, status, log_tail: self.log_tail() });
             }
             // The recovery of lasting data may take any time, and a kill would only make it begin again.
@@ -111,8 +117,9 @@ impl Server {
     }
 
     /// Runs a command that ends by itself, such as `initdb`.
-    pub(super) fn run_to_end(&self, command: Command) -> Result<(), PrivateStoreError> {
-        let status = self.spawn(command, Stdio::null())?.wait().map_err(process_error("wait for", self.program))?;
+    pub(super) fn run_to_end(&self, mut command: Command) -> Result<(), PrivateStoreError> {
+        command.stdout(Stdio::null());
+        let status = self.spawn(command)?.wait().map_err(process_error("wait for", self.program))?;
         if status.success() {
             return Ok(());
         }
@@ -207,11 +214,18 @@ impl Server {
         child.try_wait().map_err(process_error("wait for", self.program))
     }
 
-    /// `lasting_output` takes the standard output of a lasting store, which has no log file.
-    fn spawn(&self, mut command: Command, lasting_output: Stdio) -> Result<Child, PrivateStoreError> {
+    /// For a lasting store, which has no log file.
+    fn copy_output(&self, command: &mut Command) -> Result<LastingLog, PrivateStoreError> {
+        let failed = process_error("copy the log of", self.program);
+        let (log, pipe) = LastingLog::start().map_err(&failed)?;
+        command.stdout(pipe.try_clone().map_err(&failed)?).stderr(pipe);
+        Ok(log)
+    }
+
+    fn spawn(&self, mut command: Command) -> Result<Child, PrivateStoreError> {
         if self.directory.is_lasting() {
             self.directory.pass_to(&mut command)?;
-            command.current_dir("/").stdout(lasting_output);
+            command.current_dir("/");
         } else {
             let log =
                 self.open_log().map_err(|source| PrivateStoreError::Directory { path: self.log_path(), source })?;

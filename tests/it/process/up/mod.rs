@@ -30,6 +30,9 @@ fn assert_refused(up: &mut Command, reason: &str) {
 fn open_submissions_survive_a_kill_of_everything() {
     let mut installation = DataFolder::new();
     installation.start(&[]);
+    let log = installation.log();
+    let routine: Vec<&str> = log.lines().filter(|line| line.contains(" INFO ") || line.contains(" LOG: ")).collect();
+    assert!(routine.iter().all(|line| line.contains("ready: ")), "an ordinary start is quiet: {routine:#?}");
     let access = installation.shell("echo $RELAY $TOKEN");
     // The paused lane keeps two submissions open however slow this machine is. The others are with the judger.
     installation.shell(
