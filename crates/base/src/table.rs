@@ -6,37 +6,83 @@ use textwrap::{Options, WordSplitter};
 const GAP: &str = "  ";
 /// Text is not wrapped into a narrower column.
 const WRAPPED_MIN: usize = 30;
+/// Where a terminal has several columns of text wrapped, none gets narrower than this.
+const SHARED_MIN: usize = 20;
+/// The width of output that goes to no terminal.
+const PIPE_WIDTH: usize = 80;
 
-/// The terminal's width; 80 if the output goes elsewhere.
-fn width() -> usize {
+fn terminal_width() -> Option<usize> {
     use std::io::IsTerminal;
-    if std::io::stdout().is_terminal() { textwrap::termwidth().max(40) } else { 80 }
+    std::io::stdout().is_terminal().then(|| textwrap::termwidth().max(40))
 }
 
-/// Columns side by side; if necessary, the headings and then the widest column are wrapped.
-/// If they still do not fit, each row is a paragraph of `heading: value`.
+/// One way to show a list.
+pub struct Layout {
+    head: Vec<String>,
+    rows: Vec<Vec<String>>,
+}
+
+impl Layout {
+    pub fn new(head: &[&str], rows: &[Vec<String>]) -> Layout {
+        let visible = |row: &Vec<String>| row.iter().map(|cell| crate::visible::line(cell)).collect();
+        let head = head.iter().map(|&heading| heading.to_owned()).collect();
+        Layout { head, rows: rows.iter().map(visible).collect() }
+    }
+
+    /// The columns side by side, if they fit. A column may be wrapped at its spaces down to `narrowest`, the widest
+    /// one first.
+    fn columns(&self, limit: usize, narrowest: usize) -> Option<String> {
+        let all = || std::iter::once(&self.head).chain(&self.rows);
+        let cells = |column: usize| all().filter_map(move |row| row.get(column));
+        let widest = |column| cells(column).map(|cell| display_width(cell)).max().unwrap_or(0);
+        let longest_word = |column| cells(column).flat_map(|cell| cell.split(' ')).map(display_width).max();
+        let bounds = |column| (longest_word(column).unwrap_or(0).max(narrowest), widest(column));
+        let bounds: Vec<(usize, usize)> = (0..self.head.len()).map(bounds).collect();
+        let capped = |cap: usize| bounds.iter().map(|&(least, most)| cap.max(least).min(most)).collect::<Vec<_>>();
+        let widths = (0..=limit).rev().map(capped).find(|widths| excess(limit, widths) == 0)?;
+        Some(all().flat_map(|row| side_by_side(row, &widths)).collect::<Vec<_>>().join("\n"))
+    }
+
+    fn within(&self, limit: usize) -> String {
+        within(limit, &self.head.iter().map(String::as_str).collect::<Vec<_>>(), &self.rows)
+    }
+}
+
+/// Columns side by side, wrapped if necessary. If they still do not fit, each row is a paragraph of `heading: value`.
 pub fn table(head: &[&str], rows: &[Vec<String>]) -> String {
-    let visible = |row: &Vec<String>| row.iter().map(|cell| crate::visible::line(cell)).collect();
-    within(width(), head, &rows.iter().map(visible).collect::<Vec<_>>())
+    table_or_shorter(&Layout::new(head, rows), &[])
 }
 
-/// The same for a given width, and cells without control characters.
+/// The same, but a terminal that is too narrow for `whole` gets the first of `shorter` that fits. A pipe never does.
+pub fn table_or_shorter(whole: &Layout, shorter: &[Layout]) -> String {
+    terminal_width().map_or_else(|| whole.within(PIPE_WIDTH), |limit| on_terminal(limit, whole, shorter))
+}
+
+/// The same for a terminal of this width.
+pub fn on_terminal(limit: usize, whole: &Layout, shorter: &[Layout]) -> String {
+    let first = |narrowest| std::iter::once(whole).chain(shorter).find_map(|layout| layout.columns(limit, narrowest));
+    first(usize::MAX).or_else(|| first(SHARED_MIN)).unwrap_or_else(|| whole.within(limit))
+}
+
+/// By how much columns of these widths are wider than the limit.
+fn excess(limit: usize, widths: &[usize]) -> usize {
+    widths.iter().map(|width| width + GAP.len()).sum::<usize>().saturating_sub(limit + GAP.len())
+}
+
+/// Wraps only the headings and then the widest column, or else makes paragraphs. The cells have no control characters.
 pub fn within(limit: usize, head: &[&str], rows: &[Vec<String>]) -> String {
     let head: Vec<String> = head.iter().map(|&heading| heading.to_owned()).collect();
     let all = || std::iter::once(&head).chain(rows);
     let cells = |column: usize| all().filter_map(move |row| row.get(column));
     let widest = |column| cells(column).map(|cell| display_width(cell)).max().unwrap_or(0);
     let mut widths: Vec<usize> = (0..head.len()).map(widest).collect();
-    let excess = |widths: &[usize]| {
-        widths.iter().map(|width| width + GAP.len()).sum::<usize>().saturating_sub(limit + GAP.len())
-    };
-    if excess(&widths) > 0 {
+    if excess(limit, &widths) > 0 {
         for (column, width) in widths.iter_mut().enumerate() {
             let values = cells(column).skip(1).map(String::as_str);
             *width = head[column].split(' ').chain(values).map(display_width).max().unwrap_or(0);
         }
     }
-    let excess = excess(&widths);
+    let excess = excess(limit, &widths);
     if let Some((column, width)) = widths.iter_mut().enumerate().max_by_key(|(_, width)| **width).filter(|_| excess > 0)
     {
         *width = width.saturating_sub(excess);
@@ -52,7 +98,7 @@ pub fn within(limit: usize, head: &[&str], rows: &[Vec<String>]) -> String {
 
 /// Wraps the lines of a text that are wider than the terminal. They continue indented.
 pub fn fitted(text: &str) -> String {
-    let limit = width();
+    let limit = terminal_width().unwrap_or(PIPE_WIDTH);
     let fit = |line: &str| {
         let indent = " ".repeat((line.len() - line.trim_start().len()).max(4));
         textwrap::fill(line, wrapping(limit).subsequent_indent(&indent))

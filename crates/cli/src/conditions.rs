@@ -3,8 +3,10 @@
 use chrono::{DateTime, Utc};
 use clap::Args;
 use clap::builder::PossibleValuesParser;
+use judge_relay_base::table::{Layout, table_or_shorter};
 use judge_relay_operations::delivery::submissions::body::Scope;
 use judge_relay_operations::reports::submissions::selection::{SelectSubmissions, TimeBound};
+use judge_relay_protocol::submission::State;
 use judge_relay_store::reports::journey::SubmissionRow;
 use judge_relay_store::reports::selection::{self, Count, Preview};
 
@@ -123,18 +125,49 @@ pub(super) fn named(id: &str, name: Option<&str>) -> String {
     name.map_or_else(|| id.to_owned(), |name| format!("{id} ({name})"))
 }
 
-/// Submissions as a table.
+/// Submissions as a table. A narrow terminal gets fewer columns, and then the short ids.
 pub(super) fn submissions(rows: &[SubmissionRow]) -> String {
-    let row = |row: &SubmissionRow| {
-        let verdict = with_score(row.verdict.as_ref(), row.score) + row.excluded_at.map_or("", |_| " (excluded)");
-        let mut cells = vec![row.id.to_string(), row.external_id.clone().unwrap_or_default(), time(row.created_at)];
-        cells.extend([
-            named(&row.user_id, row.user_name.as_deref()),
-            named(&row.problem_id, row.problem_name.as_deref()),
-        ]);
-        cells.extend([row.lane.clone(), row.state.to_string(), verdict, row.generation.to_string()]);
-        cells
+    let id: Column = ("submission", |row| row.id.to_string());
+    let short_id: Column = ("submission", |row| selection::short_id(row.id));
+    let external_id: Column = ("external id", |row| row.external_id.clone().unwrap_or_default());
+    let submitted: Column = ("submitted", |row| time(row.created_at));
+    let user: Column = ("user", |row| named(&row.user_id, row.user_name.as_deref()));
+    let problem: Column = ("problem", |row| named(&row.problem_id, row.problem_name.as_deref()));
+    let lane: Column = ("lane", |row| row.lane.clone());
+    let state: Column = ("state", |row| row.state.to_string());
+    let verdict: Column = ("verdict", verdict_cell);
+    let generation: Column = ("generation", |row| row.generation.to_string());
+    let result: Column = ("result", result_cell);
+    let layout = |columns: &[Column]| {
+        let head: Vec<&str> = columns.iter().map(|(heading, _)| *heading).collect();
+        let cells = |row| columns.iter().map(|(_, cell)| cell(row)).collect();
+        Layout::new(&head, &rows.iter().map(cells).collect::<Vec<_>>())
     };
-    let head = ["submission", "external id", "submitted", "user", "problem", "lane", "state", "verdict", "generation"];
-    table(&head, &rows.iter().map(row).collect::<Vec<_>>())
+    let whole = layout(&[id, external_id, submitted, user, problem, lane, state, verdict, generation]);
+    let shorter = if rows.iter().any(|row| row.external_id.is_some()) {
+        vec![
+            layout(&[id, external_id, submitted, user, problem, result]),
+            layout(&[short_id, external_id, submitted, user, problem, result]),
+            layout(&[short_id, submitted, user, problem, result]),
+        ]
+    } else {
+        vec![layout(&[id, submitted, user, problem, result]), layout(&[short_id, submitted, user, problem, result])]
+    };
+    table_or_shorter(&whole, &shorter)
+}
+
+/// A heading, and the cell of a submission.
+type Column = (&'static str, fn(&SubmissionRow) -> String);
+
+fn verdict_cell(row: &SubmissionRow) -> String {
+    with_score(row.verdict.as_ref(), row.score) + row.excluded_at.map_or("", |_| " (excluded)")
+}
+
+/// State and verdict in one cell.
+fn result_cell(row: &SubmissionRow) -> String {
+    match row.verdict {
+        None => row.state.to_string(),
+        Some(_) if row.state == State::Judged => verdict_cell(row),
+        Some(_) => format!("{}, so far {}", row.state, verdict_cell(row)),
+    }
 }

@@ -10,13 +10,14 @@ use super::waiting;
 
 /// Returns the batch once it neither runs nor is being applied.
 pub(super) async fn until_stopped(session: Session<'_>, id: Uuid) -> Outcome<BatchRow> {
+    err!("Waiting for batch {id}. Ctrl-C ends only the wait.");
     let poll = async || match store::state(session.pool, session.tenant, id).await? {
         Some(state) if state.is_any_of(&[BatchState::Running, BatchState::Applying]) => Ok(None),
         _ => rejudge_batches::read(session, id).await.map(Some),
     };
     let text = format!(
         "The batch has not ended yet. `judge-relay rejudge show {id}` has its progress. If it makes none, see \
-         `judge-relay status`. Ctrl-C ends only the wait."
+         `judge-relay status`."
     );
     waiting::until_explained(poll, async || Ok(text.clone())).await
 }

@@ -125,8 +125,8 @@ fn by_option(problem: InvalidField) -> InvalidField {
 
 async fn wait(session: Session<'_>, id: Uuid) -> Outcome<Run> {
     let poll = async || Ok(Some(runs::read(session, id).await?).filter(|run| run.state.is_final()));
-    let text = "The run has not ended yet. `judge-relay status` shows whether judging is held up.";
-    waiting::until_explained(poll, async || Ok(text.to_owned())).await
+    let text = format!("Run {id} has not ended yet. `judge-relay status` shows whether judging is held up.");
+    waiting::until_explained(poll, async || Ok(text.clone())).await
 }
 
 fn output(run: &Run) -> CommandOutput {

@@ -267,6 +267,7 @@ pub(super) async fn submit(session: Session<'_>, arguments: &Arguments) -> Outco
 
 /// Returns once only an operator can change the submission further.
 pub(super) async fn wait(Session { pool, tenant, .. }: Session<'_>, id: Uuid) -> Outcome<Journey> {
+    err!("Waiting for the verdict of submission {id}. Ctrl-C ends only the wait.");
     let journey = async || journey::journey(pool, tenant, id).await?.ok_or(OperationError::NotFound("submission"));
     let poll = async || match live_status::read(pool, id).await? {
         Some((_, status)) if !status.is_final() && status.state != State::Parked => Ok(None),

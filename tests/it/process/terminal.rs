@@ -1,15 +1,17 @@
 //! The command line in a terminal and in a pipe.
 
-use std::process::Command;
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
 
-use judge_relay_base::table::within;
+use judge_relay_base::table::{Layout, on_terminal, within};
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 use textwrap::core::display_width;
 
 use crate::harness::app::TestApp;
-use crate::harness::command::{json_of, run};
+use crate::harness::command::{in_terminal, json_of, run};
 use crate::harness::database::{TestDatabase, until};
+use crate::harness::seed::{TENANT, request_text};
 use crate::harness::wait::until_contains;
 
 fn program() -> Command {
@@ -69,6 +71,52 @@ async fn tables_fit_into_80_columns_and_keep_ids_whole() {
     }
 }
 
+#[tokio::test]
+async fn a_terminal_gets_submissions_as_a_table() {
+    let database = TestDatabase::fresh().await;
+    let id = database.submit(1).await[0].to_string();
+    let (program, url) = (env!("CARGO_BIN_EXE_judge-relay"), &database.stores.database_url);
+    let list = format!("'{program}' submissions list --database-url '{url}' --tenant {TENANT}");
+    for (user_length, shown_id) in [(20, &id[..]), (50, &id[24..])] {
+        database.execute(&format!("update submissions set user_id = repeat('u', {user_length})")).await;
+        let screen = in_terminal(&list, "");
+        let [head, row] = screen.lines().collect::<Vec<_>>()[..] else { panic!("{screen}") };
+        assert!(head.ends_with("result") && row.starts_with(shown_id) && row.ends_with("pending"), "{screen}");
+        assert!(display_width(row) <= 120, "{screen}");
+    }
+    let piped = String::from_utf8(run(&database, &["submissions", "list"]).stdout).unwrap();
+    assert!(piped.starts_with(&format!("submission: {id}")) && piped.contains("generation: 1"), "{piped}");
+}
+
+#[test]
+fn a_terminal_wraps_several_columns() {
+    let text = "one two three four five six seven".to_owned();
+    let layout = Layout::new(&["a", "b"], &[vec![text.clone(), text]]);
+    let wrapped =
+        "a                     b\none two three four    one two three four\nfive six seven        five six seven";
+    assert_eq!(on_terminal(42, &layout, &[]), wrapped);
+    assert!(on_terminal(41, &layout, &[]).starts_with("a: one"));
+}
+
+#[tokio::test]
+async fn a_wait_first_names_what_it_waits_for() {
+    let database = TestDatabase::fresh().await;
+    let body = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&body, format!(r#"{{"problem_id": "p", "user_id": "u", "request": {}}}"#, request_text(1))).unwrap();
+    let submit = ["submissions", "submit", body.path().to_str().unwrap()];
+    for (command, table) in [(submit, "submissions"), (["rejudge", "batch", "--problem=p"], "rejudge_batches")] {
+        let mut waiting = program();
+        waiting.args(command).args(["--wait", "--database-url", &database.stores.database_url]);
+        let mut waiting = waiting.stderr(Stdio::piped()).spawn().unwrap();
+        let mut lines = BufReader::new(waiting.stderr.take().unwrap()).lines().map(Result::unwrap);
+        let first = lines.find(|line| !line.starts_with("warning")).unwrap();
+        waiting.kill().unwrap();
+        waiting.wait().unwrap();
+        let id = database.row(&format!("select id from {table}")).await;
+        assert!(first.starts_with("Waiting for") && first.contains(&id), "{first}");
+    }
+}
+
 #[test]
 fn no_table_is_too_wide_or_loses_a_character() {
     let rows = [vec!["明".to_owned(), "1".to_owned()], vec!["long".to_owned(), String::new()]];
@@ -76,9 +124,11 @@ fn no_table_is_too_wide_or_loses_a_character() {
     let row = |columns| prop::collection::vec("x{0,9}|[x明 ]{0,120}|x{90}", columns);
     let tables = (1..9_usize).prop_flat_map(move |columns| prop::collection::vec(row(columns), 1..3));
     let fits = |rows: Vec<Vec<String>>| {
-        let text = within(80, &vec!["a heading"; rows[0].len()], &rows);
-        prop_assert!(text.lines().all(|line| display_width(line) <= 80), "{text}");
-        prop_assert_eq!(text.matches(['x', '明']).count(), rows.concat().concat().matches(['x', '明']).count());
+        let head = vec!["a heading"; rows[0].len()];
+        for text in [within(80, &head, &rows), on_terminal(80, &Layout::new(&head, &rows), &[])] {
+            prop_assert!(text.lines().all(|line| display_width(line) <= 80), "{text}");
+            prop_assert_eq!(text.matches(['x', '明']).count(), rows.concat().concat().matches(['x', '明']).count());
+        }
         Ok(())
     };
     TestRunner::deterministic().run(&tables, fits).unwrap();
