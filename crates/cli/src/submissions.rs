@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use judge_relay_operations::common::fields::parse_id;
+use judge_relay_operations::common::shell;
 use judge_relay_operations::reports::submissions::SubmissionSummary;
 use judge_relay_operations::reports::submissions::current_status::{CurrentStatus, current_status};
 use judge_relay_operations::reports::submissions::history::{Happened, TimelineEvent, timeline};
@@ -13,7 +14,9 @@ use judge_relay_operations::reports::submissions::selection::{filter, resolve, r
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::heng::request::Warning;
+use judge_relay_protocol::states::DeliveryState;
 use judge_relay_store::Pool;
+use judge_relay_store::events::webhooks::deliveries::{self, SubmissionWebhook};
 use judge_relay_store::operator::rejudge;
 use judge_relay_store::reports::journey;
 use judge_relay_store::reports::search::{Search, Terms};
@@ -24,7 +27,7 @@ use uuid::Uuid;
 
 use super::conditions::{self, Conditions, number};
 use super::operation::{self, CommandOutput, Operation, table, time};
-use super::{details, scores};
+use super::{details, scores, webhooks};
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -39,6 +42,8 @@ pub struct Arguments {
 #[derive(Subcommand)]
 enum Verb {
     /// List submissions, newest first.
+    ///
+    /// A narrow terminal gets fewer columns, and then the last 12 digits of each id, which `show` takes too.
     List {
         #[command(flatten)]
         conditions: Box<Conditions>,
@@ -76,7 +81,7 @@ enum Verb {
         #[arg(long)]
         dry_run: bool,
     },
-    /// Show a submission: its verdict, current status, judgings, cases, why they failed, and its history.
+    /// Show a submission: its verdict, current status, webhooks, judgings, cases, why they failed, and its history.
     Show(Show),
 }
 
@@ -156,7 +161,7 @@ async fn list(
     Ok(CommandOutput::of(&rows, text, true))
 }
 
-/// A submission as the API shows it.
+/// A submission as the API shows it, and its webhooks.
 #[derive(Serialize)]
 struct Story {
     #[serde(flatten)]
@@ -170,13 +175,14 @@ struct Story {
     place: CurrentStatus,
     timeline: Vec<TimelineEvent>,
     judgings: Vec<Judging>,
+    webhooks: Vec<SubmissionWebhook>,
 }
 
 async fn show(session: Session<'_>, options: &Show) -> Outcome<CommandOutput> {
     let Session { pool, tenant, .. } = session;
     let id = resolve(session, &options.id).await?.0;
     let journey = journey::journey(pool, tenant, id).await?.ok_or(OperationError::NotFound("submission"))?;
-    let story = Story {
+    let mut story = Story {
         summary: journey.submission.clone().into(),
         attempts_used: journey.submission.attempts_used,
         problem_version: journey.problem.as_ref().map(|version| version.number),
@@ -184,8 +190,10 @@ async fn show(session: Session<'_>, options: &Show) -> Outcome<CommandOutput> {
         place: current_status(&journey),
         timeline: timeline(&journey),
         judgings: judgings::list(session, id).await?,
+        webhooks: deliveries::of_submission(pool, tenant, id).await?,
     };
-    let mut said = CommandOutput::of(&story, story.text(), true);
+    story.place.add_webhooks(&story.webhooks);
+    let mut said = CommandOutput::of(&story, story.text(tenant), true);
     details::add(session, &journey, &mut said).await?;
     said.text += &format!("\n\n{}", history(&story.timeline, options.delivery));
     said.json["imported_at"] = json!(journey.imported_at);
@@ -206,7 +214,7 @@ async fn show(session: Session<'_>, options: &Show) -> Outcome<CommandOutput> {
 }
 
 impl Story {
-    fn text(&self) -> String {
+    fn text(&self, tenant: &str) -> String {
         let Story { summary, place, .. } = self;
         let mut verdict = summary.verdict.as_ref().map_or("none", |verdict| verdict.as_str()).to_owned();
         if let Some(groups) = &summary.groups {
@@ -230,9 +238,16 @@ impl Story {
             ("next", format!("{}{next_at}", place.next)),
         ];
         let warnings = self.warnings.iter().map(|warning| ("warning", format!("{} {}", warning.path, warning.message)));
+        let sent = self.webhooks.iter().map(|webhook| ("webhook", webhooks::of_submission(webhook)));
         let facts: Vec<Vec<String>> =
-            facts.into_iter().chain(warnings).map(|(name, value)| vec![name.to_owned(), value]).collect();
+            facts.into_iter().chain(sent).chain(warnings).map(|(name, value)| vec![name.to_owned(), value]).collect();
         let mut tables = vec![table(&["", ""], &facts).trim_start().to_owned()];
+        for webhook in self.webhooks.iter().filter(|webhook| webhook.state != DeliveryState::Delivered) {
+            let mut options = vec![shell::option("aggregate", &summary.id.to_string())];
+            options.extend(shell::tenant_option(tenant));
+            let command = format!("judge-relay webhooks deliveries {} {}", webhook.endpoint, options.join(" "));
+            tables.push(format!("See the requests and their answers:\n{command}"));
+        }
         if self.judgings.iter().any(|judging| judging.generation > 1) {
             let heads = ["generation", "verdict", "passed", "judged with", "by", "reason", "batch"];
             tables.push(table(&heads, &self.judgings.iter().map(judging_row).collect::<Vec<_>>()));

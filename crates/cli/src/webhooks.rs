@@ -14,7 +14,9 @@ use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::webhook::parse_name;
 use judge_relay_protocol::webhook::secrets::{OVERLAP_SECONDS, OVERLAP_SECONDS_MAX};
 use judge_relay_store::events::webhooks::WebhookAttempt;
-use judge_relay_store::events::webhooks::deliveries::{DeliveryFilter, RepeatedDeliveries, STATES, WebhookDelivery};
+use judge_relay_store::events::webhooks::deliveries::{
+    DeliveryFilter, RepeatedDeliveries, STATES, SubmissionWebhook, WebhookDelivery,
+};
 use judge_relay_store::events::webhooks::endpoints::{self, WebhookEndpoint, WebhookSettings};
 use uuid::Uuid;
 
@@ -225,6 +227,15 @@ fn describe(attempt: &WebhookAttempt) -> String {
     let location = attempt.location.as_deref().map(|location| format!("; Location: {}", visible::line(location)));
     let location = location.unwrap_or_default();
     format!("{} ({} ms, {}){location}{answer}", attempt.summary(), attempt.duration_ms, time(attempt.at))
+}
+
+/// What became of a submission's events at one endpoint.
+pub(super) fn of_submission(webhook: &SubmissionWebhook) -> String {
+    let SubmissionWebhook { endpoint, event_type, state, .. } = webhook;
+    let disabled = if webhook.endpoint_is_disabled { " (disabled)" } else { "" };
+    let last = webhook.last_request.as_ref().map(|last| format!("; {} at {}", last.summary(), time(last.at)));
+    let due = webhook.due_at.map(|at| format!("; due at {}", time(at)));
+    format!("{endpoint}{disabled}: {event_type} is {state}{}{}", last.unwrap_or_default(), due.unwrap_or_default())
 }
 
 fn list(endpoints: &[WebhookEndpoint]) -> CommandOutput {

@@ -7,7 +7,7 @@ use judge_relay_store::delivery::controller::status::ControllerStatus;
 use judge_relay_store::delivery::instances::actors::{ActorSnapshot, InstanceActors};
 use judge_relay_store::events::quarantine::Quarantined;
 use judge_relay_store::events::webhooks::WebhookAttempt;
-use judge_relay_store::events::webhooks::deliveries::WebhookDelivery;
+use judge_relay_store::events::webhooks::deliveries::{SubmissionWebhook, WebhookDelivery};
 use judge_relay_store::events::webhooks::endpoints::WebhookEndpoint;
 use judge_relay_store::operator::dead_letters::{DeadLetter, Group};
 use judge_relay_store::operator::rejudge_batches::BatchRow;
@@ -148,6 +148,12 @@ impl Redact for WebhookEndpoint {
 impl Redact for WebhookDelivery {
     fn redact(&mut self, clearance: Clearance) {
         self.history.redact(clearance);
+    }
+}
+
+impl Redact for SubmissionWebhook {
+    fn redact(&mut self, clearance: Clearance) {
+        self.last_request.redact(clearance);
     }
 }
 

@@ -335,3 +335,26 @@ async fn an_endpoint_that_panics_holds_up_no_other() {
     let schedule = sending::schedule(pool).await.unwrap();
     assert_eq!(schedule.iter().filter(|(_, seconds)| *seconds == Some(0.0)).count(), 1, "{schedule:?}");
 }
+
+#[tokio::test]
+async fn a_submission_knows_its_open_webhook() {
+    let mut endpoint = Endpoint::with_events("a1 a2").await;
+    let id = Uuid::new_v4();
+    let of_submission = format!("update event_log set aggregatetype = 'submission', aggregateid = '{id}'");
+    endpoint.database.execute(&of_submission).await;
+    let shown = async |endpoint: &Endpoint, tenant: &str| {
+        let webhooks = deliveries::of_submission(&endpoint.database.pool, tenant, id).await.unwrap();
+        let line = |one: &deliveries::SubmissionWebhook| {
+            format!("{} {} {:?}", one.event_type, one.state, one.last_request.as_ref().and_then(|last| last.status))
+        };
+        webhooks.iter().map(line).collect::<String>()
+    };
+    assert_eq!(shown(&endpoint, "t").await, "a1 pending None", "before WebhookSender has seen it");
+    endpoint.play(&[("", "a1"), ("a1=500", "a1")]).await;
+    assert_eq!(shown(&endpoint, "t").await, "a1 pending Some(500)");
+    assert_eq!(shown(&endpoint, "other").await, "");
+    endpoint.play(&[("a1=200", "a2"), ("a2=204", "")]).await;
+    assert_eq!(shown(&endpoint, "t").await, "a2 delivered Some(204)");
+    endpoint.database.execute("update webhook_deliveries set state = 'parked' where requests = 2").await;
+    assert_eq!(shown(&endpoint, "t").await, "a1 parked Some(200)", "a later success does not hide it");
+}

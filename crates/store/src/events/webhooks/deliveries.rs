@@ -77,6 +77,22 @@ impl WebhookDelivery {
     }
 }
 
+json_row! {
+    /// What became of a submission's events at one endpoint: the first one that waits, or else the latest one that
+    /// was parked, or else the latest.
+    #[derive(Clone, Debug, Serialize, Deserialize)]
+    pub struct SubmissionWebhook {
+        /// The endpoint's name.
+        pub endpoint: String,
+        pub endpoint_is_disabled: bool,
+        pub event_type: String,
+        pub state: OrUnknown<DeliveryState>,
+        /// The earliest time of the next request.
+        pub due_at: Option<DateTime<Utc>>,
+        pub last_request: Option<WebhookAttempt>,
+    }
+}
+
 /// Which deliveries. All given conditions must hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
 pub struct DeliveryFilter {
@@ -180,6 +196,13 @@ pub async fn list(
         rows.into_iter().map(decode).collect::<StoreResult<_>>().map(Some)
     });
     list.await
+}
+
+/// One entry for each endpoint that gets events of the submission, by name.
+pub async fn of_submission(pool: &Pool, tenant: &str, id: Uuid) -> StoreResult<Vec<SubmissionWebhook>> {
+    let query = sql_file!("of_submission.sql", tenant, submission = id.to_string());
+    let rows: Vec<Value> = query.load(&mut *pool.get().await?).await?;
+    rows.into_iter().map(decode).collect()
 }
 
 /// Makes the next matching deliveries after a position pending, with all their attempts. `None`: there is no such endpoint.

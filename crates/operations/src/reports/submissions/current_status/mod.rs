@@ -7,8 +7,10 @@ mod tests;
 mod texts;
 
 use chrono::{DateTime, Duration, Utc};
+use judge_relay_protocol::states::DeliveryState;
 use judge_relay_protocol::submission::{AttemptState, State};
 use judge_relay_store::delivery::live_status::CaseProgress;
+use judge_relay_store::events::webhooks::deliveries::SubmissionWebhook;
 use judge_relay_store::reports::journey::{AttemptRow, IntentRow, Journey};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -38,6 +40,22 @@ pub struct CurrentStatus {
     pub next: Phrase,
     /// When that happens at the latest, if that is known; by the database's clock.
     pub next_at: Option<DateTime<Utc>>,
+}
+
+impl CurrentStatus {
+    /// Where nothing else is left to happen, a webhook that is not delivered becomes the next step.
+    pub fn add_webhooks(&mut self, webhooks: &[SubmissionWebhook]) {
+        let is_last_step =
+            [T::NextJudged, T::NextCancelled, T::NextNoRequest].map(Into::into).contains(&self.next.text);
+        let open = webhooks.iter().find(|webhook| webhook.state != DeliveryState::Delivered);
+        let Some(webhook) = open.filter(|_| is_last_step) else { return };
+        let next = match webhook.state.known() {
+            Some(DeliveryState::Parked) => T::NextWebhookParked,
+            _ if webhook.endpoint_is_disabled => T::NextWebhookDisabled,
+            _ => T::NextWebhook,
+        };
+        self.next = Phrase::new(next, [Argument::verbatim(&webhook.endpoint)]);
+    }
 }
 
 /// The processing stages of a submission.

@@ -169,3 +169,25 @@ fn a_judged_submission_shows_whether_its_event_has_left() {
 fn a_cancelled_submission_is_held_by_nobody() {
     assert_eq!(stage(&journey("cancelled")), Stage::Cancelled);
 }
+
+#[test]
+fn an_undelivered_webhook_is_the_last_step() {
+    let next = |submission: &str, delivery: &str, endpoint_is_disabled| {
+        let webhook = SubmissionWebhook {
+            endpoint: "site".to_owned(),
+            endpoint_is_disabled,
+            event_type: "SubmissionJudged".to_owned(),
+            state: serde_json::from_value(delivery.into()).unwrap(),
+            due_at: None,
+            last_request: None,
+        };
+        let mut status = current_status(&journey(submission));
+        status.add_webhooks(&[webhook]);
+        status.next.text
+    };
+    assert_eq!(next("judged", "delivered", true), T::NextJudged.into());
+    assert_eq!(next("judged", "pending", false), T::NextWebhook.into());
+    assert_eq!(next("cancelled", "pending", true), T::NextWebhookDisabled.into());
+    assert_eq!(next("judged", "parked", true), T::NextWebhookParked.into());
+    assert_eq!(next("parked", "pending", false), T::NextParked.into());
+}
