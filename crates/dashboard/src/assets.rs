@@ -16,6 +16,7 @@ const SCRIPTS: &str = concat!(
     include_str!("assets/morph.js"),
     include_str!("assets/live.js"),
     include_str!("assets/forms.js"),
+    include_str!("assets/mistakes.js"),
     include_str!("assets/previews.js"),
     include_str!("assets/differences.js"),
     include_str!("assets/actions.js"),

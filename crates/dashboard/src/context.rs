@@ -38,6 +38,9 @@ pub(super) struct PageContext {
     pub(super) form_token: String,
     /// Another tenant than the token's own, if one was named.
     tenant: Option<String>,
+    /// Browsers send times without an offset, so forms add the parameter `zone`. Their URLs then mean the same to a
+    /// reader in another zone.
+    form_zone: Option<String>,
 }
 
 impl PageContext {
@@ -45,7 +48,10 @@ impl PageContext {
     pub(super) async fn open(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Result<PageContext, ApiError> {
         let caller = caller(api, request, Permission::ReadStatus).await?;
         let preferences = Preferences::of(request);
-        let query_text = normalized(request.query_string(), preferences.zone)?;
+        let mut zones = parse(request.query_string().as_bytes()).filter(|(name, _)| name == "zone");
+        let form_zone = zones.find(|(_, zone)| !zone.is_empty()).map(|(_, zone)| zone.into_owned());
+        let zone = form_zone.as_deref().and_then(|name| zone_of(name).ok()).unwrap_or(preferences.zone);
+        let query_text = normalized(request.query_string(), zone);
         let query = Query::parse(&query_text);
         let tenant = query.single("tenant").ok().flatten().map(str::to_owned);
         Ok(PageContext {
@@ -59,7 +65,18 @@ impl PageContext {
             now: api.store(clock::now(&api.pool)).await?,
             form_token: session::form_token(request).unwrap_or_default(),
             tenant,
+            form_zone,
         })
+    }
+
+    /// Errors: the parameter `zone` names no time zone, so the times of the query have no meaning.
+    pub(super) fn check_zone(&self) -> Result<(), ApiError> {
+        self.form_zone.as_deref().map_or(Ok(()), |name| zone_of(name).map(drop))
+    }
+
+    /// Whether the query narrows the page's list, or continues it.
+    pub(super) fn is_filtered(&self) -> bool {
+        parse(self.query_text.as_bytes()).any(|(name, _)| !matches!(&*name, "tenant" | "limit" | "sort"))
     }
 
     /// A label in the reader's language.
@@ -121,16 +138,14 @@ impl PageContext {
     }
 }
 
-/// Drops empty fields and converts times to UTC. Browsers send times without an offset, so forms add the parameter `zone`:
-/// their URLs then mean the same to a reader in another zone.
-fn normalized(query: &str, readers_zone: Tz) -> Result<String, ApiError> {
-    let given = || parse(query.as_bytes()).filter(|(_, value)| !value.is_empty());
-    let zone = given().find(|(name, _)| name == "zone").map_or(Ok(readers_zone), |(_, name)| zone_of(&name))?;
-    let pairs = given().filter(|(name, _)| name != "zone").map(|(name, value)| {
+/// Drops empty fields, and converts times from this zone to UTC.
+fn normalized(query: &str, zone: Tz) -> String {
+    let given = parse(query.as_bytes()).filter(|(name, value)| !value.is_empty() && name != "zone");
+    let pairs = given.map(|(name, value)| {
         let time = parse_local(&value, zone).filter(|_| matches!(&*name, "from" | "to" | "since"));
         (name, time.map_or(value, |at| at.to_rfc3339_opts(SecondsFormat::AutoSi, true).into()))
     });
-    Ok(Serializer::new(String::new()).extend_pairs(pairs).finish())
+    Serializer::new(String::new()).extend_pairs(pairs).finish()
 }
 
 /// The relative link from a page to `/dashboard/`.

@@ -57,6 +57,7 @@ pub(crate) async fn download(
     page: &str,
 ) -> Result<HttpResponse, ApiError> {
     let mut context = PageContext::open(api, request, page).await?;
+    context.check_zone()?;
     let first = sheet_after(&mut context, None).await?;
     let head = format!("{BYTE_ORDER_MARK}{}{}", Dialect::DecimalPoint.line(&first.columns), lines(&first));
     let rest = stream::try_unfold((context, first.next), |(mut context, next)| async move {

@@ -175,6 +175,8 @@ pub(super) fn script_labels(language: Language) -> String {
         ("signedIn", Label::SignedInAgain),
         ("signIn", Label::SignIn),
         ("token", Label::Token),
+        ("field", Label::FieldNamed),
+        ("fillInOne", Label::FillInOne),
     ];
     let words = words.map(|(name, label)| (name.to_owned(), label.text(language).into()));
     serde_json::Value::Object(words.into_iter().collect()).to_string()

@@ -2,6 +2,7 @@
 
 use actix_web::body::MessageBody;
 use actix_web::dev::{ServiceRequest, ServiceResponse};
+use actix_web::http::StatusCode;
 use actix_web::http::header::{CONTENT_SECURITY_POLICY, HeaderValue, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS};
 use actix_web::middleware::Next;
 use maud::{DOCTYPE, Markup, html};
@@ -9,8 +10,9 @@ use url::form_urlencoded::byte_serialize;
 
 use super::assets::address;
 use super::context::{PageContext, root};
+use super::counts::Counts;
 use super::labels::{Label as L, Language, script_labels};
-use super::navigation::{self, ParkedCount, icon};
+use super::navigation::{self, icon};
 use super::parts::verbatim;
 use super::preferences::Preferences;
 
@@ -26,17 +28,19 @@ pub(super) struct Page {
     pub(super) body: Markup,
     /// Whether the page gets live updates. Lists do not, so that rows do not move under the pointer.
     pub(super) is_live: bool,
+    /// Not 200 if the page explains a refusal.
+    pub(super) status: StatusCode,
 }
 
 impl Page {
     /// A static page.
     pub(super) fn still(title: impl Into<String>, body: Markup) -> Page {
-        Page { title: title.into(), body, is_live: false }
+        Page { title: title.into(), body, is_live: false, status: StatusCode::OK }
     }
 
     /// A page with live updates.
     pub(super) fn live(title: impl Into<String>, body: Markup) -> Page {
-        Page { title: title.into(), body, is_live: true }
+        Page { title: title.into(), body, is_live: true, status: StatusCode::OK }
     }
 }
 
@@ -69,7 +73,7 @@ fn head(preferences: Preferences, page: &str, title: &str) -> Markup {
 }
 
 /// The full document for a signed-in user. The wall screen has no navigation.
-pub(super) fn document(context: &PageContext, page: &Page, parked: &ParkedCount) -> Markup {
+pub(super) fn document(context: &PageContext, page: &Page, counts: &Counts) -> Markup {
     let (preferences, is_wall) = (context.preferences, context.page == "wall");
     html! {
         (DOCTYPE)
@@ -85,12 +89,13 @@ pub(super) fn document(context: &PageContext, page: &Page, parked: &ParkedCount)
                         a #palette href=(context.to("submissions")) data-audit=(context.to("audit")) aria-keyshortcuts="Control+K Meta+K" {
                             (icon("search")) span { (context.label(L::PaletteTitle)) } kbd aria-hidden="true" { "Ctrl K" }
                         }
+                        a.badge.bad #urgent-count href={ (context.to("")) "#notices" } data-poll=(context.to("counts")) { (counts.urgent) }
                     }
                     (status(context, page))
                 }
                 @if !is_wall {
                     aside.side #menu popover aria-label=(context.label(L::Menu)) {
-                        (navigation::links(context, parked)) (account(context))
+                        (navigation::links(context, counts)) (account(context))
                     }
                 }
                 div.work {
@@ -135,7 +140,7 @@ fn account(context: &PageContext) -> Markup {
     }
 }
 
-/// The document for sign-in and error pages.
+/// The document for signing in, and for errors that leave no reader or no database for the menu.
 pub(super) fn plain(preferences: &Preferences, page: &str, body: &Markup) -> Markup {
     html! {
         (DOCTYPE)

@@ -8,6 +8,7 @@ mod assets;
 mod chart;
 mod chooser;
 mod context;
+mod counts;
 mod csv;
 mod labels;
 mod layout;
@@ -31,7 +32,7 @@ use judge_relay_api::{Api, listing, routes};
 use judge_relay_store::StoreError;
 
 use self::context::PageContext;
-use self::navigation::ParkedCount;
+use self::counts::Counts;
 pub use self::panels::Panels;
 
 /// Mounts the pages, their assets, and the API for their buttons. They need the data of `judge_relay_api::configure`.
@@ -95,8 +96,8 @@ async fn show(api: web::Data<Api>, request: HttpRequest) -> HttpResponse {
         chooser::choices(&api, &request).await
     } else {
         let rendered = rendered(&api, &request, &page).await;
-        rendered.map(|Rendered { context, page, parked }| {
-            html(HttpResponse::Ok(), layout::document(&context, &page, &parked).into_string())
+        rendered.map(|Rendered { context, page, counts }| {
+            html(HttpResponse::build(page.status), layout::document(&context, &page, &counts).into_string())
         })
     };
     match response {
@@ -116,22 +117,30 @@ fn error_page(request: &HttpRequest, page: &str, error: &ApiError) -> HttpRespon
 struct Rendered {
     context: PageContext,
     page: layout::Page,
-    parked: ParkedCount,
+    counts: Counts,
 }
 
-/// Renders a page.
+/// Renders a page. One that refuses the reader's request keeps its frame.
 async fn rendered(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Result<Rendered, ApiError> {
     let context = PageContext::open(api, request, page).await?;
-    let content = Box::pin(pages::page(&context));
-    let mut content = match page {
-        // This page has the queue and the time limit of its route.
-        "results" => content.await?,
-        "submissions" if listing::is_search(&context.query) => api.searches.run(api, in_time(api, content)).await?,
-        _ => in_time(api, content).await?,
+    let (content, counts) = tokio::join!(content(&context), Counts::read(&context));
+    let mut content = match content {
+        Err(error) if error.status().is_client_error() => pages::refusal(&context, &error).await,
+        other => other?,
     };
-    let parked = ParkedCount::read(&context).await;
-    content.body = maud::html! { (content.body) (parked.for_updates()) };
-    Ok(Rendered { context, page: content, parked })
+    content.body = maud::html! { (content.body) (counts.for_updates()) };
+    Ok(Rendered { context, page: content, counts })
+}
+
+async fn content(context: &PageContext) -> Result<layout::Page, ApiError> {
+    context.check_zone()?;
+    let (api, content) = (&context.api, Box::pin(pages::page(context)));
+    match &*context.page {
+        // This page has the queue and the time limit of its route.
+        "results" => content.await,
+        "submissions" if listing::is_search(&context.query) => api.searches.run(api, in_time(api, content)).await,
+        _ => in_time(api, content).await,
+    }
 }
 
 /// Lets all queries of a page share the timeout of one API call.

@@ -1,16 +1,11 @@
 //! The navigation. The command palette offers the same links.
 
-use judge_relay_api::admin::dead_letter_reads::whose;
 use judge_relay_api::auth::Permission;
-use judge_relay_store::operator::dead_letters;
 use maud::{Markup, html};
 
 use super::context::PageContext;
+use super::counts::Counts;
 use super::labels::Label as L;
-use super::panels;
-
-/// The menu counts parked items up to this.
-const PARKED_SHOWN_MAX: i64 = 99;
 
 /// The path and name of a page, and who may see it.
 type MenuLink = (&'static str, L, Permission);
@@ -55,36 +50,8 @@ pub(super) fn may_open(context: &PageContext, address: &str) -> bool {
     links.all(|(place, _, permission)| *place != entry || context.caller.may(*permission))
 }
 
-/// The number beside the entry Parked. It is empty if nothing is parked, or if that is unknown.
-#[derive(Clone, Default)]
-pub(super) struct ParkedCount(String);
-
-impl ParkedCount {
-    pub(super) async fn read(context: &PageContext) -> ParkedCount {
-        let caller = context.caller.clone();
-        let reader = format!("{:?}", whose(&caller));
-        let panel = panels::load(context, &reader, async move |pool| {
-            Ok(ParkedCount::of(dead_letters::count_open(pool, whose(&caller), PARKED_SHOWN_MAX + 1).await?))
-        });
-        panel.await.last().cloned().unwrap_or_default()
-    }
-
-    fn of(count: i64) -> ParkedCount {
-        ParkedCount(match count {
-            0 => String::new(),
-            ..=PARKED_SHOWN_MAX => count.to_string(),
-            _ => format!("{PARKED_SHOWN_MAX}+"),
-        })
-    }
-
-    /// An update replaces only a page's content. `live.js` copies the number from there to the menu.
-    pub(super) fn for_updates(&self) -> Markup {
-        html! { template data-key="parked-count" data-parked=(self.0) {} }
-    }
-}
-
 /// The links to the pages that the reader may see.
-pub(super) fn links(context: &PageContext, parked: &ParkedCount) -> Markup {
+pub(super) fn links(context: &PageContext, counts: &Counts) -> Markup {
     let here = context.page.split('/').next().unwrap_or_default();
     html! {
         nav aria-label=(context.label(L::Pages)) { @for (group, links) in MENU {
@@ -92,7 +59,7 @@ pub(super) fn links(context: &PageContext, parked: &ParkedCount) -> Markup {
             @for (place, label, _) in links.iter().filter(|(_, _, permission)| context.caller.may(*permission)) {
                 a href=(context.to(place)) data-command=(context.label(*group)) aria-current=[(here == *place).then_some("page")] {
                     (icon(place)) (context.label(*label))
-                    @if *place == "dead-letters" { " " span.badge.bad #parked-count { (parked.0) } }
+                    @if *place == "dead-letters" { " " span.badge.bad #parked-count { (counts.parked) } }
                 }
             }
         } }

@@ -23,6 +23,8 @@ use super::parts::span;
 const QUERY_LIMIT: Duration = Duration::from_secs(10);
 /// Data counts as current for this long, which is about one live update.
 const CURRENT_FOR: Duration = Duration::from_secs(3);
+/// What every page shows is read at most this often.
+const SHARED_FOR: Duration = Duration::from_secs(5);
 /// The result of a panel that nobody has looked at for this long is forgotten.
 const KEPT_FOR: Duration = Duration::from_secs(600);
 
@@ -38,6 +40,8 @@ pub struct Panels {
 
 struct Slot {
     requested_at: Instant,
+    /// When the last query was started.
+    started_at: Option<Instant>,
     last: Option<(Box<dyn Any + Send>, Instant)>,
     /// The last query failed, or took longer than a page waits.
     is_slow: bool,
@@ -50,7 +54,7 @@ impl Panels {
         let mut all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, slot| slot.requested_at.elapsed() < KEPT_FOR);
         let requested_at = Instant::now();
-        let empty = || Slot { requested_at, last: None, is_slow: false, loading: Arc::default() };
+        let empty = || Slot { requested_at, started_at: None, last: None, is_slow: false, loading: Arc::default() };
         let slot = all.entry(key.clone()).or_insert_with(empty);
         slot.requested_at = requested_at;
         work(slot)
@@ -71,9 +75,44 @@ pub(super) async fn load<T: Clone + Send + 'static>(
     whose: &str,
     query: impl AsyncFnOnce(&Pool) -> StoreResult<T> + 'static,
 ) -> Panel<T> {
-    let (key, patience) = ((TypeId::of::<T>(), whose.to_owned()), context.api.store_limit / 3);
-    let (loading, is_slow) = context.panels.with(&key, |slot| (Arc::clone(&slot.loading), slot.is_slow));
-    if let Ok(running) = Arc::clone(&loading).try_lock_owned() {
+    let key = (TypeId::of::<T>(), whose.to_owned());
+    start(context, &key, query);
+    wait(context, &key).await;
+    last(context, &key)
+}
+
+/// The same for what every page shows. Most pages start no query, and none waits for a query that was slow last time.
+pub(super) async fn load_rarely<T: Clone + Send + 'static>(
+    context: &PageContext,
+    whose: &str,
+    query: impl AsyncFnOnce(&Pool) -> StoreResult<T> + 'static,
+) -> Panel<T> {
+    let key = (TypeId::of::<T>(), whose.to_owned());
+    let (started_at, is_slow) = context.panels.with(&key, |slot| (slot.started_at, slot.is_slow));
+    if started_at.is_none_or(|at| at.elapsed() >= SHARED_FOR) {
+        start(context, &key, query);
+    }
+    if !is_slow {
+        wait(context, &key).await;
+    }
+    last(context, &key)
+}
+
+/// How long a page waits for a query.
+fn patience(context: &PageContext) -> Duration {
+    context.api.store_limit / 3
+}
+
+/// Starts the query, unless it runs.
+fn start<T: Send + 'static>(
+    context: &PageContext,
+    key: &Key,
+    query: impl AsyncFnOnce(&Pool) -> StoreResult<T> + 'static,
+) {
+    let (loading, is_slow) = context.panels.with(key, |slot| (Arc::clone(&slot.loading), slot.is_slow));
+    if let Ok(running) = loading.try_lock_owned() {
+        context.panels.with(key, |slot| slot.started_at = Some(Instant::now()));
+        let patience = patience(context);
         let (api, panels, key) = (context.api.clone(), context.panels.clone(), key.clone());
         #[expect(
             clippy::disallowed_methods,
@@ -96,8 +135,15 @@ pub(super) async fn load<T: Clone + Send + 'static>(
             drop(running);
         });
     }
-    drop(timeout(patience, loading.lock()).await);
-    context.panels.with(&key, |slot| match &slot.last {
+}
+
+async fn wait(context: &PageContext, key: &Key) {
+    let loading = context.panels.with(key, |slot| Arc::clone(&slot.loading));
+    drop(timeout(patience(context), loading.lock()).await);
+}
+
+fn last<T: Clone + 'static>(context: &PageContext, key: &Key) -> Panel<T> {
+    context.panels.with(key, |slot| match &slot.last {
         Some((data, at)) => {
             Panel { data: data.downcast_ref().cloned(), age: Some(at.elapsed()).filter(|age| *age > CURRENT_FOR) }
         }

@@ -177,6 +177,19 @@ pub(super) fn empty(context: &PageContext, label: L) -> Markup {
     html! { p.empty { (context.label(label)) } }
 }
 
+/// The same for a list with filters: why it has no rows at all, or that none matches.
+pub(super) fn empty_list(context: &PageContext, none: L, no_match: L) -> Markup {
+    empty(context, if context.is_filtered() { no_match } else { none })
+}
+
+/// The same for a list that submissions fill. A new installation is told what to do first.
+pub(super) fn no_submissions(context: &PageContext, none: L, no_match: L) -> Markup {
+    html! { @if context.is_filtered() { (empty(context, no_match)) } @else { p.empty {
+        (context.label(none)) " "
+        @if context.may_operate() { a href=(context.to("problems")) { (context.label(L::UploadFirst)) } }
+    } } }
+}
+
 /// Links to older rows and back to the newest.
 pub(super) fn pager(context: &PageContext, next: Option<&str>) -> Markup {
     pager_with_labels(context, next, L::Newest, L::Older)

@@ -7,6 +7,7 @@ mod broken_checker;
 mod comparison;
 mod cutover;
 mod driver;
+mod guidance;
 mod jury;
 mod names;
 mod on_call;
@@ -160,7 +161,7 @@ async fn an_operator_finds_what_is_stuck_follows_it_redrives_a_group_and_rejudge
     browser.until_it_says("2 match.").await;
     browser.until(&format!("document.querySelector('dialog').innerText.includes('{}')", refused[0])).await;
     browser.press("dialog button[value=yes]").await;
-    browser.until_it_says("Nothing parked matches.").await;
+    browser.until_it_says("Nothing is parked.").await;
     browser.until("!document.querySelector('#parked-count').checkVisibility()").await;
     for id in &refused {
         read_until(&dashboard.app, id, "judged").await;

@@ -10,7 +10,9 @@ const VARIABLES: [(&str, &str); 2] =
 #[actix::test]
 #[ignore = "slow"]
 async fn an_administrator_finds_why_a_webhook_fails() {
-    const CAUSE: &str = "<b>Data too long</b> for column 'user'";
+    const CAUSE: &str = "<b>Data too long</b> for column 'user' at \
+        org.example.backend.verdicts.persistence.VerdictRepositoryImplementation.storeTheVerdictOfSubmission\
+        (VerdictRepositoryImplementation.java:120)";
     let app = TestApp::builder().variables(&VARIABLES).in_process().await;
     let dashboard = Dashboard::open(app, ADMIN_TOKEN).await;
     let receiver = Receiver::start().await;
@@ -42,6 +44,7 @@ async fn an_administrator_finds_why_a_webhook_fails() {
     search(browser, &[("search", "knap emile")]).await;
     browser.until("document.querySelectorAll('tr[data-key]').length === 1").await;
     browser.until_it_says("Émile Zola").await;
+    let submission = browser.run("return document.querySelector('td a[href*=\"submissions/\"]').pathname").await;
     browser.press("form[data-url$=':repeat'] button").await;
     browser.until_it_says("Repeat 1 delivery?").await;
     browser.press("dialog button.plain").await;
@@ -60,6 +63,7 @@ async fn an_administrator_finds_why_a_webhook_fails() {
         ("webhook-failing", "webhooks/backend".to_owned()),
         ("webhook-failing-deliveries", "webhooks/backend/deliveries".to_owned()),
         ("webhook-delivery", delivery),
+        ("submission-webhook", submission.as_str().unwrap().trim_start_matches("/dashboard/").to_owned()),
     ];
     dashboard.check_in_all_views(&pages).await;
     browser.size(1280, 900).await;

@@ -253,6 +253,30 @@ async fn operators_see_every_page_and_all_that_leads_on_is_relative() {
     assert_eq!(scene.page(&session, "submissions?state=lost").await.status, 422);
 }
 
+#[actix::test]
+async fn a_wrong_filter_keeps_the_menu_and_the_form() {
+    let scene = scene().await;
+    let session = scene.session(OPERATOR).await;
+    for (page, field) in [
+        ("submissions?user_id=a%00b", "user_id"),
+        ("submissions?zone=Mars&from=2030-01-01T10:00", "zone"),
+        ("results?course_id=cs1&contest_id=spring", "course_id"),
+        ("problems?limit=0", "limit"),
+        ("dead-letters?state=lost", "state"),
+        ("quarantine?colour=red", "colour"),
+        ("charts?from=2999-01-01T10:00", "from"),
+        ("relay/outbox?state=lost", "state"),
+        ("cutover?to=never", "to"),
+        ("audit?from=never", "from"),
+    ] {
+        let Answer { status, text, .. } = scene.page(&session, page).await;
+        assert_eq!((status, values(&text, "data-path")), (422, vec![field]), "{page}");
+        assert!(text.contains("<nav") && values(&text, "role").contains(&"search"), "{page}: {text}");
+        assert!(values(&text, "data-url").is_empty(), "{page} offers an action");
+    }
+    assert!(scene.page(&session, "nowhere").await.text.contains("<nav"));
+}
+
 /// Controller and judgers may quote the program wherever they are quoted themselves.
 const QUOTED: &str = "
     with letter as (

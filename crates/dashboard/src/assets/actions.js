@@ -123,12 +123,12 @@ async function showFailure(error, form) {
     connect();
     if (document.body.dataset.form !== before) return toast(words.signedIn);
   }
-  const content = [title, detail].filter(Boolean).map((text) => make("p", {}, apiText(text, form)));
-  for (const { path, rule } of problems ?? []) {
-    const place = path === "$" ? [] : [make("code", {}, path), " "];
-    content.push(make("p", {}, ...place, apiText(rule, form)));
-  }
+  // Beside a list of mistakes, the title only says that there are some.
+  const texts = [problems ? "" : title, detail].filter(Boolean);
+  const content = texts.map((text) => make("p", {}, apiText(text, form)));
+  for (const { path, rule } of problems ?? []) content.push(make("p", {}, ...explainMistake(form, path, rule)));
   await ask(words.failed, content);
+  showMarkedFields(form);
 }
 
 document.addEventListener("submit", async (event) => {
@@ -138,6 +138,7 @@ document.addEventListener("submit", async (event) => {
   if (busyForms.has(form)) return;
   const button = event.submitter instanceof HTMLButtonElement ? event.submitter : all(form, "button")[0];
   busyForms.add(form);
+  unmarkFields(form);
   // Unlike `disabled`, this lets the focus return to the button after a dialog.
   button.ariaDisabled = "true";
   try {

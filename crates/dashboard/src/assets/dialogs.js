@@ -1,7 +1,7 @@
 // Modal dialogs.
 
-/** @type {WeakMap<HTMLElement, HTMLFormElement>} The upload whose fields a text names as options. */
-const uploadsOfTexts = new WeakMap();
+/** @type {WeakMap<HTMLElement, HTMLFormElement>} The form whose fields a text may name. */
+const formsOfTexts = new WeakMap();
 
 /**
  * English text of the API, which `ask` translates.
@@ -10,7 +10,7 @@ const uploadsOfTexts = new WeakMap();
  */
 function apiText(text, form) {
   const span = make("span", { "data-translate": "" }, text);
-  if (form?.dataset.uploading) uploadsOfTexts.set(span, form);
+  if (form) formsOfTexts.set(span, form);
   return span;
 }
 
@@ -33,8 +33,8 @@ async function translateTexts(parent) {
   const texts = new Map(Object.entries(await response.then((answer) => answer.json()).catch(() => ({}))));
   for (const span of spans) {
     const text = texts.get(span.textContent) ?? span.textContent;
-    const upload = uploadsOfTexts.get(span);
-    span.replaceChildren(...withCode(upload ? withFieldLabels(upload, text) : text));
+    const form = formsOfTexts.get(span);
+    span.replaceChildren(...withCode(form ? withFieldLabels(form, text) : text));
   }
 }
 

@@ -3,6 +3,7 @@
 /** The service sends an event every two seconds. A longer silence than this is a broken connection. */
 const SILENCE_MS = 12_000;
 const POLL_MS = 5000;
+const COUNTS_POLL_MS = 15_000;
 const isLive = main.dataset.live !== undefined;
 
 let updatedAt = serverNow();
@@ -37,12 +38,28 @@ function markCurrent() {
   markConnected();
 }
 
+/** @param {ParentNode} fresh */
+function updateCounts(fresh) {
+  for (const { dataset } of all(fresh, "template", "[data-key=counts]")) {
+    setText("parked-count", dataset.parked ?? "");
+    setText("urgent-count", dataset.urgent ?? "");
+  }
+}
+
+/** Keeps the frame of a page without live updates current. Its content stays valid, so a failure is not reported. */
+async function pollCounts() {
+  const url = document.getElementById("urgent-count")?.dataset.poll;
+  if (!url || isLive || isSignedOut || document.hidden) return;
+  const response = fetch(url, { signal: AbortSignal.timeout(SILENCE_MS) });
+  updateCounts(parsePage(await response.then((answer) => answer.text()).catch(() => "")));
+}
+
 /** @param {Element} fresh */
 function updatePage(fresh) {
   const failure = fresh.querySelector("[data-status] h1");
   if (failure) return markOutdated(failure.textContent);
   markCurrent();
-  setText("parked-count", fresh.querySelector("[data-parked]")?.getAttribute("data-parked") ?? "");
+  updateCounts(fresh);
   prepareTables(fresh);
   morphChildren(main, fresh);
   document.dispatchEvent(new Event("page-updated"));
@@ -113,6 +130,8 @@ function connect() {
 }
 
 document.addEventListener("visibilitychange", () => (document.hidden ? disconnect() : connect()));
+document.addEventListener("visibilitychange", pollCounts);
+setInterval(pollCounts, COUNTS_POLL_MS);
 addEventListener("pagehide", disconnect);
 addEventListener("pageshow", connect);
 addEventListener("offline", () => markOutdated(words.lost));

@@ -1,4 +1,4 @@
-// Updates a page in place. Only what differs changes, so focus, selection, open details and typed text stay.
+// Updates a page in place. Only what differs changes, so focus, selection, open details, marks and typed text stay.
 
 /**
  * @param {ChildNode} old
@@ -15,7 +15,8 @@ function morph(old, fresh) {
   if (old.getAttribute("data-url") !== fresh.getAttribute("data-url")) return old.replaceWith(fresh);
   for (const name of new Set([...old.getAttributeNames(), ...fresh.getAttributeNames()])) {
     const value = fresh.getAttribute(name);
-    if (value === old.getAttribute(name) || (old.nodeName === "DETAILS" && name === "open")) continue;
+    const isOwn = name === "aria-invalid" || (old.nodeName === "DETAILS" && name === "open");
+    if (isOwn || value === old.getAttribute(name)) continue;
     if (value === null) old.removeAttribute(name);
     else old.setAttribute(name, value);
   }

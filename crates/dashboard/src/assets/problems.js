@@ -22,23 +22,6 @@ async function compileChecker(upload, version) {
   await callApi(make("form", {}), { checker_only: "true" }, url.href).catch(() => null);
 }
 
-/**
- * Puts the labels of an upload's fields in place of the names of its options, in a message of either language.
- * @param {HTMLFormElement} form
- * @param {string} text
- */
-function withFieldLabels(form, text) {
-  const option = /(\b(?:the )?options? |选项 ?)?(?<![\w/.-])([a-z_]+)(?![\w/-]|\.\w)(=)?/g;
-  return text.replace(option, (whole, introduction, name, equals) => {
-    const field = form.elements.namedItem(name);
-    const isField = field instanceof HTMLInputElement || field instanceof HTMLSelectElement;
-    const label = isField && field.labels?.[0]?.querySelector("span")?.textContent;
-    // Without one of these signs, "name" or "points" is an ordinary word.
-    if (!label || !(introduction || equals || name.includes("_"))) return whole;
-    return fill(form.dataset.field ?? "{}", label) + (equals ? " = " : "");
-  });
-}
-
 {
   /** @type {WeakMap<HTMLInputElement, string>} The next file replaces an id that came from a file. */
   const suggestedIds = new WeakMap();

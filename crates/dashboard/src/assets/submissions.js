@@ -42,7 +42,7 @@
     const notes = [];
     if (failed) notes.push(make("p", { class: "alarm" }, fill(patchFails, `${failed}/${checked}`)));
     else if (checked) notes.push(make("p", { class: "patch-fits" }, fill(patchFits, checked)));
-    for (const { path, rule } of problems) notes.push(make("p", {}, make("code", {}, path), " ", apiText(rule)));
+    for (const { path, rule } of problems) notes.push(make("p", {}, ...explainMistake(form, path, rule)));
     if (withoutRequest && response.cannot_be_rejudged)
       notes.push(make("p", { class: "alarm" }, fill(withoutRequest, response.cannot_be_rejudged)));
     content.splice(1, 0, ...notes);

@@ -16,7 +16,7 @@ use crate::context::PageContext;
 use crate::csv::{self, Sheet};
 use crate::labels::{Label as L, fill};
 use crate::layout::Page;
-use crate::parts::{badge, empty, number, pager, tenant_field, time, time_input, verbatim};
+use crate::parts::{badge, empty_list, number, pager, tenant_field, time, time_input, verbatim};
 
 /// The filters that a click on a value sets.
 const EXACT: [(&str, L); 3] = [("actor", L::Who), ("action", L::What), ("target", L::ToWhat)];
@@ -59,9 +59,20 @@ fn only_submission(row: &RecordedAction, names: &SubmissionNames) -> Option<Uuid
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let (rows, names, next) = read(context).await?;
-    let active: Vec<_> = EXACT.into_iter().filter(|(name, _)| !context.given(name).is_empty()).collect();
     let body = html! {
         div.lead { div { h1 { (context.label(L::Audit)) } p.quiet { (context.label(L::AuditHelp)) } } @if !rows.is_empty() { (csv::link(context)) } }
+        (filters(context))
+        section.sheet.bare {
+            @if rows.is_empty() { (empty_list(context, L::NoAuditYet, L::NoAudit)) } @else { (table(context, &rows, &names)) }
+            (pager(context, next.as_deref()))
+        }
+    };
+    Ok(Page::still(context.label(L::Audit), body))
+}
+
+pub(super) fn filters(context: &PageContext) -> Markup {
+    let active: Vec<_> = EXACT.into_iter().filter(|(name, _)| !context.given(name).is_empty()).collect();
+    html! {
         form.sheet.stack method="get" role="search" {
             div.bar {
                 label.grow {
@@ -79,12 +90,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
                 (active_filter(context, name, label, &if name == "action" { context.message(value) } else { verbatim(value) }))
             } } }
         }
-        section.sheet.bare {
-            @if rows.is_empty() { (empty(context, L::NoAudit)) } @else { (table(context, &rows, &names)) }
-            (pager(context, next.as_deref()))
-        }
-    };
-    Ok(Page::still(context.label(L::Audit), body))
+    }
 }
 
 fn table(context: &PageContext, rows: &[RecordedAction], names: &SubmissionNames) -> Markup {

@@ -45,8 +45,8 @@ const FAILURES: [Count; 4] = [
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let api = &context.api;
-    let lanes = api.lane_names().await?;
-    let lanes: Vec<&str> = lanes.iter().map(String::as_str).collect();
+    let names = api.lane_names().await?;
+    let lanes: Vec<&str> = names.iter().map(String::as_str).collect();
     let mut parameters = Parameters::of(&context.query);
     let (span, lane) = (parameters.word("span", &RANGES.map(|(word, ..)| word)), parameters.word("lane", &lanes));
     let (from, to) = (parameters.time("from"), parameters.time("to"));
@@ -65,14 +65,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
                 a href=(context.with(&[("span", word), ("from", ""), ("to", "")])) aria-current=[(current == Some(word)).then_some("true")] { (context.label(label)) }
             } }
         }
-        form.sheet.bar method="get" role="search" {
-            (time_input(context, "from", L::RangeFrom))
-            (time_input(context, "to", L::RangeTo))
-            (choice(context, "lane", L::Lane, &lanes))
-            input type="hidden" name="span" value=(span);
-            (tenant_field(context))
-            button { (context.label(L::Search)) }
-        }
+        (filters(context, &names))
         div.pair {
             section.sheet #throughput-chart {
                 h2 { (context.label(L::Throughput)) }
@@ -87,7 +80,22 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         }
         @if !markers.is_empty() { (marker_table(context, &markers)) }
     };
-    Ok(Page { title: context.label(L::Charts).to_owned(), body, is_live: to.is_none_or(|to| to > context.now) })
+    Ok(Page { is_live: to.is_none_or(|to| to > context.now), ..Page::still(context.label(L::Charts), body) })
+}
+
+pub(super) fn filters(context: &PageContext, lanes: &[String]) -> Markup {
+    let lanes: Vec<&str> = lanes.iter().map(String::as_str).collect();
+    let span = RANGES.into_iter().map(|(word, ..)| word).find(|word| *word == context.given("span"));
+    html! {
+        form.sheet.bar method="get" role="search" {
+            (time_input(context, "from", L::RangeFrom))
+            (time_input(context, "to", L::RangeTo))
+            (choice(context, "lane", L::Lane, &lanes))
+            input type="hidden" name="span" value=[span];
+            (tenant_field(context))
+            button { (context.label(L::Search)) }
+        }
+    }
 }
 
 /// The range to show. It never reaches into the future; without a start, it has the given length.

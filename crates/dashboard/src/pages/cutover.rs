@@ -36,13 +36,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             p.tile.warn { b { (context.phrase(&Phrase::new(NoticeCode::CutoverInFuture, [Argument::Time(from)]))) } " " (with_code(context.preferences.text(Text::Advice(NoticeCode::CutoverInFuture)))) }
         }
         (rule_sheet(context, &rule))
-        form.sheet.bar method="get" role="search" {
-            (chooser::field(context, "problem_id", NameKind::Problem))
-            (time_input(context, "from", L::SubmittedFrom))
-            (time_input(context, "to", L::SubmittedBefore))
-            (tenant_field(context))
-            button { (context.label(L::Search)) }
-        }
+        (filters(context))
         @if filter.after.is_none() { (agreement(context, &found)) }
         section.sheet.bare {
             @if found.differences.is_empty() { (empty(context, L::CutoverNoDifferences)) } @else { (table(context, &found.differences, &names)) }
@@ -50,6 +44,18 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         }
     };
     Ok(Page::still(context.label(L::Cutover), body))
+}
+
+pub(super) fn filters(context: &PageContext) -> Markup {
+    html! {
+        form.sheet.bar method="get" role="search" {
+            (chooser::field(context, "problem_id", NameKind::Problem))
+            (time_input(context, "from", L::SubmittedFrom))
+            (time_input(context, "to", L::SubmittedBefore))
+            (tenant_field(context))
+            button { (context.label(L::Search)) }
+        }
+    }
 }
 
 fn rule_sheet(context: &PageContext, rule: &CutoverRule) -> Markup {

@@ -18,7 +18,7 @@ use crate::context::PageContext;
 use crate::csv::{self, Sheet, maybe};
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{badge, copyable, empty, maybe_time, number, pager, tenant_field, time, verbatim};
+use crate::parts::{badge, copyable, empty_list, maybe_time, number, pager, tenant_field, time, verbatim};
 
 /// The field of a dismissal that selects the group without a problem.
 const WITHOUT_PROBLEM: &str = "without_problem";
@@ -51,7 +51,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             @if !rows.is_empty() { (csv::link(context)) }
         }
         (filters(context))
-        @if rows.is_empty() { section.sheet.bare { (empty(context, L::NoDeadLetters)) (pager(context, None)) } } @else {
+        @if rows.is_empty() { section.sheet.bare { (empty_list(context, L::NoDeadLettersAtAll, L::NoDeadLetters)) (pager(context, None)) } } @else {
             section.sheet.bare { h2 { (context.label(L::ByCause)) } (by_cause(context, &groups, &problems))
                 @if has_boxes && shows_some(context) { p.table-notice { (context.label(L::GroupsNeedNoFilter)) } }
                 @if acts_on_groups(context) { (all_problems(context, &groups)) } }
@@ -78,7 +78,7 @@ pub(super) async fn sheet(context: &PageContext) -> Result<Sheet, ApiError> {
 }
 
 /// A click on a group's cause sets the filters by cause and actor.
-fn filters(context: &PageContext) -> Markup {
+pub(super) fn filters(context: &PageContext) -> Markup {
     let (cause, actor) = (context.given("cause_class"), context.given("boundary"));
     html! { form.sheet.stack method="get" role="search" {
         div.bar {

@@ -6,6 +6,7 @@ mod charts;
 mod cutover;
 mod dead_letters;
 mod differences;
+mod errors;
 mod json;
 mod lanes;
 mod outbox;
@@ -38,9 +39,12 @@ mod verdict_matrix;
 mod webhook_deliveries;
 mod webhooks;
 
+pub(super) use errors::{problem, refusal};
 use judge_relay_api::error::ApiError;
+use maud::html;
+pub(super) use overview::urgent_notices;
 use percent_encoding::percent_decode_str;
-pub(super) use sign_in::{problem, sign_in};
+pub(super) use sign_in::sign_in;
 
 use super::context::PageContext;
 use super::csv::Sheet;
@@ -53,6 +57,8 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     match parts[..] {
         [""] => Ok(overview::page(context, false).await),
         ["wall"] => Ok(overview::page(context, true).await),
+        // A page without live updates polls this one for the counts of its frame.
+        ["counts"] => Ok(Page::still("", html! {})),
         ["submissions"] => submissions::page(context).await,
         ["submissions", id] => submission::page(context, id).await,
         ["submissions", id, "request"] => json::request(context, id).await,

@@ -18,12 +18,10 @@ use crate::parts::{badge, choice, empty, maybe_time, one_of, pager, tenant_field
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let lanes = context.api.lane_names().await?;
-    let destinations: Vec<Destination> =
-        lanes.iter().map(|lane| Destination::of_lane(lane)).chain([Destination::EVENTS]).collect();
-    let destinations: Vec<&str> = destinations.iter().map(Destination::as_str).collect();
     // The list needs one of these; the form shows the first.
     let says_which = ["destination", "submission_id"].iter().any(|name| !context.given(name).is_empty());
-    let first = destinations.first().copied().unwrap_or_default();
+    let first = lanes.first().map_or(Destination::EVENTS, |lane| Destination::of_lane(lane));
+    let first = first.as_str();
     let text =
         if says_which { context.query_text.clone() } else { format!("{}&destination={first}", context.query_text) };
     let found = asked_for(&context.api, &context.caller, Query::parse(text.trim_start_matches('&')).read()?).await?;
@@ -31,18 +29,27 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let next = found.next.map(cursor_of);
     let body = html! {
         div.lead { h1 { (context.label(L::Outbox)) } }
-        form.sheet.bar method="get" role="search" {
-            (one_of(context, "destination", L::Destination, &destinations))
-            (choice(context, "state", L::State, &WAITING))
-            (tenant_field(context))
-            button { (context.label(L::Search)) }
-        }
+        (filters(context, &lanes))
         section.sheet.bare {
             @if found.rows.is_empty() { (empty(context, L::NothingWaits)) } @else { (table(context, &found.rows, &names)) }
             (pager(context, next.as_deref()))
         }
     };
     Ok(Page::still(context.label(L::Outbox), body))
+}
+
+pub(super) fn filters(context: &PageContext, lanes: &[String]) -> Markup {
+    let destinations: Vec<Destination> =
+        lanes.iter().map(|lane| Destination::of_lane(lane)).chain([Destination::EVENTS]).collect();
+    let destinations: Vec<&str> = destinations.iter().map(Destination::as_str).collect();
+    html! {
+        form.sheet.bar method="get" role="search" {
+            (one_of(context, "destination", L::Destination, &destinations))
+            (choice(context, "state", L::State, &WAITING))
+            (tenant_field(context))
+            button { (context.label(L::Search)) }
+        }
+    }
 }
 
 fn table(context: &PageContext, rows: &[OutboxRow], names: &SubmissionNames) -> Markup {

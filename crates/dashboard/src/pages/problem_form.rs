@@ -25,7 +25,7 @@ pub(super) fn upload(context: &PageContext, problem_id: Option<&str>, values: &O
         form.act.stack data-method="PUT" data-url=(context.api("admin/problems/")) data-then=(context.to("problems/"))
             data-confirm=(context.label(L::UploadConfirm)) data-ask=(context.label(L::UploadEffect))
             data-uploading=(context.label(L::UploadRuns)) data-unchanged=(context.label(L::UploadChangedNothing))
-            data-labels=(problem_changes::labels(context)) data-field=(context.label(L::FieldNamed)) {
+            data-labels=(problem_changes::labels(context)) {
             p.quiet { (context.label(L::UploadHelp)) }
             div.grid {
                 label {

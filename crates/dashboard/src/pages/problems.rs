@@ -10,15 +10,25 @@ use crate::context::PageContext;
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::problem_form;
-use crate::parts::{empty, pager_with_labels, tenant_field, time, verbatim};
+use crate::parts::{empty_list, pager_with_labels, tenant_field, time, verbatim};
 
 /// The list of problems.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let list = problems::find(&context.api, &context.caller, context.query.read()?).await?;
-    let none = if context.given("q").is_empty() { L::NoUploadedProblems } else { L::NoMatchingProblem };
     let body = html! {
         div.lead { div { h1 { (context.label(L::UploadedProblems)) } p.quiet { (context.label(L::UploadedProblemsHelp)) } } }
         (problem_form::upload(context, None, &OptionMap::new()))
+        (filters(context))
+        section.sheet.bare {
+            @if list.items.is_empty() { (empty_list(context, L::NoUploadedProblems, L::NoMatchingProblem)) } @else { (table(context, &list.items)) }
+            (pager_with_labels(context, list.next.as_deref(), L::FirstPage, L::NextPage))
+        }
+    };
+    Ok(Page::still(context.label(L::UploadedProblems), body))
+}
+
+pub(super) fn filters(context: &PageContext) -> Markup {
+    html! {
         form.sheet.bar method="get" role="search" {
             label.grow {
                 span { (context.label(L::SearchWordsHint)) }
@@ -27,12 +37,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             (tenant_field(context))
             button { (context.label(L::Search)) }
         }
-        section.sheet.bare {
-            @if list.items.is_empty() { (empty(context, none)) } @else { (table(context, &list.items)) }
-            (pager_with_labels(context, list.next.as_deref(), L::FirstPage, L::NextPage))
-        }
-    };
-    Ok(Page::still(context.label(L::UploadedProblems), body))
+    }
 }
 
 pub(super) fn time_limit(context: &PageContext, version: &ProblemVersion) -> Markup {

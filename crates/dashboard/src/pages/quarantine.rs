@@ -14,7 +14,7 @@ use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::{Label as L, fill};
 use crate::layout::Page;
-use crate::parts::{Button, copyable, empty, number, pager, tenant_field, time, verbatim};
+use crate::parts::{Button, copyable, empty_list, number, pager, tenant_field, time, verbatim};
 
 /// Renders the page.
 pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
@@ -27,13 +27,9 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let may_skip = context.may_operate() && rows.iter().any(|row| !row.blocks_judging);
     let body = html! {
         div.lead { div { h1 { (context.label(L::Quarantine)) } p.quiet { (context.label(L::QuarantineHelp)) } } }
-        form.sheet.bar method="get" role="search" {
-            (chooser::field(context, "problem_id", NameKind::Problem))
-            (tenant_field(context))
-            button { (context.label(L::Search)) }
-        }
+        (filters(context))
         section.sheet.bare {
-            @if rows.is_empty() { (empty(context, L::NoQuarantine)) } @else { (table(context, &rows, &names, may_skip)) }
+            @if rows.is_empty() { (empty_list(context, L::NoQuarantine, L::NoMatchingQuarantine)) } @else { (table(context, &rows, &names, may_skip)) }
             (pager(context, next.as_deref()))
         }
         @if may_skip {
@@ -45,6 +41,16 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
         }
     };
     Ok(Page::still(context.label(L::Quarantine), body))
+}
+
+pub(super) fn filters(context: &PageContext) -> Markup {
+    html! {
+        form.sheet.bar method="get" role="search" {
+            (chooser::field(context, "problem_id", NameKind::Problem))
+            (tenant_field(context))
+            button { (context.label(L::Search)) }
+        }
+    }
 }
 
 fn table(context: &PageContext, rows: &[Quarantined], names: &SubmissionNames, may_skip: bool) -> Markup {

@@ -11,7 +11,7 @@ use super::patch_form;
 use crate::chooser;
 use crate::context::PageContext;
 use crate::labels::Label as L;
-use crate::parts::{choice, time_field};
+use crate::parts::{choice, condition, time_field};
 
 /// The lanes that priorities stand for, the default first.
 const PRIORITIES: [(&str, L); 3] = [
@@ -105,6 +105,7 @@ pub(super) fn new_batch(context: &PageContext, lanes: &[String], languages: &[St
             (chooser::field(context, "selection.problem_id", NameKind::Problem))
             (chooser::field(context, "selection.user_id", NameKind::User))
             (chooser::field(context, "selection.scope.contest", NameKind::Contest))
+            (condition(context, "selection.scope.course", L::Course))
             (choice(context, "selection.verdict", L::Verdict, &Verdict::ALL.map(Verdict::as_str)))
             (choice(context, "selection.state", L::State, &State::ALL.map(State::as_str)))
             label { span { (context.label(L::ProgramLanguage)) } select name="selection.language" translate="no" {

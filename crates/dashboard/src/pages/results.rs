@@ -20,7 +20,7 @@ use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::rejudge_form;
 use crate::pages::scores::rounded;
-use crate::parts::{empty, number, tenant_field, time_input, verbatim};
+use crate::parts::{no_submissions, number, tenant_field, time_input, verbatim};
 use crate::{chooser, panels};
 
 /// A whole tenant can have thousands of problems.
@@ -48,9 +48,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
     let start = usize::from(skip).min(results.items.len());
     let rows = start..results.items.len().min(start + usize::from(paging.limit.unwrap_or(PAGE_DEFAULT)));
     let comparisons = open_comparisons(context, &results).await?;
-    let tenant = context.caller.tenant.clone();
-    let scopes = panels::load(context, &context.caller.tenant, async move |pool| choices::scopes(pool, &tenant).await);
-    let scopes = scopes.await.last().cloned().unwrap_or_default();
+    let filters = filters(context).await;
     let download = |more: &[(&str, &str)]| context.api(&format!("results.csv?{}", query_with(context, more, &[])));
     let body = html! {
         div.lead {
@@ -62,10 +60,10 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
                 }
             }
         }
-        (filters(context, &scopes))
+        (filters)
         (outdated(context, &results, &comparisons))
         section.sheet.bare {
-            @if results.items.is_empty() { (empty(context, L::NoResults)) }
+            @if results.items.is_empty() { (no_submissions(context, L::NoResultsYet, L::NoResults)) }
             @else { (table(context, &results, rows.clone(), order)) }
             (deadline(context, &results))
             @if results.has_expired_submissions() { p.table-notice { (context.label(L::ResultsHaveExpired)) } }
@@ -108,7 +106,10 @@ async fn open_comparisons(context: &PageContext, results: &ResultTable) -> Resul
     context.api.store(undecided::for_results(&context.api.pool, &context.caller.tenant, &table)).await
 }
 
-fn filters(context: &PageContext, scopes: &Scopes) -> Markup {
+pub(super) async fn filters(context: &PageContext) -> Markup {
+    let tenant = context.caller.tenant.clone();
+    let scopes = panels::load(context, &context.caller.tenant, async move |pool| choices::scopes(pool, &tenant).await);
+    let scopes: Scopes = scopes.await.last().cloned().unwrap_or_default();
     html! { form.sheet.stack method="get" role="search" aria-label=(context.label(L::Results)) {
         (scope_links(context, L::Contest, "contest_id", &scopes.contests))
         (scope_links(context, L::Course, "course_id", &scopes.courses))

@@ -5,6 +5,7 @@ use judge_relay_api::auth::Permission;
 use judge_relay_api::error::ApiError;
 use judge_relay_operations::common::command::Command;
 use judge_relay_protocol::states::DeliveryState;
+use judge_relay_store::OrUnknown;
 use judge_relay_store::events::webhooks::WebhookAttempt;
 use judge_relay_store::events::webhooks::deliveries::{DeliveryFilter, STATES, WebhookDelivery};
 use maud::{Markup, html};
@@ -16,7 +17,9 @@ use crate::context::PageContext;
 use crate::csv::{self, Sheet};
 use crate::labels::Label as L;
 use crate::layout::Page;
-use crate::parts::{badge, condition, copyable, empty, maybe_time, pager, tenant_field, time, time_input, verbatim};
+use crate::parts::{
+    badge, condition, copyable, empty_list, maybe_time, pager, tenant_field, time, time_input, verbatim,
+};
 
 /// The list, or with the parameter `position` one delivery.
 pub(super) async fn page(context: &PageContext, name: &str) -> Result<Page, ApiError> {
@@ -80,6 +83,33 @@ fn list(
                 @if !selection.is_empty() { (repeat(context, name, L::RepeatMatching, &selection)) }
             } }
         }
+        (filters(context))
+        section.sheet.bare {
+            @if rows.is_empty() { (empty_list(context, L::NoDeliveriesYet, L::NoDeliveries)) } @else {
+                div.scroll { table.cards {
+                    (heading(context, &[L::Event, L::Aggregate, L::State, L::LastWebhookRequest, L::NextWebhookRequest]))
+                    tbody { @for row in rows {
+                        tr data-key=(row.position) {
+                            td {
+                                a href=(context.to(&format!("webhooks/{name}/deliveries?position={}", row.position))) { (verbatim(&row.event_type)) }
+                                small.below { (time(context, row.logged_at)) }
+                            }
+                            td { (aggregate(context, row, names)) }
+                            td { (state(context, &row.state)) }
+                            td.wide { @if let Some(last) = row.history.first() { (request(context, last)) } @else { "–" } }
+                            td { (maybe_time(context, row.due_at)) }
+                            td { (repeat_one(context, name, row)) }
+                        }
+                    } }
+                } }
+            }
+            (pager(context, next))
+        }
+    }
+}
+
+pub(super) fn filters(context: &PageContext) -> Markup {
+    html! {
         form.sheet.bar method="get" role="search" {
             (search_field(context))
             // The shared label for `pending` speaks of judging.
@@ -96,27 +126,6 @@ fn list(
             (tenant_field(context))
             button { (context.label(L::Search)) }
         }
-        section.sheet.bare {
-            @if rows.is_empty() { (empty(context, L::NoDeliveries)) } @else {
-                div.scroll { table.cards {
-                    (heading(context, &[L::Event, L::Aggregate, L::State, L::LastWebhookRequest, L::NextWebhookRequest]))
-                    tbody { @for row in rows {
-                        tr data-key=(row.position) {
-                            td {
-                                a href=(context.to(&format!("webhooks/{name}/deliveries?position={}", row.position))) { (verbatim(&row.event_type)) }
-                                small.below { (time(context, row.logged_at)) }
-                            }
-                            td { (aggregate(context, row, names)) }
-                            td { (state(context, row)) }
-                            td.wide { @if let Some(last) = row.history.first() { (request(context, last)) } @else { "–" } }
-                            td { (maybe_time(context, row.due_at)) }
-                            td { (repeat_one(context, name, row)) }
-                        }
-                    } }
-                } }
-            }
-            (pager(context, next))
-        }
     }
 }
 
@@ -124,7 +133,7 @@ fn delivery(context: &PageContext, name: &str, row: &WebhookDelivery, names: &Su
     let fact = |label, value: Markup| html! { div { dt { (context.label(label)) } dd { (value) } } };
     html! {
         div.lead {
-            h1 { (endpoint_link(context, name)) " · " (verbatim(&row.event_type)) " " (state(context, row)) }
+            h1 { (endpoint_link(context, name)) " · " (verbatim(&row.event_type)) " " (state(context, &row.state)) }
             div.bar {
                 a href=(context.to(&format!("webhooks/{name}/deliveries"))) { (context.label(L::WebhookDeliveries)) }
                 (repeat_one(context, name, row))
@@ -172,8 +181,8 @@ fn aggregate(context: &PageContext, row: &WebhookDelivery, names: &SubmissionNam
     }
 }
 
-fn state(context: &PageContext, row: &WebhookDelivery) -> Markup {
-    html! { @if row.state == DeliveryState::Pending { span.badge { (context.label(L::Waiting)) } } @else { (badge(context, &row.state)) } }
+pub(super) fn state(context: &PageContext, state: &OrUnknown<DeliveryState>) -> Markup {
+    html! { @if *state == DeliveryState::Pending { span.badge { (context.label(L::Waiting)) } } @else { (badge(context, state)) } }
 }
 
 /// A delivery that still waits for its first request has nothing to repeat.

@@ -37,7 +37,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
                             (badge(context, &endpoint.state))
                             @if let Some(at) = endpoint.paused_until { " " (context.label(L::EndpointPausedUntil)) " " (time(context, at)) }
                         }
-                        td.code { (endpoint.url) }
+                        td.wide { code { (endpoint.url) } }
                         td { (count(context, &endpoint.name, "pending", endpoint.pending)) }
                         td { (lag(context, endpoint)) }
                         td { (count(context, &endpoint.name, "parked", endpoint.parked)) }

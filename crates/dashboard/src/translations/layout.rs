@@ -7,6 +7,7 @@ labels! {
     GroupAdministration "Administration" "管理"
     DashboardTitle "Dashboard" "控制台"
     Menu "Menu" "菜单"
+    UrgentCount "Urgent: {}" "紧急：{}"
     PaletteTitle "Search or jump to…" "搜索或跳转…"
     PaletteSubmissions "Search submissions for “{}”" "在提交中搜索“{}”"
     PaletteAudit "Search the audit log for “{}”" "在审计日志中搜索“{}”"

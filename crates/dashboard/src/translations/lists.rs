@@ -2,6 +2,9 @@
 
 labels! {
     DownloadCsv "Download as CSV" "下载 CSV"
+    WrongFilter "A filter is wrong" "筛选条件有误"
+    WithoutWrongFilter "Show the page without it" "去掉该条件后显示"
+    FillInOne "Fill in at least one of these fields: {}" "请至少填写以下一项：{}"
     SearchWordsHint "Parts of names or ids, in any order" "名称或编号的一部分，顺序不限"
     IdOrPartOfName "Id or part of a name" "编号或名称的一部分"
     NewOrKnownId "A new or existing id" "新的或已有的编号"

@@ -3,7 +3,7 @@
 labels! {
     UploadedProblems "Problems" "题目"
     UploadedProblemsHelp "Upload a problem once, and its submissions need only a language and a source. Each change is a new version." "题目只需上传一次，之后的提交只需给出语言和源代码。每次修改都会生成新版本。"
-    NoUploadedProblems "No problem has been uploaded." "尚未上传题目。"
+    NoUploadedProblems "No problem has been uploaded. An operator starts with a zip of test cases, such as 1.in and 1.out." "尚未上传题目。操作员可以先上传测试数据的压缩包，例如包含 1.in 和 1.out。"
     UploadProblem "Upload a problem" "上传题目"
     UploadNextVersion "Upload a new version" "上传新版本"
     UploadHelp "A zip of an ICPC, Polygon, Hydro or CMS package, or of pairs such as 1.in and 1.out. An empty field takes the package's value or the default." "上传 ICPC、Polygon、Hydro 或 CMS 题目包的 zip，或由 1.in 与 1.out 这类成对文件组成的 zip。留空的字段取题目包中的值或默认值。"

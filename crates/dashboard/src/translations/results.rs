@@ -9,6 +9,7 @@ labels! {
     DeadlineByArrival "time of arrival" "到达时间"
     DeadlineBySite "the site's time" "站点提交时间"
     NoResults "No submission counts for this table." "没有可计入此表的提交。"
+    NoResultsYet "There are no results yet. They come from submissions." "还没有成绩。成绩来自提交。"
     ResultSolved "Solved" "已通过"
     ResultUnsolved "Not solved" "未通过"
     ResultUnjudged "Unjudged" "待评测"

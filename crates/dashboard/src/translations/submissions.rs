@@ -16,6 +16,8 @@ labels! {
     SearchIsIndexing "The search index is catching up, so some matches may be missing. Filters by exact id are complete." "搜索索引正在更新，结果可能不全。按完整编号筛选不受影响。"
     SearchContinues "The search stopped at its limit. Continue with the older submissions, or add a filter." "搜索已达到上限。请继续查找更早的提交，或增加筛选条件。"
     NothingFound "No submission matches. Try a shorter search, or remove a filter." "没有匹配的提交。请缩短搜索词，或减少筛选条件。"
+    NoSubmissions "There are no submissions yet." "还没有提交。"
+    UploadFirst "Upload a problem first, and then submit a program on its page." "请先上传一道题目，再在题目页面提交程序。"
     InStateFor "for {}" "已持续 {}"
     WasRejudged "rejudged" "已重判"
     CasesPassed "{} of {} cases passed" "通过 {} 个测试点，共 {} 个"

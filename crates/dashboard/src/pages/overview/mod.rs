@@ -13,6 +13,7 @@ use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
 use judge_relay_store::delivery::{attempts, lanes as lane_store};
 use judge_relay_store::reports::statistics::{self, Span, markers};
+use judge_relay_store::{Pool, StoreResult};
 use maud::{Markup, html};
 
 use self::tiles::Tiles;
@@ -30,8 +31,8 @@ const RECENT: TimeDelta = TimeDelta::minutes(5);
 
 /// Renders the overview or the wall screen.
 pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
-    let (now, caller, streams) = (context.now, context.caller.clone(), context.api.streams.clone());
-    let (reader, tenant) = (format!("{:?}", whose(&caller)), caller.tenant.clone());
+    let (now, caller) = (context.now, &context.caller);
+    let (reader, tenant) = (format!("{:?}", whose(caller)), caller.tenant.clone());
     let (statistics, lanes, controller, oldest, facts) = tokio::join!(
         panels::load(context, &reader, async move |pool| {
             let hour = statistics::read(pool, Span::Hour, None).await?;
@@ -44,11 +45,7 @@ pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
             attempts::oldest_live_seconds(pool).await?
         ))),
         panels::load(context, "", lane_store::oldest_waiting),
-        panels::load(context, &reader, async move |pool| {
-            let mut facts = Facts::read(pool, whose(&caller), oldest_seconds()).await?;
-            facts.stores.add_groups(&streams).await;
-            Ok(facts)
-        }),
+        panels::load(context, &reader, facts_query(context)),
     );
     let facts = context.caller.view(facts);
     let notices = notices::of_panel(context, &facts, is_wall);
@@ -81,6 +78,22 @@ pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
         }
     };
     Page::live(title, body)
+}
+
+/// How many of the overview's notices are urgent for this reader.
+pub(crate) async fn urgent_notices(context: &PageContext) -> usize {
+    let reader = format!("{:?}", whose(&context.caller));
+    let facts = context.caller.view(panels::load_rarely(context, &reader, facts_query(context)).await);
+    notices::of_panel(context, &facts, false).iter().filter(|notice| notice.urgent).count()
+}
+
+fn facts_query(context: &PageContext) -> impl AsyncFnOnce(&Pool) -> StoreResult<Facts> + use<> {
+    let (caller, streams) = (context.caller.clone(), context.api.streams.clone());
+    async move |pool: &Pool| {
+        let mut facts = Facts::read(pool, whose(&caller), oldest_seconds()).await?;
+        facts.stores.add_groups(&streams).await;
+        Ok(facts)
+    }
 }
 
 /// The state in a few words, to be read from across a room.

@@ -1,4 +1,4 @@
-//! One submission: its status, explanations, judgings, source code, cases, compiler message and history.
+//! One submission: its status, explanations, webhooks, judgings, source code, cases, compiler message and history.
 
 mod cases;
 pub(super) mod explanations;
@@ -8,6 +8,7 @@ mod judgings;
 mod records;
 pub(super) mod run;
 mod source;
+mod webhooks;
 
 use judge_relay_api::error::ApiError;
 use judge_relay_api::reads::{self, SubmissionAnswer};
@@ -16,6 +17,7 @@ use judge_relay_operations::reports::submissions::current_status::case_phrase;
 use judge_relay_operations::reports::submissions::judgings::list as list_judgings;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::delivery::live_status::CaseProgress;
+use judge_relay_store::events::webhooks::deliveries;
 use judge_relay_store::reports::journey::ProblemVersion;
 use judge_relay_store::reports::programs::{self, Outline};
 use maud::{Markup, html};
@@ -34,7 +36,10 @@ use crate::parts::{Button, badge, copy, copyable, maybe_time, time, verbatim};
 pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiError> {
     let api = &context.api;
     let journey = reads::journey(api, &context.caller, id).await?;
-    let answer = SubmissionAnswer::of(&context.caller, &journey, report::bounded(api, &journey).await?);
+    let mut answer = SubmissionAnswer::of(&context.caller, &journey, report::bounded(api, &journey).await?);
+    let webhooks = api.store(deliveries::of_submission(&api.pool, &context.caller.tenant, answer.summary.id)).await?;
+    let webhooks = context.caller.view(webhooks);
+    answer.place.add_webhooks(&webhooks);
     let summary = &answer.summary;
     let outline =
         api.store(programs::outlines(&api.pool, &[summary.id])).await?.remove(&summary.id).unwrap_or_default();
@@ -79,6 +84,7 @@ pub(super) async fn page(context: &PageContext, id: &str) -> Result<Page, ApiErr
         }
         (explanations::checker_failure(context, answer.checker_failure.as_ref()))
         section.sheet data-key="facts" { (facts(context, &answer, &outline, journey.problem.as_ref())) }
+        (webhooks::section(context, summary.id, &webhooks))
         @if let Some(groups) = &summary.groups { (scores::groups(context, groups)) }
         @for one in &answer.explanations { (explanations::section(context, one, &answer.cases, version)) }
         (judgings::section(context, &judgings))

@@ -2,6 +2,7 @@
 
 use judge_relay_api::error::ApiError;
 use judge_relay_api::listing::patience;
+use judge_relay_operations::common::fields::id_problem;
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::reports::names::{self, NameKind};
@@ -30,7 +31,7 @@ const EXACT: [(&str, L, Option<NameKind>); 8] = [
 ];
 
 /// The search form. For a search text, it offers the closest users, problems and contests as exact filters.
-pub(super) async fn form(context: &PageContext, lanes: &[String], text: Option<&str>) -> Result<Markup, ApiError> {
+pub(crate) async fn form(context: &PageContext, lanes: &[String], text: Option<&str>) -> Result<Markup, ApiError> {
     let (api, tenant) = (&context.api, &context.caller.tenant);
     let known = api.store(choices::languages(&api.pool, tenant)).await?;
     let mut languages: Vec<&str> = known.iter().map(String::as_str).collect();
@@ -38,6 +39,7 @@ pub(super) async fn form(context: &PageContext, lanes: &[String], text: Option<&
     let lanes: Vec<&str> = lanes.iter().map(String::as_str).collect();
     let active: Vec<_> = EXACT.into_iter().filter(|(filter, ..)| !context.given(filter).is_empty()).collect();
     let ids = active.iter().filter_map(|(filter, _, kind)| Some(((*kind)?, context.given(filter))));
+    let ids = ids.filter(|(_, id)| id_problem(id).is_none());
     let names = api.store(names::look_up(&api.pool, tenant, ids)).await?;
     let closest = match text {
         Some(text) => api.store(choices::closest(&api.pool, tenant, text)).await?,
@@ -50,7 +52,7 @@ pub(super) async fn form(context: &PageContext, lanes: &[String], text: Option<&
             div.search-fields {
                 label {
                     span { (context.label(L::SearchSubmissions)) }
-                    input type="search" name="q" value=[text] maxlength="128" autocomplete="off" placeholder=(context.label(L::SearchWordsHint));
+                    input type="search" name="q" value=(text.unwrap_or(context.given("q"))) maxlength="128" autocomplete="off" placeholder=(context.label(L::SearchWordsHint));
                 }
                 (choice(context, "language", L::ProgramLanguage, &languages))
                 (time_input(context, "from", L::SubmittedFrom))

@@ -1,7 +1,7 @@
 //! The paged list of submissions, with its filters in the URL. Rows never move by themselves; new ones are announced.
 
 mod actions;
-mod filters;
+pub(super) mod filters;
 pub(super) mod program_form;
 
 use std::collections::HashMap;
@@ -24,7 +24,7 @@ use crate::csv::{self, Sheet, maybe};
 use crate::labels::Label as L;
 use crate::layout::Page;
 use crate::pages::scores;
-use crate::parts::{at_least, badge, empty, pager, span, time, verbatim};
+use crate::parts::{at_least, badge, empty, no_submissions, pager, span, time, verbatim};
 
 /// With this parameter, the page holds only the number of matches with a higher id. The script polls it.
 const NEWER_THAN: &str = "newer_than";
@@ -69,7 +69,7 @@ pub(super) async fn page(context: &PageContext) -> Result<Page, ApiError> {
             (counts)
             @if search.is_indexing { p.table-notice { (context.label(L::SearchIsIndexing)) } }
             @if !rows.is_empty() { (table(context, &rows, &outlines)) }
-            @if is_cut_short { (empty(context, L::SearchContinues)) } @else if rows.is_empty() { (empty(context, L::NothingFound)) }
+            @if is_cut_short { (empty(context, L::SearchContinues)) } @else if rows.is_empty() { (no_submissions(context, L::NoSubmissions, L::NothingFound)) }
             (pager(context, next.as_deref()))
         }
         @if context.may_operate() && !rows.is_empty() {

@@ -50,7 +50,7 @@ fn short_form(context: &PageContext, fields: &Markup, languages: &[Language]) ->
                 span { (context.label(L::SourceCode)) }
                 textarea name="source" required data-kind="verbatim" spellcheck="false" {}
             }
-            label { span { (context.label(L::InputOfRun)) } textarea data-run-input spellcheck="false" {} }
+            label { span { (context.label(L::InputOfRun)) } textarea data-run-input data-path="cases" spellcheck="false" {} }
             div.bar {
                 // A run needs neither a problem nor a user.
                 button.plain formnovalidate data-run=(context.api("runs?wait=20")) data-page=(context.to("runs/"))
@@ -86,7 +86,7 @@ fn long_form(context: &PageContext, lanes: &[String]) -> Markup {
             div.grid { (common_fields(context, lanes)) }
             label {
                 span { (context.label(L::RequestWithout)) " " code { "callbackUrls" } }
-                textarea name="request" required data-kind="json" spellcheck="false" {}
+                textarea name="request" required data-kind="json" spellcheck="false" data-not-json=(context.label(L::PatchIsNotJson)) {}
             }
             div { button { (context.label(L::Submit)) } }
         }

@@ -1,0 +1,60 @@
+//! The dashboard says what to do: on a new installation, after a mistake, and while a notice is urgent.
+
+use super::{json, on_dashboard};
+
+const MARKED: &str = "[...document.querySelectorAll('[aria-invalid=true]')].map((field) => field.name)";
+
+#[test]
+fn a_mistake_is_named_by_its_label() {
+    on_dashboard(async |dashboard| {
+        let browser = &dashboard.browser;
+        dashboard.go("submissions").await;
+        browser.until_it_says("Upload a problem first").await;
+        dashboard.go("submissions?user_id=ann").await;
+        browser.until_it_says("remove a filter").await;
+
+        dashboard.go("results?course_id=cs1&contest_id=spring").await;
+        browser.until_it_says("Course must not be given together with a contest").await;
+        assert_eq!(browser.run(&format!("return {MARKED}")).await, json!(["course_id"]));
+        dashboard.check("wrong-filter").await;
+        browser.press("#wrong-filters a").await;
+        browser.until("location.search === '?contest_id=spring'").await;
+
+        dashboard.go("rejudges").await;
+        browser.press("form.act button").await;
+        browser.until_it_says("Fill in at least one of these fields: Problem, User, Contest, Course").await;
+        browser.press("dialog button").await;
+        browser.until("document.activeElement.name === 'selection.problem_id'").await;
+        browser.write("[name='selection.scope.course']", "cs1").await;
+        browser.press("form.act button").await;
+        browser.until_it_says("0 match.").await;
+        assert_eq!(browser.run(&format!("return {MARKED}")).await, json!([]));
+
+        dashboard.go("tokens").await;
+        browser.write("main [name=name]", "site").await;
+        browser.run("document.querySelector('[name=expires_at]').value = '2020-01-01T10:00'").await;
+        browser.press("form.act button").await;
+        browser.until_it_says("Expires (UTC) must be in the future").await;
+        assert_eq!(browser.run(&format!("return {MARKED}")).await, json!(["expires_at"]));
+    });
+}
+
+#[test]
+fn every_page_counts_urgent_notices() {
+    on_dashboard(async |dashboard| {
+        let browser = &dashboard.browser;
+        let is_urgent = "document.querySelector('#urgent-count').checkVisibility()";
+        dashboard.go("audit").await;
+        browser.until(&format!("(pollCounts(), !{is_urgent})")).await;
+        dashboard.refuse_two().await;
+        browser.until(&format!("(pollCounts(), {is_urgent})")).await;
+        for page in ["lanes", "settings", "nowhere"] {
+            dashboard.go(page).await;
+            browser.until_it_says("Urgent: 1").await;
+        }
+
+        let other = json!({ "name": "other", "tenant": "other", "role": "viewer" });
+        dashboard.switch_to(dashboard.call("/v1/admin/tokens", &other).await["token"].as_str().unwrap()).await;
+        browser.until(&format!("!{is_urgent}")).await;
+    });
+}
