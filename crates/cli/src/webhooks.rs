@@ -233,7 +233,7 @@ fn describe(attempt: &WebhookAttempt) -> String {
 pub(super) fn of_submission(webhook: &SubmissionWebhook) -> String {
     let SubmissionWebhook { endpoint, event_type, state, .. } = webhook;
     let disabled = if webhook.endpoint_is_disabled { " (disabled)" } else { "" };
-    let last = webhook.last_request.as_ref().map(|last| format!("; {} at {}", last.summary(), time(last.at)));
+    let last = webhook.last_request.as_ref().map(|last| format!("; at {}: {}", time(last.at), last.summary()));
     let due = webhook.due_at.map(|at| format!("; due at {}", time(at)));
     format!("{endpoint}{disabled}: {event_type} is {state}{}{}", last.unwrap_or_default(), due.unwrap_or_default())
 }
