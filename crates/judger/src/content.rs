@@ -37,6 +37,12 @@ impl From<String> for Content {
 }
 
 impl Content {
+    /// Bytes that only take room. Hashing them would cost more than writing them, so the hash is only a name.
+    pub fn filler(bytes: usize) -> Content {
+        let backing = Backing::Memory(vec![b'.'; bytes].into());
+        Content { hash: format!("filler-{bytes}"), size: bytes as u64, backing }
+    }
+
     pub async fn read(&self) -> io::Result<Bytes> {
         match &self.backing {
             Backing::Memory(bytes) => Ok(bytes.clone()),

@@ -6,8 +6,6 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use bytes::Bytes;
-
 use super::compiler::Compilation;
 use super::headers::Headers;
 use super::recent_programs::RecentPrograms;
@@ -89,7 +87,7 @@ impl Runner {
 
     /// Fails unless the sandbox's store can take so many more bytes.
     pub async fn check_room(&self, bytes: usize) -> Result<(), SandboxError> {
-        self.sandbox.put(&Bytes::from(vec![b'.'; bytes]).into()).await.map(drop)
+        self.sandbox.put(&Content::filler(bytes)).await.map(drop)
     }
 
     /// The content as a file of the sandbox, which keeps it for later jobs.

@@ -224,9 +224,8 @@ impl Task {
         let checks_syntax = index == 0 && may_be_syntax && decide(&run, &self.repeated) == Decision::Count;
         let mut syntax_error = None;
         if checks_syntax {
-            let error_output = &outcome.run.error_output.text;
-            case_run.user.check_driver(&self.runner, error_output).await?;
-            syntax_error = case_run.user.syntax_error(&self.runner, error_output).await;
+            case_run.user.check_driver(&self.runner, &outcome.run).await?;
+            syntax_error = case_run.user.syntax_error(&self.runner, &outcome.run).await;
         }
         let end = Some(outcome.run.end);
         Ok(JudgedCase { result: outcome.result(), explanation, checker_failure, syntax_error, run, end })

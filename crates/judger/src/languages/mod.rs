@@ -60,6 +60,9 @@ pub struct Language {
     pub is_optional: bool,
     /// The same language with a better toolchain, for the sandboxes in which that passes the self-test.
     pub preferred: Option<Arc<Language>>,
+    /// Finds the scripts in a stack trace; its first group is the path. Only for an interpreter that parses a whole
+    /// script before it runs any of it.
+    pub stack_frame: Option<Regex>,
     needs_hint: Regex,
     out_of_memory: Vec<Regex>,
     cannot_start: Vec<Regex>,
@@ -144,6 +147,7 @@ impl Language {
             setup_check: table.setup_check.clone(),
             is_optional: !tables.is_in_operators_file,
             preferred,
+            stack_frame: patterns(table.stack_frame.as_slice()).context("stack_frame")?.pop(),
             needs_hint: Regex::new(&table.hint.if_source).context("hint.if_source must be a regular expression")?,
             out_of_memory: patterns(&table.out_of_memory).context("out_of_memory")?,
             cannot_start: patterns(&table.cannot_start).context("cannot_start")?,

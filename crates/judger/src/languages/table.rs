@@ -40,6 +40,7 @@ pub struct Table {
     pub environment: Vec<String>,
     #[serde(default)]
     pub syntax_check: Vec<String>,
+    pub stack_frame: Option<String>,
     #[serde(default)]
     pub unbuffered: Vec<String>,
     #[serde(default)]
@@ -183,6 +184,10 @@ fn combine(built_in: Option<&Value>, changes: Option<&Value>) -> anyhow::Result<
     // Another interpreter may have another syntax.
     if changed.get("run").or(changed_contest.get("run")).is_some() {
         take(&mut base, "syntax_check");
+    }
+    // Another check may refuse a script that runs.
+    if base.get("syntax_check").is_none() || changed.get("syntax_check").is_some() {
+        take(&mut base, "stack_frame");
     }
     // Another command may need another set-up.
     if changed.get("compile").is_some() {
