@@ -1,5 +1,6 @@
 //! Runs one step of a job in a sandbox. A step changes nothing in its job, so its future may be dropped at any time.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use anyhow::{Context, anyhow};
@@ -14,7 +15,7 @@ use super::confirmation::{
 };
 use super::progress::CaseContext;
 use crate::content::Content;
-use crate::job::{AdmittedJob, Role};
+use crate::job::{AdmittedJob, AdmittedProgram, Role};
 use crate::metrics::Counter;
 use crate::sandbox::Descriptor::{Discard, Empty};
 use crate::sandbox::local::IdleSandboxes;
@@ -48,6 +49,8 @@ pub struct Task {
     /// In the order of [`AdmittedJob::programs`].
     pub(super) programs: Vec<Rc<Compiled>>,
     pub(super) context: CaseContext,
+    /// Whether the languages are checked only after the job's end, if the step fails with [`Symptom::Error`].
+    pub(super) shares_check: bool,
     pub(super) idle_sandboxes: Rc<IdleSandboxes>,
 }
 
@@ -224,7 +227,11 @@ impl Task {
         let checks_syntax = index == 0 && may_be_syntax && decide(&run, &self.repeated) == Decision::Count;
         let mut syntax_error = None;
         if checks_syntax {
-            case_run.user.check_driver(&self.runner, &outcome.run).await?;
+            if let Err(error) = case_run.user.check_driver(&self.runner, &outcome.run).await {
+                // A broken interpreter refuses every driver.
+                self.runner.check_languages(self.job.programs(), false).await?;
+                return Err(error);
+            }
             syntax_error = case_run.user.syntax_error(&self.runner, &outcome.run).await;
         }
         let end = Some(outcome.run.end);
@@ -265,7 +272,8 @@ impl Task {
             evidence: Evidence::default(),
         };
         if let Decision::Check(check) = decide(&run, &self.repeated) {
-            let checked = self.check_sandbox(check).await;
+            let is_shared = self.shares_check && symptom == Some(Symptom::Error);
+            let checked = self.check_sandbox(if is_shared { Check::Room } else { check }).await;
             run.evidence.check = Some(checked.inspect_err(|_| Counter::UnconfirmedFailures.count(&run.sandbox))?);
         }
         Ok(run)
@@ -281,13 +289,28 @@ impl Task {
             Check::Speed => passed.slowdown = self.runner.measure_slowdown().await?,
             Check::Memory(bytes) => self.runner.check_memory(bytes).await?,
         }
-        for program in self.job.programs().filter(|program| !is_compiler || self.step == Step::Compile(program.role)) {
-            let language = &program.recipe.language;
-            if let Err(reason) = self.runner.run_known_good(language, is_compiler).await? {
+        let involved = self.job.programs().filter(|program| !is_compiler || self.step == Step::Compile(program.role));
+        self.runner.check_languages(involved, is_compiler).await?;
+        Ok(passed)
+    }
+}
+
+impl Runner {
+    /// Runs the known good program once in each language of these programs.
+    pub async fn check_languages(
+        &self,
+        programs: impl Iterator<Item = &AdmittedProgram>,
+        compiles_anew: bool,
+    ) -> Result<(), StepError> {
+        let mut checked = BTreeSet::new();
+        for language in programs.map(|program| &program.recipe.language) {
+            if checked.insert(&language.name)
+                && let Err(reason) = self.run_known_good(language, compiles_anew).await?
+            {
                 return Err(StepError::Language { language: language.name.clone(), reason });
             }
         }
-        Ok(passed)
+        Ok(())
     }
 }
 

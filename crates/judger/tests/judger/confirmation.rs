@@ -1,12 +1,15 @@
 //! Impaired sandboxes give no wrong verdicts, and failing programs harm no sandbox.
 
-use judge_relay_judger::stand_in::Impairment;
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+
+use judge_relay_judger::stand_in::{Impairment, Traits};
 use judge_relay_protocol::flow::deferral::{MISSING_HEADER, Missing, STUCK_MAX};
 use judge_relay_protocol::judger_status::JobState;
 use serde_json::json;
 
 use crate::cases::run_cases;
-use crate::harness::{GoJudge, Rig, Sandbox, kinds_of, languages_file, until, with};
+use crate::harness::{GoJudge, Rig, Sandbox, TOKEN, kinds_of, languages_file, until, with};
 use crate::sandboxes::{judger, until_fault, until_working};
 use crate::scheduling::{state, withdraw};
 use crate::typed::{CPU, SLEEP, SPIN, SPIN_LIMIT_MS, job, jury, obeying, three};
@@ -94,6 +97,45 @@ fn jobs_wait_for_a_broken_toolchain() {
 
     sandbox.server.impair(None);
     assert_eq!([interpreted, compiled, later].map(|job| kinds_of(&rig.result(job))), ["Accepted"; 3]);
+}
+
+#[test]
+fn crashes_share_a_later_check() {
+    let folder = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir_in("/tmp").unwrap();
+    let barrier = folder.path().join("barrier");
+    let traits = Traits { token: Some(TOKEN.to_owned()), toolchain: Some(folder.path().into()), ..Traits::default() };
+    let sandbox = GoJudge::at("127.0.0.1:0".parse().unwrap(), traits);
+    let test = format!("while [ -e {} ]; do sleep 0.05; done; echo ok", barrier.display());
+    let languages = languages_file(&format!("plaintext.run = ['sh', '{{source}}']\nplaintext.test = '{test}'"));
+    let rig = judger(&[&sandbox], "plaintext", &["--languages", languages.to_str().unwrap()]).ready();
+    let script = |source| job("plaintext", source, &[("", "")]);
+    let before = sandbox.server.runs_of("src.in");
+
+    fs::write(&barrier, "").unwrap();
+    let mut crashed = vec![rig.submit(&script("exit 1"))];
+    until(|| rig.status(), |status| status.running == 1 && status.sandboxes[0].load == 0);
+    crashed.extend([(); 4].map(|()| rig.submit(&script("exit 1"))));
+    // The only slot is free, although no crash counts yet.
+    rig.expect(&script("true"), "Accepted");
+    assert!(crashed.iter().all(|job| state(&rig, *job) == Some(JobState::Running)));
+    let withdrawn = crashed.pop().unwrap();
+    withdraw(&rig, withdrawn);
+    assert_eq!(state(&rig, withdrawn), None);
+
+    fs::remove_file(barrier).unwrap();
+    assert!(crashed.into_iter().all(|job| kinds_of(&rig.result(job)) == "RuntimeError"));
+    // Six cases, the check that began after the first, and one for the others.
+    assert_eq!(sandbox.server.runs_of("src.in") - before, 6 + 2);
+}
+
+#[test]
+fn a_script_that_has_run_needs_no_syntax_check() {
+    let sandbox = GoJudge::start();
+    let rig = judger(&[&sandbox], "python", &[]).ready();
+    for (source, checks) in [("assert False", 0), ("assert", 1)] {
+        rig.expect(&job("python", source, &[("", "")]), "RuntimeError");
+        assert_eq!(sandbox.server.runs_of("tracebacklimit"), checks, "{source}");
+    }
 }
 
 #[test]

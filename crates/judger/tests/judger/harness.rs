@@ -66,7 +66,7 @@ impl GoJudge {
     }
 
     pub fn at(address: SocketAddr, traits: Traits) -> GoJudge {
-        let traits = Traits { toolchain: other_folder::folder().map(Into::into), ..traits };
+        let traits = Traits { toolchain: traits.toolchain.or(other_folder::folder().map(Into::into)), ..traits };
         let listener = until(|| TcpListener::bind(address), Result::is_ok).unwrap();
         GoJudge { address: listener.local_addr().unwrap(), server: stand_in::serve_as(listener, traits).unwrap() }
     }

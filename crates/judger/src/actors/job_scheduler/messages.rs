@@ -81,6 +81,7 @@ impl Handler<Withdraw> for JobScheduler {
             self.remove(number);
             self.request_plan(ctx);
         }
+        self.checks.withdraw(id);
     }
 }
 
