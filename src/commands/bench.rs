@@ -32,7 +32,7 @@ Each figure has a baseline (`floor` in the output): the same work done in the si
   end-to-end    plain SQL that stores submissions and their verdicts, 100 rows a statement, 4 connections
   idle-latency  the same SQL, a row a statement
   judger        cases/s and a run: the same sandbox called directly; the time to a verdict: the program compiled and run
-                without a sandbox, one case after the other. This part runs real programs in the judger.
+                without a sandbox, one case after the other; a small job: the CPU time of its program alone.
   slots         short cases: 8 slots instead of 256; long cases: 256 slots. The sandboxes are stand-ins that run no programs.
   backlog       the service's own statements in empty tables
   bloat         the same load for as long without the transaction

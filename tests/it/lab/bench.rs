@@ -113,6 +113,7 @@ fn real_programs_are_measured_beside_their_sandbox() {
         "java_ms",
         "interactive_ms",
         "class_ms",
+        "small_job_cpu_ms",
     ] {
         assert!(figures[&format!("judger/{measure}")]["floor"].as_f64().unwrap() > 0.0, "{measure}");
     }

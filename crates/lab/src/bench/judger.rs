@@ -13,6 +13,7 @@ use super::environment::{BenchEnvironment, Plan};
 use super::load::{Clients, Job, NUMBER_MARK};
 use super::report::Figure;
 use super::rounds::{Effort, Rounds};
+use super::workloads::small_jobs;
 use super::{BenchSettings, ProgressSink, TENANT, median, processor_time, workloads};
 use crate::judger::PrivateJudger;
 use crate::programs::{ONE_LINE, TRIVIAL};
@@ -67,6 +68,11 @@ pub(super) async fn measure(options: &BenchSettings, progress: ProgressSink<'_>)
     let mut figures = vec![rounds.speed().note(note).scale(count), capacity(wanted * CASES, used_ms)];
     figures.extend(time_of_run(&clients, &direct, count.min(RUNS_MAX)).await?);
     figures.extend(workloads::measure(&here, &clients, options, progress).await?);
+    // The programs of a go-judge are no children of the judger.
+    if options.sandbox == "local" {
+        progress(small_jobs::TITLE);
+        figures.push(small_jobs::measure(&here, options, judger_id).await?);
+    }
     Ok(figures)
 }
 

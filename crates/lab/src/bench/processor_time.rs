@@ -91,7 +91,8 @@ pub(crate) fn of_process(id: u32) -> io::Result<f64> {
     Ok(ticks(&fs::read_to_string(format!("/proc/{id}/stat"))?, [13, 14]))
 }
 
-fn of_ended_children(id: u32) -> io::Result<f64> {
+/// What the children have used that a process has waited for, and theirs, milliseconds.
+pub(super) fn of_ended_children(id: u32) -> io::Result<f64> {
     Ok(ticks(&fs::read_to_string(format!("/proc/{id}/stat"))?, [15, 16]))
 }
 

@@ -3,8 +3,10 @@
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, anyhow, ensure};
 use tempfile::TempDir;
 
 use super::catalogue::{Check, Language, Workload};
@@ -19,6 +21,23 @@ pub fn is_installed(language: &Language) -> bool {
 
 fn installed(program: &str) -> Option<PathBuf> {
     std::env::split_paths(PATH).map(|folder| folder.join(program)).find(|path| path.exists())
+}
+
+/// Does `one` for the numbers below `count`, with one thread for each core.
+pub fn on_all_cores(count: usize, one: impl Fn(usize) -> anyhow::Result<()> + Sync) -> anyhow::Result<()> {
+    let cores = thread::available_parallelism()?.get();
+    let next = AtomicUsize::new(0);
+    let take_turns = || loop {
+        let number = next.fetch_add(1, Ordering::Relaxed);
+        if number >= count {
+            return anyhow::Ok(());
+        }
+        one(number)?;
+    };
+    thread::scope(|scope| {
+        let threads: Vec<_> = (0..cores).map(|_| scope.spawn(take_turns)).collect();
+        threads.into_iter().try_for_each(|thread| thread.join().map_err(|_| anyhow!("the baseline has panicked"))?)
+    })
 }
 
 pub struct Bare<'a> {
@@ -48,6 +67,11 @@ impl<'a> Bare<'a> {
             succeed(&mut self.command(compile))?;
         }
         inputs.iter().try_for_each(|input| self.judge_case(input, &input.with_extension("out")))
+    }
+
+    /// Runs a script once, without input.
+    pub fn succeeds(&self) -> anyhow::Result<bool> {
+        Ok(self.command(self.workload.language.run).stdin(Stdio::null()).stdout(Stdio::null()).status()?.success())
     }
 
     fn judge_case(&self, input: &Path, answer: &Path) -> anyhow::Result<()> {

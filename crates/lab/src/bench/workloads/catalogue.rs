@@ -156,6 +156,20 @@ pub const CLASS: &[Workload] = &[
     Workload { id: "class", cases: 10, language: PYTHON, source: "print(int(input()) + 1)\n", ..TINY },
 ];
 
+const SMALL_JOB: Workload = Workload {
+    id: "small_job",
+    language: PYTHON,
+    source: concat!(include_str!("programs/span.py"), "print('passed')\n"),
+    cases: 1,
+    case: |_| Case { input: String::new(), answer: "passed\n".to_owned() },
+    ..SMALL
+};
+const FAILING_SMALL_JOB: Workload =
+    Workload { source: concat!(include_str!("programs/span.py"), "assert span([1, 2]) == (2, 1)\n"), ..SMALL_JOB };
+
+/// Half of the small jobs are each of these, with this verdict.
+pub const SMALL_JOBS: &[(Workload, &str)] = &[(SMALL_JOB, "accepted"), (FAILING_SMALL_JOB, "runtime_error")];
+
 /// So many numbers of nine digits. The answer is every third of them, in order.
 fn sorting(count: usize, seed: usize) -> Case {
     let mut random = SmallRng::seed_from_u64(seed as u64);

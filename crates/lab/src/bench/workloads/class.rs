@@ -1,12 +1,8 @@
 //! The time until a whole class has its verdicts, if all hand in at once.
 
-use std::path::PathBuf;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
-use anyhow::anyhow;
-
-use super::bare::Bare;
+use super::bare::{self, Bare};
 use super::catalogue::{CLASS, Workload};
 use super::{submission, upload, write_cases};
 use crate::bench::BenchSettings;
@@ -30,7 +26,8 @@ pub(super) async fn measure(here: &BenchEnvironment, options: &BenchSettings) ->
         let hand_in = async |student: usize| {
             clients.judge(&submission(work_of(student), &format!("student-{student}")), "accepted").await
         };
-        bare_ms.push(timed(async { judge_bare(students, cores, &inputs) }).await? * 1e3);
+        let judge_bare = |student| Bare::new(work_of(student))?.judge(&inputs);
+        bare_ms.push(timed(async { bare::on_all_cores(students, judge_bare) }).await? * 1e3);
         judged_ms.push(timed(load::all(0, students, students, hand_in)).await? * 1e3);
     }
     let note = format!("{students} submissions with {} cases each; the baseline takes {cores} at a time", inputs.len());
@@ -39,19 +36,4 @@ pub(super) async fn measure(here: &BenchEnvironment, options: &BenchSettings) ->
 
 fn work_of(student: usize) -> &'static Workload {
     &CLASS[student % CLASS.len()]
-}
-
-fn judge_bare(students: usize, cores: usize, inputs: &[PathBuf]) -> anyhow::Result<()> {
-    let next = AtomicUsize::new(0);
-    let take_turns = || loop {
-        let student = next.fetch_add(1, Ordering::Relaxed);
-        if student >= students {
-            return anyhow::Ok(());
-        }
-        Bare::new(work_of(student))?.judge(inputs)?;
-    };
-    thread::scope(|scope| {
-        let threads: Vec<_> = (0..cores).map(|_| scope.spawn(take_turns)).collect();
-        threads.into_iter().try_for_each(|thread| thread.join().map_err(|_| anyhow!("the baseline has panicked"))?)
-    })
 }

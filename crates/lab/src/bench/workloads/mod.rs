@@ -3,6 +3,7 @@
 mod bare;
 mod catalogue;
 mod class;
+pub(super) mod small_jobs;
 
 use std::fs;
 use std::path::{Path, PathBuf};
