@@ -10,6 +10,7 @@ const program = (source: string) => ({ problem_id, user_id: "many", language: "c
 test("many are submitted, awaited and listed", { timeout: 120_000 }, async ({ signal }) => {
   const relay = new Relay(process.env.RELAY ?? "", process.env.TOKEN ?? "");
   await relay.uploadProblem(problem_id, { "cases/1.in": "1", "cases/1.out": Buffer.from("1") });
+  await assert.rejects(relay.uploadProblem(problem_id, [["\u{1f600}", "\ud83d"]]), /"1\.out" has half of a surrogate/);
   const sources = ["// verdict: wa", "\ud83d", "#".repeat(9_000_000), "// verdict: never", "// verdict: ac"];
   const outcomes = await relay.submitMany(sources.map((source, at) => [`${problem_id}-${at}`, program(source)]));
   assert.deepEqual(

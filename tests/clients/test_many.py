@@ -42,6 +42,17 @@ class Service(unittest.TestCase):
     def test_half_a_character_is_refused(self) -> None:
         self.assertRaisesRegex(RelayError, "422.*surrogate", RELAY.submit, "half", self.program("\\\ud83d"))
         self.assertRaisesRegex(RelayError, "422.*ASCII", RELAY.submit, "\ud83d", self.program(""))
+        for field, call in {
+            "the id": lambda: RELAY.upload_problem("\ud83d", [("1", "1")]),
+            "query name": lambda: RELAY.upload_problem(self.problem, [("1", "1")], name="\ud83d"),
+            "query external_id": lambda: list(RELAY.submissions(external_id=["1", "\udfff"])),
+            "the text of 1.out": lambda: RELAY.upload_problem(self.problem, [("1", "\ud83d")]),
+            "the file name": lambda: RELAY.upload_problem(self.problem, {"\ud83d.in": "1"}),
+        }.items():
+            with self.assertRaisesRegex(RelayError, f"{field} .*surrogate") as raised:
+                call()
+            self.assertTrue(raised.exception.is_refusal)
+        RELAY.upload_problem(self.problem, [("\U0001f600", b"\xed\xa0\xbd")], name="\U0001f600")
 
 
 class Model(unittest.TestCase):

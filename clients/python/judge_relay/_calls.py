@@ -10,6 +10,7 @@ from collections.abc import Generator, Mapping
 from typing import Any, TypeVar, cast
 from urllib.parse import quote
 
+from ._errors import refuse_half_characters
 from ._transport import Request
 from .schema import (
     AcceptedSubmission,
@@ -148,4 +149,5 @@ def _single(request: Request) -> Call[Any]:
 
 
 def _segment(text: str) -> str:
+    refuse_half_characters("the id", text)
     return quote(text, safe="")

@@ -1,5 +1,6 @@
 """The exception for an error answer."""
 
+import re
 from typing import Any
 
 import httpx
@@ -22,3 +23,13 @@ class RelayError(Exception):
     def is_refusal(self) -> bool:
         """Whether the fault is in this request's content, so that other requests can still succeed."""
         return self.status in {409, 413, 422}
+
+
+def refuse_half_characters(field: str, value: object) -> None:
+    """Refuses a text with half of a surrogate pair, as the service does in JSON. A URL or a zip cannot carry one."""
+    if isinstance(value, str) and re.search("[\ud800-\udfff]", value):
+        rule = "must not have half of a surrogate pair; remove it, or do not cut the text within a character"
+        problem = {"status": 422, "problems": [{"path": field, "rule": rule}]}
+        error = RelayError(httpx.Response(422, headers={"content-type": "application/problem+json"}, json=problem))
+        error.args = (f"the request was not sent: {field} {rule}",)
+        raise error

@@ -11,7 +11,7 @@ from typing import Any, Self
 
 import httpx
 
-from ._errors import RelayError
+from ._errors import RelayError, refuse_half_characters
 
 RETRY_SECONDS = 60
 TIMEOUT_SECONDS = 15
@@ -67,6 +67,9 @@ class Request:
 
     def build(self, http: httpx.Client | httpx.AsyncClient) -> httpx.Request:
         query = {name: value for name, value in self.query.items() if value is not None}
+        for name, value in query.items():
+            for one in value if isinstance(value, list | tuple) else [value]:
+                refuse_half_characters(f"query {name}", one)
         extension = self.extra_seconds + query.get("wait", 0)
         timeout = httpx.Timeout(http.timeout)
         if timeout.read is not None:

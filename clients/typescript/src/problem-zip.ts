@@ -17,13 +17,21 @@ export async function problemZip(files: ProblemFiles): Promise<Uint8Array> {
   const entries: Zippable = {};
   if (Array.isArray(files)) {
     for (const [index, [input, output]] of files.entries()) {
-      entries[`${index + 1}.in`] = Buffer.from(input);
-      entries[`${index + 1}.out`] = Buffer.from(output);
+      addFile(entries, `${index + 1}.in`, input);
+      addFile(entries, `${index + 1}.out`, output);
     }
   } else {
-    for (const [name, content] of Object.entries(files)) entries[name] = Buffer.from(content);
+    for (const [name, content] of Object.entries(files)) addFile(entries, name, content);
   }
   return zipSync(entries);
+}
+
+/** Node would silently replace half of a surrogate pair, and so change the test data. */
+function addFile(entries: Zippable, name: string, content: Content): void {
+  if ([name, content].some((text) => typeof text === "string" && /\p{Surrogate}/u.test(text))) {
+    throw new TypeError(`the name or text of ${JSON.stringify(name)} has half of a surrogate pair; remove it`);
+  }
+  entries[name] = Buffer.from(content);
 }
 
 async function entriesOf(folder: string): Promise<Zippable> {
