@@ -5,7 +5,6 @@ import os
 import pickle
 import random
 import sys
-import traceback
 from typing import Any, NoReturn
 
 # The exit codes of the convention `icpc`. Any other, as from a task that does not load, gives no verdict.
@@ -14,9 +13,9 @@ WRONG_ANSWER = 43
 CONTAINERS = {kind.__name__: kind for kind in (dict, list, tuple, set, frozenset, bytes)}
 
 
-def reject() -> NoReturn:
+def reject(error: Exception) -> NoReturn:
     """Exits without an exception, which a test could catch."""
-    traceback.print_exc()
+    sys.excepthook(type(error), error, error.__traceback__)
     os._exit(WRONG_ANSWER)
 
 
@@ -31,8 +30,8 @@ def candidate(*arguments: object, **keywords: object) -> object:
     try:
         # Never unpickle a reply: that would run the sample's code here.
         return json.loads(input(), object_hook=container)
-    except Exception:  # noqa: BLE001
-        reject()
+    except Exception as error:  # noqa: BLE001
+        reject(error)
 
 
 calls = sys.stdout.buffer
@@ -48,6 +47,6 @@ names[task["entry_point"]] = candidate
 check = names["check"]
 try:
     check(candidate)
-except Exception:  # noqa: BLE001
-    reject()
+except Exception as error:  # noqa: BLE001
+    reject(error)
 sys.exit(ACCEPTED)
