@@ -44,10 +44,16 @@ pub fn http_client(
 
 /// A client for a server that the operator has named, at any address. `connect_limit` is as in [`http_client`].
 pub fn trusted_client(connect_limit: Duration, tls: Arc<rustls::ClientConfig>) -> HttpClient {
-    pooled(
-        connector::connector(AddressPolicy::any(), connect_limit, tls, resolve, Failover::default()),
-        TRUSTED_KEEP_ALIVE,
-    )
+    trusted_client_within(AddressPolicy::any(), connect_limit, tls)
+}
+
+/// Like [`trusted_client`], but only for the addresses that the policy allows.
+pub fn trusted_client_within(
+    policy: AddressPolicy,
+    connect_limit: Duration,
+    tls: Arc<rustls::ClientConfig>,
+) -> HttpClient {
+    pooled(connector::connector(policy, connect_limit, tls, resolve, Failover::default()), TRUSTED_KEEP_ALIVE)
 }
 
 /// Like [`trusted_client`], for a command that may send only one request: `connect_limit` begins after the lookup.

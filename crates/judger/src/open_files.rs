@@ -6,7 +6,7 @@ use std::io;
 use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Enough for the most jobs that a judger holds, and far more than a program may have.
+/// Enough for some 20,000 slots, and far more than a program may have.
 const WANTED: u64 = 65_536;
 
 pub fn raise_limit() {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use anyhow::{Context, anyhow, bail, ensure};
-use judge_relay_http_client::{HttpClient, balanced_client, http_client, resolve, trusted_client};
+use judge_relay_http_client::{HttpClient, balanced_client, http_client, resolve, trusted_client_within};
 use judge_relay_protocol::webhook::address::{AddressPolicy, parse_ranges};
 use url::Url;
 
@@ -64,7 +64,7 @@ impl Settings {
         };
         let client = service_client(Some(SILENCE_LIMIT));
         let patient_client = service_client(None);
-        let sandbox_client = trusted_client(LONGEST_WAIT, tls);
+        let sandbox_client = trusted_client_within(AddressPolicy::new(&nearby, &[]), LONGEST_WAIT, tls);
         let parent = options.work_dir.clone().unwrap_or_else(std::env::temp_dir);
         let data = std::env::var_os("JUDGE_RELAY_DATA").map(PathBuf::from);
         let folder = WorkFolder::of_installation(&parent, data.as_deref())

@@ -20,8 +20,10 @@ use crate::languages::Language;
 use crate::metrics::Counter;
 use crate::sandbox::SandboxError;
 
-/// The most jobs that the judger holds, with those whose result is undelivered.
+/// The most jobs that the judger holds, with those whose result is undelivered, unless it has many slots.
 const JOBS_MAX: usize = 10_000;
+/// More than the service sends unless its cap is set.
+const JOBS_PER_SLOT_MAX: usize = 3;
 /// The status lists a removed sandbox this long, so that a service that was restarting still learns of it.
 const REMOVAL_LISTED_FOR: Duration = Duration::from_secs(600);
 
@@ -49,7 +51,7 @@ impl Handler<Submit> for JobScheduler {
         if self.numbers.contains_key(&job.spec.id) {
             return Ok(());
         }
-        if self.is_draining || self.jobs.len() + undelivered >= JOBS_MAX {
+        if self.is_draining || is_full(self.jobs.len() + undelivered, self.sandboxes.values().map(|state| state.slots)) {
             return Err(Refusal::NotNow);
         }
         if let Some(reason) = self.refusal(&job) {
@@ -66,6 +68,10 @@ impl Handler<Submit> for JobScheduler {
         self.request_plan(ctx);
         Ok(())
     }
+}
+
+fn is_full(jobs: usize, slots: impl Iterator<Item = usize>) -> bool {
+    jobs >= JOBS_MAX && jobs >= JOBS_PER_SLOT_MAX * slots.sum::<usize>()
 }
 
 /// Ends a job at once, without a finish.
@@ -244,6 +250,7 @@ impl Handler<Close> for JobScheduler {
         self.is_draining = true;
         let sandboxes = std::mem::take(&mut self.sandboxes);
         self.jobs.clear();
+        self.numbers.clear();
         Box::pin(wrap_future(async move {
             // The ended jobs release their files when they are polled next.
             tokio::task::yield_now().await;
@@ -253,5 +260,17 @@ impl Handler<Close> for JobScheduler {
             };
             join_all(sandboxes.values().map(close)).await;
         }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn many_slots_allow_more_jobs() {
+        for (slots, jobs_max) in [(0, 10_000), (3_333, 10_000), (10_000, 30_000)] {
+            assert_eq!([jobs_max - 1, jobs_max].map(|jobs| is_full(jobs, [slots].into_iter())), [false, true]);
+        }
     }
 }
