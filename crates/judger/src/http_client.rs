@@ -21,6 +21,9 @@ pub enum HttpError {
     /// The request was not sent.
     #[error("{0}")]
     NoConnection(String),
+    /// The same, because the judger may open no further file.
+    #[error("{0}")]
+    OwnLimit(String),
     #[error("{0}")]
     Failed(String),
 }
@@ -41,9 +44,8 @@ pub async fn send(client: &HttpClient, request: Builder, body: Bytes) -> Result<
     let request = request.body(Full::new(body)).map_err(|error| HttpError::Failed(error.to_string()))?;
     client.request(request).await.map_err(|error| match root_cause(&error) {
         cause if matches!(cause.downcast_ref(), Some(NoAddress::Refused(_))) => HttpError::AddressRefused,
-        cause if error.is_connect() => {
-            HttpError::NoConnection(open_files::advice_for(cause).unwrap_or_else(|| cause.to_string()))
-        }
+        cause if error.is_connect() => open_files::advice_for(cause)
+            .map_or_else(|| HttpError::NoConnection(cause.to_string()), HttpError::OwnLimit),
         cause => HttpError::Failed(cause.to_string()),
     })
 }

@@ -183,7 +183,9 @@ async fn send(client: &HttpClient, url: &Url, known: Option<&Validator>) -> anyh
     }
     let response = http_client::send(client, request, Bytes::new()).await.map_err(|error| match error {
         HttpError::AddressRefused => TransferError::Misdirected(ADDRESS_REFUSED.to_owned()),
-        HttpError::NoConnection(why) | HttpError::Failed(why) => TransferError::Broken(format!("no answer: {why}")),
+        HttpError::NoConnection(why) | HttpError::OwnLimit(why) | HttpError::Failed(why) => {
+            TransferError::Broken(format!("no answer: {why}"))
+        }
     });
     Ok(response?)
 }

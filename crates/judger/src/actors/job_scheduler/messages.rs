@@ -1,5 +1,6 @@
 //! The messages of JobScheduler, and what it does for each.
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -51,7 +52,8 @@ impl Handler<Submit> for JobScheduler {
         if self.numbers.contains_key(&job.spec.id) {
             return Ok(());
         }
-        if self.is_draining || is_full(self.jobs.len() + undelivered, self.sandboxes.values().map(|state| state.slots)) {
+        if self.is_draining || is_full(self.jobs.len() + undelivered, self.sandboxes.values().map(|state| state.slots))
+        {
             return Err(Refusal::NotNow);
         }
         if let Some(reason) = self.refusal(&job) {
@@ -154,8 +156,8 @@ impl Handler<Checked> for JobScheduler {
         let Some(state) = self.sandboxes.get_mut(&sandbox) else { return Vec::new() };
         let Some(fault) = fault else {
             let due = self.settings.languages.all().iter().filter(|language| state.is_due(&language.name));
-            let awaited = || self.jobs.values().flat_map(|open| open.job().languages());
-            let is_awaited = |language: &Language| awaited().any(|name| *name == language.name);
+            let awaited = LazyCell::new(|| languages_of(self.jobs.values()));
+            let is_awaited = |language: &Language| awaited.contains(&&language.name);
             let tests = due.map(|language| state.due_test(Arc::clone(language), is_awaited(language)));
             return tests.collect();
         };
@@ -168,6 +170,16 @@ impl Handler<Checked> for JobScheduler {
         self.request_plan(ctx);
         Vec::new()
     }
+}
+
+fn languages_of<'a>(jobs: impl Iterator<Item = &'a OpenJob>) -> Vec<&'a String> {
+    let mut languages = Vec::new();
+    for language in jobs.flat_map(|open| open.job().languages()) {
+        if !languages.contains(&language) {
+            languages.push(language);
+        }
+    }
+    languages
 }
 
 /// The result of a self-test.
@@ -186,11 +198,14 @@ impl Handler<Tested> for JobScheduler {
     type Result = ();
 
     fn handle(&mut self, Tested { sandbox, language, result, warnings }: Tested, ctx: &mut Context<Self>) {
+        let has_failed = result.is_err();
         if let Some(state) = self.sandboxes.get_mut(&sandbox) {
             state.record(&language, result);
             state.warnings = warnings;
         }
-        self.finish_hopeless(ctx);
+        if has_failed {
+            self.finish_hopeless(ctx);
+        }
         self.request_plan(ctx);
     }
 }

@@ -205,6 +205,7 @@ impl GoJudge {
                 None => (request, Bytes::new()),
             };
             let no_answer = |error| match error {
+                HttpError::OwnLimit(advice) => SandboxError::Unreachable(advice),
                 HttpError::NoConnection(why) => SandboxError::Unreachable(format!("go-judge does not answer: {why}")),
                 error => failed(format!("does not answer: {error}")),
             };
