@@ -213,7 +213,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: A sandbox gets no jobs
-          action: The status names the sandbox and its fault. Start or repair it; the judger uses it again by itself.
+          action: The status names the sandbox and its fault. Mend that; the judger then uses the sandbox again by itself.
 
       - alert: JudgeRelayDifferentJudgers
         expr: max(judge_relay_controller_problem{problem="different_judgers"}) == 1

@@ -241,7 +241,7 @@ impl NoticeCode {
             ],
             SandboxFailing => [
                 "Sandbox {} gets no jobs: {}",
-                "Start or repair it. The judger uses it again by itself, and the others take its jobs meanwhile.",
+                "Mend this fault. The judger then uses the sandbox again by itself; the others take its jobs meanwhile.",
             ],
             SandboxWarning => {
                 ["Sandbox {} needs a change: {}", "It still gets jobs. docs/reference/sandbox.md explains the set-up."]

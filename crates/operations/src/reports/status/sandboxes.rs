@@ -1,5 +1,7 @@
 //! Problems of the sandboxes of `judge-relay judger`.
 
+use std::collections::BTreeSet;
+
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::delivery::controller::status::ControllerStatus;
 
@@ -8,7 +10,7 @@ use crate::common::phrase::Argument;
 
 /// Sandboxes that get no jobs, or none in some language, or whose set-up should change.
 pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Notice> {
-    let works_anywhere = |language: &String| sandboxes.iter().any(|sandbox| sandbox.languages.contains(language));
+    let working: BTreeSet<&String> = sandboxes.iter().flat_map(|sandbox| &sandbox.languages).collect();
     let problem = |sandbox: &SandboxStatus| {
         let name = Argument::verbatim(&sandbox.name);
         if let Some(fault) = &sandbox.fault {
@@ -18,7 +20,7 @@ pub(super) fn problems(sandboxes: &[SandboxStatus]) -> Vec<Notice> {
         // A language that no sandbox has is probably not offered. A request in it is parked with the reason.
         let failed = sandbox.failed_languages.iter();
         let failed: Vec<_> =
-            failed.filter(|failed| sandbox.languages.is_empty() || works_anywhere(&failed.language)).collect();
+            failed.filter(|failed| sandbox.languages.is_empty() || working.contains(&failed.language)).collect();
         let languages: Vec<&str> = failed.iter().map(|failed| &*failed.language).collect();
         let values = [name, Argument::verbatim(languages.join(", ")), Argument::message(&failed.first()?.reason)];
         Some(Notice::new(C::LanguageFailing, values))
