@@ -10,6 +10,30 @@ use redis::{RedisResult, Script};
 static ALL: [&LazyLock<Script>; 11] =
     [&APPEND, &APPEND_OWN, &ACK, &TAKE_OVER, &GIVE_UP, &DELETE_CONSUMERS, &BUFFER, &TRIM, &ADOPT, &UNTRIMMED, &REPLACE];
 
+/// `redis.pcall` and `redis.call`, whose errors name the command. Redis 7.0 does not say which one an ACL has refused.
+const CALLS: &str = r"
+local function try_call(command, ...)
+  local reply = redis.pcall(command, ...)
+  if type(reply) == 'table' and reply.err then
+    local subcommand = (command == 'XINFO' or command == 'XGROUP') and ' ' .. (...) or ''
+    reply.err = reply.err .. ' (' .. command .. subcommand .. ')'
+  end
+  return reply
+end
+local function call(...)
+  local reply = try_call(...)
+  if type(reply) == 'table' and reply.err then error(reply) end
+  return reply
+end";
+
+fn script(body: &str) -> Script {
+    with_shebang("", body)
+}
+
+fn with_shebang(shebang: &str, body: &str) -> Script {
+    Script::new(&[shebang, CALLS, body].concat())
+}
+
 /// Loads all scripts in one round trip.
 pub(super) async fn load(connection: &MultiplexedConnection) -> RedisResult<()> {
     let loads = ALL.map(|script| {
@@ -23,23 +47,23 @@ pub(super) async fn load(connection: &MultiplexedConnection) -> RedisResult<()> 
 /// ARGV: time to live, then for each entry the number of field texts and the texts. Atomic per entry: a failed append takes its
 /// deduplication key away again, so the next try is not swallowed.
 pub(super) static APPEND: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
+    script(
         r"
 local out, at = {}, 2
 for i = 1, #KEYS, 2 do
   local stream, dedup = KEYS[i], KEYS[i + 1]
   local count = tonumber(ARGV[at])
-  local known = redis.call('GET', dedup)
+  local known = call('GET', dedup)
   if known then
     out[#out + 1] = {'before', known}
   else
-    local id = redis.pcall('XADD', stream, 'NOMKSTREAM', '*', unpack(ARGV, at + 1, at + count))
+    local id = try_call('XADD', stream, 'NOMKSTREAM', '*', unpack(ARGV, at + 1, at + count))
     if type(id) == 'table' and id.err then
       out[#out + 1] = {'refused', id.err}
     elseif not id then
       out[#out + 1] = {'missing', ''}
     else
-      local kept = redis.pcall('SET', dedup, id, 'EX', ARGV[1])
+      local kept = try_call('SET', dedup, id, 'EX', ARGV[1])
       out[#out + 1] = {'now', id}
     end
   end
@@ -52,10 +76,10 @@ return out
 
 /// Acknowledges and deletes together, so that neither the pending list nor the stream keeps a remnant.
 pub(super) static ACK: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
+    script(
         r"
-redis.call('XACK', KEYS[1], ARGV[1], unpack(ARGV, 2))
-return redis.call('XDEL', KEYS[1], unpack(ARGV, 2))
+call('XACK', KEYS[1], ARGV[1], unpack(ARGV, 2))
+return call('XDEL', KEYS[1], unpack(ARGV, 2))
 ",
     )
 });
@@ -63,27 +87,27 @@ return redis.call('XDEL', KEYS[1], unpack(ARGV, 2))
 /// Claims one entry for a new consumer if its owner is still the expected one and it has not been handed out since, and counts
 /// that. KEYS: stream and count.
 pub(super) static TAKE_OVER: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
+    script(
         r"
 local key, group, id, owner, new, idle = KEYS[1], ARGV[1], ARGV[2], ARGV[3], ARGV[4], tonumber(ARGV[5])
-local row = redis.call('XPENDING', key, group, id, id, 1)[1]
+local row = call('XPENDING', key, group, id, id, 1)[1]
 if not row or row[2] ~= owner or row[3] < idle then return false end
-redis.call('INCR', KEYS[2])
-redis.call('EXPIRE', KEYS[2], ARGV[6])
-return redis.call('XCLAIM', key, group, new, 0, id)
+call('INCR', KEYS[2])
+call('EXPIRE', KEYS[2], ARGV[6])
+return call('XCLAIM', key, group, new, 0, id)
 ",
     )
 });
 
 /// Makes a consumer's entries look idle for a day, so that any reaper takes them at its next pass.
 pub(super) static GIVE_UP: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
+    script(
         r"
-if redis.call('EXISTS', KEYS[1]) == 0 then return 0 end
-local rows = redis.pcall('XPENDING', KEYS[1], ARGV[1], '-', '+', 10000, ARGV[2])
+if call('EXISTS', KEYS[1]) == 0 then return 0 end
+local rows = try_call('XPENDING', KEYS[1], ARGV[1], '-', '+', 10000, ARGV[2])
 if rows.err then return 0 end
 for _, row in ipairs(rows) do
-  redis.call('XCLAIM', KEYS[1], ARGV[1], ARGV[2], 0, row[1], 'IDLE', 86400000, 'RETRYCOUNT', math.max(row[4] - 1, 0), 'JUSTID')
+  call('XCLAIM', KEYS[1], ARGV[1], ARGV[2], 0, row[1], 'IDLE', 86400000, 'RETRYCOUNT', math.max(row[4] - 1, 0), 'JUSTID')
 end
 return #rows
 ",
@@ -92,17 +116,17 @@ return #rows
 
 /// Deletes consumers that hold nothing, have been idle long enough and are not in the list of live replicas.
 pub(super) static DELETE_CONSUMERS: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
+    script(
         r"
-if redis.call('EXISTS', KEYS[1]) == 0 then return 0 end
+if call('EXISTS', KEYS[1]) == 0 then return 0 end
 local living = {}
 for i = 3, #ARGV do living[ARGV[i]] = true end
 local deleted = 0
-for _, row in ipairs(redis.call('XINFO', 'CONSUMERS', KEYS[1], ARGV[1])) do
+for _, row in ipairs(call('XINFO', 'CONSUMERS', KEYS[1], ARGV[1])) do
   local info = {}
   for i = 1, #row, 2 do info[row[i]] = row[i + 1] end
   if info['pending'] == 0 and info['idle'] >= tonumber(ARGV[2]) and not living[info['name']] then
-    redis.call('XGROUP', 'DELCONSUMER', KEYS[1], ARGV[1], info['name'])
+    call('XGROUP', 'DELCONSUMER', KEYS[1], ARGV[1], info['name'])
     deleted = deleted + 1
   end
 end
@@ -113,10 +137,10 @@ return deleted
 
 /// Appends to the results stream while it is there and has room.
 pub(super) static BUFFER: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
+    script(
         r"
-if redis.call('XLEN', KEYS[1]) >= tonumber(ARGV[1]) then return 'full' end
-local id = redis.call('XADD', KEYS[1], 'NOMKSTREAM', '*', unpack(ARGV, 2))
+if call('XLEN', KEYS[1]) >= tonumber(ARGV[1]) then return 'full' end
+local id = call('XADD', KEYS[1], 'NOMKSTREAM', '*', unpack(ARGV, 2))
 return id or 'missing'
 ",
     )
@@ -124,11 +148,11 @@ return id or 'missing'
 
 /// Trims by age on Redis's own clock.
 pub(super) static TRIM: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
+    script(
         r"
-local now = redis.call('TIME')
+local now = call('TIME')
 local oldest = tonumber(now[1]) * 1000 - tonumber(ARGV[1])
-for _, key in ipairs(KEYS) do redis.call('XTRIM', key, 'MINID', '~', string.format('%.0f', oldest)) end
+for _, key in ipairs(KEYS) do call('XTRIM', key, 'MINID', '~', string.format('%.0f', oldest)) end
 ",
     )
 });
@@ -136,24 +160,24 @@ for _, key in ipairs(KEYS) do redis.call('XTRIM', key, 'MINID', '~', string.form
 /// Makes entries pending under the consumer `ARGV[2]` that the group has passed and that are pending nowhere; up to `ARGV[3]`.
 /// It reads only the gaps between pending entries, which are normally empty.
 pub(super) static ADOPT: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
+    script(
         r"
 local key, group, limit = KEYS[1], ARGV[1], tonumber(ARGV[3])
-if redis.call('XLEN', key) == 0 then return 0 end
+if call('XLEN', key) == 0 then return 0 end
 local adopted, from = 0, '-'
 local function adopt_until(last)
   while adopted < limit do
-    local entry = redis.call('XRANGE', key, from, last, 'COUNT', 1)[1]
+    local entry = call('XRANGE', key, from, last, 'COUNT', 1)[1]
     if not entry then return end
-    redis.call('XCLAIM', key, group, ARGV[2], 0, entry[1], 'FORCE', 'JUSTID')
+    call('XCLAIM', key, group, ARGV[2], 0, entry[1], 'FORCE', 'JUSTID')
     adopted, from = adopted + 1, '(' .. entry[1]
   end
 end
-for _, row in ipairs(redis.call('XINFO', 'GROUPS', key)) do
+for _, row in ipairs(call('XINFO', 'GROUPS', key)) do
   local info = {}
   for i = 1, #row, 2 do info[row[i]] = row[i + 1] end
   if info['name'] == group then
-    for _, pending in ipairs(redis.call('XPENDING', key, group, '-', info['last-delivered-id'], info['pending'] + 1)) do
+    for _, pending in ipairs(call('XPENDING', key, group, '-', info['last-delivered-id'], info['pending'] + 1)) do
       adopt_until('(' .. pending[1])
       from = '(' .. pending[1]
     end
@@ -167,10 +191,10 @@ return adopted
 
 /// 1 if the stream exists and has as many entries as were ever added to it.
 pub(super) static UNTRIMMED: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
+    script(
         r"
-if redis.call('EXISTS', KEYS[1]) == 0 then return 0 end
-local row, info = redis.call('XINFO', 'STREAM', KEYS[1]), {}
+if call('EXISTS', KEYS[1]) == 0 then return 0 end
+local row, info = call('XINFO', 'STREAM', KEYS[1]), {}
 for i = 1, #row, 2 do info[row[i]] = row[i + 1] end
 return info['length'] == info['entries-added'] and 1 or 0
 ",
@@ -179,10 +203,11 @@ return info['length'] == info['entries-added'] and 1 or 0
 
 /// Sets a key to `ARGV[2]` if it still has the value `ARGV[1]`, which is empty for none. Also when Redis is full.
 pub(super) static REPLACE: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
-        r"#!lua flags=allow-oom
-if (redis.call('GET', KEYS[1]) or '') ~= ARGV[1] then return 0 end
-redis.call('SET', KEYS[1], ARGV[2])
+    with_shebang(
+        "#!lua flags=allow-oom",
+        r"
+if (call('GET', KEYS[1]) or '') ~= ARGV[1] then return 0 end
+call('SET', KEYS[1], ARGV[2])
 return 1
 ",
     )
@@ -192,21 +217,21 @@ return 1
 /// expected cursor, new cursor, number of entries, their fields. A cursor counts only while the stream has had as many entries as
 /// when it was written, so deleting the stream resets it and trimming does not.
 pub(super) static APPEND_OWN: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
+    script(
         r"
 local added = 0
-if redis.call('EXISTS', KEYS[1]) == 1 then
-  local info = redis.call('XINFO', 'STREAM', KEYS[1])
+if call('EXISTS', KEYS[1]) == 1 then
+  local info = call('XINFO', 'STREAM', KEYS[1])
   for i = 1, #info, 2 do
     if info[i] == 'entries-added' then added = info[i + 1] end
   end
 end
-local stored = redis.call('HMGET', KEYS[2], 'cursor', 'added')
+local stored = call('HMGET', KEYS[2], 'cursor', 'added')
 local cursor = stored[1] and tonumber(stored[2]) <= added and stored[1] or ''
 if cursor == ARGV[1] then
   local width = (#ARGV - 3) / ARGV[3]
-  for at = 4, #ARGV, width do redis.call('XADD', KEYS[1], '*', unpack(ARGV, at, at + width - 1)) end
-  redis.call('HSET', KEYS[2], 'cursor', ARGV[2], 'added', added + ARGV[3])
+  for at = 4, #ARGV, width do call('XADD', KEYS[1], '*', unpack(ARGV, at, at + width - 1)) end
+  call('HSET', KEYS[2], 'cursor', ARGV[2], 'added', added + ARGV[3])
 end
 return cursor
 ",

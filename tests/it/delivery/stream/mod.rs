@@ -4,6 +4,7 @@
 mod entries;
 mod failover;
 mod pending;
+mod refusals;
 mod report;
 mod sentinel;
 
