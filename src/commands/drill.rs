@@ -133,7 +133,7 @@ fn run(arguments: RunOptions) -> ExitCode {
         directory: arguments.report,
     };
     if let Some(variant) = options.variant.as_deref()
-        && let Some(drill) = options.drills.iter().find(|drill| !drill.variants().contains(&variant))
+        && let Some(drill) = options.drills.iter().find(|drill| !drill.takes_variant(variant))
     {
         return fail(&format!("{} has no variant {variant}; `drill list` shows the variants", drill.name));
     }

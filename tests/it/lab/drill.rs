@@ -1,6 +1,6 @@
 //! The drills as people run them, and their oracle: what is planted in the tables by hand, it finds.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, SystemTime};
@@ -59,8 +59,7 @@ fn every_actor_fails_under_load_and_works_again_and_nothing_is_lost() {
     let is_judged = restart["judged"] == restart["submissions"] && restart["judged"].as_u64() >= Some(40);
     assert!(output.status.success() && is_judged, "{:#}\n{said}", restart["violations"]);
     let recoveries = restart["recoveries"].as_array().unwrap();
-    let actors: std::collections::BTreeSet<&str> =
-        recoveries.iter().map(|recovery| recovery["actor"].as_str().unwrap()).collect();
+    let actors: BTreeSet<&str> = recoveries.iter().map(|recovery| recovery["actor"].as_str().unwrap()).collect();
     assert!(actors.len() == recoveries.len() && actors.len() >= 12, "{actors:?}");
     for how in ["panic", "stop", "hang"] {
         assert!(recoveries.iter().any(|recovery| recovery["how"] == how), "{how}: {recoveries:?}");
@@ -94,6 +93,14 @@ fn failing_links_are_named_and_avoided() {
     for cell in ["callbacks-5xx:", "disk-large:", "sandbox-large:"] {
         assert!(faults.iter().any(|fault| fault.starts_with(cell)), "{faults:?}");
     }
+}
+
+#[test]
+fn faults_of_the_stores_are_named() {
+    let (report, faults) = clean(&["stores", "--short", "--seed", "1", "--count", "10", "--duration", "5"]);
+    let cells: BTreeSet<_> = faults.iter().map(|fault| fault.split(':').next()).collect();
+    assert_eq!(cells.len(), 3, "{faults:?}");
+    assert_eq!(report["judged"], report["submissions"]);
 }
 
 #[test]

@@ -47,6 +47,8 @@ pub(super) enum Kind {
     Standby,
     /// Each fault on each link of a judger.
     Links,
+    /// Each fault on each table and Redis command.
+    Stores,
     /// More requests than PostgreSQL can serve.
     Overload,
     /// Load, and actors that fail one after the other.
@@ -79,8 +81,15 @@ impl Drill {
             Kind::Scenarios(variants) => variants.iter().map(|variant| variant.name).collect(),
             Kind::Failover(store) => store.variants().map(|(name, _)| name).collect(),
             Kind::Links => super::links::variants(),
+            Kind::Stores => super::stores::ROWS.to_vec(),
             _ => Vec::new(),
         }
+    }
+
+    /// Whether `--variant` may have this name. The cells of `stores` are known only when it runs.
+    pub fn takes_variant(&self, name: &str) -> bool {
+        let row = name.split_once('-').filter(|_| matches!(self.kind, Kind::Stores)).map(|(row, _)| row);
+        self.variants().contains(&row.unwrap_or(name))
     }
 
     /// What it submits at this size, for people. Only some drills submit exactly `size.count`.
@@ -96,6 +105,7 @@ impl Drill {
             | Kind::Cutover
             | Kind::RealPrograms
             | Kind::Links
+            | Kind::Stores
             | Kind::Overload
             | Kind::Scenarios(_)
             | Kind::Failover(_) => format!("a scripted load for --count {count}"),
@@ -269,6 +279,7 @@ pub const DRILLS: &[Drill] = &[
     super::real_programs::DRILL,
     super::standby::DRILL,
     super::links::DRILL,
+    super::stores::DRILL,
     super::overload::DRILL,
     failover::POSTGRES,
     failover::REDIS,

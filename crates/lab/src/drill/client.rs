@@ -167,6 +167,16 @@ impl Client {
         Ok(serde_json::from_slice(&answer.body)?)
     }
 
+    /// The code, the text and the detail of each urgent notice.
+    pub(super) async fn urgent_notices(&self) -> anyhow::Result<Vec<String>> {
+        let status = self.get("/v1/status").await?;
+        let notices = status["problems"].as_array().context("the status has no notices")?;
+        let written = |notice: &Value| {
+            Vec::from_iter(["code", "text", "detail"].iter().filter_map(|field| notice[field].as_str())).join(": ")
+        };
+        Ok(notices.iter().filter(|notice| notice["urgent"] == true).map(written).collect())
+    }
+
     /// Reads the text at any URL.
     pub(super) async fn text(&self, url: &str) -> anyhow::Result<String> {
         Ok(String::from_utf8_lossy(&self.api.send(&Request::get(url)).await?.body).into_owned())

@@ -20,6 +20,8 @@ use crate::tcp_proxy::TcpProxy;
 
 /// The service's own prefix of its keys.
 pub(super) const PREFIX: &str = "{judge-relay}";
+/// The service's role in PostgreSQL, if the plan gives it one.
+pub(super) const ROLE: &str = "relay";
 /// The real controller sends failed callbacks again after 40 to 70 seconds; here after 2 to 3.5, so that a drill takes no hour.
 const RETRY_CLOCK: f64 = 0.05;
 /// Twice one replica's pool size, because a killed replica's connections linger briefly.
@@ -66,10 +68,16 @@ impl DrillEnvironment {
             Ok::<_, PrivateStoreError>((PrivatePostgres::start(&postgres)?, PrivateRedis::start(&options)?))
         });
         let (postgres, redis) = stores.await??;
+        let database = Database::new(&postgres.url());
+        let mut service_url = postgres.url();
+        if plan.has_own_role {
+            database.ask(&format!("create role {ROLE} login; alter database postgres owner to {ROLE}")).await?;
+            service_url = service_url.replacen("//postgres@", &format!("//{ROLE}@"), 1);
+        }
         // Once, so that the replicas have their tables from the first moment.
-        migrations::run(&postgres.url()).await.context("the tables cannot be made")?;
+        migrations::run(&service_url).await.context("the tables cannot be made")?;
         let controller = start_controller(plan, parameters.seed)?;
-        let direct = Urls { database: postgres.url(), redis: redis.url(), controller: controller.base_url() };
+        let direct = Urls { database: service_url, redis: redis.url(), controller: controller.base_url() };
         let mut plan = plan.clone();
         plan.variables.splice(..0, VARIABLES.map(|(name, value)| (name.to_owned(), value.to_owned())));
         let mut proxies = None;
@@ -99,7 +107,7 @@ impl DrillEnvironment {
             redis: Arc::new(Mutex::new(redis)),
             postgres: Arc::new(Mutex::new(postgres)),
             redis_url: direct.redis,
-            database: Database::new(&direct.database),
+            database,
             rules: trace::rules_of(&plan.variables),
         })
     }

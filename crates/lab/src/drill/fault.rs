@@ -244,6 +244,8 @@ pub struct Plan {
     pub variables: Vec<(String, String)>,
     /// Whether connections to the stores and the controller go through TCP proxies.
     pub has_proxies: bool,
+    /// Whether the service has an ordinary role that owns the tables. No rights bind a superuser.
+    pub has_own_role: bool,
     /// Is the same run done before, without any fault?
     pub compares: bool,
     /// Must every callback be answered 2xx at once?

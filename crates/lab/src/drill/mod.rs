@@ -5,6 +5,7 @@
 mod bounds;
 mod callbacks;
 mod catalogue;
+mod cells;
 mod client;
 mod controller_faults;
 mod cutover;
@@ -14,6 +15,7 @@ mod fairness;
 mod fault;
 mod feed_reader;
 mod html;
+mod http_message;
 mod inject;
 mod links;
 pub(crate) mod load_balancer;
@@ -33,6 +35,7 @@ mod scenarios;
 mod speed;
 mod standby;
 mod status_reader;
+mod stores;
 pub mod trace;
 mod upgrade;
 mod waiting;
@@ -144,6 +147,7 @@ fn run_kind<'a>(kind: Kind, parameters: &'a DrillParameters<'a>) -> LocalBoxFutu
         Kind::RealPrograms => Box::pin(real_programs::run(parameters)),
         Kind::Standby => Box::pin(standby::run(parameters)),
         Kind::Links => Box::pin(links::run(parameters)),
+        Kind::Stores => Box::pin(stores::run(parameters)),
         Kind::Overload => Box::pin(overload::run(parameters)),
         Kind::OwnEvents => Box::pin(own_events::run(parameters)),
         Kind::Scenarios(variants) => Box::pin(scenarios::run(variants, parameters)),

@@ -2,12 +2,13 @@
 //! `inject` instead.
 
 use std::cell::RefCell;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use super::oracle::Database;
 use super::report::{DrillFigure, DrillReport, Injected};
 use super::run::DrillParameters;
 use super::speed::MissedLimit;
+use super::waiting::PATIENCE;
 
 pub(super) struct Recorder<'a> {
     parameters: &'a DrillParameters<'a>,
@@ -59,6 +60,24 @@ impl<'a> Recorder<'a> {
             let missed = MissedLimit(format!("{name}: {value:.1}, more than {limit:.1}"));
             self.recorded.borrow_mut().missed_limits.push(missed);
         }
+    }
+
+    /// When to stop waiting for something that should take at most `limit` seconds.
+    pub(super) fn timeout(&self, limit: f64) -> Duration {
+        if self.parameters.is_short { PATIENCE } else { Duration::from_secs_f64(limit + 20.0) }
+    }
+
+    /// Records how long `check` takes to pass. A missed limit of seconds is one of speed, unless it never passes.
+    pub(super) async fn within(&self, what: &str, limit: f64, check: impl AsyncFn() -> anyhow::Result<()>) {
+        let timeout = self.timeout(limit);
+        let began = Instant::now();
+        while let Err(error) = check().await {
+            if began.elapsed() > timeout {
+                return self.violation(format!("{what}: not within {timeout:?}; {error}"));
+            }
+            tokio::time::sleep(Duration::from_secs_f64(limit / 40.0)).await;
+        }
+        self.speed_at_most(what, began.elapsed().as_secs_f64(), limit, "s");
     }
 
     /// Moves the records to the front of the report's lists.

@@ -57,7 +57,7 @@ pub(super) async fn run(harmless: Harmless, installation: &mut Installation<'_>)
             installation.submit_small(CORRECT).await?;
         }
         // The status may be missing just after a restart of PostgreSQL.
-        alarms.extend(installation.urgent_notices().await.unwrap_or_default());
+        alarms.extend(installation.client.urgent_notices().await.unwrap_or_default());
         tokio::time::sleep(LOOK_EVERY).await;
     }
     if let Some(alarm) = alarms.iter().find(|alarm| !harmless.explains(alarm)) {
@@ -65,7 +65,10 @@ pub(super) async fn run(harmless: Harmless, installation: &mut Installation<'_>)
     }
     end(installation).await?;
     let lasting = (harmless == Harmless::BrokenChecker).then_some("checker_failing");
-    installation.within("all verdicts", RECOVERY_SECONDS, async || installation.check_settled(lasting).await).await;
+    installation
+        .record
+        .within("all verdicts", RECOVERY_SECONDS, async || installation.check_settled(lasting).await)
+        .await;
     installation.record.at_most("takeovers", f64::from(installation.active().await? != active), 0.0);
     Ok(())
 }

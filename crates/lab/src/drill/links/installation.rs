@@ -2,9 +2,8 @@
 
 use std::cell::Cell;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
-use std::path::PathBuf;
 use std::process::Command;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::SystemTime;
 
 use anyhow::{Context, ensure};
 use judge_relay_judger::stand_in::{self, StandIn};
@@ -14,15 +13,16 @@ use uuid::Uuid;
 
 use super::proxy::{Proxy, Rule};
 use super::table::{Fault, Link};
+use crate::drill::cells::{self, program};
 use crate::drill::client::{Client, Submission};
 use crate::drill::environment::{DrillEnvironment, VARIABLES};
 use crate::drill::fault::Plan;
 use crate::drill::oracle::status::Part;
 use crate::drill::recorder::Recorder;
 use crate::drill::report::DrillReport;
-use crate::drill::run::{DrillParameters, summary};
+use crate::drill::run::DrillParameters;
 use crate::drill::standby::HAS_STANDBY;
-use crate::drill::waiting::{PATIENCE, until_true};
+use crate::drill::waiting::until_true;
 use crate::judger::PrivateJudger;
 
 pub(super) const SLOTS: usize = 2;
@@ -46,11 +46,6 @@ pub(super) struct Installation<'a> {
     _sandbox: StandIn,
     began: SystemTime,
     submitted: Cell<usize>,
-}
-
-/// The executable that this variable names, such as that of an earlier release, or else this one.
-fn program(variable: &str) -> std::io::Result<PathBuf> {
-    std::env::var_os(variable).map_or_else(std::env::current_exe, |path| Ok(path.into()))
 }
 
 fn start_judger(name: &str, sandbox: SocketAddr, parameters: &DrillParameters<'_>) -> anyhow::Result<PrivateJudger> {
@@ -185,14 +180,6 @@ impl<'a> Installation<'a> {
         self.client.submit(&Submission { key, body }).await
     }
 
-    /// The code and the text of each urgent notice.
-    pub async fn urgent_notices(&self) -> anyhow::Result<Vec<String>> {
-        let status = self.client.get("/v1/status").await?;
-        let notices = status["problems"].as_array().context("the status has no notices")?;
-        let urgent = notices.iter().filter(|notice| notice["urgent"] == true);
-        Ok(urgent.map(|notice| ["code", "text"].map(|field| notice[field].as_str().unwrap_or("")).join(": ")).collect())
-    }
-
     /// The start id of the active judger.
     pub async fn active(&self) -> anyhow::Result<String> {
         self.environment.database.ask(ACTIVE).await?.pop().context("no judger is active")
@@ -206,27 +193,8 @@ impl<'a> Installation<'a> {
         until_true(self.parameters, &self.environment.database, condition).await
     }
 
-    /// Records how long `check` takes to pass. A missed limit of seconds is one of speed, unless it never passes.
-    pub async fn within(&self, what: &str, limit: f64, check: impl AsyncFn() -> anyhow::Result<()>) {
-        let timeout = if self.parameters.is_short { PATIENCE } else { Duration::from_secs_f64(limit + 20.0) };
-        let began = Instant::now();
-        while let Err(error) = check().await {
-            if began.elapsed() > timeout {
-                return self.record.violation(format!("{what}: not within {timeout:?}; {error}"));
-            }
-            tokio::time::sleep(Duration::from_secs_f64(limit / 40.0)).await;
-        }
-        self.record.speed_at_most(what, began.elapsed().as_secs_f64(), limit, "s");
-    }
-
-    /// Fails unless all submissions have ended, and no notice is urgent but those with this code.
     pub async fn check_settled(&self, expected_code: Option<&str>) -> anyhow::Result<()> {
-        let open = self.count("state not in ('judged', 'cancelled')").await?;
-        ensure!(open == 0.0, "{open} submissions have no verdict");
-        let mut urgent = self.urgent_notices().await?;
-        urgent.retain(|notice| notice.split(':').next() != expected_code);
-        ensure!(urgent.is_empty(), "the status says {urgent:?}");
-        Ok(())
+        cells::check_settled(&self.environment.database, &self.client, expected_code).await
     }
 
     /// The oracle compares each verdict with the comment in its source.
@@ -235,16 +203,9 @@ impl<'a> Installation<'a> {
         self.record.at_most("submissions that lost an attempt", spent, 0.0);
         // A judger that was replaced for its failures is reported for ten minutes, unless it is stopped.
         self.judger.terminate().await?;
-        let environment = &self.environment;
-        let observe = async || environment.replicas.observations(self.client.heard().answered, None).await;
-        let findings = environment.examine(observe).await?;
-        let mut report = summary(self.began, None, &findings);
-        report.violations =
-            [environment.replicas.anomalies(), self.client.heard().anomalies, findings.violations].concat();
-        self.record.add_to(&mut report);
-        // Dropping them would block the thread that the proxies of all cells share.
+        let report = cells::examine(&self.environment, &self.client, &self.record, self.began, || None).await?;
+        // Dropping it would block the thread that the proxies of all cells share.
         self.standby.kill()?;
-        environment.with_postgres(|postgres| Ok(postgres.stop()?)).await?;
         Ok(report)
     }
 }

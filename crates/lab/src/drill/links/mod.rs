@@ -9,17 +9,15 @@ mod table;
 use std::time::Duration;
 
 use anyhow::{bail, ensure};
-use futures_util::{StreamExt, stream};
-use judge_relay_fake_controller::Random;
 use serde_json::Value;
 use tokio::sync::Mutex;
 
 use self::installation::{CORRECT, Installation};
-use self::table::{CELLS, Cell, Fault, Situation};
+use self::table::{CELLS, Fault, Situation};
 use super::catalogue::{Drill, Kind, Size};
+use super::cells::{self, NOTICE_SECONDS, RECOVERY_SECONDS};
 use super::report::DrillReport;
 use super::run::DrillParameters;
-use super::speed;
 
 pub(super) const DRILL: Drill = Drill {
     name: "links",
@@ -32,9 +30,6 @@ pub(super) const DRILL: Drill = Drill {
     kind: Kind::Links,
 };
 
-const NOTICE_SECONDS: f64 = 60.0;
-const RECOVERY_SECONDS: f64 = 90.0;
-const SHORT_CELLS: usize = 3;
 /// A cell mostly waits.
 const CELLS_AT_ONCE: usize = 8;
 /// The service lets a standby take over once it has been unchanged for this long.
@@ -49,44 +44,20 @@ pub(super) fn variants() -> Vec<&'static str> {
     names
 }
 
-fn chosen(parameters: &DrillParameters<'_>) -> Vec<&'static Cell> {
-    let mut cells: Vec<&Cell> = CELLS.iter().collect();
-    if let Some(variant) = parameters.variant {
-        cells.retain(|cell| cell.row == variant || cell.name == variant);
-    } else if parameters.is_short {
-        cells.retain(|cell| matches!(cell.situation, Situation::Fault(_)));
-        Random::new(parameters.seed).shuffle(&mut cells);
-        cells.truncate(SHORT_CELLS);
-    }
-    cells
-}
-
 pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<DrillReport> {
-    // A start takes much processor time, which would distort the times of the other cells.
-    let starting = Mutex::new(());
-    let measure = async |cell: &'static Cell| {
-        let say = |text: &str| (parameters.say)(&format!("{}: {text}", cell.name));
-        let parameters = DrillParameters { logs: &parameters.logs.join(&cell.name), say: &say, ..*parameters };
-        let report =
-            speed::measure(&parameters, async |parameters| Box::pin(run_cell(cell, parameters, &starting)).await).await;
-        say(&if report.violations.is_empty() { "clean".to_owned() } else { report.violations.join("; ") });
-        (&cell.name, report)
-    };
-    let running = stream::iter(chosen(parameters)).map(measure).buffer_unordered(CELLS_AT_ONCE);
-    let mut reports: Vec<_> = running.collect().await;
-    reports.sort_by_key(|(name, _)| *name);
-    let mut total = DrillReport::default();
-    for (name, report) in reports {
-        total.add_variant(name, report);
-    }
-    Ok(total)
+    let chosen = cells::chosen(&CELLS, parameters, |situation| matches!(situation, Situation::Fault(_)));
+    Ok(cells::run(chosen, CELLS_AT_ONCE, parameters, run_cell).await)
 }
 
-async fn run_cell(cell: &Cell, parameters: &DrillParameters<'_>, starting: &Mutex<()>) -> anyhow::Result<DrillReport> {
+async fn run_cell(
+    situation: &Situation,
+    parameters: &DrillParameters<'_>,
+    starting: &Mutex<()>,
+) -> anyhow::Result<DrillReport> {
     let turn = starting.lock().await;
     let mut installation = Installation::start(parameters).await?;
     drop(turn);
-    match cell.situation {
+    match *situation {
         Situation::Harmless(harmless) => harmless::run(harmless, &mut installation).await?,
         Situation::Fault(fault) => {
             without_standby(fault, &installation).await?;
@@ -99,12 +70,12 @@ async fn run_cell(cell: &Cell, parameters: &DrillParameters<'_>, starting: &Mute
 async fn without_standby(fault: Fault, installation: &Installation<'_>) -> anyhow::Result<()> {
     begin(fault, installation, installation.prepare_large().await?, "without a standby").await?;
     let is_named = async || {
-        let urgent = installation.urgent_notices().await?;
+        let urgent = installation.client.urgent_notices().await?;
         let names_link = |notice: &String| fault.link.phrases().iter().any(|phrase| notice.contains(phrase));
         ensure!(urgent.iter().any(names_link), "the urgent notices are {urgent:?}");
         Ok(())
     };
-    under_load(installation, installation.within("notice", NOTICE_SECONDS, is_named)).await?;
+    under_load(installation, installation.record.within("notice", NOTICE_SECONDS, is_named)).await?;
     recover(installation, "recovery").await
 }
 
@@ -119,7 +90,7 @@ async fn with_standby(fault: Fault, installation: &mut Installation<'_>) -> anyh
         ensure!(installation.count(&format!("id = '{large}' and state = 'judged'")).await? > 0.0, "no verdict");
         Ok(())
     };
-    under_load(installation, installation.within("takeover", fault.takeover_seconds(), is_judged)).await?;
+    under_load(installation, installation.record.within("takeover", fault.takeover_seconds(), is_judged)).await?;
     recover(installation, "recovery after the takeover").await
 }
 
@@ -157,6 +128,6 @@ async fn under_load(installation: &Installation<'_>, wait: impl Future<Output = 
 
 async fn recover(installation: &Installation<'_>, what: &str) -> anyhow::Result<()> {
     installation.repair()?;
-    installation.within(what, RECOVERY_SECONDS, async || installation.check_settled(None).await).await;
+    installation.record.within(what, RECOVERY_SECONDS, async || installation.check_settled(None).await).await;
     Ok(())
 }

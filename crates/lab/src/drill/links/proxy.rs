@@ -1,4 +1,4 @@
-//! A reverse proxy that fails chosen HTTP requests. Each body must have a `Content-Length`, as all of ours do.
+//! A reverse proxy that fails chosen HTTP requests.
 
 use std::cell::Cell;
 use std::io;
@@ -11,7 +11,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
-type Connection = BufReader<TcpStream>;
+use crate::drill::http_message::{Connection, Message};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Action {
@@ -81,35 +81,6 @@ async fn accept(listener: TcpListener, switches: Rc<Switches>) {
             }
             Some(_) = connections.join_next() => {}
         }
-    }
-}
-
-struct Message {
-    head: String,
-    body: Vec<u8>,
-}
-
-impl Message {
-    async fn read(from: &mut Connection) -> io::Result<Message> {
-        let mut head = String::new();
-        while !head.ends_with("\r\n\r\n") {
-            if from.read_line(&mut head).await? == 0 {
-                return Err(io::ErrorKind::UnexpectedEof.into());
-            }
-        }
-        let length = |line: &str| line.to_lowercase().strip_prefix("content-length:")?.trim().parse().ok();
-        let mut body = vec![0; head.lines().find_map(length).unwrap_or(0)];
-        from.read_exact(&mut body).await?;
-        Ok(Message { head, body })
-    }
-
-    async fn write(&self, to: &mut Connection, body_bytes: usize) -> io::Result<()> {
-        to.write_all(&[self.head.as_bytes(), &self.body[..body_bytes]].concat()).await
-    }
-
-    async fn exchange(&self, server: &mut Connection) -> io::Result<Message> {
-        self.write(server, self.body.len()).await?;
-        Message::read(server).await
     }
 }
 

@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use super::harmless::{HARMLESS, Harmless};
 use super::proxy::Action;
+use crate::drill::cells::Cell;
 
 const PAGE: &str = "<html>This is the proxy.</html>";
 const FORBIDDEN: Action = Action::Respond { status: 403, body: PAGE };
@@ -32,12 +33,6 @@ pub(super) enum Situation {
     Harmless(Harmless),
 }
 
-pub(super) struct Cell {
-    pub name: String,
-    pub row: &'static str,
-    pub situation: Situation,
-}
-
 const LINKS: [(&str, Link); 6] = [
     ("jobs", Link::Jobs),
     ("polls", Link::Polls),
@@ -59,9 +54,9 @@ const ACTIONS: [(&str, Action); 10] = [
     ("large-4xx", FORBIDDEN),
 ];
 
-pub(super) static CELLS: LazyLock<Vec<Cell>> = LazyLock::new(|| {
+pub(super) static CELLS: LazyLock<Vec<Cell<Situation>>> = LazyLock::new(|| {
     let mut cells = Vec::new();
-    let mut add = |row, column, situation| cells.push(Cell { name: format!("{row}-{column}"), row, situation });
+    let mut add = |row, column, situation| cells.push(Cell::new(row, column, situation));
     for (row, link) in LINKS {
         for (column, action) in ACTIONS {
             let fault = Fault { link, action, is_large_only: column.starts_with("large") };
