@@ -21,6 +21,7 @@ struct Series {
     last_text: String,
     first_at: Instant,
     last_at: Instant,
+    longest_wait: Duration,
 }
 
 impl ActorErrors {
@@ -29,21 +30,27 @@ impl ActorErrors {
     }
 
     pub(super) fn note(&self, actor: &'static str, error: impl Display) {
-        self.add(actor, |_| error.to_string());
+        self.note_after_wait(actor, error, Duration::ZERO);
+    }
+
+    /// The same for an item that has already waited this long.
+    pub(super) fn note_after_wait(&self, actor: &'static str, error: impl Display, wait: Duration) {
+        self.add(actor, wait, |_| error.to_string());
     }
 
     /// Notes a timeout. An earlier error of the series says more, so its text stays.
     pub(super) fn note_timeout(&self, actor: &'static str, text: &str) {
-        self.add(actor, |earlier| earlier.map_or_else(|| text.to_owned(), str::to_owned));
+        self.add(actor, Duration::ZERO, |earlier| earlier.map_or_else(|| text.to_owned(), str::to_owned));
     }
 
-    fn add(&self, actor: &'static str, text_after: impl FnOnce(Option<&str>) -> String) {
+    fn add(&self, actor: &'static str, wait: Duration, text_after: impl FnOnce(Option<&str>) -> String) {
         let now = Instant::now();
         let mut all = self.all();
         let earlier = all.get(actor).filter(|series| now - series.last_at <= PAUSE_MAX);
         let first_at = earlier.map_or(now, |series| series.first_at);
         let last_text = text_after(earlier.map(|series| series.last_text.as_str()));
-        all.insert(actor, Series { last_text, first_at, last_at: now });
+        let longest_wait = earlier.map_or(wait, |series| series.longest_wait.max(wait));
+        all.insert(actor, Series { last_text, first_at, last_at: now, longest_wait });
     }
 
     pub(super) fn of(&self, actor: &str) -> Option<ReportedErrors> {
@@ -51,6 +58,7 @@ impl ActorErrors {
             text: sanitised(&series.last_text),
             first_ms_ago: series.first_at.elapsed().as_millis() as u64,
             last_ms_ago: series.last_at.elapsed().as_millis() as u64,
+            longest_wait_ms: series.longest_wait.as_millis() as u64,
         })
     }
 }
@@ -62,12 +70,14 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_pause_ends_a_series() {
         let errors = ActorErrors::default();
-        for (pause_ms, first_ms_ago) in [(0, 0), (30_000, 30_000), (30_001, 0)] {
+        for (pause_ms, wait_ms, first_ms_ago, longest_wait_ms) in
+            [(0, 9, 0, 9), (30_000, 1, 30_000, 9), (30_001, 1, 0, 1)]
+        {
             tokio::time::advance(Duration::from_millis(pause_ms)).await;
-            errors.note("a", pause_ms);
+            errors.note_after_wait("a", pause_ms, Duration::from_millis(wait_ms));
             assert_eq!(
                 errors.of("a"),
-                Some(ReportedErrors { text: pause_ms.to_string(), first_ms_ago, last_ms_ago: 0 })
+                Some(ReportedErrors { text: pause_ms.to_string(), first_ms_ago, last_ms_ago: 0, longest_wait_ms })
             );
         }
         errors.note_timeout("a", "too late");

@@ -115,6 +115,8 @@ pub struct ActorError {
     pub text: String,
     pub first_at: Time,
     pub last_at: Time,
+    /// The longest that an item had waited when it met one of these errors, if the actor knows that.
+    pub longest_wait: Duration,
 }
 
 impl ActorError {
@@ -233,8 +235,13 @@ impl Activity {
         Some(Stall { judge_error: Some(error.to_owned()), ..stall })
     }
 
-    /// A result that is not stored leaves no row, so only ResultApplier's errors show that one is due.
+    /// A result that is not stored leaves no row, so only ResultApplier's errors show that one is due. Other verdicts
+    /// do not excuse a result that keeps failing, because a fault may hit only some, such as the accepted ones.
     pub fn of_verdicts(&self) -> Option<Stall> {
+        let mut overdue = self.recurring_errors(&Stage::Storing).filter(|error| error.longest_wait >= STALLED_AFTER);
+        if let Some(stall) = overdue.find_map(|error| self.stall(Stage::Storing, error.first_at, None)) {
+            return Some(stall);
+        }
         let unstored = self.recurring_errors(&Stage::Storing).filter(|error| Some(error.last_at) > self.last_result_at);
         self.stall(Stage::Storing, unstored.map(|error| error.first_at).min()?, self.last_result_at)
     }
@@ -265,7 +272,7 @@ mod tests {
 
     fn error(actor: &str, first_seconds: u64, last_seconds: u64) -> ActorError {
         let (first_at, last_at) = (ago(first_seconds), ago(last_seconds));
-        ActorError { actor: actor.to_owned(), text: String::new(), first_at, last_at }
+        ActorError { actor: actor.to_owned(), text: String::new(), first_at, last_at, longest_wait: Duration::ZERO }
     }
 
     fn with_errors(errors: &[ActorError]) -> Activity {
@@ -330,6 +337,17 @@ mod tests {
         ] {
             let activity = Activity { last_result_at: Some(ago(result)), ..with_errors(&[error(actor, first, last)]) };
             assert_eq!(activity.of_verdicts().map(|stall| stall.since), expected.map(ago), "{activity:?}");
+        }
+    }
+
+    #[test]
+    fn other_verdicts_excuse_no_overdue_result() {
+        for (wait, first, last, is_stall) in
+            [(30, 30, 1, true), (29, 99, 1, false), (99, 29, 1, false), (99, 99, 21, false)]
+        {
+            let error = ActorError { longest_wait: Duration::from_secs(wait), ..error("ResultApplier", first, last) };
+            let activity = Activity { last_result_at: Some(ago(0)), ..with_errors(&[error]) };
+            assert_eq!(activity.of_verdicts().is_some(), is_stall, "{activity:?}");
         }
     }
 

@@ -137,7 +137,12 @@ async fn unstored_verdicts_quote_the_error_to_the_administrator() {
         last_failure: None,
         last_pass: None,
         consecutive_errors: 0,
-        errors: Some(ReportedErrors { text: "no scoreboard".to_owned(), first_ms_ago: 60_000, last_ms_ago: 0 }),
+        errors: Some(ReportedErrors {
+            text: "no scoreboard".to_owned(),
+            first_ms_ago: 60_000,
+            last_ms_ago: 0,
+            longest_wait_ms: 0,
+        }),
     };
     heartbeat(&database.pool, instance, "pod-2").await.unwrap();
     actors::report(&database.pool, instance, false, &[applier]).await.unwrap();
@@ -148,7 +153,7 @@ async fn unstored_verdicts_quote_the_error_to_the_administrator() {
     facts.processes[0].reported_at = Some(later);
     facts.stalls = stalls::read(&database.pool, later, &facts.processes, None).await.unwrap();
     let text = only_stall(&facts).text;
-    assert!(text.ends_with("stores no verdict. The last error of ResultApplier: no scoreboard"), "{text}");
+    assert!(text.ends_with("fails to store them. The last error of ResultApplier: no scoreboard"), "{text}");
     let redacted = Clearance::OwnTenant.view(facts);
     assert!(!json!([json!(redacted.problems()), json!(redacted)]).to_string().contains("scoreboard"));
 }

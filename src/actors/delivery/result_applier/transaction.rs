@@ -70,7 +70,8 @@ impl ApplyQueue {
         let rules = self.rules();
         let work = judge_results::apply(pool, incoming, &rules, jitter::fraction());
         let done = isolation::limited(pool, transaction_limit(incoming), work).await;
-        let done = done.inspect_err(|error| self.engine.errors.note(NAME, error))?;
+        let longest_wait = || incoming.iter().map(|finish| finish.age).max().unwrap_or_default();
+        let done = done.inspect_err(|error| self.engine.errors.note_after_wait(NAME, error, longest_wait()))?;
         METRICS.apply_seconds.observe(started.elapsed().as_secs_f64());
         let ended = self.count(incoming, &done.applied);
         let bare_verdicts = count_bare_verdicts(incoming, &done.applied, &done.starts);

@@ -24,7 +24,7 @@ crate::common::phrase::texts! {
     StallInSending "{} sends jobs, but the judge does not confirm them"
     StallInJudging "the judge has jobs, but reports no work on them"
     StallInDelivering "the judge has results, but they do not reach {}"
-    StallInStoring "results arrive, but {} stores no verdict"
+    StallInStoring "results arrive, but {} fails to store them"
     StallInLogging "{} does not log them, so the feed and the webhooks get none"
     StallInWebhook "{} sends none to the webhook endpoint {}"
     StallError ". The last error: {}"

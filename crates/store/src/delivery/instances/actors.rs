@@ -53,6 +53,8 @@ pub struct ReportedErrors {
     pub text: String,
     pub first_ms_ago: u64,
     pub last_ms_ago: u64,
+    /// The longest that an item had waited when it met one of these errors.
+    pub longest_wait_ms: u64,
 }
 
 /// How an actor failed.

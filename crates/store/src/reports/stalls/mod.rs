@@ -118,14 +118,17 @@ fn errors(process: &InstanceActors) -> Vec<ActorError> {
     let Some(reported_at) = process.reported_at else { return Vec::new() };
     let mut found = Vec::new();
     for actor in &process.actors {
-        let error = |text: &str, first_ms_ago, last_ms_ago| ActorError {
+        let error = |text: &str, first_ms_ago, last_ms_ago, longest_wait_ms| ActorError {
             actor: actor.name.clone(),
             text: text.to_owned(),
             first_at: reported_at - Duration::from_millis(first_ms_ago),
             last_at: reported_at - Duration::from_millis(last_ms_ago),
+            longest_wait: Duration::from_millis(longest_wait_ms),
         };
-        found.extend(actor.errors.as_ref().map(|noted| error(&noted.text, noted.first_ms_ago, noted.last_ms_ago)));
-        found.extend(actor.last_pass.as_ref().and_then(|pass| Some(error(pass.error.as_ref()?, 0, 0))));
+        if let Some(noted) = &actor.errors {
+            found.push(error(&noted.text, noted.first_ms_ago, noted.last_ms_ago, noted.longest_wait_ms));
+        }
+        found.extend(actor.last_pass.as_ref().and_then(|pass| Some(error(pass.error.as_ref()?, 0, 0, 0))));
     }
     found
 }
