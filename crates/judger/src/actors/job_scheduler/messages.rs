@@ -204,6 +204,7 @@ impl Handler<Tested> for JobScheduler {
             state.warnings = warnings;
         }
         if has_failed {
+            self.reopen_unchecked(&sandbox, Some(language.name.as_str()));
             self.finish_hopeless(ctx);
         }
         self.request_plan(ctx);

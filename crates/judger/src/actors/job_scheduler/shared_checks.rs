@@ -98,6 +98,24 @@ impl JobScheduler {
         }
     }
 
+    /// After a fault of a sandbox, or of one language there. It may have caused the crashes, and be over before their
+    /// check begins.
+    pub(super) fn reopen_unchecked(&mut self, sandbox: &str, language: Option<&str>) {
+        self.reopen_where(|subject| {
+            subject.sandbox == sandbox && language.is_none_or(|language| subject.languages.contains(language))
+        });
+    }
+
+    fn reopen_where(&mut self, is_affected: impl Fn(&Subject) -> bool) {
+        for (number, unchecked) in std::mem::take(&mut self.checks.waiting) {
+            if is_affected(&unchecked.subject) {
+                self.reopen(number, unchecked.job, &unchecked.subject.sandbox);
+            } else {
+                self.checks.waiting.insert(number, unchecked);
+            }
+        }
+    }
+
     fn reopen(&mut self, number: JobNumber, job: Rc<AdmittedJob>, sandbox: &str) {
         log::info!(
             submission_id = job.log_ids.submission, attempt_id:% = job.log_ids.attempt;
@@ -113,15 +131,14 @@ impl JobScheduler {
 impl StreamHandler<EndedCheck> for JobScheduler {
     fn handle(&mut self, EndedCheck { subject, numbers, has_passed }: EndedCheck, ctx: &mut Context<Self>) {
         self.checks.running.remove(&subject);
-        for number in numbers {
-            let Some(UncheckedJob { job, finish, .. }) = self.checks.waiting.remove(&number) else { continue };
-            if has_passed {
+        if has_passed {
+            for number in numbers {
+                let Some(UncheckedJob { job, finish, .. }) = self.checks.waiting.remove(&number) else { continue };
                 self.deliver(number, job, finish, ctx);
-            } else {
-                self.reopen(number, job, &subject.sandbox);
             }
-        }
-        if !has_passed {
+        } else {
+            // Also the jobs that crashed during the check, because the next one may find the fault gone.
+            self.reopen_where(|other| *other == subject);
             self.finish_hopeless(ctx);
             self.request_plan(ctx);
         }
