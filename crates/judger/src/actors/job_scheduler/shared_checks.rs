@@ -123,6 +123,8 @@ impl JobScheduler {
         );
         Counter::Repeats.count(sandbox);
         self.ended.retain(|id| *id != job.spec.id);
+        // So many jobs may have ended meanwhile that its id is forgotten.
+        self.numbers.insert(job.spec.id, number);
         self.schedule.add(number, &job.spec.origin);
         self.jobs.insert(number, OpenJob::again(job));
     }
