@@ -55,7 +55,9 @@
 
 {{/* The judger's variables for the caches that judger.env does not set, as YAML. */}}
 {{- define "judge-relay.caches" }}
-JUDGER_CACHE_BYTES: "{{ div (include "judge-relay.mebibytes" .Values.judger.workSize) 2 | mul 1048576 }}"
+{{- with .Values.judger.workSize }}
+JUDGER_CACHE_BYTES: "{{ div (include "judge-relay.mebibytes" .) 2 | mul 1048576 }}"
+{{- end }}
 JUDGER_SANDBOX_CACHE_BYTES: "{{ (include "judge-relay.sandboxSizes" . | fromJson).testData | mul 1048576 }}"
 {{- end }}
 
@@ -66,7 +68,7 @@ JUDGER_SANDBOX_CACHE_BYTES: "{{ (include "judge-relay.sandboxSizes" . | fromJson
 {{- $downloads := include "judge-relay.mebibytes" ($judger.env.JUDGER_CACHE_BYTES | default 0) | int64 }}
 {{- /* 1,024 MiB are the files of one zip. */}}
 {{- $room := sub $work 1024 | max (div $work 2) }}
-{{- if gt $downloads $room }}
+{{- if and $judger.workSize (gt $downloads $room) }}
 WARNING: judger.env.JUDGER_CACHE_BYTES is {{ $downloads }} MiB, but judger.workSize has room for {{ $room }} MiB beside running jobs. Kubernetes evicts a judger whose volume overflows. Remove the variable, or raise judger.workSize.
 {{- end }}
 {{- $testData := include "judge-relay.mebibytes" ($judger.env.JUDGER_SANDBOX_CACHE_BYTES | default 0) | int64 }}
