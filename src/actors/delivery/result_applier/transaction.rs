@@ -21,6 +21,12 @@ const TRANSACTION_LIMIT: Duration = Duration::from_secs(5);
 /// The limit grows by a second per MiB, up to this maximum, which fits into a pass.
 const TRANSACTION_LIMIT_MAX: Duration = Duration::from_secs(15);
 
+/// Whether other results may be stored while this error lasts. Otherwise the next verdict shows that it has ended.
+fn may_hit_only_some(error: &StoreError) -> bool {
+    // A missing table or privilege concerns only the results that write there.
+    !error.is_outage() || matches!(error, StoreError::Temporary { sqlstate, .. } if sqlstate.starts_with("42"))
+}
+
 impl ApplyQueue {
     fn rules(&self) -> ResultRules {
         let pace = &self.engine.config.pace;
@@ -71,7 +77,10 @@ impl ApplyQueue {
         let work = judge_results::apply(pool, incoming, &rules, jitter::fraction());
         let done = isolation::limited(pool, transaction_limit(incoming), work).await;
         let longest_wait = || incoming.iter().map(|finish| finish.age).max().unwrap_or_default();
-        let done = done.inspect_err(|error| self.engine.errors.note_after_wait(NAME, error, longest_wait()))?;
+        let done = done.inspect_err(|error| {
+            let wait = if may_hit_only_some(error) { longest_wait() } else { Duration::ZERO };
+            self.engine.errors.note_after_wait(NAME, error, wait);
+        })?;
         METRICS.apply_seconds.observe(started.elapsed().as_secs_f64());
         let ended = self.count(incoming, &done.applied);
         let bare_verdicts = count_bare_verdicts(incoming, &done.applied, &done.starts);
