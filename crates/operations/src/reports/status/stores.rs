@@ -119,7 +119,8 @@ impl StoreFacts {
     pub async fn partly_unreadable(pool: &Pool, error: &StoreError, limit: Duration) -> StoreFacts {
         let facts = StoreFacts::unreadable(pool, error, limit).await;
         let is_fault = |found: &StoreFault| facts.is_partial || found.cause != HealthCause::PostgresSlow;
-        StoreFacts { found: facts.found.clone().filter(is_fault), ..facts }
+        let found = facts.found.clone().filter(is_fault);
+        StoreFacts { found, is_partial: true, ..facts }
     }
 
     /// Adds what a process has left in Redis.
