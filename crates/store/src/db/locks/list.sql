@@ -2,6 +2,7 @@
 -- are blocked too. The process of a prepared transaction is 0. No table is read, because any of them may be locked.
 --
 -- `endpoint_lockers`: ids of transactions that have locked a row of `webhook_endpoints`
+-- `tables`: the service's; a site may have others in the same schema
 
 with locks as materialized (
     select * from pg_locks
@@ -33,7 +34,7 @@ found (pid, relation, is_awaited, blocks_reads) as (
     where locktype = 'relation'
         and mode in ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')
         and database = (select oid from pg_database where datname = current_database())
-        and (select relkind = 'r' and relnamespace = to_regnamespace(quote_ident(current_schema()))
+        and (select relname::text = any({tables}) and relnamespace = to_regnamespace(quote_ident(current_schema()))
              from pg_class where oid = relation)
 )
 

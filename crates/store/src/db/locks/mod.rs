@@ -6,6 +6,7 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 
 use crate::db::denied::unless_denied;
 use crate::db::sql::{sql, sql_file};
+use crate::schema::TABLES;
 use crate::{Pool, StoreResult};
 
 /// A lock of a session that is not the service's.
@@ -28,7 +29,8 @@ impl Display for Lock {
 
 /// Up to three locks, first those for which the service waits now. None if the server hides its sessions.
 pub async fn list(connection: &mut AsyncPgConnection, endpoint_lockers: &[String]) -> StoreResult<Vec<Lock>> {
-    let rows = sql_file!("list.sql", endpoint_lockers).load::<(i32, Option<String>, bool)>(connection).await;
+    let statement = sql_file!("list.sql", endpoint_lockers, tables = TABLES.to_vec());
+    let rows = statement.load::<(i32, Option<String>, bool)>(connection).await;
     let mut locks = Vec::new();
     for (pid, table, blocks_reads) in unless_denied(rows)?.unwrap_or_default() {
         locks.push(Lock { holder: describe_session(connection, pid).await?, table, blocks_reads });
