@@ -16,7 +16,7 @@ Secrets are read from the environment only:
   HENG_AK, HENG_SK      the key that the service signs with; required
   JUDGER_SANDBOX_TOKEN  the -auth-token of the go-judge servers
 
-Give the service HENG_BASE_URL=http://HOST:8180/c/v1. One judger feeds any number of sandboxes. If HOST has several addresses, the other judgers stand by.
+Give the service HENG_BASE_URL=http://HOST:8180/c/v1. One judger feeds thousands of slots. If HOST has several addresses, the other judgers stand by.
 
 Exit codes: 0 after a drain, 64 it cannot start with this configuration, 70 an actor kept failing, 71 a thread was stuck.";
 
