@@ -256,15 +256,15 @@ async fn tenants_get_the_advice_of_an_outage_without_its_error_text() {
             missing: None,
         })
     };
-    for answer in [
-        rejected(400, json!(["callbackUrls.finish quoted-secret"])),
-        rejected(404, json!("Cannot POST /quoted-secret")),
-        ControllerAnswer::NotSent("quoted-secret".to_owned()),
+    for (answer, advice) in [
+        (rejected(400, json!(["callbackUrls.finish quoted-secret"])), "BASE_URL"),
+        (rejected(404, json!("Cannot POST /quoted-secret")), "BASE_URL"),
+        (ControllerAnswer::NotSent("quoted-secret".to_owned()), "Check that the judge runs"),
     ] {
         let fault = answer.evident_fault().or(answer.fault_of_check()).unwrap();
         controller::change(&scene.pool, |model, now| model.requests.begin(fault, now)).await.unwrap();
         let status = scene.get("/v1/status", OPERATOR).await;
-        assert!(status.json()["controller"]["cause"].as_str().unwrap().contains("BASE_URL"), "{status:?}");
+        assert!(status.json()["controller"]["cause"].as_str().unwrap().contains(advice), "{status:?}");
         assert!(!status.text.contains("quoted-secret"), "{status:?}");
         assert!(scene.get("/v1/status", ADMIN).await.text.contains("quoted-secret"));
     }
