@@ -186,6 +186,7 @@ async fn a_delivery_is_found_by_its_user_and_repeated_by_its_position() {
         events.push(receiver.answer(200).await.event);
     }
     until(database, "select count(*) from webhook_deliveries where state = 'delivered'", "2").await;
+    until(database, "select count(*) from submission_search", "2").await;
 
     let found = run(&service, "webhooks deliveries hook --search ann", 0).await;
     assert_eq!([&found[0]["event_id"], &found[1]], [&events[0]["id"], &Value::Null]);
