@@ -87,7 +87,7 @@ fn a_standby_takes_over() {
 
 #[test]
 fn failing_links_are_named_and_avoided() {
-    let (_, faults) = clean(&["links", "--short", "--seed", "4597"]);
+    let (_, faults) = clean(&["links", "--short", "--seed", "3545"]);
     assert_eq!(faults.len(), 6);
     // No other test has these faults. If the table changes, find a seed that chooses them again.
     for cell in ["callbacks-5xx:", "disk-large:", "sandbox-large:"] {
