@@ -11,6 +11,7 @@ use judge_relay_operations::delivery::self_test::SelfTest;
 use judge_relay_operations::recovery::{known_timeline, watermark_feed};
 use judge_relay_operations::upkeep::archive::files;
 use judge_relay_protocol::Destination;
+use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::judger_status::SandboxStatus;
 use judge_relay_store::Pool;
 use judge_relay_store::db::connect::{ConnectCause, ReadyConnection};
@@ -192,6 +193,7 @@ async fn check_controller(config: &Arc<Config>, findings: &mut Findings) -> anyh
     let tls = judge_relay_base::tls::client_config(config.controller.ca_file.as_deref())?;
     let controller = Controller::new(Arc::clone(config), Arc::new(tls));
     let checked = match controller.check().await {
+        Some(fault) if fault.state == Availability::Unreachable => Err(anyhow!("{} at HENG_BASE_URL", fault.cause)),
         Some(fault) => Err(anyhow!(fault.cause)),
         None => Ok("it accepts HENG_AK and HENG_SK".to_owned()),
     };
