@@ -134,7 +134,8 @@ async fn rendered(api: &web::Data<Api>, request: &HttpRequest, page: &str) -> Re
 
 async fn content(context: &PageContext) -> Result<layout::Page, ApiError> {
     context.check_zone()?;
-    let (api, content) = (&context.api, Box::pin(pages::page(context)));
+    let api = &context.api;
+    let content = Box::pin(pages::page(context));
     match &*context.page {
         // This page has the queue and the time limit of its route.
         "results" => content.await,

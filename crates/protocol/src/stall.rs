@@ -271,7 +271,8 @@ mod tests {
     }
 
     fn error(actor: &str, first_seconds: u64, last_seconds: u64) -> ActorError {
-        let (first_at, last_at) = (ago(first_seconds), ago(last_seconds));
+        let first_at = ago(first_seconds);
+        let last_at = ago(last_seconds);
         ActorError { actor: actor.to_owned(), text: String::new(), first_at, last_at, longest_wait: Duration::ZERO }
     }
 

@@ -75,7 +75,8 @@ async fn tables_fit_into_80_columns_and_keep_ids_whole() {
 async fn a_terminal_gets_submissions_as_a_table() {
     let database = TestDatabase::fresh().await;
     let id = database.submit(1).await[0].to_string();
-    let (program, url) = (env!("CARGO_BIN_EXE_judge-relay"), &database.stores.database_url);
+    let program = env!("CARGO_BIN_EXE_judge-relay");
+    let url = &database.stores.database_url;
     let list = format!("'{program}' submissions list --database-url '{url}' --tenant {TENANT}");
     for (user_length, shown_id) in [(20, &id[..]), (50, &id[24..])] {
         database.execute(&format!("update submissions set user_id = repeat('u', {user_length})")).await;

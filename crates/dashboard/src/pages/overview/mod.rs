@@ -31,8 +31,10 @@ const RECENT: TimeDelta = TimeDelta::minutes(5);
 
 /// Renders the overview or the wall screen.
 pub(super) async fn page(context: &PageContext, is_wall: bool) -> Page {
-    let (now, caller) = (context.now, &context.caller);
-    let (reader, tenant) = (format!("{:?}", whose(caller)), caller.tenant.clone());
+    let now = context.now;
+    let caller = &context.caller;
+    let reader = format!("{:?}", whose(caller));
+    let tenant = caller.tenant.clone();
     let (statistics, lanes, controller, oldest, facts) = tokio::join!(
         panels::load(context, &reader, async move |pool| {
             let hour = statistics::read(pool, Span::Hour, None).await?;
@@ -88,7 +90,8 @@ pub(crate) async fn urgent_notices(context: &PageContext) -> usize {
 }
 
 fn facts_query(context: &PageContext) -> impl AsyncFnOnce(&Pool) -> StoreResult<Facts> + use<> {
-    let (caller, streams) = (context.caller.clone(), context.api.streams.clone());
+    let caller = context.caller.clone();
+    let streams = context.api.streams.clone();
     async move |pool: &Pool| {
         let mut facts = Facts::read(pool, whose(&caller), oldest_seconds()).await?;
         facts.stores.add_groups(&streams).await;

@@ -39,7 +39,8 @@ const LOOK_EVERY: Duration = Duration::from_secs(3);
 
 pub(super) async fn run(parameters: &DrillParameters<'_>) -> anyhow::Result<DrillReport> {
     let usage = usage::trace(parameters).await?;
-    let (tables, commands) = (usage.tables.join(", "), usage.commands.join(", "));
+    let tables = usage.tables.join(", ");
+    let commands = usage.commands.join(", ");
     let traced = format!("the trace has the tables {tables}, and the commands {commands}");
     (parameters.say)(&traced);
     let all = fault::cells(&usage);

@@ -5,7 +5,7 @@ use judge_relay_protocol::stall::{Stage, Stall};
 use super::{Facts, Harm, Notice, NoticeCode as C, StatusText as T};
 use crate::common::phrase::{Argument, Phrase};
 
-/// A fault that hits all problems or endpoints must not bury the other notices.
+/// A fault that hits all problems or endpoints must not hide the other notices.
 const PER_STAGE_MAX: usize = 10;
 
 /// `found` has the notices about the stores, the replicas and the judge.
