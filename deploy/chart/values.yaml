@@ -1,7 +1,7 @@
 # docs/operating/kubernetes.md explains the installation, and docs/reference/configuration.md the variables.
 
 # Built from the Dockerfile and pushed to your registry.
-image: judge-relay:0.8.0
+image: judge-relay:0.9.0
 imagePullPolicy: IfNotPresent
 # Names of Secrets.
 imagePullSecrets: []
@@ -131,7 +131,7 @@ judger:
 # The judger's sandboxes. They are privileged and run your users' programs, so give them nodes of their own.
 sandbox:
   # Built from deploy/go-judge.
-  image: judge-relay-sandbox:0.8.0
+  image: judge-relay-sandbox:0.9.0
   # An existing namespace that admits privileged pods; by default the release's.
   namespace: ""
   # By default the account `default`. With `create`, the chart makes one, by default named like the sandboxes.
