@@ -1,10 +1,16 @@
 {{/* The memory and the caches that follow from other values. Numbers are MiB; docs/operating/performance.md explains them. */}}
 
-{{/* A quantity of Kubernetes, or a number of bytes, rounded up. */}}
+{{/* A quantity of Kubernetes, or a number of bytes, rounded up. Any other text is an error. */}}
 {{- define "judge-relay.mebibytes" }}
-{{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
-{{- $unit := regexFind "(k|Ki|[MGT]i?)$" (toString .) }}
-{{- divf (toString . | trimSuffix $unit | mulf (get $units $unit)) 1048576 | ceil | int64 }}
+{{- $decimal := dict "n" 1e-9 "u" 1e-6 "m" 1e-3 "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 }}
+{{- $binary := dict "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 }}
+{{- $text := toString . | trim }}
+{{- $number := regexFind `^\+?(\d+\.?\d*|\.\d+)([eE][+-]?\d+$)?` $text }}
+{{- $factor := trimPrefix $number $text | get (merge $decimal $binary) }}
+{{- if not (and $number $factor) }}
+{{- fail (printf "%q is not a size. In the values of judger and sandbox, write one like 512Mi or 2G." $text) }}
+{{- end }}
+{{- divf (mulf $number $factor) 1048576 | ceil | int64 }}
 {{- end }}
 
 {{/* A sandbox's `resources`, its `volume`, and the `testData` that fits there, as JSON. */}}
@@ -64,14 +70,14 @@ JUDGER_SANDBOX_CACHE_BYTES: "{{ (include "judge-relay.sandboxSizes" . | fromJson
 {{/* One line for each size that was set and does not fit. */}}
 {{- define "judge-relay.sizeWarnings" }}
 {{- $judger := .Values.judger }}
-{{- $work := include "judge-relay.mebibytes" $judger.workSize | int64 }}
-{{- $downloads := include "judge-relay.mebibytes" ($judger.env.JUDGER_CACHE_BYTES | default 0) | int64 }}
+{{- $work := include "judge-relay.mebibytes" ($judger.workSize | default 0) | int64 }}
+{{- $downloads := include "judge-relay.mebibytes" ($judger.env.JUDGER_CACHE_BYTES | int64) | int64 }}
 {{- /* 1,024 MiB are the files of one zip. */}}
 {{- $room := sub $work 1024 | max (div $work 2) }}
 {{- if and $judger.workSize (gt $downloads $room) }}
 WARNING: judger.env.JUDGER_CACHE_BYTES is {{ $downloads }} MiB, but judger.workSize has room for {{ $room }} MiB beside running jobs. Kubernetes evicts a judger whose volume overflows. Remove the variable, or raise judger.workSize.
 {{- end }}
-{{- $testData := include "judge-relay.mebibytes" ($judger.env.JUDGER_SANDBOX_CACHE_BYTES | default 0) | int64 }}
+{{- $testData := include "judge-relay.mebibytes" ($judger.env.JUDGER_SANDBOX_CACHE_BYTES | int64) | int64 }}
 {{- $fitting := (include "judge-relay.sandboxSizes" . | fromJson).testData | int64 }}
 {{- if gt $testData $fitting }}
 WARNING: judger.env.JUDGER_SANDBOX_CACHE_BYTES is {{ $testData }} MiB, but a sandbox has room for {{ $fitting }} MiB beside running jobs. Remove the variable, or raise sandbox.cacheSize, and the sandboxes' memory limit if you have set one.
