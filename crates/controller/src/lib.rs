@@ -307,7 +307,7 @@ impl Controller {
         };
         let headers = unsigned.sign(key);
         let timeout = self.latency.get().timeout(config.timeout);
-        let mut request = hyper::Request::builder().method(method).uri(format!("{}{route}", config.base_url));
+        let mut request = hyper::Request::builder().method(&method).uri(format!("{}{route}", config.base_url));
         for (name, value) in headers.pairs().into_iter().filter(|(_, value)| !value.is_empty()) {
             request = request.header(name, value);
         }
@@ -324,9 +324,12 @@ impl Controller {
             self.is_judger.set(is_judger);
             self.features.replace(Some(features_of(response.headers())));
         }
+        let read = read_whole(response.into_body(), ANSWER_BYTES_MAX, config.timeout);
         let body = match status {
             201 => Bytes::new(),
-            _ => read_whole(response.into_body(), ANSWER_BYTES_MAX, config.timeout).await.unwrap_or_default(),
+            200 if method == Method::GET => read.await?,
+            // The status says enough without the body.
+            _ => read.await.unwrap_or_default(),
         };
         Ok((Response { status, text: storable(&body), retry_after, refusal, missing }, body))
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use http_body_util::{BodyExt, Full, Limited};
+use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::body::Incoming;
 use hyper::header::CONTENT_LENGTH;
 use hyper::http::request::Builder;
@@ -53,6 +53,9 @@ pub async fn send(
 pub async fn read_whole(body: Incoming, bytes_max: usize, limit: Duration) -> Result<Bytes, ExchangeError> {
     match tokio::time::timeout(limit, Limited::new(body, bytes_max).collect()).await {
         Ok(Ok(collected)) => Ok(collected.to_bytes()),
+        Ok(Err(error)) if error.is::<LengthLimitError>() => {
+            Err(ExchangeError::Broken(format!("the response has more than {bytes_max} bytes")))
+        }
         Ok(Err(error)) => Err(ExchangeError::Broken(root_cause(&*error).to_string())),
         Err(_) => Err(ExchangeError::TimedOut(limit)),
     }
