@@ -91,7 +91,8 @@ async fn locks_are_named_without_their_query() {
         let found = locks::list(&mut database.pool.get().await.unwrap(), &lockers).await.unwrap();
         found.iter().map(ToString::to_string).collect::<String>()
     };
-    assert_eq!(named().await, "");
+    rows(&holder, "create table scoreboard (); begin; lock table scoreboard").await;
+    assert_eq!(named().await, "", "a table of the site holds nothing up");
     for (lock, table) in [
         ("select 'secret' from webhook_endpoints for update", "webhook_endpoints"),
         ("create index secret on results (via)", "results"),
@@ -153,7 +154,7 @@ async fn unstored_verdicts_quote_the_error_to_the_administrator() {
     facts.processes[0].reported_at = Some(later);
     facts.stalls = stalls::read(&database.pool, later, &facts.processes, None).await.unwrap();
     let text = only_stall(&facts).text;
-    assert!(text.ends_with("fails to store them. The last error of ResultApplier: no scoreboard"), "{text}");
+    assert!(text.ends_with("ResultApplier fails to store. The last error of ResultApplier: no scoreboard"), "{text}");
     let redacted = Clearance::OwnTenant.view(facts);
     assert!(!json!([json!(redacted.problems()), json!(redacted)]).to_string().contains("scoreboard"));
 }
@@ -191,6 +192,17 @@ async fn a_problem_waits_for_its_test_data() {
             assert!(only_stall(&facts).text.ends_with(&format!("problem {problem}. The last error: it is damaged")));
         }
     }
+}
+
+#[tokio::test]
+async fn a_waiting_language_hides_no_stall() {
+    let database = TestDatabase::fresh().await;
+    database.submit(1).await;
+    let mut facts = facts_later(&database).await;
+    facts.stalls.all.retain(|stall| stall.stage.is_before_result());
+    facts.controller.waiting_languages.insert("java".to_owned(), 1);
+    assert!(facts.problems().iter().any(|notice| notice.code == NoticeCode::LanguageWaiting && notice.urgent));
+    assert!(only_stall(&facts).text.contains("OutboxPoller does not publish"));
 }
 
 #[tokio::test]

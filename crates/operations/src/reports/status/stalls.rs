@@ -32,7 +32,7 @@ fn notice(facts: &Facts, stall: &Stall) -> Notice {
             (T::TestDataStalls, Argument::Verbatim(own(problem_id, tenant)), "submissions?state=judging")
         }
         Stage::Delivering => (T::JudgingStalls, at(T::StallInDelivering, ""), "lanes"),
-        Stage::Storing => (T::JudgingStalls, at(T::StallInStoring, ""), "actors"),
+        Stage::Storing => (T::ResultsStall, actor.clone(), "actors"),
         Stage::Logging => (T::EventsStall, at(T::StallInLogging, ""), "actors"),
         Stage::Webhook { tenant, name } => (T::EventsStall, at(T::StallInWebhook, &own(name, tenant)), "actors"),
     };
@@ -83,6 +83,7 @@ fn is_explained(facts: &Facts, stall: &Stall, found: &[Notice]) -> bool {
 
 /// Judging can go on beside the listed notices, however long they last.
 fn stops_jobs(notice: &Notice) -> bool {
-    let unrelated = [C::DataLoss, C::SeveralPrimaries, C::DiskFilling, C::CheckerFailing, C::OlderReplica];
+    let unrelated =
+        [C::DataLoss, C::SeveralPrimaries, C::DiskFilling, C::CheckerFailing, C::LanguageWaiting, C::OlderReplica];
     notice.urgent && notice.harm <= Harm::Many && !unrelated.contains(&notice.code)
 }

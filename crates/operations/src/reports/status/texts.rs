@@ -17,6 +17,7 @@ crate::common::phrase::texts! {
     GlobalCapAdvice "Set that variable to twice the slots on all replicas, or lower the reserves. With the included \
         judger, you can also unset it."
     JudgingStalls "Judging has made no progress for {}: {}{}{}"
+    ResultsStall "For {}, results have arrived that {} fails to store{}{}"
     EventsStall "Events have made no progress for {}: {}{}{}"
     TestDataStalls "For {}, the judger has failed to get the test data of problem {}{}"
     StallInOutbox "the judge is idle, but {} does not publish the submissions in lane {}"
@@ -24,7 +25,6 @@ crate::common::phrase::texts! {
     StallInSending "{} sends jobs, but the judge does not confirm them"
     StallInJudging "the judge has jobs, but reports no work on them"
     StallInDelivering "the judge has results, but they do not reach {}"
-    StallInStoring "results arrive, but {} fails to store them"
     StallInLogging "{} does not log them, so the feed and the webhooks get none"
     StallInWebhook "{} sends none to the webhook endpoint {}"
     StallError ". The last error: {}"
