@@ -1,19 +1,27 @@
 //! ControllerMonitor: each wrong setting is named, and the controller's report is shown and used.
 
+use std::process::Command;
+
+use actix_web::{App, HttpServer, web};
 use chrono::TimeDelta;
 use judge_relay::actors::PostTimedOut;
 use judge_relay::actors::operator::gauge_collector::collect;
 use judge_relay::actors::periodic::Periodic;
 use judge_relay_base::telemetry::{Metrics, by_label};
+use judge_relay_config::up::SET_BY_UP;
 use judge_relay_fake_controller::{Config as Fake, Flush, When};
 use judge_relay_operations::reports::status::{Facts, NoticeCode};
 use judge_relay_protocol::controller::ControllerModel;
+use judge_relay_protocol::judger_status::JudgerStatus;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::operator::dead_letters::TenantScope;
 use judge_relay_supervision::Progress;
+use serde_json::json;
+use tokio::net::TcpSocket;
 
 use crate::harness::app::{Builder, ByHand, TestApp};
 use crate::harness::engine::PATIENCE;
+use crate::harness::process;
 use crate::harness::seed::TENANT;
 use crate::harness::wait::Wait;
 
@@ -208,4 +216,45 @@ async fn an_idle_service_notices_that_the_controller_refuses_connections() {
     *relay.process.monitor.lock().await = passes.checking_when_idle_for(std::time::Duration::ZERO);
     relay.to_controller.cut();
     relay.rounds_until("select state from controller_state", "unreachable").await;
+}
+
+#[actix::test]
+async fn advice_names_no_variable_that_up_has_set() {
+    let refusing = TcpSocket::new_v4().unwrap();
+    refusing.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let url = format!("http://{}/c/v1", refusing.local_addr().unwrap());
+    let relay = &TestApp::builder().variable("HENG_BASE_URL", &url).by_hand().await;
+    relay.engine().addresses.post_timed_out.tell(PostTimedOut);
+    relay.rounds_until(STATE, "unreachable").await;
+    for (set_by_up, is_named) in [("DATABASE_URL,REDIS_URL", true), ("REDIS_URL,HENG_BASE_URL", false)] {
+        let mut status = Command::new(env!("CARGO_BIN_EXE_judge-relay"));
+        status.args(["status", "--json"]).env_clear().env("DATABASE_URL", &relay.database.stores.database_url);
+        let output = status.env(SET_BY_UP, set_by_up).output().unwrap();
+        let status: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+        let notices = status["problems"].as_array().unwrap();
+        let notice = notices.iter().find(|notice| notice["code"] == "controller_unreachable").unwrap();
+        assert_eq!(notice["advice"].as_str().unwrap().contains("HENG_BASE_URL"), is_named, "{notice}");
+    }
+}
+
+#[actix::test]
+async fn an_overlong_status_is_named() {
+    const BYTES_MAX: usize = 16 << 20;
+    let padded = async |bytes: web::Path<usize>| {
+        let status = json!(JudgerStatus::default()).to_string();
+        " ".repeat(*bytes - status.len()) + &status
+    };
+    let server = HttpServer::new(move || App::new().route("/{bytes}/judger/status", web::get().to(padded)));
+    let server = server.workers(1).disable_signals().bind("127.0.0.1:0").unwrap();
+    let address = server.addrs()[0];
+    #[expect(clippy::disallowed_methods, reason = "the server of one test; without it the test fails")]
+    actix_rt::spawn(server.run());
+    let relay = with(&[]).by_hand().await;
+    for (bytes, expected) in [(BYTES_MAX, None), (BYTES_MAX + 1, Some("more than 16777216 bytes"))] {
+        let mut config = relay.config_towards(&format!("http://{address}/{bytes}"));
+        config.controller.timeout = PATIENCE;
+        let error = process::controller(&process::engine(&config.into())).judger_status().await.err();
+        assert_eq!(error.is_some(), expected.is_some(), "{error:?}");
+        assert!(error.unwrap_or_default().contains(expected.unwrap_or_default()));
+    }
 }

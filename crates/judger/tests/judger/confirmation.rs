@@ -2,11 +2,13 @@
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
+use std::path::PathBuf;
 
 use judge_relay_judger::stand_in::{Impairment, Traits};
 use judge_relay_protocol::flow::deferral::{MISSING_HEADER, Missing, STUCK_MAX};
 use judge_relay_protocol::judger_status::JobState;
-use serde_json::json;
+use serde_json::{Value, json};
+use tempfile::TempDir;
 
 use crate::cases::run_cases;
 use crate::harness::{GoJudge, Rig, Sandbox, TOKEN, kinds_of, languages_file, until, with};
@@ -99,28 +101,61 @@ fn jobs_wait_for_a_broken_toolchain() {
     assert_eq!([interpreted, compiled, later].map(|job| kinds_of(&rig.result(job))), ["Accepted"; 3]);
 }
 
+/// A judger whose check of the language waits while the file `barrier` exists.
+struct HeldChecks {
+    rig: Rig,
+    sandbox: GoJudge,
+    barrier: PathBuf,
+    _folder: TempDir,
+}
+
+impl HeldChecks {
+    fn start() -> HeldChecks {
+        let folder = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir_in("/tmp").unwrap();
+        let barrier = folder.path().join("barrier");
+        let toolchain = Some(folder.path().into());
+        let traits = Traits { token: Some(TOKEN.to_owned()), toolchain, ..Traits::default() };
+        let sandbox = GoJudge::at("127.0.0.1:0".parse().unwrap(), traits);
+        let test = format!("while [ -e {} ]; do sleep 0.05; done; echo ok", barrier.display());
+        let languages = languages_file(&format!("plaintext.run = ['sh', '{{source}}']\nplaintext.test = '{test}'"));
+        let rig = judger(&[&sandbox], "plaintext", &["--languages", languages.to_str().unwrap()]).ready();
+        HeldChecks { rig, sandbox, barrier, _folder: folder }
+    }
+}
+
+fn script(source: &str) -> Value {
+    job("plaintext", source, &[("", "")])
+}
+
+#[test]
+fn a_crash_does_not_outlive_a_fault_of_its_sandbox() {
+    let HeldChecks { rig, sandbox, barrier, .. } = &HeldChecks::start();
+    fs::write(barrier, "").unwrap();
+    let crashed = rig.submit(&script(&format!("test ! -e {}", barrier.display())));
+    until(|| rig.status(), |status| status.running == 1 && status.sandboxes[0].load == 0);
+    sandbox.server.hang(true);
+    until(|| rig.status().sandboxes.remove(0).languages, Vec::is_empty);
+
+    fs::remove_file(barrier).unwrap();
+    sandbox.server.hang(false);
+    assert_eq!(kinds_of(&rig.result(crashed)), "Accepted");
+}
+
 #[test]
 fn crashes_share_a_later_check() {
-    let folder = tempfile::Builder::new().permissions(Permissions::from_mode(0o755)).tempdir_in("/tmp").unwrap();
-    let barrier = folder.path().join("barrier");
-    let traits = Traits { token: Some(TOKEN.to_owned()), toolchain: Some(folder.path().into()), ..Traits::default() };
-    let sandbox = GoJudge::at("127.0.0.1:0".parse().unwrap(), traits);
-    let test = format!("while [ -e {} ]; do sleep 0.05; done; echo ok", barrier.display());
-    let languages = languages_file(&format!("plaintext.run = ['sh', '{{source}}']\nplaintext.test = '{test}'"));
-    let rig = judger(&[&sandbox], "plaintext", &["--languages", languages.to_str().unwrap()]).ready();
-    let script = |source| job("plaintext", source, &[("", "")]);
+    let HeldChecks { rig, sandbox, barrier, .. } = &HeldChecks::start();
     let before = sandbox.server.runs_of("src.in");
 
-    fs::write(&barrier, "").unwrap();
+    fs::write(barrier, "").unwrap();
     let mut crashed = vec![rig.submit(&script("exit 1"))];
     until(|| rig.status(), |status| status.running == 1 && status.sandboxes[0].load == 0);
     crashed.extend([(); 4].map(|()| rig.submit(&script("exit 1"))));
     // The only slot is free, although no crash counts yet.
     rig.expect(&script("true"), "Accepted");
-    assert!(crashed.iter().all(|job| state(&rig, *job) == Some(JobState::Running)));
+    assert!(crashed.iter().all(|job| state(rig, *job) == Some(JobState::Running)));
     let withdrawn = crashed.pop().unwrap();
-    withdraw(&rig, withdrawn);
-    assert_eq!(state(&rig, withdrawn), None);
+    withdraw(rig, withdrawn);
+    assert_eq!(state(rig, withdrawn), None);
 
     fs::remove_file(barrier).unwrap();
     assert!(crashed.into_iter().all(|job| kinds_of(&rig.result(job)) == "RuntimeError"));
