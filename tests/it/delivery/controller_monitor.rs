@@ -12,7 +12,7 @@ use judge_relay_config::up::SET_BY_UP;
 use judge_relay_fake_controller::{Config as Fake, Flush, When};
 use judge_relay_operations::reports::status::{Facts, NoticeCode};
 use judge_relay_protocol::controller::ControllerModel;
-use judge_relay_protocol::judger_status::JudgerStatus;
+use judge_relay_protocol::judger_status::KIND;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::operator::dead_letters::TenantScope;
 use judge_relay_supervision::Progress;
@@ -241,7 +241,7 @@ async fn advice_names_no_variable_that_up_has_set() {
 async fn an_overlong_status_is_named() {
     const BYTES_MAX: usize = 16 << 20;
     let padded = async |bytes: web::Path<usize>| {
-        let status = json!(JudgerStatus::default()).to_string();
+        let status = json!({"kind": KIND, "start_id": "a"}).to_string();
         " ".repeat(*bytes - status.len()) + &status
     };
     let server = HttpServer::new(move || App::new().route("/{bytes}/judger/status", web::get().to(padded)));
