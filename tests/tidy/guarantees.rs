@@ -33,7 +33,7 @@ fn every_claim_names_drills_and_tests_that_exist_and_every_drill_is_named() {
 
 #[test]
 fn the_main_test_of_every_guarantee_always_runs() {
-    assert!(is_slow("it::faults::interleaving::promises_are_kept_at_every_cut_point"));
+    assert!(is_slow("it::recovery::interleaving::promises_are_kept_at_every_cut_point"));
     assert!(is_system_test("it::process::up::open_submissions_survive_a_kill_of_everything"));
     let page = text_of("docs/internals/testing.md");
     let guarantees = page.split("\n## ").find(|section| section.starts_with("Guarantees\n")).expect("the section");

@@ -11,4 +11,5 @@ mod pure;
 mod schema;
 mod statements;
 mod together;
+mod transactions;
 mod upgrade;

@@ -216,3 +216,50 @@ async fn a_mark_that_a_crash_has_undone_is_found_by_the_reconcilers_scan() {
     relay.publish().await;
     assert_eq!(relay.database.row("select count(published_at) from outbox_events").await, "1");
 }
+
+#[actix::test]
+async fn transaction_numbers_from_another_server_hide_no_row() {
+    let relay = &TestApp::builder().by_hand().await;
+    for (judged, number) in [("1", 3_i64), ("2", 1 << 40)] {
+        relay.send("// verdict: ac").await;
+        relay.until("select count(verdict) from submissions", judged).await;
+        let restored = format!(
+            "update outbox_events set written_by = {number}; update event_log_queue set transaction_id = {number}"
+        );
+        relay.database.execute(&restored).await;
+        relay.run_until_settled().await;
+        // A restored server has only new sessions.
+        let session = pool(&relay.database.stores.database_url, 1);
+        judge_relay_store::events::event_log::append(&session, 100, false).await.unwrap();
+        assert_eq!(relay.database.row("select count(*) from event_log").await, judged);
+    }
+}
+
+#[actix::test]
+async fn somebody_elses_long_transaction_blocks_no_claim_and_no_verdict() {
+    let relay = &TestApp::builder().by_hand().await;
+    let reader = connect(&relay.database.stores.database_url).await;
+    relay.submit("// verdict: ac").await;
+    reader.batch_execute("begin isolation level repeatable read; select count(*) from outbox_events").await.unwrap();
+    for _ in 0..5 {
+        relay.submit("// verdict: wa").await;
+    }
+    relay.run_until_settled().await;
+    // It sees what it saw first, and nobody waited for it.
+    assert_eq!(rows(&reader, "select count(*) from submissions where state = 'pending'").await, ["1"]);
+    reader.batch_execute("rollback").await.unwrap();
+}
+
+#[tokio::test]
+async fn no_order_rests_on_a_cached_sequence_or_a_notification() {
+    let database = TestDatabase::fresh().await;
+    // Numbers are drawn under an aggregate's lock. With a cache for each session, they would not rise in that order.
+    assert_eq!(database.row("select count(*) from pg_sequences where cache_size > 1").await, "0");
+    let cursors = "select count(*) from information_schema.columns
+                   where table_name in ('outbox_events', 'event_log')
+                     and (is_identity = 'YES' or column_default like 'nextval%')";
+    assert_eq!(database.row(cursors).await, "0");
+    let calls = "select count(*) from pg_proc p join pg_namespace n on n.oid = p.pronamespace
+                 where n.nspname = 'public' and p.prosrc ~* 'notify'";
+    assert_eq!(database.row(calls).await, "0");
+}

@@ -4,6 +4,7 @@
 use judge_relay_fake_controller::{Restart, When};
 
 use crate::harness::app::{Processes, ServeProcess, TestApp};
+use crate::harness::database::{self, connect, rows};
 use crate::harness::load::{JUDGED, STANDSTILL, assert_exactly_once, busy_judge, number, submit, until};
 use crate::harness::process::prefix;
 use crate::harness::proxy::Proxy;
@@ -194,4 +195,26 @@ async fn the_work_of_one_that_is_killed_is_taken_over_once_its_heartbeat_is_old(
     assert_eq!(number(database, &row).await, 1, "which is what tells");
     let_judging_begin(&app, database).await;
     all_is_well(&app, database).await;
+}
+
+#[actix::test]
+async fn a_process_whose_every_other_pass_waits_for_locks_is_still_heard_of_without_a_gap() {
+    let service = TestApp::builder().log("info").serve().await;
+    let mut holder = connect(service.database_url()).await;
+    let observer = connect(service.database_url()).await;
+    let since = rows(&observer, "select started_at from instances").await;
+    let held = holder.transaction().await.unwrap();
+    let tables = "lock table submissions, outbox_events, judge_attempts, lanes in access exclusive mode";
+    held.batch_execute(tables).await.unwrap();
+    let waiting = "select count(*) >= 3 from pg_stat_activity
+                   where datname = current_database() and application_name = 'judge-relay engine' and wait_event_type = 'Lock'";
+    database::until(&observer, waiting, "t").await;
+    for _ in 0..3 {
+        let beat = rows(&observer, "select heartbeat_at from instances").await.remove(0);
+        database::until(&observer, &format!("select heartbeat_at > '{beat}' from instances"), "t").await;
+    }
+    assert_eq!(rows(&observer, "select started_at from instances").await, since);
+    held.rollback().await.unwrap();
+    service.submit("afterwards", "// verdict: ac").await;
+    database::until(&observer, "select verdict from submissions", "accepted").await;
 }

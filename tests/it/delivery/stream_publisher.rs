@@ -1,5 +1,6 @@
 //! StreamPublisher: accepted by Redis and not yet marked; rows that can never be published.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use judge_relay::actors::delivery::stream_publisher::publish;
@@ -179,5 +180,32 @@ async fn a_missing_stream_is_not_created_here_and_its_rows_are_due_again() {
     assert_eq!(relay.engine().streams.missing(&Destination::of_lane("default")).await.unwrap(), Some("stream"));
     let row = "select last_error, claimed_by, quarantined_at from outbox_events";
     assert_eq!(relay.database.row(row).await, "its stream is missing ∅ ∅");
+    relay.run_until_settled().await;
+}
+
+#[actix::test]
+async fn while_redis_is_silent_no_transaction_is_open_and_submissions_are_taken() {
+    let relay = &TestApp::builder().by_hand().await;
+    relay.submit("// verdict: ac").await;
+    let engine = relay.engine();
+    let lease = engine.config.pace.lease;
+    let claimed_at = Instant::now();
+    let rows = claim(relay).await;
+    relay.redis.hang();
+    for _ in 0..10 {
+        // The TCP proxy notices before the first byte is sent.
+        tokio::task::yield_now().await;
+    }
+    let has_ended = Cell::new(false);
+    let publishing = async {
+        publish(engine, PublishBatch { rows, claimed_at, lease }).await;
+        has_ended.set(true);
+    };
+    let looking = async {
+        relay.assert_nothing_is_locked().await;
+        assert!(!has_ended.get(), "it waits for Redis all the while");
+        relay.redis.restore();
+    };
+    tokio::join!(biased; publishing, looking);
     relay.run_until_settled().await;
 }

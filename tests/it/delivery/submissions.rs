@@ -1,13 +1,17 @@
 //! How a submission enters: once per key, and with its intent or not at all.
 
 use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
+use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::StoreError;
 use judge_relay_store::db::migrations;
 use judge_relay_store::delivery::lanes;
 use judge_relay_store::delivery::submissions::{NewSubmission, Submitted, submit};
+use serde_json::json;
 use uuid::Uuid;
 
+use super::journey::request;
+use crate::harness::app::{ServeProcess, TestApp};
 use crate::harness::database::{TestDatabase, connect, pool, rows, until};
 use crate::harness::seed::{TENANT, new_submission};
 
@@ -143,4 +147,48 @@ async fn a_repeat_waits_for_the_standby() {
     };
     let (repeated, ()) = tokio::join!(submit(&synchronous, TENANT, &repeat), release);
     assert_eq!(repeated.unwrap(), [Submitted::Known(id)]);
+}
+
+/// A deferred trigger runs when all rows are written, as the first step of the commit. This one waits for the test.
+const HOLD_COMMITS: &str = "
+    select pg_advisory_lock(1);
+    create function hold() returns trigger language plpgsql
+    set lock_timeout = 0 set client_connection_check_interval = 0
+    as 'begin perform pg_advisory_xact_lock_shared(1); return null; end';
+    create constraint trigger hold after insert on outbox_events initially deferred
+    for each row execute function hold()";
+const HELD: &str = "pg_stat_activity where datname = current_database() and wait_event = 'advisory'";
+const SUBMITTED: &str = "
+    select (select count(*) from submissions), (select count(*) from judge_requests),
+           (select count(*) from outbox_events where destination <> 'events')";
+
+#[actix::test]
+async fn a_kill_before_the_commit_leaves_all_or_nothing() {
+    // PostgreSQL rolls back if it notices the death in time. Otherwise it commits for a client that is gone.
+    let notice_death = format!("select pg_terminate_backend(pid, 60000) from {HELD}");
+    for (ending, expected) in [(&*notice_death, "0 0 0"), ("", "1 1 1")] {
+        let app = TestApp::builder().serve().await;
+        let database = &app.database;
+        database.execute(HOLD_COMMITS).await;
+        let body = json!({"problem_id": "p", "user_id": "u", "request": request("// verdict: ac")});
+        let key = [("Idempotency-Key", "key")];
+        let kill = async {
+            until(&database.client, &format!("select count(*) from {HELD}"), "1").await;
+            assert_eq!(database.row(SUBMITTED).await, "0 0 0");
+            app.kill();
+        };
+        let (answer, ()) =
+            tokio::join!(app.try_send("POST", "/v1/submissions", ADMIN_TOKEN, &key, body.to_string()), kill);
+        assert!(answer.is_err(), "it was answered before its commit: {answer:?}");
+        database.execute(ending).await;
+        // The second lock waits for the end of the held transaction.
+        database.execute("select pg_advisory_unlock(1); select pg_advisory_xact_lock(1)").await;
+        assert_eq!(database.row(SUBMITTED).await, expected);
+
+        let successor = ServeProcess::spawn(app.variables_with(&[]));
+        successor.until_ready().await;
+        app.post("/v1/submissions", ADMIN_TOKEN, "key", &body).await.json_with(202);
+        until(&database.client, "select submits, accepts from user_stats_now", "1 1").await;
+        assert_eq!(database.row(SUBMITTED).await, "1 1 1");
+    }
 }

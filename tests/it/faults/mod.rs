@@ -2,36 +2,17 @@
 //! Not the boundaries' own tests, which lie beside each actor.
 
 mod commits;
-mod configuration;
-mod corpus;
-mod disconnects;
 mod dispatch;
-mod drain;
-mod events;
-mod exhaustion;
 mod gauges;
-mod interleaving;
 mod lanes;
-mod reaping;
 mod replicas;
-mod replies;
-mod secrets;
-mod servers;
 mod texts;
-mod transactions;
-mod versions;
 
-use judge_relay_protocol::{Destination, SubmissionId};
+use judge_relay_protocol::SubmissionId;
 use uuid::Uuid;
 
-use crate::harness::app::{ByHand, TestApp};
-use crate::harness::database::{TestDatabase, until};
+use crate::harness::database::TestDatabase;
 use crate::harness::engine::with_source;
-
-/// What a query of the service's own connections counts: transactions that are open while nothing runs in them.
-const IDLE_IN_TRANSACTION: &str = "
-    select count(*) from pg_stat_activity
-    where datname = current_database() and pid <> pg_backend_pid() and state like 'idle in transaction%'";
 
 /// Statements by which a judge's backend makes a submission in a transaction of its own, without the API and without a wake-up.
 fn by_sql(id: SubmissionId, source: &str) -> String {
@@ -56,13 +37,4 @@ fn new_id() -> SubmissionId {
 async fn waiting(database: &TestDatabase) -> String {
     let sql = "select count(*) from outbox_events where published_at is null and destination <> 'events'";
     database.row(sql).await
-}
-
-/// Field names and values of every entry of a destination's stream.
-async fn entries(relay: &TestApp<ByHand>, destination: &str) -> Vec<Vec<(String, String)>> {
-    let mut redis = relay.raw_redis().await;
-    let key = relay.engine().streams.key(&Destination::named(destination));
-    let entries: Vec<(String, Vec<(String, String)>)> =
-        redis::cmd("XRANGE").arg(key).arg("-").arg("+").query_async(&mut redis).await.unwrap();
-    entries.into_iter().map(|(_, fields)| fields).collect()
 }

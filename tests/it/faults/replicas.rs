@@ -72,7 +72,7 @@ async fn a_process_that_was_paused_beyond_its_lease_overwrites_nothing_of_its_su
     let report = publish(relay.engine(), paused).await;
     assert_eq!(report.published, 0, "{report:?}");
     assert_eq!(relay.database.rows(rows).await, before);
-    assert_eq!(super::entries(relay, "judge:default").await.len(), 5, "recognised, not appended again");
+    assert_eq!(relay.entries("judge:default").await.len(), 5, "recognised, not appended again");
     relay.run_until_settled().await;
     assert_eq!(relay.jobs(), 5);
 }

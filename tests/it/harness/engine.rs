@@ -9,8 +9,8 @@ use judge_relay::actors::periodic::Periodic;
 use judge_relay::actors::recovery::reconciler;
 use judge_relay::actors::upkeep::counter_keeper;
 use judge_relay_lab::variables::variables_for;
-use judge_relay_protocol::SubmissionId;
 use judge_relay_protocol::controller::ControllerModel;
+use judge_relay_protocol::{Destination, SubmissionId};
 use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
 use judge_relay_store::delivery::instances;
 use judge_relay_store::delivery::submissions::NewSubmission;
@@ -240,9 +240,28 @@ impl TestApp<ByHand> {
         self.database.row(&format!("select state, attempts_used, verdict from submissions where id = '{}'", id.0)).await
     }
 
+    /// Asserts that no transaction is open, that every row can be locked at once, and that a submission is taken.
+    pub async fn assert_nothing_is_locked(&self) {
+        let idle = "select count(*) from pg_stat_activity
+                    where datname = current_database() and state like 'idle in transaction%'";
+        assert_eq!(self.database.row(idle).await, "0");
+        let lock = "select from outbox_events for update nowait; select from submissions for update nowait";
+        self.database.execute(lock).await;
+        self.submit("// verdict: wa").await;
+    }
+
     /// A Redis connection that bypasses the proxy.
     pub async fn raw_redis(&self) -> redis::aio::MultiplexedConnection {
         connect_redis(&self.database.stores.redis_url).await.expect("Redis is there")
+    }
+
+    /// The field names and values of every entry of a destination's stream.
+    pub async fn entries(&self, destination: &str) -> Vec<Vec<(String, String)>> {
+        let mut redis = self.raw_redis().await;
+        let key = self.engine().streams.key(&Destination::named(destination));
+        let entries: Vec<(String, Vec<(String, String)>)> =
+            redis::cmd("XRANGE").arg(key).arg("-").arg("+").query_async(&mut redis).await.expect("Redis answers");
+        entries.into_iter().map(|(_, fields)| fields).collect()
     }
 
     /// Everything of this test is gone from Redis, as after a flush.

@@ -339,3 +339,16 @@ async fn submissions_that_come_while_others_are_written_are_committed_together()
     // The first submission, one statement for each of three connections, and two for the rest.
     assert!(transactions <= 6, "{transactions} transactions for {MANY} submissions");
 }
+
+#[actix::test]
+async fn a_source_of_many_bytes_in_few_characters_is_kept_whole_or_refused_as_too_large() {
+    let scene = api().await;
+    let source = |count: usize| with("/request/judge/user/source/content", json!("判".repeat(count)));
+    // 90,000 bytes in 30,000 characters fit, 120,000 in 40,000 do not.
+    let taken = scene.submit("fits", &source(30_000)).await;
+    assert_eq!(taken.status, 202, "{taken:?}");
+    assert_eq!(scene.submit("too-large", &source(40_000)).await.paths(), ["$.request"]);
+    let whole = sql!("select body like '%' || repeat('判', 30000) || '\"%' from judge_requests");
+    let whole: Vec<bool> = whole.load(&mut scene.pool.get().await.unwrap()).await.unwrap();
+    assert_eq!(whole, [true]);
+}

@@ -1,6 +1,7 @@
 //! The callback endpoint from outside: authentication, and the effect of each callback.
 
 mod bodies;
+mod connections;
 mod counted;
 mod outages;
 mod self_test;

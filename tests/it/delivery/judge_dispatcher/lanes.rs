@@ -128,3 +128,21 @@ async fn room_that_comes_one_by_one_is_shared_by_weight() {
     assert_eq!(relay.database.rows(sent).await, ["contest 8", "default 4", "rejudge 1"]);
     relay.run_until_settled().await;
 }
+
+#[actix::test]
+async fn an_attempt_past_its_deadline_takes_no_place_of_the_cap() {
+    let relay = &mut TestApp::builder().variable("JUDGE_RELAY_IN_FLIGHT_CAP", "2").by_hand().await;
+    relay.fake().set(|s| s.judge_updates = false);
+    for _ in 0..2 {
+        relay.send("// verdict: never").await;
+    }
+    let waiting = relay.send("// verdict: ac").await;
+    assert_eq!(relay.standing(waiting).await, "pending 0 ∅", "the cap is spent");
+    // Whoever holds the places died or forgot them: nobody ends these attempts here.
+    relay.deadlines_pass(false).await;
+    relay.process.dispatcher_state = relay.process.fresh_dispatcher_state();
+    relay.dispatch().await;
+    relay.until(&format!("select state from submissions where id = '{}'", waiting.0), "judged").await;
+    let live = "select count(*) from judge_attempts where state = 'accepted'";
+    assert_eq!(relay.database.row(live).await, "2");
+}

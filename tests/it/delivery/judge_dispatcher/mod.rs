@@ -7,6 +7,7 @@ mod limit;
 mod outages;
 
 use judge_relay_fake_controller::{DuplicateFinish, LoseAnswer, Restart, When};
+use judge_relay_protocol::heng::request::JudgeRequest;
 use judge_relay_protocol::{Destination, SubmissionId};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -173,4 +174,21 @@ async fn a_finish_that_comes_twice_and_another_one_that_differs_have_one_effect(
     );
     relay.until(&kept, "applied conflicting").await;
     relay.run_until_settled().await;
+}
+
+/// Sources that are hard to carry: U+0000, a quote, a backslash, beyond the basic plane, line separators, DEL.
+const HARD: &str = "// verdict: ac\n\u{0}\u{1}\"\\/\u{7f}\u{2028}\u{2029}\u{1F600}é判\t\r\n</script>%s%n$1";
+
+#[actix::test]
+async fn a_source_with_every_odd_character_reaches_the_controller_byte_for_byte() {
+    let relay = &TestApp::builder().by_hand().await;
+    let mut item = with_source("placeholder");
+    let source = serde_json::to_string(HARD).unwrap();
+    let text = item.request.replace(r#""placeholder""#, &source);
+    item.request = JudgeRequest::parse(text.as_bytes()).expect("it passes intake").text;
+    relay.submit_item(item).await;
+    relay.run_until_settled().await;
+    let arrived = relay.fake().with_journal(|journal| journal.jobs().next().and_then(|job| job.source.clone()));
+    assert_eq!(arrived.as_deref(), Some(HARD));
+    assert_eq!(relay.database.row("select state, verdict from submissions").await, "judged accepted");
 }

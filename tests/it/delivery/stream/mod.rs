@@ -5,8 +5,10 @@ mod entries;
 mod failover;
 mod pending;
 mod refusals;
+mod replies;
 mod report;
 mod sentinel;
+mod servers;
 
 use std::time::Duration;
 

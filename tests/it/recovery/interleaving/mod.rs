@@ -83,7 +83,7 @@ fn sweep(first: u64, count: u64) {
     }
     println!("{count} seeds; cuts after so many steps, of passes that came so far:\n{}", cuts.table());
     let again =
-        "tell one again with TEST_SWEEP_SEED=… TEST_SWEEP_SEEDS=1 cargo test --test it faults::interleaving::whoever";
+        "tell one again with TEST_SWEEP_SEED=… TEST_SWEEP_SEEDS=1 cargo test --test it recovery::interleaving::whoever";
     assert!(found.is_empty(), "{}\n{again}", found.join("\n"));
     if count >= SEEDS {
         let never: Vec<&str> = PLACES.iter().map(|(kind, _)| *kind).filter(|kind| cuts.of(kind) == 0).collect();

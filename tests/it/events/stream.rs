@@ -4,13 +4,12 @@ use std::collections::{HashMap, HashSet};
 
 use judge_relay_protocol::Destination;
 
-use super::entries;
 use crate::harness::app::{ByHand, TestApp};
 
 type Event = HashMap<String, String>;
 
 async fn events(relay: &TestApp<ByHand>) -> Vec<Event> {
-    entries(relay, "events").await.into_iter().map(|fields| fields.into_iter().collect()).collect()
+    relay.entries("events").await.into_iter().map(|fields| fields.into_iter().collect()).collect()
 }
 
 /// The consumer's rule: an event applies if its id is unseen and its sequence not older than what is known of the submission.
@@ -74,11 +73,11 @@ async fn a_source_lies_in_its_request_and_nowhere_else() {
     relay.submit_item(broken).await;
     relay.publish().await;
     relay.until("select count(*) from submissions where state = 'judged'", "1").await;
-    let work = format!("{:?}", entries(relay, "judge:default").await);
+    let work = format!("{:?}", relay.entries("judge:default").await);
     assert!(work.contains("JudgeRequested") && !work.contains(MARK), "{work}");
     relay.dispatch().await;
     relay.publish().await;
-    let reported = format!("{:?}", entries(relay, "events").await);
+    let reported = format!("{:?}", relay.entries("events").await);
     assert!(
         reported.contains("SubmissionJudged") && reported.contains("SubmissionParked") && !reported.contains(MARK),
         "{reported}"

@@ -6,19 +6,12 @@ use actix_web::test::{TestRequest, call_service, init_service};
 use actix_web::{App, web};
 use futures_util::future::{join_all, try_join};
 use judge_relay_api::{Api, configure};
-use judge_relay_protocol::CallbackKind;
 use judge_relay_store::Pool;
 use judge_relay_store::db::pool::PoolOptions;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 
-use super::until;
-use crate::harness::app::post_to;
-use crate::harness::app::{ByHand, TestApp};
-use crate::harness::database::{TestDatabase, connect, rows};
-use crate::harness::seed::{CASES, finish_body};
-use crate::harness::wait::{Wait, until_ok};
-use crate::http::{ADMIN, submission};
+use super::{ADMIN, submission};
+use crate::harness::database::TestDatabase;
+use crate::harness::wait::until_ok;
 
 /// Status and Retry-After of an answer.
 async fn call(api: &web::Data<Api>, method: &str, path: &str, key: &str) -> (u16, Option<String>) {
@@ -79,65 +72,4 @@ async fn a_locked_row_costs_its_caller_a_503_and_nobody_else_anything() {
     assert_eq!(call(&api, "POST", "/v1/submissions", "free").await.0, 202);
     other.batch_execute("rollback").await.unwrap();
     assert_eq!(call(&api, "POST", "/v1/submissions", "locked").await.0, 202);
-}
-
-async fn at_controller(relay: &TestApp<ByHand>) -> (judge_relay_protocol::SubmissionId, url::Url) {
-    relay.fake().set(|s| s.judge_updates = false);
-    let id = relay.send("// verdict: never").await;
-    (id, relay.callback_url(id, CallbackKind::Finish).await.parse().unwrap())
-}
-
-#[actix::test]
-async fn callbacks_beyond_their_permits_are_asked_to_retry_and_a_slow_one_ends_as_it_should() {
-    let relay = &TestApp::builder().variable("JUDGE_RELAY_CALLBACK_CONCURRENCY", "1").by_hand().await;
-    let (slow, slow_url) = at_controller(relay).await;
-    let (quick, quick_url) = at_controller(relay).await;
-    let body = finish_body(&["Accepted"; CASES]);
-    let target = &slow_url[url::Position::BeforePath..];
-    let mut stream = TcpStream::connect((slow_url.host_str().unwrap(), slow_url.port().unwrap())).await.unwrap();
-    let head = format!("POST {target} HTTP/1.1\r\nhost: relay\r\ncontent-length: {}\r\n\r\n", body.len());
-    stream.write_all(head.as_bytes()).await.unwrap();
-    stream.write_all(&body[..10]).await.unwrap();
-    // As soon as the slow one has the only permit.
-    let wait = Wait::new();
-    loop {
-        let answer = post_to(quick_url.as_str(), "not a finish").await;
-        if answer.status == 503 {
-            assert_eq!(answer.header("retry-after"), Some("30"));
-            break;
-        }
-        wait.pause(answer.status).await;
-    }
-    // What is not authentic needs no permit to be refused.
-    let forged = format!("{quick_url}0");
-    assert_eq!(post_to(&forged, "").await.status, 404);
-    stream.write_all(&body[10..]).await.unwrap();
-    let mut answer = [0; 12];
-    stream.read_exact(&mut answer).await.unwrap();
-    assert_eq!(&answer, b"HTTP/1.1 200");
-    assert_eq!(relay.standing(slow).await, "judged 1 accepted");
-    assert_eq!(post_to(quick_url.as_str(), body).await.status, 200);
-    assert_eq!(relay.standing(quick).await, "judged 1 accepted");
-}
-
-#[actix::test]
-async fn a_process_whose_every_other_pass_waits_for_locks_is_still_heard_of_without_a_gap() {
-    let service = TestApp::builder().log("info").serve().await;
-    let mut holder = connect(service.database_url()).await;
-    let database = connect(service.database_url()).await;
-    let since = rows(&database, "select started_at from instances").await;
-    let held = holder.transaction().await.unwrap();
-    let tables = "lock table submissions, outbox_events, judge_attempts, lanes in access exclusive mode";
-    held.batch_execute(tables).await.unwrap();
-    let waiting = "select count(*) >= 3 from pg_stat_activity
-                   where datname = current_database() and application_name = 'judge-relay engine' and wait_event_type = 'Lock'";
-    until(&database, waiting, "t").await;
-    for _ in 0..3 {
-        let beat = rows(&database, "select heartbeat_at from instances").await.remove(0);
-        until(&database, &format!("select heartbeat_at > '{beat}' from instances"), "t").await;
-    }
-    assert_eq!(rows(&database, "select started_at from instances").await, since);
-    held.rollback().await.unwrap();
-    service.submit("afterwards", "// verdict: ac").await;
-    until(&database, "select verdict from submissions", "accepted").await;
 }

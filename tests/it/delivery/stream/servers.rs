@@ -7,8 +7,8 @@ use judge_relay_lab::stores::{Listen, PrivateRedis, StoreOptions};
 use judge_relay_protocol::Destination;
 use judge_relay_stream::{StreamError, StreamOptions, Streams};
 
-use super::until;
 use crate::harness::app::TestApp;
+use crate::harness::database::until;
 use crate::harness::stores::connect_redis;
 use crate::harness::wait::until_ok;
 

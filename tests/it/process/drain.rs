@@ -5,9 +5,8 @@ use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use serde_json::json;
 
-use super::until;
 use crate::harness::app::{Processes, TestApp};
-use crate::harness::database::{connect, rows};
+use crate::harness::database::{connect, rows, until};
 use crate::harness::frozen::Frozen;
 use crate::harness::seed::{CASES, finish_body};
 use crate::harness::socket::{Socket, status_of};

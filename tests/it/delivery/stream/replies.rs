@@ -24,7 +24,7 @@ async fn after_a_command_that_was_dropped_the_next_one_gets_its_own_answer() {
         relay.submit(&format!("// verdict: ac {number}")).await;
     }
     relay.publish().await;
-    let entries = super::entries(relay, "judge:default").await.len();
+    let entries = relay.entries("judge:default").await.len();
     let lane = [Destination::of_lane("default")];
     let empty = [Destination::of_lane("contest")];
     let mut dropped = 0;

@@ -2,7 +2,6 @@
 
 use judge_relay_protocol::{Destination, SubmissionId};
 
-use super::entries;
 use crate::harness::app::{ByHand, TestApp};
 
 async fn is_newer(relay: &TestApp<ByHand>, id: SubmissionId, destination: &str) {
@@ -27,7 +26,7 @@ async fn a_newer_intent_is_carried_unread_and_left_to_a_newer_process() {
     is_newer(relay, newer, "judge:default").await;
     let known = relay.submit("// verdict: ac").await;
     relay.publish().await;
-    let carried = entries(relay, "judge:default").await;
+    let carried = relay.entries("judge:default").await;
     let carried: Vec<_> = carried.iter().filter(|entry| field(entry, "submission_id") == newer.0.to_string()).collect();
     assert_eq!(carried.len(), 1);
     assert_eq!(field(carried[0], "schema_version"), "7");
@@ -50,7 +49,7 @@ async fn a_newer_event_reaches_its_consumers_in_its_own_form_and_in_its_order() 
     is_newer(relay, id, "events").await;
     relay.database.rejudge(id).await;
     relay.run_until_settled().await;
-    let events = entries(relay, "events").await;
+    let events = relay.entries("events").await;
     let versions: Vec<_> = events.iter().map(|event| field(event, "schema_version")).collect();
     assert_eq!(versions, ["7", "1"]);
     assert_eq!(field(&events[0], "payload"), r#"{"what":["nobody",{"knows":null}]}"#);

@@ -5,18 +5,14 @@ use std::time::Duration;
 use actix_web::test::{TestRequest, call_service, init_service};
 use actix_web::{App, web};
 use judge_relay_api::{Api, configure};
-use judge_relay_protocol::CallbackKind;
 use judge_relay_store::Pool;
 use serde_json::{Value, json};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 
-use crate::harness::app::{TestApp, api_options};
+use super::{request, submission, token_row};
+use crate::harness::app::api_options;
 use crate::harness::database::{TestDatabase, pool};
-use crate::harness::seed::{CASES, finish_body};
 use crate::harness::sweep::{cut_points, polled};
 use crate::harness::wait::until_equal;
-use crate::http::{request, submission};
 
 /// The API over a pool, as each process has it. It knows no token and no lane yet, so that each sweep asks for them, too.
 pub(super) fn api(pool: &Pool, store_limit: Duration) -> web::Data<Api> {
@@ -43,7 +39,7 @@ async fn database_with(role: &str) -> TestDatabase {
     let mut database = TestDatabase::fresh().await;
     // Two connections: one that was left behind in a bad way is soon met again.
     database.pool = pool(&database.stores.database_url, 2);
-    crate::http::token_row(&database.pool, CALLER, "judge", role).await.expect("a token");
+    token_row(&database.pool, CALLER, "judge", role).await.expect("a token");
     database
 }
 
@@ -145,36 +141,4 @@ async fn an_administrator_who_hangs_up_leaves_no_action_without_its_record() {
         "select (select count(*) from api_tokens) + (select count(*) from api_tokens where revoked_at is not null)
                      - (select count(*) from operator_actions)";
     assert_eq!(database.row(kept).await, "0");
-}
-
-#[actix::test]
-async fn a_controller_that_hangs_up_anywhere_in_its_callback_comes_again_and_its_finish_counts_once() {
-    let relay = &TestApp::builder().by_hand().await;
-    relay.fake().set(|s| s.judge_updates = false);
-    let body = finish_body(&["Accepted"; CASES]);
-    for whole_part in [false, true] {
-        for sent in [10, 60, 200, usize::MAX] {
-            let id = relay.send("// verdict: never").await;
-            let url = url::Url::parse(&relay.callback_url(id, CallbackKind::Finish).await).unwrap();
-            let target = &url[url::Position::BeforePath..];
-            let head = format!("POST {target} HTTP/1.1\r\nhost: relay\r\ncontent-length: {}\r\n\r\n", body.len());
-            let mut bytes = head.into_bytes();
-            bytes.extend_from_slice(&body);
-            let address = (url.host_str().unwrap(), url.port().unwrap());
-            let mut stream = TcpStream::connect(address).await.unwrap();
-            stream.write_all(&bytes[..sent.min(bytes.len())]).await.unwrap();
-            if whole_part {
-                stream.shutdown().await.unwrap();
-            }
-            drop(stream);
-            let mut stream = TcpStream::connect(address).await.unwrap();
-            stream.write_all(&bytes).await.unwrap();
-            let mut answer = [0; 12];
-            stream.read_exact(&mut answer).await.unwrap();
-            assert_eq!(&answer, b"HTTP/1.1 200");
-            assert_eq!(relay.standing(id).await, "judged 1 accepted");
-        }
-    }
-    relay.run_until_settled().await;
-    assert_eq!(relay.database.row("select submits, accepts from user_stats_now").await, "8 1");
 }
