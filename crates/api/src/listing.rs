@@ -4,9 +4,7 @@ use std::time::Duration;
 
 use actix_web::{HttpRequest, HttpResponse};
 use chrono::{DateTime, Utc};
-use judge_relay_operations::delivery::submissions::body::Scope;
 use judge_relay_operations::reports::submissions::SubmissionSummary;
-use judge_relay_operations::reports::submissions::selection::{SelectSubmissions, TimeBound};
 use judge_relay_protocol::Verdict;
 use judge_relay_store::delivery::live_status;
 use judge_relay_store::reports::search::{Search, Terms};
@@ -94,8 +92,8 @@ impl SubmissionsQuery {
         Parameters::of(query).with_lanes(lanes).read()
     }
 
-    /// The conditions as a command takes them. Neither side has `..`, so no condition can be forgotten.
-    fn conditions(self) -> SelectSubmissions {
+    /// Neither side has `..`, so no condition can be forgotten.
+    fn conditions(self) -> Selection {
         let SubmissionsQuery {
             problem_id,
             user_id,
@@ -115,18 +113,19 @@ impl SubmissionsQuery {
             after: _,
             limit: _,
         } = self;
-        SelectSubmissions {
+        Selection {
             ids: None,
             problem_id,
             user_id,
-            scope: Some(Scope { contest: contest_id, course: course_id }),
+            contest_id,
+            course_id,
             external_id,
             lane,
             verdict,
             state,
             stuck_seconds,
-            from: from.map(TimeBound),
-            to: to.map(TimeBound),
+            from,
+            to,
             language,
             outdated,
             q,
@@ -139,7 +138,7 @@ impl SubmissionsQuery {
 #[derive(Debug)]
 pub struct Listing {
     /// What a command must be given to affect exactly this list.
-    pub conditions: SelectSubmissions,
+    pub conditions: Selection,
     /// The conditions that the search index answers faster.
     pub terms: Terms,
     /// The other conditions.
@@ -154,7 +153,7 @@ impl From<SubmissionsQuery> for Listing {
     fn from(query: SubmissionsQuery) -> Listing {
         let SubmissionsQuery { after, limit, .. } = query;
         let conditions = query.conditions();
-        let mut selection = Selection::from(conditions.clone());
+        let mut selection = conditions.clone();
         let terms = Terms { text: selection.search.take(), language: selection.language.take() };
         Listing { conditions, terms, selection, before: after, limit, search_next: None }
     }

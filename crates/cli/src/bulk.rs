@@ -2,10 +2,11 @@
 
 use judge_relay_operations::operator::dead_letters::{DeadLetterAnswer, DeadLetterPage};
 use judge_relay_operations::operator::submissions::bulk::Bulk;
-use judge_relay_operations::reports::submissions::selection::{SelectSubmissions, resolve_all};
+use judge_relay_operations::reports::submissions::selection::resolve_all;
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::SubmissionId;
 use judge_relay_store::audit::Answered;
+use judge_relay_store::reports::selection::Selection;
 use serde::Serialize;
 use uuid::Uuid;
 
@@ -18,7 +19,7 @@ pub(super) async fn apply<T>(
     ids: &[String],
     conditions: &Conditions,
     one: impl AsyncFn(SubmissionId) -> Outcome<T>,
-    page: impl AsyncFn(SelectSubmissions, Option<Uuid>) -> Outcome<Bulk<T>>,
+    page: impl AsyncFn(Selection, Option<Uuid>) -> Outcome<Bulk<T>>,
 ) -> Outcome<Bulk<T>> {
     if !ids.is_empty() && !conditions.is_empty() {
         return Err(OperationError::NotNow("give either ids or conditions, not both".to_owned()));

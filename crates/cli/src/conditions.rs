@@ -4,11 +4,9 @@ use chrono::{DateTime, Utc};
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use judge_relay_base::table::{Layout, table_or_shorter};
-use judge_relay_operations::delivery::submissions::body::Scope;
-use judge_relay_operations::reports::submissions::selection::{SelectSubmissions, TimeBound};
 use judge_relay_protocol::submission::State;
 use judge_relay_store::reports::journey::SubmissionRow;
-use judge_relay_store::reports::selection::{self, Count, Preview};
+use judge_relay_store::reports::selection::{self, Count, Preview, Selection};
 
 use super::operation::{CommandOutput, table, time};
 use super::scores::with_score;
@@ -63,19 +61,20 @@ pub(super) struct Conditions {
 }
 
 impl Conditions {
-    pub(super) fn selection(&self) -> SelectSubmissions {
-        SelectSubmissions {
+    pub(super) fn selection(&self) -> Selection {
+        Selection {
             ids: None,
             problem_id: self.problem.clone(),
             user_id: self.user.clone(),
-            scope: Some(Scope { contest: self.contest.clone(), course: self.course.clone() }),
+            contest_id: self.contest.clone(),
+            course_id: self.course.clone(),
             external_id: self.external_id.clone(),
             lane: self.in_lane.clone(),
             verdict: self.verdict.clone(),
             state: self.state.clone(),
             stuck_seconds: self.stuck,
-            from: self.from.map(TimeBound),
-            to: self.to.map(TimeBound),
+            from: self.from,
+            to: self.to,
             language: self.language.clone(),
             outdated: self.outdated.then_some(true),
             q: None,

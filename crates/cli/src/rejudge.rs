@@ -11,7 +11,7 @@ use judge_relay_operations::operator::rejudge::{Rejudge, Rejudged, below_patch};
 use judge_relay_operations::operator::rejudge_batches::{
     self as batches, ApplyBatch, BatchPreview, CancelItems, CreateBatch, OPEN_DEFAULT, OPEN_MAX,
 };
-use judge_relay_operations::reports::submissions::selection::{SelectSubmissions, resolve, resolve_all};
+use judge_relay_operations::reports::submissions::selection::{resolve, resolve_all};
 use judge_relay_operations::{InvalidField, Outcome, Session};
 use judge_relay_protocol::problem::difference::Change;
 use judge_relay_store::operator::rejudge::Priority;
@@ -19,7 +19,7 @@ use judge_relay_store::operator::rejudge_batches::differences::{CHANGES, Differe
 use judge_relay_store::operator::rejudge_batches::items::{self, Item, ItemFilter};
 use judge_relay_store::operator::rejudge_batches::repeats::REPEAT_MAX;
 use judge_relay_store::operator::rejudge_batches::{self as store, BatchRow, Control};
-use judge_relay_store::reports::selection::Count;
+use judge_relay_store::reports::selection::{Count, Selection};
 use uuid::Uuid;
 
 use super::conditions::{self, Conditions};
@@ -292,7 +292,7 @@ async fn create(session: Session<'_>, batch: &BatchArguments) -> Outcome<Command
     let Rejudge { priority, lane, patch, reason } = batch.how.command()?;
     let ids = Some(resolve_all(session, &batch.ids).await?).filter(|ids| !ids.is_empty());
     let command = CreateBatch {
-        selection: SelectSubmissions { ids, ..batch.conditions.selection() },
+        selection: Selection { ids, ..batch.conditions.selection() },
         patch,
         priority,
         lane,

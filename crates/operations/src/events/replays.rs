@@ -5,10 +5,10 @@ use judge_relay_store::events::event_replays::{self as store, IDS_MAX, NewReplay
 use judge_relay_store::upkeep::archive;
 use uuid::Uuid;
 
-use crate::common::command::{Command, Field, FieldValue, Input, Validation};
+use crate::common::command::{Command, Field, Input, Validation};
 use crate::common::creation::{Created, Key, stored_id, validate_key};
 use crate::common::fields::Fields;
-use crate::reports::submissions::selection::TimeBound;
+use crate::reports::submissions::selection::time_bound;
 use crate::upkeep::archive::events::Found;
 use crate::{OperationError, Outcome, Session, command, done};
 
@@ -34,8 +34,8 @@ impl Command for Selection {
             problem_id: fields.text("problem_id"),
             aggregate_type: fields.text("aggregate_type"),
             aggregate_id: fields.text("aggregate_id"),
-            from: FieldValue::read_value(fields, "from").map(|TimeBound(at)| at),
-            to: FieldValue::read_value(fields, "to").map(|TimeBound(at)| at),
+            from: time_bound(fields, "from"),
+            to: time_bound(fields, "to"),
         }
     }
 }

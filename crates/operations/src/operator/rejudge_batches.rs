@@ -10,8 +10,8 @@ use judge_relay_store::operator::rejudge_batches::repeats::REPEAT_MAX;
 use judge_relay_store::operator::rejudge_batches::shadows::{Choice, Unfinished};
 use judge_relay_store::operator::rejudge_batches::{self as store, BatchRow, Control, NewBatch};
 use judge_relay_store::problems::deletion;
-use judge_relay_store::reports::selection::Preview;
 use judge_relay_store::reports::selection::queued::{self, Queued};
+use judge_relay_store::reports::selection::{Preview, Selection};
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
@@ -21,7 +21,7 @@ use crate::delivery::lanes;
 use crate::operator::rejudge::{self, Rejudge, RequestPatch, below_patch};
 use crate::operator::rejudge_items;
 use crate::problems::difference;
-use crate::reports::submissions::selection::{self, SelectSubmissions};
+use crate::reports::submissions::selection;
 use crate::{OperationError, Outcome, Session, command, done};
 
 /// The default of `open_max`.
@@ -34,7 +34,7 @@ command! {
     #[schema(as = RejudgeBatchBody)]
     pub struct CreateBatch {
         /// Which submissions: all given conditions must match; at least one is required.
-        pub selection: SelectSubmissions,
+        pub selection: Selection,
         /// Fields to replace in every request, as for a single rejudge. If the patch does not fit a request, only that item fails. If it
         /// fits none of the newest 200, the batch is refused.
         #[schema(value_type = Option<RequestPatch>)]

@@ -1,11 +1,11 @@
 //! The commands for the selected rows and for all matching submissions.
 
-use judge_relay_operations::reports::submissions::selection::SelectSubmissions;
+use judge_relay_operations::reports::submissions::selection::as_body;
 use judge_relay_protocol::submission::State;
 use judge_relay_store::reports::journey::SubmissionRow;
 use judge_relay_store::reports::selection::Selection;
 use maud::{Markup, html};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::context::PageContext;
 use crate::labels::Label as L;
@@ -15,14 +15,14 @@ use crate::pages::rejudge_form;
 pub(super) fn bulk(
     context: &PageContext,
     lanes: &[String],
-    conditions: &SelectSubmissions,
+    conditions: &Selection,
     rows: &[SubmissionRow],
     is_whole: bool,
 ) -> Markup {
     html! {
         section.sheet.bulk.for-selected { h2 { (context.label(L::SelectedRows)) } (commands(context, lanes, None, Some(rows))) }
         // Without a condition, they would affect everything.
-        @if !Selection::from(conditions.clone()).is_everything() {
+        @if !conditions.is_everything() {
             section.sheet.bulk {
                 h2 { (context.label(L::AllMatchingRows)) }
                 (commands(context, lanes, Some(conditions), is_whole.then_some(rows)))
@@ -64,11 +64,11 @@ fn commands(context: &PageContext, lanes: &[String], given: Given<'_>, rows: Opt
 }
 
 /// The conditions to send with a command; `None`: it applies to the selected rows.
-type Given<'a> = Option<&'a SelectSubmissions>;
+type Given<'a> = Option<&'a Selection>;
 
 /// The conditions that the list was read with. They are sent whole, so a command affects no more than the list shows.
 fn sent(given: Given<'_>) -> Markup {
-    hidden_fields("selection", &json!(given))
+    hidden_fields("selection", &given.map(as_body).unwrap_or_default())
 }
 
 /// The fields from which the script builds `value` at this path of a request's body.

@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use crate::common::command::{Input, Validation};
 use crate::delivery::lanes;
-use crate::reports::submissions::selection::{self, SelectSubmissions};
+use crate::reports::submissions::selection;
 use crate::{Outcome, Session, command};
 
 command! {
@@ -20,7 +20,7 @@ command! {
     #[schema(as = ManyBody)]
     pub struct ChangeMany {
         /// Which submissions: all given conditions must match; at least one is required.
-        pub selection: SelectSubmissions,
+        pub selection: Selection,
         /// Only show which submissions would be affected.
         pub dry_run: Option<bool>,
         /// `next` of the previous response.
@@ -33,7 +33,7 @@ command! {
     #[schema(as = ExclusionsBody)]
     pub struct SetManyExcluded {
         /// Which submissions: all given conditions must match; at least one is required.
-        pub selection: SelectSubmissions,
+        pub selection: Selection,
         /// Why, in at most 128 characters.
         pub reason: Option<String>,
         /// Only show which submissions would be affected.

@@ -5,118 +5,82 @@ use judge_relay_protocol::{SubmissionId, Verdict};
 use judge_relay_store::delivery::live_status;
 use judge_relay_store::reports::search::{Search, Terms};
 use judge_relay_store::reports::selection::{self, Selection};
-use serde::Serialize;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::common::command::{FieldValue, Input, Validation, typed};
+use crate::common::command::{Command, FieldValue, Input, Validation, typed};
 use crate::common::fields::{Fields, parse_search};
 use crate::delivery::lanes;
 use crate::delivery::submissions::body::Scope;
-use crate::{OperationError, Outcome, Session, command};
+use crate::{OperationError, Outcome, Session};
 
 const IDS_MAX: usize = 5_000;
 
 /// The rule for a number of seconds.
 pub const SECONDS_RULE: &str = "must be a whole number of seconds, 0 or more";
 
-command! {
-    /// Conditions on submissions.
-    #[derive(Serialize)]
-    #[schema(as = SelectionBody)]
-    pub struct SelectSubmissions {
-        /// These, at most 5000.
-        #[schema(max_items = 5_000)]
-        pub ids: Option<Vec<Uuid>>,
-        /// For this problem.
-        pub problem_id: Option<String>,
-        /// Of this user.
-        pub user_id: Option<String>,
-        /// In this contest, course, or both.
-        pub scope: Option<Scope>,
-        /// With this external id.
-        pub external_id: Option<String>,
-        /// In this lane.
-        pub lane: Option<String>,
-        /// With this current verdict.
-        pub verdict: Option<String>,
-        /// In this state, `open` (pending, judging or parked) or `excluded`. If it is not given, in every state that the command is for.
-        pub state: Option<String>,
-        /// Pending or judging, and unchanged for longer than this many seconds.
-        #[schema(minimum = 0)]
-        pub stuck_seconds: Option<i32>,
-        /// Submitted at this time or later.
-        #[schema(value_type = Option<DateTime<Utc>>)]
-        pub from: Option<TimeBound>,
-        /// Submitted before this time.
-        #[schema(value_type = Option<DateTime<Utc>>)]
-        pub to: Option<TimeBound>,
-        /// With this `environment.language` of the submitted program.
-        pub language: Option<String>,
-        /// True: judged or queued with an older version of an uploaded problem. False: with its current version.
-        pub outdated: Option<bool>,
-        /// A complete external id, the last 12 digits of a submission's id, or the first six or more digits of a
-        /// submission, attempt or event id. The first digits are a time, so they match many submissions.
-        pub q: Option<String>,
-        /// Instead of `q`: the same, or words that are each part of the external id or of the id or name of the user, problem or
-        /// contest. Double quotes keep a phrase together.
-        pub search: Option<String>,
-    }
-}
+impl Command for Selection {
+    const FIELDS: &[&str] = &[
+        "ids",
+        "problem_id",
+        "user_id",
+        "scope",
+        "external_id",
+        "lane",
+        "verdict",
+        "state",
+        "stuck_seconds",
+        "from",
+        "to",
+        "language",
+        "outdated",
+        "q",
+        "search",
+    ];
 
-/// Lists and commands both reach the store this way. Neither side has `..`, so no condition can be forgotten.
-impl From<SelectSubmissions> for Selection {
-    fn from(conditions: SelectSubmissions) -> Selection {
-        let SelectSubmissions {
-            ids,
-            problem_id,
-            user_id,
-            scope,
-            external_id,
-            lane,
-            verdict,
-            state,
-            stuck_seconds,
-            from,
-            to,
-            language,
-            outdated,
-            q,
-            search,
-        } = conditions;
-        let Scope { contest: contest_id, course: course_id } = scope.unwrap_or_default();
+    fn from_fields(fields: &mut Fields<'_>) -> Selection {
+        // Problems are reported in the order in which the fields are read.
+        let ids = FieldValue::read_value(fields, "ids");
+        let problem_id = fields.text("problem_id");
+        let user_id = fields.text("user_id");
+        let scope = Scope::read_value(fields, "scope").unwrap_or_default();
         Selection {
             ids,
             problem_id,
             user_id,
-            contest_id,
-            course_id,
-            external_id,
-            lane,
-            verdict,
-            state,
-            stuck_seconds,
-            from: from.map(|TimeBound(at)| at),
-            to: to.map(|TimeBound(at)| at),
-            language,
-            outdated,
-            q,
-            search,
+            contest_id: scope.contest,
+            course_id: scope.course,
+            external_id: fields.text("external_id"),
+            lane: fields.text("lane"),
+            verdict: fields.text("verdict"),
+            state: fields.text("state"),
+            stuck_seconds: FieldValue::read_value(fields, "stuck_seconds"),
+            from: time_bound(fields, "from"),
+            to: time_bound(fields, "to"),
+            language: fields.text("language"),
+            outdated: FieldValue::read_value(fields, "outdated"),
+            q: fields.text("q"),
+            search: fields.text("search"),
         }
     }
 }
 
-/// One end of a range of time. Unlike the time of an event, it may lie in any year.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub struct TimeBound(pub DateTime<Utc>);
+/// The selection as the body of a request has it.
+pub fn as_body(selection: &Selection) -> Value {
+    let mut others = selection.clone();
+    let scope = Scope { contest: others.contest_id.take(), course: others.course_id.take() };
+    let mut body = json!(others);
+    body["scope"] = json!(scope);
+    body
+}
 
-impl FieldValue for TimeBound {
-    fn read_value(fields: &mut Fields<'_>, name: &str) -> Option<TimeBound> {
-        typed(fields, name, "must be a time with its offset: 2030-01-31T12:00:00Z").map(TimeBound)
-    }
+/// Reads one end of a range of time. Unlike the time of an event, it may lie in any year.
+pub(crate) fn time_bound(fields: &mut Fields<'_>, name: &str) -> Option<DateTime<Utc>> {
+    typed(fields, name, "must be a time with its offset: 2030-01-31T12:00:00Z")
 }
 
 /// The filter of a list or a count, which needs no condition.
-pub async fn filter(session: Session<'_>, conditions: SelectSubmissions) -> Outcome<Selection> {
+pub async fn filter(session: Session<'_>, conditions: Selection) -> Outcome<Selection> {
     let lanes = lanes::names(session).await?;
     let selection = Input::from(conditions)
         .validated(|conditions, validation| validate_conditions(conditions, &lanes, validation))?;
@@ -136,7 +100,7 @@ pub(crate) async fn require_index(session: Session<'_>, selection: &Selection) -
 }
 
 /// Validates the field `selection` of a command, which needs at least one condition.
-pub(crate) fn validate(conditions: SelectSubmissions, lanes: &[String], validation: &mut Validation) -> Selection {
+pub(crate) fn validate(conditions: Selection, lanes: &[String], validation: &mut Validation) -> Selection {
     let selection = validate_conditions(conditions, lanes, validation);
     if selection.is_everything() {
         validation.report("$.selection", "must name at least one condition");
@@ -144,8 +108,7 @@ pub(crate) fn validate(conditions: SelectSubmissions, lanes: &[String], validati
     selection
 }
 
-fn validate_conditions(conditions: SelectSubmissions, lanes: &[String], validation: &mut Validation) -> Selection {
-    let mut selection = Selection::from(conditions);
+fn validate_conditions(mut selection: Selection, lanes: &[String], validation: &mut Validation) -> Selection {
     validation.count("$.selection.ids", selection.ids.as_deref(), IDS_MAX);
     validation.id("$.selection.problem_id", selection.problem_id.as_deref());
     validation.id("$.selection.user_id", selection.user_id.as_deref());

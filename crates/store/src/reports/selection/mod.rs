@@ -17,6 +17,8 @@ pub use pages::{Page, page};
 pub use preview::{COUNTED_MAX, Count, Group, Preview, count, preview, rows_of};
 pub use search::{Found, ids_beginning_with, look_up, short_id, typed_id};
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa::openapi::{ObjectBuilder, OneOfBuilder, Ref, Type};
 use uuid::Uuid;
 
 use self::matching::Scan;
@@ -41,11 +43,15 @@ pub fn states() -> Vec<&'static str> {
 
 /// A filter on the submissions of one tenant. All given conditions must match. Commands that change submissions reject
 /// an empty filter.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
+///
+/// serde gives the form that a rejudge batch stores. The schema, with the comments of the fields, describes a request's
+/// body. That differs only in having the contest and the course in `scope`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = SelectionBody, description = "Conditions on submissions.")]
 pub struct Selection {
-    /// Only these submissions.
+    /// These, at most 5000.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(max_items = 5_000)]
     pub ids: Option<Vec<Uuid>>,
     /// For this problem.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -55,9 +61,11 @@ pub struct Selection {
     pub user_id: Option<String>,
     /// In this contest.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(rename = "scope", schema_with = scope_schema)]
     pub contest_id: Option<String>,
     /// In this course.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(ignore)]
     pub course_id: Option<String>,
     /// With this external id.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -68,12 +76,12 @@ pub struct Selection {
     /// With this current verdict.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verdict: Option<String>,
-    /// In this state, [`OPEN`] or [`EXCLUDED`]. A rejudge batch includes cancelled submissions only if this is
-    /// `cancelled`.
+    /// In this state, `open` (pending, judging or parked) or `excluded`. If it is not given, in every state that the command is for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
-    /// Pending or judging, and unchanged for longer than so many seconds.
+    /// Pending or judging, and unchanged for longer than this many seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 0)]
     pub stuck_seconds: Option<i32>,
     /// Submitted at this time or later.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -81,18 +89,26 @@ pub struct Selection {
     /// Submitted before this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<DateTime<Utc>>,
-    /// In this language.
+    /// With this `environment.language` of the submitted program.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
-    /// True: with an older version of an uploaded problem. False: with its current version.
+    /// True: judged or queued with an older version of an uploaded problem. False: with its current version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outdated: Option<bool>,
-    /// What [`look_up`] finds for this text. Ignored beside `search`.
+    /// A complete external id, the last 12 digits of a submission's id, or the first six or more digits of a
+    /// submission, attempt or event id. The first digits are a time, so they match many submissions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub q: Option<String>,
-    /// What the [search](crate::reports::search) finds for this text. It needs an index without a backlog.
+    /// Instead of `q`: the same, or words that are each part of the external id or of the id or name of the user, problem or
+    /// contest. Double quotes keep a phrase together.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub search: Option<String>,
+}
+
+fn scope_schema() -> OneOfBuilder {
+    let mut scope = Ref::from_schema_name("Scope");
+    scope.description = "In this contest, course, or both.".to_owned();
+    OneOfBuilder::new().item(scope).item(ObjectBuilder::new().schema_type(Type::Null))
 }
 
 impl Selection {
