@@ -154,6 +154,9 @@ async fn tables(
     if let Some(rights) = missing.first() {
         bail!("{rights}");
     }
+    if let Some(why) = migrations::older_replicas::refusal(&mut session).await? {
+        bail!(why);
+    }
     let is_migrated = migrations::are_applied(&mut session).await?;
     if !is_migrated {
         if let Some(why) = schemas::overlooked(&mut session).await? {

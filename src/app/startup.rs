@@ -167,13 +167,12 @@ async fn prepare_postgresql(
     Ok(facts)
 }
 
-/// A connection to the database, once it has all migrations.
+/// A connection to the database, once it has all migrations and no older replica.
 async fn migrated(engine: &Engine, registry: &Registry) -> Result<ReadyConnection, NotYet> {
     let connector = engine.pool.connector();
     let mut session = connector.single().await?;
-    match migrations::are_applied(&mut session).await {
-        Ok(true) => return Ok(session),
-        Ok(false) => {}
+    let is_migrated = match migrations::are_applied(&mut session).await {
+        Ok(is_migrated) => is_migrated,
         Err(error) => {
             let missing =
                 privileges::wrong_rights(&mut session, None).await?.into_iter().find(|rights| rights.are_missing);
@@ -181,6 +180,13 @@ async fn migrated(engine: &Engine, registry: &Registry) -> Result<ReadyConnectio
             let error = ConnectError::new(ConnectCause::Rejected, format!("check DATABASE_URL: {rights}"));
             return Err(NotYet::new("the role lacks rights on the tables; the log has the commands", error));
         }
+    };
+    if let Some(message) = migrations::older_replicas::refusal(&mut session).await? {
+        let error = StoreError::Unavailable { cause: HealthCause::Migrating, message };
+        return Err(NotYet::new("a replica of an older release must stop first; the log has its host", error));
+    }
+    if is_migrated {
+        return Ok(session);
     }
     if let Some(why) = schemas::overlooked(&mut session).await? {
         return Err(NotYet::never(why));

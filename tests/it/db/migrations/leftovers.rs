@@ -1,10 +1,8 @@
 //! The migrations that drop what only releases before 0.6.0 used.
 
-use judge_relay_operations::reports::status::{Facts, NoticeCode};
 use judge_relay_store::db::migrations;
-use judge_relay_store::operator::dead_letters::TenantScope;
 
-use super::{apply, before, register_replica};
+use super::{apply, before};
 use crate::harness::command::run;
 use crate::harness::database::TestDatabase;
 use crate::harness::seed::{TENANT, new_submission, request_text};
@@ -17,37 +15,6 @@ async fn migrated_until(version: &str) -> TestDatabase {
     database.execute("drop schema public cascade; create schema public").await;
     apply(&database.stores.database_url, before(version)).await.unwrap();
     database
-}
-
-/// The text of the status's notice `older_replica`.
-async fn notice(database: &TestDatabase) -> Option<String> {
-    let whose = TenantScope { tenant: TENANT, include_unowned: true };
-    let problems = Facts::read(&database.pool, whose, Some(0.0)).await.unwrap().problems();
-    problems.into_iter().find(|problem| problem.code == NoticeCode::OlderReplica).map(|problem| problem.text)
-}
-
-#[tokio::test]
-async fn an_older_replica_keeps_them_pending() {
-    let database = migrated_until(FIRST_AFTER_0_5_0).await;
-    let url = &database.stores.database_url;
-    register_replica(&database, "pod-4", "0.4.0+1a2b3c4d").await;
-    register_replica(&database, "pod-5", "0.5.0+1a2b3c4d").await;
-    register_replica(&database, "pod-6", "0.6.0+1a2b3c4d").await;
-    register_replica(&database, "pod-10", "0.10.0").await;
-    for (minor, first_pending) in [(4, FIRST_AFTER_0_5_0), (5, FIRST_WITHOUT_0_5_0)] {
-        let error = migrations::run(url).await.unwrap_err().to_string();
-        let advice = format!("Stop the replica on pod-{minor} (version 0.{minor}.0+1a2b3c4d), or");
-        assert!(error.contains(&advice), "{error}");
-        let last_applied = database.row("select max(version) from __diesel_schema_migrations").await;
-        assert_eq!(last_applied, before(first_pending).last().unwrap().version());
-        let dies = "update instances set heartbeat_at = clock_timestamp() - interval '7 s'";
-        database.execute(&format!("{dies} where hostname = 'pod-{minor}'")).await;
-    }
-    assert_eq!(migrations::run(url).await.unwrap()[0], FIRST_WITHOUT_0_5_0);
-    assert_eq!(notice(&database).await, None);
-
-    register_replica(&database, "late-pod", "0.5.0").await;
-    assert!(notice(&database).await.unwrap().contains("on late-pod is older"));
 }
 
 /// A back end's session has compiled `enqueue()` for the rows of `submissions` as they were.

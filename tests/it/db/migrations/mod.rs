@@ -1,6 +1,7 @@
 //! Migrations beside running replicas, backups, autovacuum and another application's migrations.
 
 mod leftovers;
+mod older_replicas;
 
 use judge_relay_lab::stores::{PrivatePostgres, StoreOptions};
 use judge_relay_lab::variables::ADMIN_TOKEN;

@@ -149,9 +149,9 @@ impl NoticeCode {
                  service. If it runs, it cannot write to this database: its /v1/status says why.",
             ],
             OlderReplica => [
-                "A replica on {} is older than 0.6.0, and cannot work with this database",
-                "It can park submissions, and write verdicts without their scores. Stop or upgrade it. Then redrive \
-                 the parked submissions, and rejudge those that were judged while it ran.",
+                "A replica on {} is older than 0.8.0, and must not run beside this version",
+                "New replicas do not become ready while it runs. Stop or upgrade it. Then redrive the parked \
+                 submissions, and rejudge those that were judged while it ran.",
             ],
             ReplicaBlocked => [
                 "The judge accepts no jobs from {}: {}",

@@ -22,8 +22,8 @@ use judge_relay_protocol::Destination;
 use judge_relay_protocol::controller::Availability;
 use judge_relay_protocol::states::ActorState;
 use judge_relay_store::db::clock;
+use judge_relay_store::db::migrations::older_replicas;
 use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
-use judge_relay_store::delivery::instances;
 use judge_relay_store::delivery::instances::actors::{self, ActorSnapshot, InstanceActors};
 use judge_relay_store::delivery::lanes::{self, LaneReport};
 use judge_relay_store::events::quarantine;
@@ -116,6 +116,7 @@ impl Facts {
         if !stalls.all.is_empty() || processes.is_empty() || stores.stops_postgres() {
             stores.read_locks(pool, &stalls.endpoint_lockers).await?;
         }
+        let older_replicas = older_replicas::hosts(&mut *pool.get().await?).await?;
         Ok(Facts {
             now: clock::now(pool).await?,
             tenant: whose.tenant.to_owned(),
@@ -123,7 +124,7 @@ impl Facts {
             comparisons: undecided::list(pool, whose.tenant).await?,
             cancelled_rejudges: cancelled::list(pool, whose.tenant, None).await?,
             live_from: cutover::rule(pool, whose.tenant).await?.live_from,
-            older_replicas: instances::unsupported_hosts(pool).await?,
+            older_replicas,
             lanes,
             dead_letters: dead_letters::groups(pool, whose, &open).await?,
             unknown_languages: dead_letters::count_unknown_languages(pool, whose.tenant).await?,

@@ -5,6 +5,7 @@
 mod blockers;
 mod history;
 mod indexes;
+pub mod older_replicas;
 mod runner;
 pub mod waits;
 
@@ -61,12 +62,22 @@ pub async fn run(url: &str) -> StoreResult<Vec<String>> {
 
 /// Applies those of `migrations` that are pending, and returns their versions. It waits for locks without a limit.
 /// Dropping the future closes the connection, which ends the running migration; the next call repeats that one.
+/// It fails while an [older replica](older_replicas) runs.
 pub async fn apply(
     connector: &Connector,
     mut session: ReadyConnection,
     migrations: &[Migration<'_>],
 ) -> StoreResult<Vec<String>> {
     let advice = privileges::cannot_migrate(&mut session).await?.map(|why| format!("; {why}")).unwrap_or_default();
+    match older_replicas::refusal(&mut session).await {
+        Ok(None) => {}
+        Ok(Some(why)) => return Err(StoreError::refused(why)),
+        // Waiting brings no missing privilege.
+        Err(StoreError::Temporary { sqlstate, message }) if sqlstate == "42501" => {
+            return Err(StoreError::refused(format!("a migration failed: {message}{advice}")));
+        }
+        Err(error) => return Err(error),
+    }
     session.batch_execute(include_str!("settings.sql")).await?;
     lock(&mut session).await?;
     let applied = runner::apply_pending(connector, &mut session, migrations).await;

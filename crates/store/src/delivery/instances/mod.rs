@@ -48,18 +48,6 @@ pub async fn alive(pool: &Pool) -> StoreResult<Vec<Uuid>> {
     Ok(alive)
 }
 
-/// The hosts of the live replicas that are older than 0.6.0. The migrations have dropped what those need.
-pub async fn unsupported_hosts(pool: &Pool) -> StoreResult<Vec<String>> {
-    let statement = sql!(
-        "select distinct hostname from instances
-         where version ~ '^0[.][0-5][.]'
-             and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < {dead_after_seconds}
-         order by hostname",
-        dead_after_seconds = DEAD_AFTER_SECONDS
-    );
-    Ok(statement.load(&mut pool.get().await?).await?)
-}
-
 json_row! {
     /// A replica of the service.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -1,0 +1,32 @@
+//! Finds the replicas of the releases that must be stopped before an upgrade: all before 0.8.0.
+//!
+//! Every release writes its version and a heartbeat into `instances`. The query names only the columns of the first
+//! migration, so it works before the others.
+
+use diesel_async::{AsyncPgConnection, RunQueryDsl};
+
+use super::history::History;
+use crate::StoreResult;
+use crate::db::sql::sql;
+
+/// The hosts of those that are alive. In all of these releases, a heartbeat counts for six seconds.
+pub async fn hosts(connection: &mut AsyncPgConnection) -> StoreResult<Vec<String>> {
+    let statement = sql!(
+        "select distinct hostname from instances
+         where version ~ '^0[.][0-7][.]' and abs(extract(epoch from clock_timestamp() - heartbeat_at)) < 6
+         order by hostname"
+    );
+    Ok(statement.load(connection).await?)
+}
+
+/// Why this version must neither migrate the database nor start on it yet, even if no migration is pending.
+pub async fn refusal(connection: &mut AsyncPgConnection) -> StoreResult<Option<String>> {
+    if History::in_use(connection).await?.is_none() {
+        return Ok(None);
+    }
+    let hosts = hosts(connection).await?;
+    if hosts.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(format!("a replica older than 0.8.0 runs on {}; stop it first, or update it to 0.8.0", hosts.join(", "))))
+}
