@@ -8,7 +8,7 @@ imagePullSecrets: []
 
 replicas: 2
 
-# Probes use a port of their own, which answers in time under overload. An image before 0.8.0 needs false.
+# Probes use a port of their own, which answers in time under overload.
 separateProbePort: true
 
 # Variables of the service that are not secret, such as HENG_BASE_URL. BASE_URL is the chart's Service unless you set it here.

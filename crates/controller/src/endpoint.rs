@@ -33,8 +33,6 @@ pub(crate) struct Endpoint {
     start_id: Option<String>,
     /// The one before that.
     pub predecessor: Option<String>,
-    /// Whether that judger can probe the service.
-    pub takes_challenge: bool,
     /// Since when every poll has failed.
     failing_since: Option<Instant>,
     /// When it last responded while it was listed, or while its judger had no listed address.
@@ -48,7 +46,6 @@ impl Endpoint {
             polled: Err(NoStatus::NoResponse(String::new())),
             start_id: None,
             predecessor: None,
-            takes_challenge: false,
             failing_since: None,
             needed_at: None,
         }
@@ -58,7 +55,6 @@ impl Endpoint {
         self.polled = result.as_ref().map(|status| status.start_id.clone()).map_err(NoStatus::clone);
         self.failing_since = result.is_err().then(|| self.failing_since.unwrap_or(now));
         let Ok(status) = result else { return };
-        self.takes_challenge = status.service.is_some();
         if self.start_id.as_ref() != Some(&status.start_id) {
             self.predecessor = self.start_id.replace(status.start_id.clone());
         }

@@ -165,8 +165,7 @@ impl Judgers {
         let challenge = callbacks.keys.challenge(&callbacks.base_url, Default::default());
         let mut requests = FuturesUnordered::new();
         for (address, endpoint) in &self.endpoints {
-            let challenge = endpoint.takes_challenge.then(|| challenge.clone());
-            let query = PollQuery { is_beside_others: is_recent(self.several_at), challenge };
+            let query = PollQuery { is_beside_others: is_recent(self.several_at), challenge: Some(challenge.clone()) };
             requests.push(async move { (*address, endpoint.client.status_for(&query).await) });
         }
         let mut deadline = Instant::now() + POLL_LIMIT;

@@ -24,7 +24,7 @@ use judge_relay_protocol::flow::deferral::{MISSING_HEADER, Missing};
 use judge_relay_protocol::heng::request::with_callback_urls;
 use judge_relay_protocol::heng::signing::{Credentials, Unsigned};
 use judge_relay_protocol::job::{self, Callbacks, FEATURES_HEADER, Feature, Features, Job, Origin};
-use judge_relay_protocol::judger_status::{ICPC_HEADER, JudgerStatus, PollQuery, START_ID_HEADER};
+use judge_relay_protocol::judger_status::{JudgerStatus, PollQuery, START_ID_HEADER};
 use judge_relay_protocol::{CallbackKind, Generation, JudgeId, SubmissionId};
 use tokio::time::Instant;
 use url::form_urlencoded;
@@ -366,9 +366,7 @@ fn storable(text: &[u8]) -> String {
 }
 
 fn features_of(headers: &HeaderMap) -> Features {
-    // A judger of 0.2.0 has a header for its only feature.
-    let earlier = if headers.contains_key(ICPC_HEADER) { Feature::Icpc.as_str() } else { "" };
-    Features::from_header(headers.get(FEATURES_HEADER).and_then(|value| value.to_str().ok()).unwrap_or(earlier))
+    Features::from_header(headers.get(FEATURES_HEADER).and_then(|value| value.to_str().ok()).unwrap_or_default())
 }
 
 fn retry_after(headers: &HeaderMap) -> Option<Duration> {

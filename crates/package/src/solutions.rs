@@ -101,7 +101,6 @@ pub fn read(
                 Ok(program) => solutions.push(Solution { path: name.clone(), label: *label, program, files: None }),
                 Err(reason) => skipped.push(SkippedSolution { path: name.clone(), reason: reason.to_owned() }),
             },
-            // An older replica could not read the version, and would park every submission to it.
             Candidate::Folder { name, .. } if context.lacks(Feature::FurtherFiles) => {
                 skipped.push(SkippedSolution { path: name.clone(), reason: NEEDS_JUDGER.to_owned() });
             }

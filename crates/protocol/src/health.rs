@@ -67,7 +67,7 @@ impl HealthCause {
 
 /// A cause, and what the store said.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "StoredFault", into = "StoredFault")]
+#[serde(from = "StoredFault")]
 pub struct StoreFault {
     /// What is wrong.
     pub cause: HealthCause,
@@ -81,21 +81,14 @@ impl From<HealthCause> for StoreFault {
     }
 }
 
-/// A [`StoreFault`] as the stores keep it. A replica of 0.6.0 would show an unknown cause as an outage, but ignores
-/// `starting` while any replica works. So [`HealthCause::ReadsOverloaded`] is kept as that, with a mark.
-#[derive(Serialize, Deserialize)]
+/// A [`StoreFault`] as it is read. A replica of 0.8.0 stores [`HealthCause::ReadsOverloaded`] as `starting`, with a
+/// mark.
+#[derive(Deserialize)]
 struct StoredFault {
     cause: HealthCause,
     detail: Option<String>,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default)]
     reads_overloaded: bool,
-}
-
-impl From<StoreFault> for StoredFault {
-    fn from(StoreFault { cause, detail }: StoreFault) -> StoredFault {
-        let reads_overloaded = cause == HealthCause::ReadsOverloaded;
-        StoredFault { cause: if reads_overloaded { HealthCause::Starting } else { cause }, detail, reads_overloaded }
-    }
 }
 
 impl From<StoredFault> for StoreFault {
@@ -120,10 +113,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn refused_reads_are_stored_under_an_older_cause() {
+    fn refused_reads_are_read_in_both_forms() {
         let fault = StoreFault::from(HealthCause::ReadsOverloaded);
-        let stored = json!({"cause": "starting", "detail": null, "reads_overloaded": true});
-        assert_eq!(json!(fault), stored);
-        assert_eq!(serde_json::from_value::<StoreFault>(stored).unwrap(), fault);
+        let with_mark = json!({"cause": "starting", "detail": null, "reads_overloaded": true});
+        for stored in [json!(fault), with_mark] {
+            assert_eq!(serde_json::from_value::<StoreFault>(stored).unwrap(), fault);
+        }
     }
 }

@@ -17,15 +17,12 @@ pub const ROUTE: &str = "/judger/status";
 pub const KIND: &str = "judge-relay-judger";
 /// The header with the start id, in each answer of the judger.
 pub const START_ID_HEADER: &str = "x-judger-start-id";
-/// The header by which it says, in each answer, that it knows the ICPC rules. Other judges ignore the options that select them.
-pub const ICPC_HEADER: &str = "x-judger-icpc";
 
 /// The query of [`ROUTE`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PollQuery {
     /// Several judgers respond to the service. A judger then says that it drains before it exits.
     pub is_beside_others: bool,
-    /// Only for a judger whose status has [`JudgerStatus::service`]: one of 0.6.0 expects no other parameter.
     pub challenge: Option<Challenge>,
 }
 
@@ -104,9 +101,9 @@ pub struct JudgerStatus {
     pub waiting_languages: BTreeMap<String, usize>,
     /// All languages that it knows, whether they work or not.
     pub languages: Vec<KnownLanguage>,
-    /// `None` from a judger of 0.6.0.
+    /// `None` if the actor that probes did not answer in time.
     pub service: Option<ServiceProbe>,
-    /// At most one for the files that jobs wait for, and one for results. Empty from a judger of 0.7.0.
+    /// At most one for the files that jobs wait for, and one for results.
     pub link_failures: Vec<LinkFailure>,
     /// The files that stuck jobs wait for, unless they are arriving. Empty from a judger of 0.8.0.
     pub failing_transfers: Vec<FailingTransfer>,

@@ -348,8 +348,6 @@ async fn a_job_that_hangs_each_sandbox_is_parked() {
         let parked = relay.database.row("select submission_id, cause_class from dead_letters").await;
         assert_eq!(parked, format!("{cause} judger_crashed"));
         assert_eq!(relay.standing(waiting).await, "judging 1 ∅");
-        let stored = relay.database.row("select report #>> '{starts,succession}' from controller_reports").await;
-        assert_eq!(stored, "handover", "0.6.0 must know the name");
     })
     .await;
 }

@@ -17,7 +17,7 @@ use crate::error::ApiError;
         (status = 200, description = "The current version has this content", body = UploadedProblem),
         (status = 201, description = "A new version is current", body = UploadedProblem),
         (status = 404, description = "There is no such problem"),
-        (status = 409, description = "The problem has changed meanwhile, or a replica of an older version runs"),
+        (status = 409, description = "The problem has changed meanwhile"),
     ),
 )]
 pub async fn set_limits(call: Call<Operate>, id: web::Path<String>, body: web::Payload) -> Reply {
@@ -36,7 +36,7 @@ pub async fn set_limits(call: Call<Operate>, id: web::Path<String>, body: web::P
         (status = 200, description = "The current version has this content", body = UploadedProblem),
         (status = 201, description = "A new version is current", body = UploadedProblem),
         (status = 404, description = "There is no such problem or version"),
-        (status = 409, description = "The problem has changed meanwhile, or a replica of an older version runs"),
+        (status = 409, description = "The problem has changed meanwhile"),
         (status = 422, description = "The judge cannot judge that version"),
     ),
 )]

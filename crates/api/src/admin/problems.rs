@@ -115,7 +115,7 @@ query! {
         (status = 200, description = "A dry run, or the current version has this content", body = UploadedProblem),
         (status = 201, description = "A new version is current", body = UploadedProblem),
         (status = 408, description = "The body paused for too long"),
-        (status = 409, description = "A replica of an older version runs, or this one cannot write temporary files"),
+        (status = 409, description = "The replica cannot write temporary files"),
         (status = 413, description = "The zip is larger than JUDGE_RELAY_UPLOAD_BYTES"),
         (status = 415, description = "The body has a Content-Encoding"),
         (status = 422, description = "The files or the options are refused"),

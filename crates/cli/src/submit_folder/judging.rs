@@ -113,8 +113,8 @@ impl HandIn {
             let program = self.programs.iter().find(|program| program.file == start.file).cloned().unwrap_or_default();
             let submitted = match start.tries[index].read_further_files(&mut reader) {
                 Err(why) => Err(why.to_string()),
-                Ok(further) if place != (0, 0) && !submitter.is_supported(&program, further.as_ref()).await? => {
-                    Err("these files need a current `judge-relay judger`".to_owned())
+                Ok(Some(_)) if place != (0, 0) && !submitter.takes_further_files().await? => {
+                    Err("these files need `judge-relay judger`".to_owned())
                 }
                 Ok(further) => submitter.submit(&program, further.as_ref(), start.is_rival, &mut reader).await?,
             };

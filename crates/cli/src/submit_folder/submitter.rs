@@ -15,7 +15,7 @@ use judge_relay_operations::delivery::languages::LanguageNames;
 use judge_relay_operations::delivery::submissions::body::read_submission;
 use judge_relay_operations::delivery::submissions::submit::{self, Receipt};
 use judge_relay_operations::{InvalidField, OperationError, Outcome, Session};
-use judge_relay_protocol::languages::canonical_language;
+use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::FurtherFiles;
 use judge_relay_store::delivery::controller;
 use serde_json::Value;
@@ -95,13 +95,10 @@ impl<'a> Submitter<'a> {
         Ok(plan)
     }
 
-    /// Whether the judge takes these files. Otherwise their submission would be parked.
-    pub async fn is_supported(&self, program: &Program, further: Option<&FurtherFiles>) -> Outcome<bool> {
-        let Some(further) = further else { return Ok(true) };
-        let language = self.arguments.language.as_deref().or(self.extensions.language_of(&program.file));
-        let needed = further.needed_feature(&canonical_language(language.unwrap_or_default()));
+    /// Whether the judge takes further files. Otherwise their submission would be parked.
+    pub async fn takes_further_files(&self) -> Outcome<bool> {
         let features = again(async || controller::features(self.session.pool).await).await?;
-        Ok(features.is_some_and(|features| features.has(needed)))
+        Ok(features.is_some_and(|features| features.has(Feature::FurtherFiles)))
     }
 
     /// The inner error says why the files are refused. Fails with invalid fields only if an option is at fault.

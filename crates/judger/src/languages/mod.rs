@@ -21,7 +21,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context, bail, ensure};
-use judge_relay_protocol::controller::refusal::UNKNOWN_LANGUAGE;
 use judge_relay_protocol::job::{Defaults, File, Program};
 use judge_relay_protocol::problem::stored::LanguageOptions;
 use regex_lite::Regex;
@@ -127,7 +126,7 @@ impl Languages {
 
     fn unknown(&self, name: &str) -> String {
         let known: Vec<&str> = self.all.iter().map(|language| language.name.as_str()).collect();
-        format!("{name:.64} {UNKNOWN_LANGUAGE}; use one of {}, or add it with --languages", known.join(", "))
+        format!("{name:.64} is unknown to the judger; use one of {}, or add it with --languages", known.join(", "))
     }
 }
 

@@ -23,7 +23,7 @@ use judge_relay_protocol::heng::request::{Expected, validate};
 use judge_relay_protocol::heng::signing::{BODY_BYTES_MAX, Credentials};
 use judge_relay_protocol::job::{self, FEATURES_HEADER, Features, JOB_BYTES_MAX, Job, Origin};
 use judge_relay_protocol::judger_status::{
-    HeldJob, ICPC_HEADER, JobState, JudgerStatus, KIND, PollQuery, ROUTE, START_ID_HEADER, SandboxStatus,
+    HeldJob, JobState, JudgerStatus, KIND, PollQuery, ROUTE, START_ID_HEADER, SandboxStatus,
 };
 use judge_relay_protocol::link::DEFERRED;
 use judge_relay_supervision::Registry;
@@ -175,7 +175,6 @@ pub fn listen(listener: TcpListener, api: web::Data<Api>) -> std::io::Result<Ser
     let app = move || {
         let headers = DefaultHeaders::new()
             .add((START_ID_HEADER, api.start_id.clone()))
-            .add((ICPC_HEADER, "1"))
             .add((FEATURES_HEADER, Features::all().to_header()));
         let jobs = format!("{PREFIX}{}", job::ROUTE);
         App::new()

@@ -106,30 +106,23 @@ pub struct Furthest {
     pub at: Option<Instant>,
 }
 
+/// Tries once more after a transient failure.
 pub async fn get(settings: &Settings, source: Source<'_>, known: Option<&Validator>) -> Downloaded {
     if source.rules.verifies {
         let mut url = source.url.clone();
         url.query_pairs_mut().append_pair("verify", "true");
         return get_once(settings, &settings.patient_client, Source { url: &url, ..source }, known).await;
     }
-    with_retry(settings, |client| get_once(settings, client, source, known)).await
+    match get_once(settings, &settings.client, source, known).await {
+        Err(error) if error.downcast_ref().is_some_and(TransferError::is_transient) => {
+            get_once(settings, &settings.patient_client, source, known).await
+        }
+        result => result,
+    }
 }
 
 async fn unless_silent<T>(limit: Duration, next: impl Future<Output = T>) -> Result<T, TransferError> {
     timeout(limit, next).await.map_err(|_| TransferError::Silent(limit))
-}
-
-/// Repeats a request once after a transient failure. Each try gets its client for the service.
-async fn with_retry<'a, T, Try: Future<Output = anyhow::Result<T>>>(
-    settings: &'a Settings,
-    request: impl Fn(&'a HttpClient) -> Try,
-) -> anyhow::Result<T> {
-    match request(&settings.client).await {
-        Err(error) if error.downcast_ref().is_some_and(TransferError::is_transient) => {
-            request(&settings.patient_client).await
-        }
-        result => result,
-    }
 }
 
 async fn get_once(
@@ -159,18 +152,8 @@ async fn get_once(
     bail!(TransferError::Misdirected(format!("it has more than {REDIRECTS_MAX} redirects")))
 }
 
-/// Asks the service for one of its files, and reads only the status of the answer.
-pub async fn check_ticket(settings: &Settings, url: &Url) -> anyhow::Result<()> {
-    with_retry(settings, |client| check_ticket_once(client, url)).await
-}
-
-async fn check_ticket_once(client: &HttpClient, url: &Url) -> anyhow::Result<()> {
-    let response = send(client, url, None).await?;
-    if response.status() == 200 { Ok(()) } else { Err(TransferError::of_status(response).await.into()) }
-}
-
 /// Whether the URL names one of the service's files. A path with escapes does not: a proxy may decode them into `../`.
-pub fn is_of_service(url: &Url, service: Option<&str>) -> bool {
+fn is_of_service(url: &Url, service: Option<&str>) -> bool {
     let path = service.and_then(|start| url[..Position::AfterPath].strip_prefix(start));
     path.is_some_and(|path| path.bytes().all(|byte| byte.is_ascii_hexdigit() || b"-/".contains(&byte)))
 }

@@ -22,7 +22,7 @@ use serde_json::json;
 use tokio::time::{Instant, timeout};
 use unavailable::NoTurn;
 pub use unavailable::{Cause, Failure, Unavailable, WantedFile};
-use url::{Position, Url};
+use url::Url;
 pub use zip::{Archive, normalised};
 
 use crate::cache::Cache;
@@ -70,8 +70,6 @@ enum Audience {
     Tenant(String),
     /// Those that name the same URL.
     Url(String),
-    /// Those with a ticket that the service accepts for this path. Version 0.2.0 names the files of problems so.
-    Ticket(String),
 }
 
 #[derive(Clone)]
@@ -163,9 +161,7 @@ impl TestData {
         let service = reader.service_files.as_deref();
         let audience = match file {
             File::Uploaded { .. } => Audience::Service,
-            _ if hash.is_none() => Audience::Url(url.to_string()),
-            _ if download::is_of_service(&url, service) => Audience::Ticket(url[..Position::AfterPath].to_owned()),
-            _ if reader.tenant.is_empty() => Audience::Url(url.to_string()),
+            _ if hash.is_none() || reader.tenant.is_empty() => Audience::Url(url.to_string()),
             _ => Audience::Tenant(reader.tenant.clone()),
         };
         let key = json!([is_zip, hash, audience]).to_string();
@@ -175,9 +171,6 @@ impl TestData {
         let has_turn = Cell::new(false);
         let fetching = self.cache.get(&key, async |cached: Option<Download>| {
             has_turn.set(true);
-            if cached.is_some() && matches!(audience, Audience::Ticket(_)) {
-                download::check_ticket(&self.settings, &url).await?;
-            }
             let source = Source { url: &url, service, rules, furthest };
             let (outcome, download) = self.renew(source, hash.as_deref(), is_zip, cached, deadline).await?;
             Counter::Downloads.count(outcome);

@@ -24,7 +24,6 @@ fn from_allowed_addresses() {
             &a_file_without_a_hash_is_revalidated,
             &each_hop_must_lead_to_an_allowed_address,
             &a_hash_opens_no_cache_of_others,
-            &a_cached_file_of_the_service_needs_a_ticket,
         ],
     );
 }
@@ -224,23 +223,6 @@ fn a_hash_opens_no_cache_of_others(rig: &Rig) {
     // These requests name no tenant.
     rig.expect(&expecting(hashed(&found, "3")), "Accepted");
     rig.expect(&expecting(hashed(&missing, "3")), "SystemError");
-}
-
-fn a_cached_file_of_the_service_needs_a_ticket(rig: &Rig) {
-    for (ticket, statuses, kind) in [
-        ("a", [200, 200], "Accepted"),
-        ("b", [403, 200], "SystemError"),
-        ("c", [503, 200], "Accepted"),
-        ("d", [503, 503], "SystemError"),
-    ] {
-        let tries = AtomicUsize::new(0);
-        let in_turn = move |_: &_| answer(statuses[tries.fetch_add(1, Ordering::Relaxed).min(1)], "", b"3");
-        let url = rig.web.on(&format!("/heng/file/0/ab?ticket={ticket}"), in_turn);
-        let finish = format!("/heng/finish/{ticket}");
-        let urls = json!({"update": rig.web.url("/update"), "finish": rig.web.url(&finish)});
-        rig.signed("POST", JUDGES, &with(expecting(hashed(&url, "3")), "/callbackUrls", urls).to_string());
-        assert_eq!(kinds_of(&rig.web.until_request(&finish).json()["result"]), kind);
-    }
 }
 
 #[test]

@@ -1,11 +1,10 @@
-//! What the judge and the running replicas can do with a problem.
+//! What the judge can do with a problem.
 
 use judge_relay_protocol::job::{Feature, Features};
 use judge_relay_protocol::problem::{Definition, request};
 use judge_relay_store::delivery::controller;
-use judge_relay_store::problems::upload::Replicas;
 
-use super::upload::{invalid, older_replicas};
+use super::upload::invalid;
 use crate::delivery::languages::LanguageNames;
 use crate::{Outcome, Session};
 
@@ -16,21 +15,17 @@ const SOURCE_ROOM_MIN: usize = 16 * 1024;
 pub struct Support {
     /// `None` until a replica has reached the judge.
     judge: Option<Features>,
-    replicas: Replicas,
 }
 
 impl Support {
     pub async fn read(session: Session<'_>) -> Outcome<Support> {
-        let pool = session.pool;
-        let judge = session.store(controller::features(pool)).await?;
-        let replicas = session.store(async { Replicas::read(&mut *pool.get().await?).await }).await?;
-        Ok(Support { judge, replicas })
+        Ok(Support { judge: session.store(controller::features(session.pool)).await? })
     }
 
-    /// The features that the judge and all replicas have. A judge that has not answered yet counts as having all, so
-    /// that an early upload means the same as a later one.
+    /// A judge that has not answered yet counts as having all features, so that an early upload means the same as a
+    /// later one.
     pub fn features(&self) -> Features {
-        self.replicas.common(self.judge.clone().unwrap_or_else(Features::all))
+        self.judge.clone().unwrap_or_else(Features::all)
     }
 
     pub fn has_jobs(&self) -> bool {
@@ -39,9 +34,6 @@ impl Support {
 
     /// Refuses a problem that cannot be judged by its rules. Returns a warning if that is not known yet.
     pub fn check(&self, definition: &Definition) -> Outcome<Option<String>> {
-        if let Some((hosts, feature)) = self.replicas.lacking_for(definition) {
-            return Err(older_replicas(&hosts, feature));
-        }
         let room = request::source_room(definition);
         if !self.has_jobs() && room < SOURCE_ROOM_MIN {
             return Err(invalid(format!(
@@ -74,8 +66,7 @@ impl Support {
             }
         };
         Err(invalid(format!(
-            "the problem needs {needed}, which heng-controller and an older judger would ignore; use a current \
-             `judge-relay judger`, or {alternative}"
+            "the problem needs {needed}, which heng-controller would ignore; use `judge-relay judger`, or {alternative}"
         )))
     }
 }

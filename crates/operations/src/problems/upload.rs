@@ -8,7 +8,6 @@ use std::time::Duration;
 
 pub use judge_relay_package::Input;
 use judge_relay_package::{Bounds, Destination, Error as PackageError, Package, PackageFile};
-use judge_relay_protocol::job::Feature;
 use judge_relay_protocol::problem::UploadOptions;
 use judge_relay_protocol::problem::difference::Change;
 use judge_relay_store::StoreError;
@@ -154,7 +153,6 @@ pub async fn add_version(session: Session<'_>, new: NewVersion<'_>) -> Outcome<(
     match session.store(upload::add_version(session.pool, new)).await? {
         Addition::Added(version) => Ok((version, true)),
         Addition::Unchanged(version) => Ok((version, false)),
-        Addition::OlderReplicas(hosts, feature) => Err(older_replicas(&hosts, feature)),
         Addition::Overtaken => {
             Err(OperationError::NotNow("the problem was changed in the meantime; look at it and try again".to_owned()))
         }
@@ -242,12 +240,4 @@ pub(super) fn unreadable(error: PackageError) -> OperationError {
 
 pub(super) fn invalid(why: impl Into<String>) -> OperationError {
     vec![InvalidField::new(WHOLE_UPLOAD, why)].into()
-}
-
-pub(super) fn older_replicas(hosts: &[String], feature: Feature) -> OperationError {
-    OperationError::NotNow(format!(
-        "the problem needs {}, which the older replica on {} lacks; upload again after the update",
-        feature.description(),
-        hosts.join(", ")
-    ))
 }

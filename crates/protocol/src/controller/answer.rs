@@ -61,7 +61,7 @@ impl Response {
     }
 
     fn refusal_code(&self) -> RefusalCode {
-        self.refusal.unwrap_or_else(|| RefusalCode::from_text(&self.text, &self.invalid_fields()))
+        self.refusal.unwrap_or_else(|| RefusalCode::from_fields(&self.invalid_fields()))
     }
 
     /// The path that the controller saw, from its `Cannot POST /path`.

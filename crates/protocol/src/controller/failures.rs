@@ -28,7 +28,7 @@ pub struct FailedChecker {
     pub problem_id: String,
     /// When it last failed.
     pub at: Time,
-    /// What it last failed on; `None` if a replica of 0.5.0 has written the model since.
+    /// What it last failed on; `None` in a model that 0.5.0 has stored.
     pub on: Option<CheckedSubmission>,
 }
 

@@ -4,10 +4,6 @@ use crate::named_enum;
 
 /// The header with the [`RefusalCode`].
 pub const REFUSAL_HEADER: &str = "x-judger-refusal";
-/// A replica of 0.6.0 knows no codes. It needs these words in the refusal of a language that the judger does not know.
-pub const UNKNOWN_LANGUAGE: &str = "is unknown to the judger";
-/// It needs these if the language is [unused](crate::judger_status::KnownLanguage::is_unused).
-pub const UNUSED_LANGUAGE: &str = "is not installed in any sandbox";
 
 named_enum! {
     pub enum RefusalCode {
@@ -21,12 +17,10 @@ named_enum! {
 }
 
 impl RefusalCode {
-    /// For heng-controller and judgers of 0.6.0, which send no code. `fields` are the messages in the body.
-    pub(super) fn from_text(body: &str, fields: &[String]) -> RefusalCode {
+    /// For heng-controller, which sends no code. `fields` are the messages in its body.
+    pub(super) fn from_fields(fields: &[String]) -> RefusalCode {
         if !fields.is_empty() && fields.iter().all(|field| field.starts_with("callbackUrls.")) {
             RefusalCode::CallbackUrls
-        } else if body.contains(UNKNOWN_LANGUAGE) || body.contains(UNUSED_LANGUAGE) {
-            RefusalCode::LanguageNotOffered
         } else {
             RefusalCode::Invalid
         }

@@ -55,7 +55,7 @@ pub struct SystemStatus {
     /// When the judge last held no job at all.
     pub empty_at: Option<Time>,
     pile_since: Option<Time>,
-    /// Empty for heng-controller, and for a judger of version 0.2.0.
+    /// Empty for heng-controller.
     pub languages: Vec<KnownLanguage>,
     /// None for heng-controller.
     pub sandboxes: Option<Vec<SandboxStatus>>,

@@ -37,8 +37,9 @@ pub struct Starts {
     alternated_at: Option<Time>,
     /// A job that was sent before this may have gone to an earlier start.
     pub changed_at: Option<Time>,
-    /// What happened at that time. Never `SandboxFailure`, which a replica of 0.6.0 could not read.
+    /// What happened at that time.
     succession: Succession,
+    /// A replica of 0.8.0 stores a `SandboxFailure` as a `Handover` with this mark.
     has_sandbox_failed: bool,
 }
 
@@ -70,8 +71,8 @@ impl Starts {
     }
 
     fn set_succession(&mut self, succession: Succession) {
-        self.has_sandbox_failed = succession == Succession::SandboxFailure;
-        self.succession = if self.has_sandbox_failed { Succession::Handover } else { succession };
+        self.succession = succession;
+        self.has_sandbox_failed = false;
     }
 
     /// How the present judger has followed the one before it.

@@ -32,7 +32,8 @@ named_enum! {
         FurtherFiles = "further_files",
         /// Included jars are on Java's class path.
         Jars = "jars",
-        /// A submission's sources may have any names, and Java's files may be in `classes/`.
+        /// A submission's sources may have any names, and Java's files may be in `classes/`. Only a replica of
+        /// 0.8.0 asks for it.
         AnyPaths = "any_paths",
     }
 }

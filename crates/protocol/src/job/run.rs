@@ -54,7 +54,7 @@ impl StoredRun {
 
     /// What the judge needs for the program itself. A judge that takes several files also takes jobs.
     pub fn needed_feature(&self) -> Feature {
-        self.further_files.as_ref().map_or(Feature::Jobs, |files| files.needed_feature(&self.language))
+        if self.further_files.is_some() { Feature::FurtherFiles } else { Feature::Jobs }
     }
 
     pub fn case_count(&self) -> usize {

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::included::{FILES_MAX, PATH_BYTES_MAX, RESERVED, RESERVED_IN_JAVA, is_relative, is_source_name};
-use crate::job::{Feature, SOURCE_BYTES_MAX};
+use super::included::{FILES_MAX, PATH_BYTES_MAX, RESERVED, RESERVED_IN_JAVA, is_relative};
+use crate::job::SOURCE_BYTES_MAX;
 use crate::languages::{BUILT_IN_LANGUAGES, PackageSupport, canonical_language, language_of_extension, supports};
 
 /// Each folder costs the sandbox as much as a file.
@@ -145,24 +145,10 @@ pub fn looks_like_option(path: &str) -> bool {
     path.starts_with(['-', '@'])
 }
 
-/// Whether a judger without [`Feature::AnyPaths`] takes this valid path.
-fn is_plain_path(language: &str, path: &str, is_start: bool) -> bool {
-    let is_argument = is_start || is_compiled(language, path);
-    let is_reserved = language == "java" && format!("{path}/").starts_with(RESERVED_IN_JAVA);
-    !is_reserved && (!is_argument || is_source_name(path))
-}
-
 impl FurtherFiles {
     /// `None` without further files.
     pub fn new(source_path: Option<String>, texts: BTreeMap<String, String>) -> Option<FurtherFiles> {
         (!texts.is_empty()).then_some(FurtherFiles { source_path, texts })
-    }
-
-    /// What a judge needs for these files. `language` may be any name of the language.
-    pub fn needed_feature(&self, language: &str) -> Feature {
-        let language = canonical_language(language);
-        let is_plain = |path: &String| is_plain_path(&language, path, self.source_path.as_ref() == Some(path));
-        if self.texts.keys().chain(&self.source_path).all(is_plain) { Feature::FurtherFiles } else { Feature::AnyPaths }
     }
 
     /// All that is wrong with the files beside this source. `language` may be any name of the language.
@@ -266,20 +252,5 @@ mod tests {
         assert_eq!(with_source("a/b.c").problems("c", ""), taken("a/b.c"));
         assert_eq!(with_source("a").problems("c", ""), taken("a"));
         assert_eq!(with_source("a/b.c/d").problems("c", ""), [InvalidFiles::SourcePath(InvalidPath::Taken)]);
-    }
-
-    #[test]
-    fn an_older_judger_gets_only_plain_paths() {
-        for (language, start, path, needed) in [
-            ("python", "a.py", "classes/my größe.py", Feature::FurtherFiles),
-            ("python", "lab 1.py", "b.py", Feature::AnyPaths),
-            ("C++", "a.cpp", "my list.h", Feature::FurtherFiles),
-            ("C++", "a.cpp", "Ann's list (2).cpp", Feature::AnyPaths),
-            ("java", "A.java", "Zähler.java", Feature::AnyPaths),
-            ("java", "A.java", "classes/B.java", Feature::AnyPaths),
-        ] {
-            let files = FurtherFiles { source_path: Some(start.to_owned()), ..files([path]) };
-            assert_eq!((files.problems(language, ""), files.needed_feature(language)), (Vec::new(), needed), "{path}");
-        }
     }
 }

@@ -14,7 +14,7 @@ pub const BYTES_MAX: u64 = 16 << 20;
 pub(super) const PATH_BYTES_MAX: usize = 200;
 /// The judger uses the paths that begin with one of these.
 pub(super) const RESERVED: [&str; 3] = ["judge-relay-", "src.", RESERVED_IN_JAVA];
-/// Up to 0.7.0, the judger lets the compiler of Java write into this folder.
+/// Reserved only among a problem's files. A submission may use it.
 pub const RESERVED_IN_JAVA: &str = "classes/";
 
 /// The files for one language. `Content` is a hash in a definition, and an address in a job.
@@ -111,7 +111,7 @@ pub(super) fn is_relative(path: &str) -> bool {
 }
 
 /// Whether the path is safe as an argument, also in a shell command.
-pub(super) fn is_source_name(path: &str) -> bool {
+fn is_source_name(path: &str) -> bool {
     let is_plain = |character: char| character.is_ascii_alphanumeric() || "._-+/".contains(character);
     is_relative(path) && !path.starts_with('-') && path.chars().all(is_plain)
 }

@@ -3,8 +3,8 @@
 //! The text keeps heng's paths for source and language, so whatever reads those reads both forms. SQL writes the same text
 //! (`enqueue_source()`), and finds the version at a fixed place in it (`link_problem_version()`).
 //!
-//! With further files, the source has no field `content`. Replicas of 0.6.0 ignore unknown fields but need that one, so
-//! they park the submission instead of judging it without its files.
+//! With further files, the source has no field `content`. So a reader that knows only single files cannot mistake
+//! the source for the whole program.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,6 @@
 //! The end of an upload: adds a version whose files are stored.
 
 use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-use judge_relay_protocol::job::{Feature, Features};
 use judge_relay_protocol::problem::{Definition, Details, FileHash, request};
 use serde_json::json;
 use uuid::Uuid;
@@ -9,7 +8,6 @@ use uuid::Uuid;
 use super::Version;
 use crate::audit::{self, Action, DONE};
 use crate::db::sql::{decoded, sql, sql_file};
-use crate::delivery::instances::DEAD_AFTER_SECONDS;
 use crate::{Pool, StoreError, StoreResult};
 
 /// What an upload wants to make current.
@@ -31,8 +29,6 @@ pub enum Addition {
     Added(Version),
     /// The current version has this definition.
     Unchanged(Version),
-    /// Nothing was added, because replicas on these hosts lack this feature of the problem.
-    OlderReplicas(Vec<String>, Feature),
     /// Nothing was added, because the version that it is based on is no longer current.
     Overtaken,
 }
@@ -43,9 +39,6 @@ pub async fn add_version(pool: &Pool, new: NewVersion<'_>) -> StoreResult<Additi
     connection
         .transaction(async |connection| {
             lock(connection, new.tenant).await?;
-            if let Some((hosts, feature)) = Replicas::read(connection).await?.lacking_for(new.definition) {
-                return Ok(Addition::OlderReplicas(hosts, feature));
-            }
             let number = match super::numbered(connection, new.tenant, new.problem_id, None).await? {
                 current if new.based_on.is_some() && current.as_ref().map(|one| one.id) != new.based_on => {
                     return Ok(Addition::Overtaken);
@@ -111,34 +104,4 @@ pub(super) async fn link_files(connection: &mut AsyncPgConnection, version: &Ver
         return Err(StoreError::unreachable("it has lost a part of the uploaded files; upload again"));
     }
     Ok(())
-}
-
-/// The host and the features of each live replica.
-#[derive(Clone, Debug)]
-pub struct Replicas(Vec<(String, Features)>);
-
-impl Replicas {
-    pub async fn read(connection: &mut AsyncPgConnection) -> StoreResult<Replicas> {
-        let statement = sql!(
-            "select distinct hostname, features from instances
-             where abs(extract(epoch from clock_timestamp() - heartbeat_at)) < {dead_after_seconds}
-             order by hostname",
-            dead_after_seconds = DEAD_AFTER_SECONDS
-        );
-        let rows: Vec<(String, Vec<String>)> = statement.load(connection).await?;
-        Ok(Replicas(rows.into_iter().map(|(host, names)| (host, Features(names))).collect()))
-    }
-
-    /// Those of the features that all replicas have.
-    pub fn common(&self, mut features: Features) -> Features {
-        features.0.retain(|name| self.0.iter().all(|(_, own)| own.0.contains(name)));
-        features
-    }
-
-    /// The hosts that lack a feature of this problem, and that feature.
-    pub fn lacking_for(&self, definition: &Definition) -> Option<(Vec<String>, Feature)> {
-        let feature = self.common(Features::all()).missing_for(definition)?;
-        let lacking = self.0.iter().filter(|(_, own)| !own.has(feature));
-        Some((lacking.map(|(host, _)| host.clone()).collect(), feature))
-    }
 }

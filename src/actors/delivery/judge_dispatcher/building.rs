@@ -57,13 +57,6 @@ impl DispatcherState {
         if submission.further_files.is_some() && !features.has(Feature::FurtherFiles) {
             return Err(SEVERAL_FILES.to_owned());
         }
-        let needed = submission.further_files.as_ref().map(|files| files.needed_feature(&submission.language));
-        if let Some(missing) = needed.filter(|needed| !features.has(*needed)) {
-            return Err(format!(
-                "the submission has {}, which this judger does not support; update it, and redrive the submission",
-                missing.description()
-            ));
-        }
         let url = |hash| self.file_url(submission.version, hash);
         if !features.has(Feature::Jobs) {
             return Ok(heng_request(request::build(&definition, &submission, url)?, envelope));

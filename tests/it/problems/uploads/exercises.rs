@@ -9,7 +9,6 @@ use judge_relay_store::operator::rejudge_batches::work;
 use serde_json::{Value, json};
 
 use super::{command, submit};
-use crate::db::migrations::register_replica;
 use crate::harness::database::TestDatabase;
 use crate::harness::problems::{upload_zip, zip_of};
 use crate::harness::seed::{TENANT, finish};
@@ -47,16 +46,6 @@ async fn a_changed_driver_is_a_change() {
     upload(&database, &[DRIVER], json!({})).await.unwrap();
     let changes = upload(&database, &[(DRIVER.0, "from solution import f")], json!({})).await.unwrap().changes;
     assert_eq!(Vec::from_iter(changes.iter().map(ToString::to_string)), ["changed included_file python/main.py"]);
-}
-
-#[tokio::test]
-async fn an_older_replica_prevents_new_features() {
-    let database = TestDatabase::fresh().await;
-    register_replica(&database, "old-pod", "0.5.0").await;
-    database.execute("update instances set features = '{icpc,jobs,testlib,named_files,scores}'").await;
-    let refusal = format!("{:?}", upload(&database, &[DRIVER], json!({})).await.unwrap_err());
-    assert!(refusal.contains("files beside the submission, which the older replica on old-pod lacks"), "{refusal}");
-    upload(&database, &[], json!({"points": "10"})).await.unwrap();
 }
 
 #[tokio::test]

@@ -2,13 +2,10 @@
 
 use futures_util::future::join_all;
 use judge_relay_protocol::problem::{Convention, FileHash, UploadOptions};
-use judge_relay_store::delivery::instances;
 use judge_relay_store::problems::upload::{NewVersion, add_version};
 use judge_relay_store::problems::{self, files};
-use uuid::Uuid;
 
 use super::{MIB, STORED, large_zip};
-use crate::db::migrations::register_replica;
 use crate::harness::database::TestDatabase;
 use crate::harness::problems::{upload_pairs, upload_zip, zip_of, zip_of_pairs};
 use crate::harness::seed::TENANT;
@@ -110,7 +107,7 @@ async fn a_forgotten_checker_and_an_unknown_judge_get_warnings() {
 }
 
 #[tokio::test]
-async fn points_need_the_judge_and_every_replica() {
+async fn points_need_the_judger() {
     let database = TestDatabase::fresh().await;
     let zip = zip_of(&[("1.in", "1"), ("1.out", "1"), ("c.cpp", "#include \"testlib.h\"")]);
     let upload = async |points: &str| {
@@ -123,13 +120,7 @@ async fn points_need_the_judge_and_every_replica() {
     assert_eq!(upload("none").await, Ok(Convention::Heng));
 
     database.execute("update controller_state set features = '{icpc,jobs,testlib,scores}'").await;
-    instances::heartbeat(&database.pool, Uuid::new_v4(), "new-pod").await.unwrap();
     assert_eq!(upload("10").await, Ok(Convention::Testlib));
-
-    register_replica(&database, "old-pod", "0.5.0").await;
-    database.execute("update instances set features = '{icpc}' where hostname = 'old-pod'").await;
-    assert!(upload("10").await.unwrap_err().contains("older replica on old-pod"));
-    assert_eq!(upload("none").await, Ok(Convention::Heng));
 }
 
 #[tokio::test]

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use judge_relay_protocol::controller::refusal::{RefusalCode, UNUSED_LANGUAGE};
+use judge_relay_protocol::controller::refusal::RefusalCode;
 use judge_relay_protocol::judger_status::{FailedLanguage, SandboxStatus};
 use log::Level;
 use tokio::time::Instant;
@@ -162,7 +162,7 @@ impl SandboxState {
             let language = &program.recipe.language.name;
             let reason = self.failure(language).filter(|_| !self.has_worked(language))?;
             let (code, state) = match program.recipe.language.is_optional {
-                true => (RefusalCode::LanguageNotOffered, UNUSED_LANGUAGE),
+                true => (RefusalCode::LanguageNotOffered, "is not installed in any sandbox"),
                 false => (RefusalCode::Invalid, "works in no sandbox"),
             };
             let message = format!(

@@ -70,10 +70,10 @@ async fn require_support(session: Session<'_>, further_files: Option<&FurtherFil
     let reason = match session.store(controller::features(session.pool)).await? {
         None => "no replica has reached the judge yet; see `judge-relay status`",
         Some(features) if further_files.is_some() && !features.has(Feature::FurtherFiles) => {
-            "heng-controller and an older judger take only one file; several need a current `judge-relay judger`"
+            "heng-controller takes only one file; several need `judge-relay judger`"
         }
         Some(features) if features.has(Feature::Jobs) => return Ok(()),
-        Some(_) => "heng-controller and an older judger return no output; runs need a current `judge-relay judger`",
+        Some(_) => "heng-controller returns no output; runs need `judge-relay judger`",
     };
     Err(OperationError::NotNow(reason.to_owned()))
 }

@@ -22,7 +22,7 @@ const REFUSALS_END_WITHIN: Duration = Duration::from_secs(15);
 /// After a takeover for failing jobs, they count against the former judger for this long, and cause no other.
 const DEMOTED_FOR: Duration = Duration::from_secs(600);
 
-/// It is stored in a column of its own, because a replica of 0.6.0 drops unknown fields of the roster.
+/// It is stored beside the roster, in a column of its own.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Evidence {

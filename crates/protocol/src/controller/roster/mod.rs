@@ -35,7 +35,6 @@
 //!   so they take turns, at most once in ten minutes.
 //! * A pause of the polls, as in an outage of PostgreSQL, counts against no judger.
 //! * A drained judger never succeeds another.
-//! * The stored fields of [`Roster`] are those that a replica of 0.6.0 reads and writes.
 
 mod evidence;
 mod findings;
@@ -268,7 +267,7 @@ impl Roster {
     }
 }
 
-/// Among equals the oldest, which may have jobs from a release that kept no roster.
+/// Among equals the oldest, which may have jobs already.
 fn first_choice(poll: &Poll) -> Option<&Response> {
     poll.responses.iter().max_by_key(|response| {
         let preference = Capability::of(response).preference(&BTreeSet::new());

@@ -99,16 +99,14 @@ fn the_check_decides_whose_fault_an_answer_is() {
 }
 
 #[test]
-fn the_text_of_a_refusal_counts_only_without_a_code() {
-    let is_for_language = |refusal, text: &str| {
-        let response = Response { status: 400, text: text.to_owned(), retry_after: None, refusal, missing: None };
+fn only_its_code_makes_a_refusal_one_of_the_language() {
+    let is_for_language = |refusal| {
+        let text = "cobol is unknown to the judger".to_owned();
+        let response = Response { status: 400, text, retry_after: None, refusal, missing: None };
         matches!(Answer::Rejected(response).outcome(None), SendOutcome::LanguageNotOffered(_))
     };
-    assert!(is_for_language(Some(RefusalCode::LanguageNotOffered), "reworded") && !is_for_language(None, "reworded"));
-    for of_older_judger in ["cobol is unknown to the judger", "go is not installed in any sandbox"] {
-        assert!(is_for_language(None, of_older_judger), "{of_older_judger}");
-        assert!(!is_for_language(Some(RefusalCode::Invalid), of_older_judger));
-    }
+    assert!(is_for_language(Some(RefusalCode::LanguageNotOffered)));
+    assert!(!is_for_language(Some(RefusalCode::Invalid)) && !is_for_language(None));
 }
 
 #[test]

@@ -1,5 +1,5 @@
 -- Records a heartbeat. `started_at` is the start of the current unbroken series; a clock that jumped back also breaks
--- it.
+-- it. A replica of 0.8.0 refuses the upload of a problem unless all replicas list its `features`.
 --
 -- `gap_seconds`: longest gap in seconds that does not break the series
 

@@ -1,4 +1,4 @@
--- Finds the runs that have not ended in time, and those that an older replica has parked.
+-- Finds the runs that have not ended in time, and those that an earlier release has left parked.
 
 select tenant, id
 from (

@@ -36,7 +36,7 @@ fn response(word: &str) -> Response {
         draining: is("draining"),
         sandboxes: if is("one-dead") { vec![sandbox, dead] } else { vec![sandbox] },
         languages: ["c", "python"].map(|name| KnownLanguage { name: name.to_owned(), ..Default::default() }).to_vec(),
-        service: (!is("0.6.0")).then_some(probe),
+        service: (!is("unprobed")).then_some(probe),
         ..JudgerStatus::default()
     };
     let predecessor = conditions.iter().find_map(|condition| condition.strip_prefix("after-")).map(str::to_owned);
@@ -128,8 +128,8 @@ fn judgers_that_half_work() {
             &[(1, 'b', Handover), (12, 'c', Handover)],
         ),
         ("the best succeeds", "0 a b c, 1-9 b c:no-c d:no-service", &[(5, 'b', Failover)]),
-        ("no evidence is not worse", "0 a b, 1-60 a:0.6.0 b", &[]),
-        ("nor better", "0 a b, 1-60 a:no-service b:0.6.0", &[]),
+        ("no evidence is not worse", "0 a b, 1-60 a:unprobed b", &[]),
+        ("nor better", "0 a b, 1-60 a:no-service b:unprobed", &[]),
         ("each replica reaches one", "0 a, 1 b:long-up, 2 a, 3 b:long-up, 4 a", &[]),
         (
             "and the active one breaks",
@@ -154,7 +154,7 @@ fn judgers_whose_jobs_fail() {
         ("or is cut off", "20-25 a:no-data b, 26-40 a b:no-service", &[first, (31, 'a', Handover)]),
         ("a third judger", "20-25 a:no-data b, 26-624 a b:no-data c", &[first]),
         ("the standby lacks a language", "20-60 a:no-data b:no-c", &[]),
-        ("the service may be down", "20-60 a:no-data b:0.6.0", &[]),
+        ("the service may be down", "20-60 a:no-data b:unprobed", &[]),
         ("one replica sends", "20 a:no-jobs b, 21 a b, 23 a:no-jobs b, 24-25 a b", &[first]),
         ("and succeeds", "20 a:no-jobs b, 21-60 a b", &[]),
     ];
@@ -196,7 +196,7 @@ fn an_unready_standby_has_its_cause() {
         ("0-60 a b:testing", 0, None),
         ("0-10 a:no-data b, 11-609 a b", 0, Some((Obstacle::Fails(Link::Downloads), "403"))),
         ("0-10 a:no-data b, 11-610 a b", 1, None),
-        ("0-60 a b:0.6.0", 1, None),
+        ("0-60 a b:unprobed", 1, None),
         ("0-15 a b:no-c, 16 a b", 1, None),
     ] {
         let (roster, now) = after(polls);

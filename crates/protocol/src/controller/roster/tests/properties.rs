@@ -9,7 +9,7 @@ use super::{Poll, Roster, at, response};
 
 const JUDGERS: [&str; 3] = ["a", "b", "c"];
 const FAULTS: &[&str] =
-    &["", "", "no-c", "no-python", "no-sandbox", "no-service", "0.6.0", "no-c:0.6.0", "no-data", "no-jobs"];
+    &["", "", "no-c", "no-python", "no-sandbox", "no-service", "unprobed", "no-c:unprobed", "no-data", "no-jobs"];
 /// The changes must have ended after this many seconds of the same conditions.
 const SETTLED_AFTER: usize = 60;
 
@@ -29,7 +29,7 @@ impl Condition {
     }
 
     fn is_better_than(&self, other: &Condition) -> bool {
-        let is_unproven = self.fault.contains("0.6.0") && other.fault == "no-service";
+        let is_unproven = self.fault.contains("unprobed") && other.fault == "no-service";
         let languages = self.languages();
         !is_unproven
             && languages.len() > other.languages().len()
