@@ -294,7 +294,17 @@ async fn the_seventh_release_keeps_its_results() {
 /// several files.
 #[actix::test]
 async fn the_eighth_release_keeps_its_results() {
-    let database = assert_keeps_moodle_results("format-8").await;
+    assert_rejudges_several_files("format-8").await;
+}
+
+/// `format-9.sql.gz` is a dump of the same course, which version 0.8.0 wrote.
+#[actix::test]
+async fn the_ninth_release_keeps_its_results() {
+    assert_rejudges_several_files("format-9").await;
+}
+
+async fn assert_rejudges_several_files(fixture: &str) {
+    let database = assert_keeps_moodle_results(fixture).await;
     let service = start_judging(database, "python").await;
     let database = &service.database;
 
