@@ -12,6 +12,7 @@ use judge_relay_config::up::SET_BY_UP;
 use judge_relay_fake_controller::{Config as Fake, Flush, When};
 use judge_relay_operations::reports::status::{Facts, NoticeCode};
 use judge_relay_protocol::controller::ControllerModel;
+use judge_relay_protocol::flow::limit::News;
 use judge_relay_protocol::judger_status::KIND;
 use judge_relay_store::delivery::controller;
 use judge_relay_store::operator::dead_letters::TenantScope;
@@ -20,6 +21,7 @@ use serde_json::json;
 use tokio::net::TcpSocket;
 
 use crate::harness::app::{Builder, ByHand, TestApp};
+use crate::harness::database::{TestDatabase, connect, rows};
 use crate::harness::engine::PATIENCE;
 use crate::harness::process;
 use crate::harness::seed::TENANT;
@@ -256,5 +258,20 @@ async fn an_overlong_status_is_named() {
         let error = process::controller(&process::engine(&config.into())).judger_status().await.err();
         assert_eq!(error.is_some(), expected.is_some(), "{error:?}");
         assert!(error.unwrap_or_default().contains(expected.unwrap_or_default()));
+    }
+}
+
+#[tokio::test]
+async fn news_wait_for_no_lock_on_the_model() {
+    let database = TestDatabase::fresh().await;
+    let holder = connect(&database.stores.database_url).await;
+    for (statement, is_heard) in [
+        ("lock table controller_state in share mode", false),
+        ("select from controller_state for update", false),
+        ("select", true),
+    ] {
+        rows(&holder, &format!("rollback; begin; {statement}")).await;
+        let model = controller::hear(&database.pool, &News::default()).await.unwrap();
+        assert_eq!(model.last_heard_at.is_some(), is_heard, "{statement}");
     }
 }

@@ -59,14 +59,10 @@ impl DispatcherState {
     /// Writes the news of callbacks to the model, if there are any, and returns the model.
     async fn sync_model(&self) -> StoreResult<ControllerModel> {
         let news = self.flow.borrow_mut().take_news();
-        let Some(news) = news else {
-            return Ok(controller::read(&self.engine.pool).await?.model);
-        };
-        controller::change(&self.engine.pool, |model, now| {
-            model.hear(&news, now);
-            model.clone()
-        })
-        .await
+        match news {
+            Some(news) => controller::hear(&self.engine.pool, &news).await,
+            None => Ok(controller::read(&self.engine.pool).await?.model),
+        }
     }
 
     /// Gives flow control the jobs of all replicas.

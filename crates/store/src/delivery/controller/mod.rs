@@ -11,13 +11,15 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
 use judge_relay_protocol::controller::report::SystemStatus;
 use judge_relay_protocol::controller::roster::{Evidence, Poll, Roster};
 use judge_relay_protocol::controller::{ControllerModel, Time};
+use judge_relay_protocol::flow::limit::News;
 use judge_relay_protocol::job::Features;
 use serde_json::{Value, json};
 
 use crate::db::sql::{Sql, row, sql, sql_file};
 use crate::schema::controller_reports;
-use crate::{Pool, StoreResult};
+use crate::{Pool, StoreError, StoreResult};
 
+const LOCK_NOT_AVAILABLE: &str = "55P03";
 const READ: &str = "select model, last_heard_at, started_until, clock_timestamp() as now from controller_state";
 /// The outer query reads the clock after the wait for the lock.
 const LOCK: &str = "select *, clock_timestamp() as now
@@ -102,19 +104,41 @@ pub async fn change<T: Send>(
     pool: &Pool,
     change: impl FnOnce(&mut ControllerModel, Time) -> T + Send,
 ) -> StoreResult<T> {
+    pool.get().await?.transaction(async |connection| change_in(connection, change).await).await
+}
+
+/// Records the news of callbacks, and returns the model. If another session keeps the model locked, the news are
+/// dropped, so that jobs are still sent. The next callback brings new ones.
+pub async fn hear(pool: &Pool, news: &News) -> StoreResult<ControllerModel> {
     let mut connection = pool.get().await?;
-    connection
-        .transaction(async |connection| {
-            limit_transaction(connection).await?;
-            let CurrentModel { model: before, now } = lock(connection).await?;
-            let mut model = before.clone();
-            let result = change(&mut model, now);
-            if model != before {
-                write(connection, &model).await?;
-            }
-            Ok(result)
-        })
-        .await
+    let heard = connection.transaction(async |connection| {
+        sql!("select set_config('lock_timeout', '500ms', true)").execute(connection).await?;
+        let hear = |model: &mut ControllerModel, now| {
+            model.hear(news, now);
+            model.clone()
+        };
+        change_in(connection, hear).await
+    });
+    match heard.await {
+        Err(StoreError::Temporary { sqlstate, .. }) if sqlstate == LOCK_NOT_AVAILABLE => {
+            Ok(read_in(&connection).await?.model)
+        }
+        heard => heard,
+    }
+}
+
+async fn change_in<T>(
+    connection: &mut AsyncPgConnection,
+    change: impl FnOnce(&mut ControllerModel, Time) -> T,
+) -> StoreResult<T> {
+    limit_transaction(connection).await?;
+    let CurrentModel { model: before, now } = lock(connection).await?;
+    let mut model = before.clone();
+    let result = change(&mut model, now);
+    if model != before {
+        write(connection, &model).await?;
+    }
+    Ok(result)
 }
 
 fn report_of(stored: Option<Value>) -> Option<SystemStatus> {
