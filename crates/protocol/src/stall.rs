@@ -115,7 +115,7 @@ pub struct ActorError {
     pub text: String,
     pub first_at: Time,
     pub last_at: Time,
-    /// The longest that an item had waited when it met one of these errors, if the actor knows that.
+    /// The longest wait of an item that has met one of these errors, up to its next try, if the actor knows it.
     pub longest_wait: Duration,
 }
 
@@ -238,7 +238,9 @@ impl Activity {
     /// A result that is not stored leaves no row, so only ResultApplier's errors show that one is due. Other verdicts
     /// do not excuse a result that keeps failing, because a fault may hit only some, such as the accepted ones.
     pub fn of_verdicts(&self) -> Option<Stall> {
-        let mut overdue = self.recurring_errors(&Stage::Storing).filter(|error| error.longest_wait >= STALLED_AFTER);
+        let lasts =
+            |error: &&ActorError| error.longest_wait.min(elapsed(error.first_at, error.last_at)) >= STALLED_AFTER;
+        let mut overdue = self.recurring_errors(&Stage::Storing).filter(lasts);
         if let Some(stall) = overdue.find_map(|error| self.stall(Stage::Storing, error.first_at, None)) {
             return Some(stall);
         }
@@ -344,7 +346,7 @@ mod tests {
     #[test]
     fn other_verdicts_excuse_no_overdue_result() {
         for (wait, first, last, is_stall) in
-            [(30, 30, 1, true), (29, 99, 1, false), (99, 29, 1, false), (99, 99, 21, false)]
+            [(30, 31, 1, true), (29, 99, 1, false), (99, 44, 15, false), (99, 99, 21, false)]
         {
             let error = ActorError { longest_wait: Duration::from_secs(wait), ..error("ResultApplier", first, last) };
             let activity = Activity { last_result_at: Some(ago(0)), ..with_errors(&[error]) };

@@ -48,7 +48,7 @@ const BEGIN_WITHIN: Duration = Duration::from_secs(8);
 /// The timeout for one entry. Together with `BEGIN_WITHIN` it is shorter than the timeout of a pass.
 const HANDLE_LIMIT: Duration = Duration::from_secs(9);
 /// A live process keeps an entry for its longest handling time plus this margin.
-const MARGIN: Duration = Duration::from_secs(30);
+pub(in crate::actors) const MARGIN: Duration = Duration::from_secs(30);
 /// An empty consumer that is idle for this long is deleted.
 const CONSUMER_IDLE: Duration = Duration::from_secs(60);
 

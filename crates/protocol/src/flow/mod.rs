@@ -6,7 +6,7 @@
 //! * The *limit* is how many waiting jobs the judge needs to keep its slots busy. It follows the judge's speed.
 //!
 //! JudgeDispatcher owns a [`Flow`], and tells it what happens to each job. It sends the [`Quota`] that results, and
-//! passes [`Publishing`] to OutboxPoller. `docs/internals/fair-order.md` has worked examples.
+//! passes [`Publishing`] to OutboxPoller. `docs/internals/fair-order.md` has the rules.
 
 pub(crate) mod admission;
 mod count;

@@ -13,6 +13,7 @@ use judge_relay_store::{StoreError, StoreResult};
 use tokio::time::Instant;
 
 use super::{ApplyQueue, Effect, NAME};
+use crate::actors::recovery::pel_reaper;
 use crate::actors::{CallbackNews, isolation};
 
 /// A transaction that takes longer is waiting for a lock. The limit applies to the batch, and then to each finish
@@ -63,6 +64,10 @@ impl ApplyQueue {
                     incoming.judge_id,
                     error.message()
                 );
+                if incoming.via == Via::Stream {
+                    // While new entries keep arriving, only PelReaper tries it again.
+                    self.engine.errors.note_after_wait(NAME, &error, incoming.age + pel_reaper::MARGIN);
+                }
                 Ok(None)
             }
             result => Ok(result?.pop()),

@@ -53,7 +53,7 @@ pub struct ReportedErrors {
     pub text: String,
     pub first_ms_ago: u64,
     pub last_ms_ago: u64,
-    /// The longest that an item had waited when it met one of these errors.
+    /// The longest wait of an item that has met one of these errors, up to its next try.
     pub longest_wait_ms: u64,
 }
 
