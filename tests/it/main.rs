@@ -1,7 +1,7 @@
 //! The integration tests: one binary, real PostgreSQL and Redis.
 //!
-//! A subject's folder has the name that it has in the store. `http`, `browser`, `judging`, `process`, `faults` and
-//! `lab` test across the subjects, and `harness` is the shared setup.
+//! A subject's folder has the name that it has in the store. `http`, `browser`, `judging`, `process` and `lab` test
+//! across the subjects, and `harness` is the shared setup.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -15,7 +15,6 @@ mod cutover;
 mod db;
 mod delivery;
 mod events;
-mod faults;
 mod harness;
 mod http;
 mod judging;

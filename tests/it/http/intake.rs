@@ -352,3 +352,23 @@ async fn a_source_of_many_bytes_in_few_characters_is_kept_whole_or_refused_as_to
     let whole: Vec<bool> = whole.load(&mut scene.pool.get().await.unwrap()).await.unwrap();
     assert_eq!(whole, [true]);
 }
+
+#[actix::test]
+async fn numbers_that_javascript_would_print_otherwise_are_refused_with_their_path() {
+    let scene = api().await;
+    let text = submission().to_string();
+    for number in
+        ["1000.00000000000000000001", "1e-3", "1E21", "9007199254740993", "1e400", "1000.5", "18446744073709551616"]
+    {
+        let changed = text.replacen(r#""cpuTime":1000,"#, &format!(r#""cpuTime":{number},"#), 1);
+        assert_ne!(changed, text);
+        let paths = scene.send("POST", "/v1/submissions", CLIENT, &[("Idempotency-Key", "k")], changed).await.paths();
+        assert_eq!(paths, ["$.request.judge.user.limit.runtime.cpuTime"], "{number}");
+        let changed = text.replacen(r#""arch":"x64""#, &format!(r#""arch":"x64","options":{{"o":{number}}}"#), 1);
+        let paths = scene.send("POST", "/v1/submissions", CLIENT, &[("Idempotency-Key", "k")], changed).await.paths();
+        assert!(
+            paths.iter().any(|path| path.starts_with("$.request.judge.user.environment.options.o")),
+            "{number}: {paths:?}"
+        );
+    }
+}

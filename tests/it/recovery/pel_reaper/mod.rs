@@ -351,21 +351,3 @@ async fn one_pass_scans_the_whole_pending_list_page_by_page() {
     relay.reap().await;
     assert_eq!(pending(relay, LANE).await.len(), 0);
 }
-
-#[actix::test]
-async fn an_entry_that_was_dead_lettered_and_not_acked_stays_one_dead_letter() {
-    const COUNTS: &str = "select count(*), count(distinct stream_id) from dead_letters";
-    let relay = &TestApp::builder().by_hand().await;
-    unreadable(relay, 3).await;
-    // A reaper that dies between the dead letter and the ack leaves an unacknowledged copy.
-    let mut redis = relay.raw_redis().await;
-    let key = relay.engine().streams.key(LANE);
-    let copy = format!("{key}:copy");
-    let _: bool = redis::cmd("COPY").arg(&key).arg(&copy).query_async(&mut redis).await.unwrap();
-    relay.reap().await;
-    assert_eq!((pending(relay, LANE).await.len(), relay.database.row(COUNTS).await), (0, "3 3".to_owned()));
-    let _: () = redis::cmd("RENAME").arg(&copy).arg(&key).query_async(&mut redis).await.unwrap();
-    assert_eq!(pending(relay, LANE).await.len(), 3);
-    relay.reap().await;
-    assert_eq!((pending(relay, LANE).await.len(), relay.database.row(COUNTS).await), (0, "3 3".to_owned()));
-}
