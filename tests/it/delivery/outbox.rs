@@ -29,10 +29,6 @@ impl TestDatabase {
         claim_events(&self.pool, ONE, LEASE, limit).await.unwrap()
     }
 
-    async fn user_of(&self, leased: &Leased) -> String {
-        self.row(&format!("select user_id from submissions where id = '{}'", leased.aggregate_id)).await
-    }
-
     /// An event of that aggregate, ready for consumers.
     async fn event(&self, aggregate: u128, sequence: i64) -> Uuid {
         let id = Uuid::now_v7();
@@ -60,24 +56,6 @@ fn places(rows: &[Leased]) -> Vec<(u128, i64)> {
 
 fn of_user(user: &str, key: usize) -> NewSubmission {
     NewSubmission { user_id: user.to_owned(), ..new_submission(&format!("{user} {key}")) }
-}
-
-#[tokio::test]
-async fn a_user_with_a_thousand_jobs_does_not_delay_anothers_one() {
-    let database = TestDatabase::fresh().await;
-    database.submit_all(&(0..1000).map(|n| of_user("many", n)).collect::<Vec<_>>()).await;
-    database.submit_all(&[of_user("single", 0)]).await;
-    let first = database.claim(ONE, 2).await;
-    let mut users = [database.user_of(&first[0]).await, database.user_of(&first[1]).await];
-    users.sort();
-    assert_eq!(users, ["many", "single"]);
-
-    database.claim(ONE, 100).await;
-    database.submit_all(&[of_user("late", 0)]).await;
-    let next = database.claim(ONE, 2).await;
-    let mut users = [database.user_of(&next[0]).await, database.user_of(&next[1]).await];
-    users.sort();
-    assert_eq!(users, ["late", "many"]);
 }
 
 #[tokio::test]

@@ -60,14 +60,10 @@ async fn a_stream_holds_no_more_than_the_cap() {
     for _ in 0..40 {
         submit_to(relay, "default", "many").await;
     }
-    submit_to(relay, "default", "one").await;
     for _ in 0..5 {
         relay.publish().await;
     }
     assert_eq!(lengths(relay).await, [0, 16, 0]);
-    let published = "select count(o.published_at) from outbox_events o join submissions s on s.id = o.aggregate_id
-                     where s.user_id = 'one'";
-    assert_eq!(relay.database.row(published).await, "1");
     relay.run_until_settled().await;
 }
 

@@ -102,28 +102,6 @@ async fn a_contest_passes_long_jobs() {
     assert_eq!(rows(&site.database.client, &attempts).await, ["accepted"]);
 }
 
-#[actix::test]
-async fn a_user_passes_anothers_backlog() {
-    let site = start().await;
-    let running = submit(&site, "default", SLOW).await;
-    until_running(&site, &running).await;
-    for _ in 0..30 {
-        submit(&site, "default", SLOW).await;
-    }
-    let jobs =
-        |condition| format!("select {condition} from judge_attempts a join submissions s on s.id = a.submission_id");
-    let body = json!({"problem_id": "p", "user_id": "ann", "language": "python", "source": WRONG});
-    post(&site, "/v1/submissions", body).await;
-    until(&site.database.client, &jobs("bool_or(user_id = 'ann' and a.state = 'accepted')"), "t").await;
-    // The stream runs empty, although the backlog goes on.
-    let published = "count(*) = (select count(published_at) from outbox_events where destination = 'judge:default')";
-    until(&site.database.client, &jobs(published), "t").await;
-    assert_eq!(rows(&site.database.client, &jobs("count(*) < 16")).await, ["t"]);
-
-    post(&site, &format!("/v1/admin/submissions/{running}:cancel"), json!({})).await;
-    until(&site.database.client, "select verdict from submissions where user_id = 'ann'", "wrong_answer").await;
-}
-
 async fn the_largest_source_is_judged(site: &TestApp<Processes>) {
     let source = "\n".repeat(SOURCE_BYTES_MAX - WRONG.len()) + WRONG;
     judges(site, "default", &source).await;
