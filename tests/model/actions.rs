@@ -1,11 +1,12 @@
 //! The possible actions and their effects. The transition function changes the rows; this file models the processes
 //! between transactions, Redis, the controller and all faults.
 
-use judge_relay_lab::model::{Answer, Entry, Fate, Says};
+use judge_relay_lab::model::{Answer, Callback, DeadLetter, Entry, Fate, Says};
 use judge_relay_protocol::Verdict;
 use judge_relay_protocol::submission::{AttemptState, State};
 
 use super::protocol::{Care, Protocol};
+use super::steps::broken_step;
 use super::world::{Phase, Process, Redis, Waiting, World};
 
 /// Processes, rows and attempts are named by their place.
@@ -32,6 +33,12 @@ pub enum Action {
     Deliver(usize, Says),
     /// The same while PostgreSQL is silent.
     Buffer(usize, Says),
+    /// The attempt fails while the judgers are unhealthy.
+    FailUncounted(usize),
+    /// A finish of the current generation comes for an attempt whose row was lost.
+    DeliverUnknown(Says),
+    /// A finish comes for a generation that PostgreSQL does not know.
+    DeliverFuture(Says),
     /// ResultApplier applies what waited in Redis; with `false` its ack is lost.
     ApplyBuffered(usize, bool),
     /// Whoever handles a finish dies in the middle of it; only when something of it is not in the one transaction.
@@ -51,6 +58,7 @@ pub enum Action {
     Rejudge,
     Redrive,
     Cancel,
+    Park,
     Die(usize),
     /// A process has an entry in flight and is taken for dead.
     SeemDead(usize, Entry),
@@ -85,6 +93,14 @@ impl World {
                     actions.push(Action::DieOver(attempt, says));
                 }
             }
+            if self.left.uncounted_errors > 0 {
+                actions.push(Action::FailUncounted(attempt));
+            }
+        }
+        if self.left.unknown_attempts > 0 {
+            for says in [verdict_of(self.jobs.len()), Says::Failed] {
+                actions.extend([Action::DeliverUnknown(says), Action::DeliverFuture(says)]);
+            }
         }
         for at in 0..self.redis.results.len() {
             actions.extend([Action::ApplyBuffered(at, true), Action::ApplyBuffered(at, false)]);
@@ -96,6 +112,7 @@ impl World {
             (Action::Rejudge, self.left.rejudges > 0),
             (Action::Redrive, self.left.redrives > 0 && self.rows.state == State::Parked),
             (Action::Cancel, self.left.cancels > 0),
+            (Action::Park, self.left.parks > 0 && self.rows.state.is_open()),
             (Action::ForgetAll, self.left.losses > 0),
         ];
         actions.extend(allowed.into_iter().filter(|(_, is_allowed)| *is_allowed).map(|(action, _)| action));
@@ -209,10 +226,22 @@ impl World {
             }
             Action::Begin(process) => world.begin(process, protocol),
             Action::Post(process, has_arrived, answer) => world.post(process, has_arrived, answer),
-            Action::Record(process) => world.record(process),
+            Action::Record(process) => world.record(process, protocol),
             Action::Ack(process) => world.ack(process),
             Action::TellOfSubmit(process) => world.tell_of_submit(process),
             Action::Deliver(attempt, says) => world.deliver(attempt, says, protocol),
+            Action::FailUncounted(attempt) => {
+                let callback = Callback { is_uncounted: true, ..world.callback(attempt, Says::Failed) };
+                world.left.uncounted_errors -= u8::from(world.finish(callback, protocol));
+            }
+            Action::DeliverUnknown(says) => {
+                let callback = Callback { attempt: None, generation: self.rows.generation, says, is_uncounted: false };
+                world.left.unknown_attempts -= u8::from(world.finish(callback, protocol));
+            }
+            Action::DeliverFuture(says) => {
+                let generation = self.rows.last_generation + 1;
+                world.finish(Callback { attempt: None, generation, says, is_uncounted: false }, protocol);
+            }
             Action::Buffer(attempt, says) => {
                 world.left.buffered_finishes -= 1;
                 world.jobs[attempt].is_answered = true;
@@ -240,6 +269,7 @@ impl World {
             }
             action => world.repair_or_command(action, protocol),
         }
+        world.broken_step = broken_step(self, action, &world);
         world.canonical(protocol)
     }
 
@@ -257,7 +287,9 @@ impl World {
                 }
             }
             Action::FindLost(row) => drop(self.rows.lost(row)),
-            Action::FindOrphaned(attempt) => drop(self.rows.sender_died(attempt, &protocol.rules)),
+            Action::FindOrphaned(attempt) => {
+                self.jobs[attempt].is_counted &= !self.rows.sender_died(attempt, &protocol.rules);
+            }
             Action::Overdue(attempt) => drop(self.rows.overdue(attempt, false, &protocol.rules)),
             Action::Rejudge => {
                 self.left.rejudges -= 1;
@@ -265,6 +297,7 @@ impl World {
             }
             Action::Redrive => {
                 self.left.redrives -= 1;
+                self.jobs.iter_mut().for_each(|job| job.is_counted = false);
                 if protocol.lacks(Care::GenerationByRejudgeOnly) {
                     self.rows.rejudge(None);
                 } else {
@@ -273,7 +306,15 @@ impl World {
             }
             Action::Cancel => {
                 self.left.cancels -= 1;
+                let generation = self.rows.generation;
                 self.rows.cancel();
+                if protocol.lacks(Care::CancelRestoresGeneration) {
+                    self.rows.generation = generation;
+                }
+            }
+            Action::Park => {
+                self.left.parks -= 1;
+                self.rows.park(self.rows.generation, DeadLetter::Other);
             }
             _ => {}
         }

@@ -10,10 +10,12 @@
 )]
 
 mod actions;
+mod decisions;
 mod event_log;
 mod processes;
 mod promises;
 mod protocol;
 mod removals;
+mod steps;
 mod webhooks;
 mod world;

@@ -2,9 +2,10 @@
 
 use judge_relay_lab::model::{Answer, Callback, Entry, Refused, Rows, Says};
 use judge_relay_protocol::OutboxCause;
+use judge_relay_protocol::submission::{Applied, AttemptState, Begin, State, deltas};
 
 use super::protocol::{Care, Protocol};
-use super::world::{Phase, Process, Waiting, World};
+use super::world::{Job, Phase, Process, Waiting, World};
 
 impl World {
     pub(super) fn claim(&mut self, process: usize, row: usize) {
@@ -76,7 +77,13 @@ impl World {
             return self.go_on(process, Phase::Decided(decided));
         }
         let next = match self.rows.write(entry, decided, &protocol.rules) {
-            Ok(Some(attempt)) => Phase::Begun(attempt),
+            Ok(Some(attempt)) => {
+                if let Begin::Rescue(rescued) = decided {
+                    self.jobs[rescued.0.as_u128() as usize].is_counted = false;
+                }
+                self.jobs.push(Job { is_counted: true, ..Job::default() });
+                Phase::Begun(attempt)
+            }
             Ok(None) => Phase::Done,
             // Rolled back: the entry is still in flight.
             Err(Refused) => Phase::Read,
@@ -86,16 +93,21 @@ impl World {
 
     pub(super) fn post(&mut self, process: usize, has_arrived: bool, answer: Answer) {
         let Process::Sending { phase: Phase::Begun(attempt), .. } = self.processes[process] else { return };
-        self.jobs.resize(self.rows.attempts.len(), Default::default());
         self.jobs[attempt].is_there |= has_arrived;
         self.left.rejections -= u8::from(matches!(answer, Answer::NotSent | Answer::Refused));
         self.go_on(process, Phase::Answered(attempt, answer));
     }
 
-    pub(super) fn record(&mut self, process: usize) {
+    pub(super) fn record(&mut self, process: usize, protocol: &Protocol) {
         let Process::Sending { phase, .. } = self.processes[process] else { return };
         if let Phase::Answered(attempt, answer) | Phase::Acked(attempt, answer) = phase {
+            let is_unsent = answer == Answer::NotSent && self.rows.attempts[attempt].state == AttemptState::Sending;
+            let was_pending = self.rows.state == State::Pending;
             self.rows.answered(attempt, answer);
+            self.jobs[attempt].is_counted &= !is_unsent;
+            if is_unsent && was_pending && protocol.lacks(Care::RequeueWhilePending) {
+                self.rows.outbox.pop();
+            }
         }
         match phase {
             Phase::Acked(..) => self.processes[process] = Process::Free,
@@ -112,9 +124,29 @@ impl World {
         }
     }
 
-    pub(super) fn deliver(&mut self, attempt: usize, says: Says, protocol: &Protocol) {
+    pub(super) fn callback(&self, attempt: usize, says: Says) -> Callback {
         let generation = self.rows.attempts[attempt].generation;
-        self.rows.finish(Callback { attempt: Some(attempt), generation, says, is_uncounted: false }, &protocol.rules);
+        Callback { attempt: Some(attempt), generation, says, is_uncounted: false }
+    }
+
+    pub(super) fn deliver(&mut self, attempt: usize, says: Says, protocol: &Protocol) {
+        self.finish(self.callback(attempt, says), protocol);
+    }
+
+    /// Applies a finish with its deltas, and returns whether it had an effect.
+    pub(super) fn finish(&mut self, callback: Callback, protocol: &Protocol) -> bool {
+        let counted = self.rows.verdict.map(|(_, verdict)| verdict).filter(|_| !protocol.lacks(Care::CountedVerdict));
+        let applied = self.rows.finish(callback, &protocol.rules);
+        match (&applied, callback.attempt) {
+            (Applied::Verdict(verdict), _) => {
+                let deltas = deltas(counted, *verdict);
+                let changes = [deltas.submits, deltas.accepts, deltas.eligible];
+                self.counters.iter_mut().zip(changes).for_each(|(counter, change)| *counter += change);
+            }
+            (Applied::Held(_), Some(attempt)) => self.jobs[attempt].is_counted = false,
+            _ => {}
+        }
+        applied.has_effect()
     }
 
     /// What is left when the one transaction is none: a 2xx without a verdict, or a verdict without its event.

@@ -2,13 +2,10 @@
 
 use std::time::Instant;
 
-use stateright::{Checker, Model};
+use stateright::{Checker, HasDiscoveries, Model};
 
 use super::protocol::Protocol;
-use super::world::Left;
-
-const NOTHING: Left =
-    Left { deaths: 0, stalls: 0, losses: 0, rejections: 0, buffered_finishes: 0, rejudges: 0, redrives: 0, cancels: 0 };
+use super::world::{Left, NOTHING};
 
 /// The fault budgets. Each line is explored exhaustively, in seconds.
 const SMALL: &[Left] = &[
@@ -38,9 +35,15 @@ const LARGE: &[Left] = &[
 fn whatever_happens_in_whatever_order_the_promises_are_kept() {
     let is_large = std::env::var("JUDGE_RELAY_MODEL").is_ok_and(|size| size == "large");
     for left in SMALL.iter().chain(LARGE.iter().filter(|_| is_large)) {
-        let began = Instant::now();
-        let checker = Protocol::new(*left).checker().threads(2).spawn_bfs().join();
-        println!("{left:?}: {} states in {:.1} s", checker.unique_state_count(), began.elapsed().as_secs_f64());
-        checker.assert_properties();
+        explore(Protocol::new(*left));
     }
+}
+
+/// Asserts the promises in every state.
+pub fn explore(protocol: Protocol) {
+    let began = Instant::now();
+    let left = protocol.left;
+    let checker = protocol.checker().threads(2).finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
+    println!("{left:?}: {} states in {:.1} s", checker.unique_state_count(), began.elapsed().as_secs_f64());
+    checker.assert_properties();
 }

@@ -4,9 +4,9 @@ use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Mutex;
 
-use judge_relay_lab::model::{Answer, DeadLetter, Fate, ModelRules, OutboxRow};
-use judge_relay_protocol::OutboxCause;
+use judge_relay_lab::model::{Answer, DeadLetter, Fate, Mechanism, ModelRules, OutboxRow};
 use judge_relay_protocol::submission::{Budget, State};
+use judge_relay_protocol::{OutboxCause, Verdict};
 use stateright::{Model, Property};
 
 use super::actions::{Action, verdict_of};
@@ -37,6 +37,13 @@ pub enum Care {
     Reconciler,
     /// A redrive stays in its generation.
     GenerationByRejudgeOnly,
+    /// The cancel of a rejudge goes back to the generation of the verdict.
+    CancelRestoresGeneration,
+    /// The deltas of a verdict take back the one that is counted.
+    CountedVerdict,
+    /// An unsent POST writes an intent although the submission is pending. The system error of a lost attempt leaves
+    /// it so while another attempt is being sent.
+    RequeueWhilePending,
 }
 
 /// Small, so that it can be spent.
@@ -51,6 +58,8 @@ pub struct Protocol {
     pub without: &'static [Care],
     /// A finish of what is over has no effect; only without the look at the submission's state it has.
     pub heeds_state: bool,
+    /// Whether the steps of the transport run at once and without faults.
+    is_prompt: bool,
     /// States from which everything comes to its end, by their hash.
     settling: Mutex<HashSet<u64>>,
 }
@@ -62,8 +71,17 @@ impl Protocol {
             left,
             without: &[],
             heeds_state: true,
+            is_prompt: false,
             settling: Mutex::default(),
         }
+    }
+
+    /// A model of the decisions. Its transport is prompt, which leaves room for several faults and commands at once,
+    /// and for finishes of what is over. It has no second guards in the tables, which would hide a wrong decision.
+    pub fn of_decisions(left: Left) -> Protocol {
+        let without = &[Mechanism::Inbox, Mechanism::AttemptIndex];
+        let rules = ModelRules { without, ..ModelRules::production(BUDGET) };
+        Protocol { rules, heeds_state: false, is_prompt: true, ..Protocol::new(left) }
     }
 
     pub fn lacks(&self, care: Care) -> bool {
@@ -127,6 +145,11 @@ impl Protocol {
     }
 }
 
+/// Whether this is a fault-free step that moves an entry, and decides nothing.
+fn is_transport(action: Action) -> bool {
+    matches!(action, Action::Claim(..) | Action::Append(_, true) | Action::Mark(_) | Action::Read(..) | Action::Ack(_))
+}
+
 /// Terminal or parked, and nothing of it left anywhere.
 fn is_settled(world: &World) -> bool {
     let has_left = |row: &OutboxRow| match row.fate {
@@ -162,6 +185,30 @@ fn is_held(world: &World) -> bool {
     !rows.state.is_open() || rows.live().next().is_some() || intents().any(holds)
 }
 
+/// Whether an open submission gets on without the Reconciler's search for lost entries.
+fn has_work(world: &World) -> bool {
+    let rows = &world.rows;
+    let is_current = |row: &OutboxRow| !row.cause.is_event() && row.generation == rows.generation;
+    let has_intent = rows.outbox.iter().any(|row| is_current(row) && row.fate == Fate::Waiting);
+    let has_entry = world.redis.lane.iter().any(|waiting| is_current(&rows.outbox[waiting.entry.row]));
+    !rows.state.is_open() || rows.live().next().is_some() || has_intent || has_entry
+}
+
+/// Whether the used budget is that of the attempts that count, and of senders that were lost.
+fn is_budget_right(world: &World) -> bool {
+    let rows = &world.rows;
+    let counted = world.jobs.iter().filter(|job| job.is_counted).count();
+    let is_over = matches!(rows.state, State::Judged | State::Cancelled);
+    let rescues = 0..=i32::from(world.lost_senders);
+    is_over || usize::try_from(rows.attempts_used) == Ok(counted) && rescues.contains(&rows.rescues_used)
+}
+
+fn are_counters_right(world: &World) -> bool {
+    let verdict = world.rows.verdict.map(|(_, verdict)| verdict);
+    let counted = [verdict.is_some(), verdict == Some(Verdict::Accepted), verdict.is_some_and(Verdict::is_eligible)];
+    world.counters == counted.map(i32::from)
+}
+
 /// The generations whose verdicts consumers were told, in the order of the outbox.
 fn published_generations(world: &World) -> Vec<i32> {
     world.rows.outbox.iter().filter(|row| row.cause == OutboxCause::Verdict).map(|row| row.generation).collect()
@@ -188,6 +235,13 @@ impl Model for Protocol {
 
     fn actions(&self, world: &World, actions: &mut Vec<Action>) {
         world.actions(self, actions);
+        if self.is_prompt {
+            // The decisions treat an ambiguous attempt like an accepted one.
+            actions.retain(|action| !matches!(action, Action::Post(_, _, Answer::Ambiguous)));
+            if let Some(&first) = actions.iter().find(|action| is_transport(**action)) {
+                *actions = vec![first];
+            }
+        }
     }
 
     fn next_state(&self, world: &World, action: Action) -> Option<World> {
@@ -205,33 +259,53 @@ impl Model for Protocol {
 
 type Condition = fn(&Protocol, &World) -> bool;
 
-pub const PROMISES: [(&str, Condition); 10] = [
-    ("what is committed is held", |_, world| is_held(world)),
-    ("at most one attempt is live, and of the current generation", |_, World { rows, .. }| {
+pub const HELD: &str = "what is committed is held";
+pub const ONE_LIVE: &str = "at most one attempt is live, and of the current generation";
+pub const ONCE: &str = "a verdict takes effect once per generation, and never goes back";
+pub const PUBLISHED: &str = "the current verdict is the published one";
+pub const JUDGED: &str = "it is judged exactly when its generation's verdict stands";
+pub const DEAD: &str = "it is parked for the death of its senders only if they died";
+pub const MINTED: &str = "only a rejudge mints a generation";
+pub const ORDER: &str = "events enter their stream in order, until Redis loses some";
+pub const SETTLES: &str = "left in peace, it ends judged, cancelled or parked";
+pub const WORK: &str = "an open submission has an attempt, an intent or an entry, until Redis loses some";
+pub const BUDGET_KEPT: &str = "no budget is exceeded";
+pub const COUNTERS: &str = "the counters hold the current verdict";
+pub const STEPS: &str = "every step keeps the promises of steps.rs";
+
+pub const PROMISES: [(&str, Condition); 16] = [
+    (HELD, |_, world| is_held(world)),
+    (ONE_LIVE, |_, World { rows, .. }| {
         rows.live().count() <= 1 && rows.live().all(|at| rows.attempts[at].generation == rows.generation)
     }),
-    ("a verdict takes effect once per generation, and never goes back", |_, world| {
-        published_generations(world).is_sorted_by(|earlier, later| earlier < later)
-    }),
-    ("the current verdict is the published one", |_, world| {
+    (ONCE, |_, world| published_generations(world).is_sorted_by(|earlier, later| earlier < later)),
+    (PUBLISHED, |_, world| {
         world.rows.verdict.map(|(generation, _)| generation) == published_generations(world).last().copied()
     }),
-    ("it is judged exactly when its generation's verdict stands", |_, World { rows, .. }| {
+    (JUDGED, |_, World { rows, .. }| {
         (rows.state == State::Judged) == rows.verdict.is_some_and(|(generation, _)| generation == rows.generation)
     }),
     ("whoever waits for a person has a dead letter", |_, World { rows, .. }| {
         (rows.state == State::Parked) == rows.dead_letter.is_some()
     }),
-    ("it is parked for the death of its senders only if they died", |_, world| {
+    (DEAD, |_, world| {
         world.rows.dead_letter != Some(DeadLetter::Rescues) || u32::from(world.lost_senders) > BUDGET.rescues_max
     }),
-    ("only a rejudge mints a generation", |protocol, world| {
+    (MINTED, |protocol, world| {
         world.rows.last_generation == 1 + i32::from(protocol.left.rejudges - world.left.rejudges)
     }),
-    ("events enter their stream in order, until Redis loses some", |_, world| {
-        world.is_loss_known || is_in_order(world)
+    (ORDER, |_, world| world.is_loss_known || is_in_order(world)),
+    (WORK, |protocol, world| world.left.losses < protocol.left.losses || has_work(world)),
+    ("only an open submission has a live attempt", |_, World { rows, .. }| {
+        rows.state.is_open() || rows.live().next().is_none()
     }),
-    ("left in peace, it ends judged, cancelled or parked", Protocol::settles),
+    (BUDGET_KEPT, |_, World { rows, .. }| {
+        rows.lifecycle().attempts_used <= BUDGET.attempts_max && rows.lifecycle().rescues_used <= BUDGET.rescues_max
+    }),
+    ("the used budget is counted right", |_, world| is_budget_right(world)),
+    (COUNTERS, |_, world| are_counters_right(world)),
+    (STEPS, |_, world| world.broken_step.is_none()),
+    (SETTLES, Protocol::settles),
 ];
 
 const REACHED: [(&str, Condition); 2] = [

@@ -6,8 +6,8 @@ use judge_relay_protocol::Generation;
 use judge_relay_protocol::submission::{self, Applied, Begin, Budget, Finish, Lifecycle, LiveAttempt, State};
 use stateright::{Checker, HasDiscoveries, Model};
 
-use super::protocol::{Care, PROMISES, Protocol};
-use super::world::Left;
+use super::protocol::{Care, DEAD, HELD, MINTED, ONCE, ONE_LIVE, ORDER, PROMISES, PUBLISHED, Protocol, SETTLES};
+use super::world::{Left, NOTHING};
 
 /// What is taken away, under which faults, and the promise that is broken then; none: it is kept by something else.
 struct Removal {
@@ -20,19 +20,8 @@ struct Removal {
     breaks: Option<&'static str>,
 }
 
-const NOTHING: Left =
-    Left { deaths: 0, stalls: 0, losses: 0, rejections: 0, buffered_finishes: 0, rejudges: 0, redrives: 0, cancels: 0 };
 const DEATH: Left = Left { deaths: 1, ..NOTHING };
 const LOSS: Left = Left { losses: 1, ..NOTHING };
-
-const HELD: &str = "what is committed is held";
-const ONE_LIVE: &str = "at most one attempt is live, and of the current generation";
-const ONCE: &str = "a verdict takes effect once per generation, and never goes back";
-const PUBLISHED: &str = "the current verdict is the published one";
-const DEAD: &str = "it is parked for the death of its senders only if they died";
-const MINTED: &str = "only a rejudge mints a generation";
-const ORDER: &str = "events enter their stream in order, until Redis loses some";
-const SETTLES: &str = "left in peace, it ends judged, cancelled or parked";
 
 const fn care(name: &'static str, cares: &'static [Care], left: Left, breaks: Option<&'static str>) -> Removal {
     Removal { name, cares, tables: &[], rules: None, left, breaks }
@@ -104,7 +93,7 @@ const REMOVALS: &[Removal] = &[
     },
 ];
 
-fn whatever_is_live(
+pub fn whatever_is_live(
     standing: Option<&Lifecycle>,
     _: Option<&LiveAttempt>,
     generation: Generation,

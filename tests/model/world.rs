@@ -75,6 +75,8 @@ pub struct Job {
     pub is_there: bool,
     /// Its finish was answered 2xx: it need not come again, but may.
     pub is_answered: bool,
+    /// The attempt must count against the budget.
+    pub is_counted: bool,
 }
 
 /// How often each of these may still happen.
@@ -90,10 +92,30 @@ pub struct Left {
     pub rejections: u8,
     /// PostgreSQL is silent when a finish comes.
     pub buffered_finishes: u8,
+    /// A system error comes while the judgers are unhealthy, so it does not count.
+    pub uncounted_errors: u8,
+    /// A finish comes for an attempt whose row was lost. Until then, finishes of a future generation come too.
+    pub unknown_attempts: u8,
+    /// The submission is parked for a cause that the model omits, such as an unreadable request.
+    pub parks: u8,
     pub rejudges: u8,
     pub redrives: u8,
     pub cancels: u8,
 }
+
+pub const NOTHING: Left = Left {
+    deaths: 0,
+    stalls: 0,
+    losses: 0,
+    rejections: 0,
+    buffered_finishes: 0,
+    uncounted_errors: 0,
+    unknown_attempts: 0,
+    parks: 0,
+    rejudges: 0,
+    redrives: 0,
+    cancels: 0,
+};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct World {
@@ -108,6 +130,10 @@ pub struct World {
     pub is_loss_known: bool,
     /// Senders that died, or seemed to, while an attempt was theirs.
     pub lost_senders: u8,
+    /// Submits, accepts and eligible submissions: the sums of all deltas.
+    pub counters: [i32; 3],
+    /// What the last step did wrong.
+    pub broken_step: Option<&'static str>,
     pub left: Left,
 }
 
@@ -121,6 +147,8 @@ impl World {
             copies: vec![0],
             is_loss_known: false,
             lost_senders: 0,
+            counters: [0; 3],
+            broken_step: None,
             left,
         }
     }
@@ -184,6 +212,7 @@ impl World {
             }
             // A finish of an older generation has no effect, nor has one of what is over.
             let is_over = attempt.generation != generation || matches!(state, State::Judged | State::Cancelled);
+            job.is_counted &= !is_over;
             if is_over && protocol.heeds_state {
                 (attempt.inbox, *job) = ([false; 2], Job::default());
             }

@@ -51,7 +51,7 @@ fn has_attribute(test: &str, marks: &[&str]) -> bool {
 fn tests_are_found_where_their_paths_say() {
     assert!(is_a_test("tidy::test_paths::tests_are_found_where_their_paths_say"));
     assert!(is_a_test("it::http::intake::all_problems_are_listed_at_once"));
-    assert!(is_a_test("judge_relay_protocol::submission::tests::sequences::every_sequence_keeps_the_promises"));
+    assert!(is_a_test("judge_relay_protocol::controller::roster::tests::judgers_that_half_work"));
     assert!(is_a_test(
         "judge_relay_base::stale_connections::tests::only_connections_older_than_the_refusal_are_checked"
     ));

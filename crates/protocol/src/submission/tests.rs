@@ -2,8 +2,8 @@
 
 use uuid::Uuid;
 
-use super::super::operator::{Cancelled, CommandRefusal, cancel, redrive, rejudge};
-use super::super::*;
+use super::operator::{Cancelled, CommandRefusal, cancel, redrive, rejudge};
+use super::*;
 
 const BUDGET: Budget = Budget { attempts_max: 3, rescues_max: 2 };
 
