@@ -5,6 +5,7 @@ pub mod job_scheduler;
 pub mod sandbox_monitor;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use actix::{Addr, ArbiterHandle};
 use callback_sender::CallbackSender;
@@ -13,6 +14,17 @@ use judge_relay_supervision::{Escalation, Policy, Registry, supervise};
 use sandbox_monitor::SandboxMonitor;
 
 use crate::settings::Settings;
+
+/// Beyond so many sandboxes, each is checked and probed less often. These requests would else crowd out the cases.
+const SANDBOXES_AT_FULL_RATE: usize = 250;
+/// The intervals grow no further, because a check also renews the claims on files, and a takeover waits for it.
+const SANDBOXES_AT_LOWEST_RATE: usize = 1_000;
+
+/// The interval between the checks or the probes of one of so many sandboxes.
+fn spread(interval: Duration, sandboxes: usize) -> Duration {
+    let counted = sandboxes.clamp(SANDBOXES_AT_FULL_RATE, SANDBOXES_AT_LOWEST_RATE);
+    interval * counted as u32 / SANDBOXES_AT_FULL_RATE as u32
+}
 
 /// The actors that the HTTP server talks to.
 pub struct Actors {
@@ -35,4 +47,16 @@ pub fn start(arbiter: &ArbiterHandle, registry: &Registry, settings: &Arc<Settin
         move |_| SandboxMonitor::new(settings, scheduler)
     });
     Ok(Actors { scheduler, sender })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn many_sandboxes_are_checked_less_often() {
+        for (sandboxes, expected_ms) in [(0, 1_000), (250, 1_000), (251, 1_004), (1_000, 4_000), (1_001, 4_000)] {
+            assert_eq!(spread(Duration::from_secs(1), sandboxes).as_millis(), expected_ms);
+        }
+    }
 }

@@ -33,7 +33,7 @@ const PATH: &str = "/usr/local/bin:/usr/bin:/bin";
 
 #[async_trait(?Send)]
 pub trait Sandbox: Send + Sync {
-    /// Checks that it answers and may be used, and deletes the files that nobody holds. Called every second.
+    /// Checks that it answers and may be used, and deletes the files that nobody holds. Called repeatedly.
     async fn check(&self) -> Result<(), SandboxError>;
 
     /// The last check, which also deletes what the judger keeps there for itself.

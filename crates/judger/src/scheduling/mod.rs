@@ -32,7 +32,7 @@ const INTERRUPTIBLE_FOR: Duration = Duration::from_secs(1);
 const SLOW_FOR: Duration = Duration::from_secs(60);
 /// The pause after a plan has a millisecond for each so many jobs.
 const JOBS_PER_PAUSE_MS: usize = 20;
-const PAUSE_MAX: Duration = Duration::from_millis(25);
+const PAUSE_MAX: Duration = Duration::from_millis(50);
 
 /// Jobs are numbered in the order of their arrival.
 pub type JobNumber = u64;

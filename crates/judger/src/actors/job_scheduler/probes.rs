@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use actix::{Context, StreamHandler};
 
 use super::JobScheduler;
+use crate::actors::spread;
 use crate::sandbox::silence::timeout_excluding_stalls;
 
 /// The time without an ended command after which a sandbox is probed, if the judger has jobs or the last probe failed.
@@ -38,6 +39,7 @@ pub struct EndedProbe {
 impl JobScheduler {
     pub(super) fn start_due_probes(&mut self) {
         let language_count = self.settings.languages.all().len();
+        let sandbox_count = self.sandboxes.len();
         for state in self.sandboxes.values_mut() {
             // Self-tests prove the sandbox themselves, and may take all its spare capacity.
             if !state.has_tested(language_count) {
@@ -49,7 +51,8 @@ impl JobScheduler {
             // Only a probe ends a fault, so the commands of jobs must not postpone that one.
             let ran_at = state.runner.ran_at.get().filter(|_| state.probe.fault.is_none());
             let last_sign = state.probe.ended_at.max(ran_at.unwrap_or(state.probe.ended_at));
-            if state.probe.is_running || last_sign.elapsed() < if is_busy { BUSY_INTERVAL } else { IDLE_INTERVAL } {
+            let interval = spread(if is_busy { BUSY_INTERVAL } else { IDLE_INTERVAL }, sandbox_count);
+            if state.probe.is_running || last_sign.elapsed() < interval {
                 continue;
             }
             state.probe.is_running = true;

@@ -1,4 +1,4 @@
-//! SandboxMonitor: finds the sandboxes, checks each every second, and runs the self-tests of its languages.
+//! SandboxMonitor: finds the sandboxes, checks each repeatedly, and runs the self-tests of its languages.
 //!
 //! Boundary: none; repeating its work is harmless.
 //! Takes: the addresses of `--sandbox`, and the due self-tests from JobScheduler.
@@ -8,7 +8,9 @@
 
 pub mod lookup;
 
+use std::cell::Cell;
 use std::collections::HashMap;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,6 +24,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use self::lookup::{Discovery, FoundSandbox, Sandboxes, look_up};
 use super::job_scheduler::{Checked, DueTest, Found, JobScheduler, Tested};
+use super::spread;
 use crate::judging::Runner;
 use crate::languages::Language;
 use crate::sandbox::{Place, Sandbox, SandboxError};
@@ -43,6 +46,8 @@ pub struct SandboxMonitor {
     found: Vec<Discovery>,
     watched: HashMap<String, (Arc<dyn Sandbox>, Option<AbortHandle>)>,
     watches: Tasks<Result<(), MailboxError>>,
+    /// Between the checks of a working sandbox. It follows the number of sandboxes.
+    interval: Rc<Cell<Duration>>,
 }
 
 impl SandboxMonitor {
@@ -55,6 +60,7 @@ impl SandboxMonitor {
             found,
             watched: HashMap::new(),
             watches: Tasks::default(),
+            interval: Rc::new(Cell::new(CHECK_INTERVAL)),
         }
     }
 
@@ -77,6 +83,7 @@ impl SandboxMonitor {
     fn watch_all(&mut self, ctx: &mut Context<Self>) {
         let mut sandboxes: Sandboxes = self.found.iter().flat_map(|found| found.sandboxes.clone()).collect();
         let removed = self.found.iter().flat_map(|found| found.removed.clone()).collect();
+        self.interval.set(spread(CHECK_INTERVAL, sandboxes.len()));
         for (_, (_, watch)) in self.watched.extract_if(|name, _| !sandboxes.contains_key(name)) {
             watch.inspect(AbortHandle::abort);
         }
@@ -86,7 +93,7 @@ impl SandboxMonitor {
             *sandbox = Arc::clone(first);
             watch.get_or_insert_with(|| {
                 let runner = Runner::new(name.clone(), Arc::clone(sandbox), 0);
-                self.watches.spawn(watch_one(runner, self.scheduler.clone()))
+                self.watches.spawn(watch_one(runner, self.scheduler.clone(), Rc::clone(&self.interval)))
             });
         }
         let sources = self.settings.sources.iter().zip(&self.found);
@@ -117,9 +124,13 @@ impl StreamHandler<Result<(), MailboxError>> for SandboxMonitor {
     fn handle(&mut self, _: Result<(), MailboxError>, _: &mut Context<Self>) {}
 }
 
-async fn watch_one(runner: Runner, scheduler: Addr<JobScheduler>) -> Result<(), MailboxError> {
+async fn watch_one(
+    runner: Runner,
+    scheduler: Addr<JobScheduler>,
+    interval: Rc<Cell<Duration>>,
+) -> Result<(), MailboxError> {
     loop {
-        let fault = watch_until_fault(&runner, &scheduler).await?;
+        let fault = watch_until_fault(&runner, &scheduler, &interval).await?;
         scheduler.send(Checked { sandbox: runner.name.clone(), fault: Some(fault) }).await?;
         sleep(CHECK_INTERVAL).await;
     }
@@ -127,7 +138,11 @@ async fn watch_one(runner: Runner, scheduler: Addr<JobScheduler>) -> Result<(), 
 
 /// Self-tests run one after the other. Those that jobs wait for start at once. Those that have failed
 /// before may hang, so they have a queue of their own.
-async fn watch_until_fault(runner: &Runner, scheduler: &Addr<JobScheduler>) -> Result<SandboxError, MailboxError> {
+async fn watch_until_fault(
+    runner: &Runner,
+    scheduler: &Addr<JobScheduler>,
+    interval: &Cell<Duration>,
+) -> Result<SandboxError, MailboxError> {
     let mut tests = FuturesUnordered::new();
     let mut being_tested = HashMap::new();
     loop {
@@ -151,7 +166,7 @@ async fn watch_until_fault(runner: &Runner, scheduler: &Addr<JobScheduler>) -> R
                 scheduler.send(tested).await?;
             }
             Ok(Some(Err(fault))) => return Ok(fault),
-            Ok(None) => sleep(CHECK_INTERVAL).await,
+            Ok(None) => sleep(interval.get()).await,
             Err(_still_running) => {}
         }
     }

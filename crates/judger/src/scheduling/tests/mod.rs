@@ -194,7 +194,7 @@ fn a_lone_job_waits_for_one_case() {
 
 #[test]
 fn only_many_jobs_delay_a_plan() {
-    for (jobs, pause_ms) in [(19, 0), (20, 1), (256, 12), (500, 25), (520, 25)] {
+    for (jobs, pause_ms) in [(19, 0), (20, 1), (256, 12), (1_000, 50), (1_020, 50)] {
         let mut schedule = Schedule::default();
         (0..jobs).for_each(|number| schedule.add(number, &Origin::default()));
         assert_eq!(schedule.pause_after_plan().as_millis(), pause_ms);
