@@ -185,7 +185,7 @@ fn is_held(world: &World) -> bool {
     !rows.state.is_open() || rows.live().next().is_some() || intents().any(holds)
 }
 
-/// Whether an open submission gets on without the Reconciler's search for lost entries.
+/// Whether an open submission makes progress without the Reconciler's search for lost entries.
 fn has_work(world: &World) -> bool {
     let rows = &world.rows;
     let is_current = |row: &OutboxRow| !row.cause.is_event() && row.generation == rows.generation;
