@@ -1,8 +1,9 @@
 //! The guard against replicas of the releases that must be stopped before an upgrade.
 
+use diesel_async::SimpleAsyncConnection;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_operations::reports::status::{Facts, NoticeCode};
-use judge_relay_store::db::migrations::{self, ALL};
+use judge_relay_store::db::migrations::{self, ALL, older_replicas};
 use judge_relay_store::operator::dead_letters::TenantScope;
 
 use super::{apply, register_replica};
@@ -76,4 +77,23 @@ async fn a_start_waits_although_no_migration_is_pending() {
     until_contains(r#""ready":true"#, readiness).await;
     assert_eq!(notice(&service.database).await, None);
     assert!(run(&service.database, &["migrate"]).status.success());
+}
+
+#[tokio::test]
+async fn a_second_installation_ignores_the_replicas_of_the_first() {
+    let database = TestDatabase::fresh().await;
+    register_replica(&database, "old-pod", "0.7.0+1a2b3c4d").await;
+    database.execute("create schema second").await;
+    let mut url = url::Url::parse(&database.stores.database_url).unwrap();
+    url.query_pairs_mut().append_pair("options", "-csearch_path=second,public");
+    assert_eq!(apply(url.as_str(), &ALL[..1]).await.unwrap(), [ALL[0].version()]);
+}
+
+#[tokio::test]
+async fn missing_rights_are_left_to_later_steps() {
+    let database = TestDatabase::fresh().await;
+    let mut session = database.pool.connector().single().await.unwrap();
+    session.batch_execute("set role pg_monitor").await.unwrap();
+    assert!(older_replicas::hosts(&mut session).await.is_err());
+    assert_eq!(older_replicas::refusal(&mut session).await.unwrap(), None);
 }

@@ -28,6 +28,11 @@ impl History {
         first.ok_or_else(|| StoreError::refused("there is no schema to create the tables in".to_owned()))
     }
 
+    /// Whether the schema in which migrations create tables has an installation.
+    pub(super) async fn is_in_current_schema(connection: &mut AsyncPgConnection) -> StoreResult<bool> {
+        Ok(on_search_path(connection).await?.first().is_some_and(|history| history.exists))
+    }
+
     /// Those of `migrations` that are not recorded.
     pub(super) async fn pending<'a>(
         &self,

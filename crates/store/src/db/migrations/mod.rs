@@ -69,14 +69,11 @@ pub async fn apply(
     migrations: &[Migration<'_>],
 ) -> StoreResult<Vec<String>> {
     let advice = privileges::cannot_migrate(&mut session).await?.map(|why| format!("; {why}")).unwrap_or_default();
-    match older_replicas::refusal(&mut session).await {
-        Ok(None) => {}
-        Ok(Some(why)) => return Err(StoreError::refused(why)),
-        // Waiting brings no missing privilege.
-        Err(StoreError::Temporary { sqlstate, message }) if sqlstate == "42501" => {
-            return Err(StoreError::refused(format!("a migration failed: {message}{advice}")));
-        }
-        Err(error) => return Err(error),
+    // An installation further down the search path is not migrated, so its replicas do not matter.
+    if History::is_in_current_schema(&mut session).await?
+        && let Some(why) = older_replicas::refusal(&mut session).await?
+    {
+        return Err(StoreError::refused(why));
     }
     session.batch_execute(include_str!("settings.sql")).await?;
     lock(&mut session).await?;

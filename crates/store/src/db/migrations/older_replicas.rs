@@ -7,6 +7,7 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 
 use super::history::History;
 use crate::StoreResult;
+use crate::db::denied::unless_denied;
 use crate::db::sql::sql;
 
 /// The hosts of those that are alive. In all of these releases, a heartbeat counts for six seconds.
@@ -24,7 +25,8 @@ pub async fn refusal(connection: &mut AsyncPgConnection) -> StoreResult<Option<S
     if History::in_use(connection).await?.is_none() {
         return Ok(None);
     }
-    let hosts = hosts(connection).await?;
+    // A role that may not read the table can neither migrate nor serve, and the later steps say what it lacks.
+    let hosts = unless_denied(hosts(connection).await)?.unwrap_or_default();
     if hosts.is_empty() {
         return Ok(None);
     }
