@@ -111,4 +111,12 @@ mod tests {
             assert!(values(english).is_subset(&values(text.english())), "{text:?}");
         }
     }
+
+    /// The command line shows the same text, but pages have no placeholders and say "parked".
+    #[test]
+    fn notices_use_the_words_of_pages() {
+        for text in NoticeCode::ALL.into_iter().flat_map(NoticeCode::english) {
+            assert!(!text.contains(" NAME") && !text.contains("dead letter"), "{text}");
+        }
+    }
 }

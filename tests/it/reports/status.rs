@@ -51,7 +51,7 @@ async fn what_harms_contestants_comes_first_and_the_counts_reconcile_at_the_end(
     beat().await;
     let (urgent, code) = json_of(&database, &["status", "--json"]);
     assert_eq!((codes(&urgent), code), (vec!["lane_paused", "dead_letters"], 1), "{urgent}");
-    assert_eq!(urgent["problems"][1]["text"], "1 dead letters need an operator");
+    assert_eq!(urgent["problems"][1]["text"], "Parked items that need an operator: 1");
     // No contestant waits for the lane of rejudges.
     database.execute("update lanes set paused = (name = 'rejudge')").await;
     beat().await;

@@ -273,9 +273,10 @@ impl NoticeCode {
                 "The latest submissions ended in system errors",
                 "Their history has the judge's message. Check the problem's checker and test data, then the workers.",
             ],
-            DeadLetters => {
-                ["{} dead letters need an operator", "Look at the causes. Remove the cause, then redrive the group."]
-            }
+            DeadLetters => [
+                "Parked items that need an operator: {}",
+                "Look at the causes. Remove the cause, then redrive the group.",
+            ],
             Quarantine => [
                 "{} rows are in quarantine",
                 "They cannot be published as they are, and later events of their submissions or aggregates wait. \
@@ -304,20 +305,23 @@ impl NoticeCode {
             ],
             WebhookFailing => [
                 "Webhook endpoint {} is failing; events waiting: {}",
-                "`judge-relay webhooks show NAME` has the error. Sending continues by itself once the receiver works.",
+                "The page Webhooks and `judge-relay webhooks show` have the error. Sending continues by itself once \
+                 the receiver works.",
             ],
             WebhookDisabled => [
                 "Webhook endpoint {} is disabled; events waiting: {}",
-                "Once the receiver works, run `judge-relay webhooks enable NAME`. Delete the endpoint if it is not \
-                 needed.",
+                "Once the receiver works, enable the endpoint on the page Webhooks, or with `judge-relay webhooks \
+                 enable`. Delete it if it is not needed.",
             ],
             WebhookPaused => [
                 "Webhook endpoint {} has asked with Retry-After to wait until {}; events waiting: {}",
-                "Sending continues by itself then. To continue now, run `judge-relay webhooks enable NAME`.",
+                "Sending continues by itself then. To continue now, retry the deliveries on the page Webhooks, or run \
+                 `judge-relay webhooks enable`.",
             ],
             WebhookParked => [
                 "Webhook endpoint {} has rejected events; parked deliveries: {}",
-                "Repair the receiver, then run `judge-relay webhooks repeat NAME --state parked`.",
+                "Repair the receiver, then repeat the parked deliveries on the page Webhooks, or with `judge-relay \
+                 webhooks repeat --state parked`.",
             ],
             ConsumerLag => [
                 "The webhook endpoint {} is {} behind.",
