@@ -10,7 +10,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
-use crate::harness::app::post_to;
+use crate::harness::app::{Answer, post_to};
 
 /// Only ends a test that has failed.
 const PATIENCE: Duration = Duration::from_secs(180);
@@ -69,8 +69,12 @@ impl Browser {
         browser
     }
 
+    async fn send(&self, path: &str, body: &Value) -> Answer {
+        post_to(&format!("{}{path}", self.session), body.to_string()).await
+    }
+
     async fn ask(&self, path: &str, body: &Value) -> Value {
-        let answer = post_to(&format!("{}{path}", self.session), body.to_string()).await;
+        let answer = self.send(path, body).await;
         let said = answer.json();
         assert_eq!(answer.status, 200, "{path}: {}", said["value"]["message"]);
         said["value"].clone()
@@ -109,8 +113,17 @@ impl Browser {
     /// Clicks what a selector finds, as a user would: it must be there and not be covered.
     pub async fn press(&self, selector: &str) {
         self.clicks.update(|clicks| clicks + 1);
-        let element = self.until(&format!("document.querySelector({})", json!(selector))).await;
-        self.ask(&format!("/element/{}/click", element[ELEMENT].as_str().unwrap()), &json!({})).await;
+        let started = Instant::now();
+        loop {
+            let element = self.until(&format!("document.querySelector({})", json!(selector))).await;
+            let path = format!("/element/{}/click", element[ELEMENT].as_str().unwrap());
+            let response = self.send(&path, &json!({})).await;
+            let value = &response.json()["value"];
+            // A live update may replace the element between the two requests. Nothing is clicked then.
+            if value["error"] != "stale element reference" || started.elapsed() > PATIENCE {
+                return assert_eq!(response.status, 200, "{selector}: {}", value["message"]);
+            }
+        }
     }
 
     /// Types into a field.
