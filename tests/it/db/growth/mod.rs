@@ -73,13 +73,20 @@ async fn measure(size: u64) -> Measurements {
     Measurements { idle, with_backlog }
 }
 
+/// Every page counts the urgent notices from a cached status. Which page reads it again depends on timing, so a
+/// statement that the reader has not run gets the most work that it had for another reader.
+fn work_of(measurement: &Measurement, reader: &str, text: &str) -> Work {
+    let of_others = measurement.values().filter_map(|statements| statements.get(text)).max_by_key(|work| work.blocks);
+    measurement[reader].get(text).or(of_others).copied().unwrap_or_default()
+}
+
 /// Describes the statements that exceed their limit. `limit` gets the reader and the earlier work.
 fn excesses(cause: &str, earlier: &Measurement, later: &Measurement, limit: fn(&str, Work) -> Work) -> Vec<String> {
     let mut found = Vec::new();
     for (reader, statements) in later.iter().filter(|(reader, _)| !MAY_GROW.iter().any(|end| reader.ends_with(end))) {
         // The sizes of the tables come from the catalogue, and not every measurement includes a sample of them.
         for (text, after) in statements.iter().filter(|(text, _)| !text.contains("pg_total_relation_size")) {
-            let before = earlier[reader].get(text).copied().unwrap_or_default();
+            let before = work_of(earlier, reader, text);
             let limit = limit(reader, before);
             if after.rows > limit.rows || after.blocks > limit.blocks {
                 let first_line = text.trim().lines().next().unwrap_or_default();
