@@ -25,7 +25,7 @@ pub async fn refusal(connection: &mut AsyncPgConnection) -> StoreResult<Option<S
     if History::in_use(connection).await?.is_none() {
         return Ok(None);
     }
-    // A role that may not read the table can neither migrate nor serve, and the later steps say what it lacks.
+    // A role that may not read the table cannot migrate either, and the later steps say what it lacks.
     let hosts = unless_denied(hosts(connection).await)?.unwrap_or_default();
     if hosts.is_empty() {
         return Ok(None);
