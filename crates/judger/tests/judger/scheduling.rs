@@ -1,9 +1,15 @@
 //! Progress, withdrawn jobs, and jobs that yield their slot. The shares are tested on a virtual clock.
 
+use std::collections::BTreeSet;
+
+use judge_relay_judger::stand_in::HELD_PREFIX;
 use judge_relay_protocol::judger_status::JobState;
 use serde_json::{Value, json};
 
-use crate::harness::{JOBS, JUDGES, NO_ISOLATION, Rig, Sandbox, job_id, kinds_of, program, request, until, with};
+use crate::harness::{
+    GoJudge, JOBS, JUDGES, NO_ISOLATION, Rig, Sandbox, TOKEN, job_id, kinds_of, program, request, until, with,
+};
+use crate::sandboxes::until_working;
 use crate::typed::{CPU, SLEEP, job, obeying, three};
 
 #[test]
@@ -88,6 +94,28 @@ fn a_long_job_yields_to_another_lane() {
     withdraw(&rig, contest);
     until(cases_done, |seen| *seen > paused_at);
     assert_eq!(rig.web.requests("/first").len(), 1);
+}
+
+/// If each update were a message of its own, a mailbox would serve only about 400 jobs.
+#[test]
+fn hundreds_of_jobs_renew_their_deadlines() {
+    const SLOTS: usize = 200;
+    let sandboxes = [(); 3].map(|()| GoJudge::start());
+    let places = sandboxes.each_ref().map(|sandbox| format!("{}={SLOTS}", sandbox.url())).join(",");
+    let rig = Rig::start(&["--sandbox", &places, "--only-languages", "plaintext", "--drain-ms", "0"], TOKEN).unwrap();
+    until_working(&rig, sandboxes.len());
+    let held = with(job("plaintext", HELD_PREFIX, &[("", "ok")]), CPU, 60_000);
+    let jobs = SLOTS * sandboxes.len();
+    for _ in 0..jobs {
+        rig.submit(&held);
+    }
+    let count_renewed = || {
+        let reports = rig.web.requests("/job/").into_iter().filter(|update| update.json()["cases_done"] == 0);
+        let mut reported = BTreeSet::new();
+        let repeated = reports.map(|update| update.word().to_owned()).filter(|path| !reported.insert(path.clone()));
+        BTreeSet::from_iter(repeated).len()
+    };
+    until(count_renewed, |count| *count == jobs);
 }
 
 #[test]
