@@ -74,10 +74,9 @@ async fn measure(size: u64) -> Measurements {
 }
 
 /// Every page counts the urgent notices from a cached status. Which page reads it again depends on timing, so a
-/// statement that the reader has not run gets the most work that it had for another reader.
+/// statement that the reader has not run gets the work that it had for the status.
 fn work_of(measurement: &Measurement, reader: &str, text: &str) -> Work {
-    let of_others = measurement.values().filter_map(|statements| statements.get(text)).max_by_key(|work| work.blocks);
-    measurement[reader].get(text).or(of_others).copied().unwrap_or_default()
+    measurement[reader].get(text).or(measurement[STATUS].get(text)).copied().unwrap_or_default()
 }
 
 /// Describes the statements that exceed their limit. `limit` gets the reader and the earlier work.
