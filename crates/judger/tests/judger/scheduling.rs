@@ -97,6 +97,7 @@ fn a_long_job_yields_to_another_lane() {
 }
 
 /// If each update were a message of its own, a mailbox would serve only about 400 jobs.
+/// This test needs about 1,300 open files.
 #[test]
 fn hundreds_of_jobs_renew_their_deadlines() {
     const SLOTS: usize = 200;
