@@ -305,23 +305,23 @@ impl NoticeCode {
             ],
             WebhookFailing => [
                 "Webhook endpoint {} is failing; events waiting: {}",
-                "The page Webhooks and `judge-relay webhooks show` have the error. Sending continues by itself once \
-                 the receiver works.",
+                "See the error on the page Webhooks, or run `judge-relay webhooks show` with the endpoint's name. \
+                 Sending continues by itself once the receiver works.",
             ],
             WebhookDisabled => [
                 "Webhook endpoint {} is disabled; events waiting: {}",
-                "Once the receiver works, enable the endpoint on the page Webhooks, or with `judge-relay webhooks \
-                 enable`. Delete it if it is not needed.",
+                "Once the receiver works, enable the endpoint on the page Webhooks, or run `judge-relay webhooks \
+                 enable` with its name. Delete the endpoint if it is not needed.",
             ],
             WebhookPaused => [
                 "Webhook endpoint {} has asked with Retry-After to wait until {}; events waiting: {}",
                 "Sending continues by itself then. To continue now, retry the deliveries on the page Webhooks, or run \
-                 `judge-relay webhooks enable`.",
+                 `judge-relay webhooks enable` with the endpoint's name.",
             ],
             WebhookParked => [
                 "Webhook endpoint {} has rejected events; parked deliveries: {}",
-                "Repair the receiver, then repeat the parked deliveries on the page Webhooks, or with `judge-relay \
-                 webhooks repeat --state parked`.",
+                "Repair the receiver, then repeat the parked deliveries on the page Webhooks, or run `judge-relay \
+                 webhooks repeat --state parked` with the endpoint's name.",
             ],
             ConsumerLag => [
                 "The webhook endpoint {} is {} behind.",
