@@ -1,5 +1,5 @@
 # judge-relay on one machine, with its stores, the judger and a go-judge sandbox.
-# docs/operating/compose.md has the steps.
+# docs/operating/deployment.md has the steps.
 # The secrets come from the file .env. Use letters and digits only, because the passwords are put into URLs.
 name: judge-relay
 

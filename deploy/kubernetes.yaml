@@ -1,6 +1,6 @@
 # judge-relay without Helm, for any namespace. Generated from deploy/chart by `scripts/check-chart --update`.
 # Set the image, and create the Secret judge-relay with the variables first.
-# See docs/operating/kubernetes.md#without-helm.
+# See docs/operating/cluster.md#without-helm.
 ---
 # A drain may take at least one pod at a time, also if it is the only one.
 apiVersion: policy/v1

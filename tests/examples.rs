@@ -29,17 +29,15 @@ use tempfile::NamedTempFile;
 const LIMIT: Duration = Duration::from_secs(900);
 
 /// The pages whose examples need real judging. The others choose verdicts and delays with comments, as the fake controller reads them.
-const REALLY_JUDGED: [&str; 10] = [
+const REALLY_JUDGED: [&str; 8] = [
     "README.md",
     "docs/guides/exercises.md",
     "docs/guides/explanations.md",
     "docs/guides/problems.md",
     "docs/guides/results.md",
     "docs/guides/runs.md",
-    "docs/guides/verify-problems.md",
     "docs/reference/languages.md",
     "docs/reference/request.md",
-    "docs/reference/uploads.md",
 ];
 
 /// The pages that start `judge-relay up` themselves, and so need no demo.

@@ -80,7 +80,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: Jobs and webhooks wait, because the database may be a copy
-          action: Run "judge-relay database original" or "judge-relay database copy" (docs/operating/move-database.md).
+          action: Run "judge-relay database original" or "judge-relay database copy" (docs/operating/backups.md).
 
       - alert: JudgeRelayActorDown
         expr: judge_relay_actor_up == 0

@@ -1,4 +1,4 @@
-# docs/operating/kubernetes.md explains the installation, and docs/reference/configuration.md the variables.
+# docs/operating/cluster.md explains the installation, and docs/reference/configuration.md the variables.
 
 # Built from the Dockerfile and pushed to your registry.
 image: judge-relay:0.9.0
@@ -138,7 +138,8 @@ judger:
   # Half is the cache of downloads, unless env has JUDGER_CACHE_BYTES. The rest is for the files of running jobs.
   workSize: 8Gi
   # A memory of "" follows the slots of all sandboxes: a request of 256Mi and a limit of 2048Mi, plus 100Mi and 1000Mi
-  # for each full 100 slots. A cpu of "" is 100m, plus 100m in the same steps, up to one core. See docs/reference/judger.md.
+  # for each full 100 slots. A cpu of "" is 100m, plus 100m in the same steps, up to one core.
+  # See docs/operating/judges.md.
   resources:
     requests: { cpu: "", memory: "" }
     limits: { memory: "" }

@@ -1,4 +1,4 @@
-"""The example site of docs/guides/java.md, started by the commands of that page."""
+"""The example site of docs/examples/java/README.md, started by the commands of that page."""
 
 import json
 import os
@@ -46,7 +46,7 @@ class Site(Installation):
         """Leaves the receiver running, and takes over the variables that the guide has set."""
         port = free_port()
         self.webhook_url = f"http://127.0.0.1:{port}/webhook"
-        (block,) = re.findall(r"```sh\n(.*?)```", (DOCS / "guides/java.md").read_text(), re.DOTALL)
+        block = re.findall(r"```sh\n(.*?)```", (DOCS / "examples/java/README.md").read_text(), re.DOTALL)[0]
         block = re.sub("5433|8081", lambda found: str(port if found[0] == "8081" else self.postgres_port), block)
         (self.folder / "docs").symlink_to(DOCS)
         script = f'source "$JUDGE_RELAY_DATA/env.sh"\n{block}env -0 >variables'

@@ -1,4 +1,4 @@
-"""The example site of docs/guides/mysql.md, on a MariaDB and a `judge-relay up` of its own."""
+"""The example site of docs/examples/mysql/README.md, on a MariaDB and a `judge-relay up` of its own."""
 
 import getpass
 import shutil

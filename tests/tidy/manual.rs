@@ -38,18 +38,18 @@ fn every_metric_is_listed_with_its_labels() {
             Some((_, labels)) => format!("| `{name}` | {} |", labels.replace(['"', ']'], "")),
             None => format!("| `{name}` | |"),
         });
-    assert_table("docs/reference/metrics.md", "metric", rows);
+    assert_table("docs/operating/monitoring.md", "metric", rows);
 }
 
 #[test]
 fn every_code_of_the_status_is_listed() {
-    let page = text_of("docs/reference/notices.md");
+    let page = text_of("docs/operating/failure-modes.md");
     // The table of incidents only gives examples.
     let tables = page.split("\n\n").filter(|block| block.starts_with('|') && !block.starts_with("| shown |"));
     let listed: Vec<&str> = tables.flat_map(quoted).collect();
     let missing = NoticeCode::ALL.into_iter().filter(|code| !listed.contains(&code.as_str()));
     let problems: Vec<String> =
-        missing.map(|code| format!("docs/reference/notices.md has no row for `{code}`")).collect();
+        missing.map(|code| format!("docs/operating/failure-modes.md has no row for `{code}`")).collect();
     assert_none(&problems);
 }
 

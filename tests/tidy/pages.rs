@@ -5,8 +5,17 @@ use std::path::Path;
 
 /// The folders of `docs` that hold pages.
 const PARTS: [&str; 5] = ["start", "guides", "operating", "reference", "internals"];
-const OUTSIDE_THE_PARTS: [&str; 6] =
-    ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "actors.md", "docs/README.md"];
+const OUTSIDE_THE_PARTS: [&str; 9] = [
+    "README.md",
+    "CHANGELOG.md",
+    "CONTRIBUTING.md",
+    "SECURITY.md",
+    "actors.md",
+    "docs/README.md",
+    "docs/examples/java/README.md",
+    "docs/examples/model-programs/README.md",
+    "docs/examples/mysql/README.md",
+];
 
 /// Path from the root of the repository, and text, of every page.
 pub fn pages() -> Vec<(String, String)> {

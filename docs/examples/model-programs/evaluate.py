@@ -77,7 +77,7 @@ def try_test(relay: Relay, task_id: str, case: str) -> None:
         cause = last_line(result["error_output"]["text"]) or run["verdict"]
         advice = "Correct the task."
         if "No module named" in str(cause):
-            advice = "Install the module for the judge's Python, as docs/operating/add-languages.md shows for NumPy."
+            advice = "Install the module for the judge's Python, as docs/reference/languages.md shows for NumPy."
         raise BenchmarkError(f"The test of {task_id} cannot run: {cause}\n{advice}")
 
 

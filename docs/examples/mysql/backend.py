@@ -1,4 +1,4 @@
-"""A site on MySQL or MariaDB; docs/guides/mysql.md explains it. Each command may be killed at any line."""
+"""A site on MySQL or MariaDB; docs/examples/mysql/README.md explains it. Each command may be killed at any line."""
 
 import math
 import os

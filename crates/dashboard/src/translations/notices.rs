@@ -76,7 +76,7 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         ],
         NewerPostgres => [
             "已安装更新的 PostgreSQL，但数据仍需要旧版本",
-            "迁移数据之前，请勿卸载旧版本（docs/operating/postgresql-upgrade.md）。",
+            "迁移数据之前，请勿卸载旧版本（docs/operating/upgrading.md）。",
         ],
         SlotLosingWal => [
             "复制槽 {} 落后过多，其 `wal_status` 为 {}",

@@ -45,13 +45,13 @@ fn every_metric_is_listed() {
 
     let metrics = rig.get("/metrics").body;
     let served = metrics.lines().filter_map(|line| line.strip_prefix("# TYPE judge_relay_judger_")?.split(' ').next());
-    let listed = first_column("reference/metrics.md", "judger's metric");
+    let listed = first_column("operating/monitoring.md", "judger's metric");
     assert_eq!(served.collect::<BTreeSet<_>>(), listed.iter().map(String::as_str).collect());
 }
 
 #[test]
 fn the_example_adds_a_language_and_changes_one() {
-    assert!(text_of("operating/add-languages.md").contains(&text_of("examples/languages.toml")));
+    assert!(text_of("reference/languages.md").contains(&text_of("examples/languages.toml")));
     let rig = Rig::new(Sandbox::Local, "perl,cpp", &["--languages", &format!("{DOCS}/examples/languages.toml")]);
     rig.expect(&sum(program("pl", "print 1 + 2;")), "Accepted");
     rig.expect(

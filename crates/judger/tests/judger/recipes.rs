@@ -10,7 +10,7 @@ use crate::harness::{Rig, Sandbox, languages_file, with};
 use crate::skips::isolated_judger;
 use crate::typed::{CPU, job};
 
-const MANUAL: &str = include_str!("../../../../docs/operating/add-languages.md");
+const MANUAL: &str = include_str!("../../../../docs/reference/languages.md");
 const SQLITE: &str = include_str!("../../../../docs/examples/sqlite.toml");
 const TYPESCRIPT: &str = include_str!("../../../../docs/examples/typescript.toml");
 /// `scripts/install --system` puts TypeScript into this folder.

@@ -15,7 +15,7 @@ use crate::skips::isolated_judger;
 use crate::typed::{CPU, job};
 
 const RECIPE: &str = include_str!("../../../../docs/examples/numpy.toml");
-const MANUAL: &str = include_str!("../../../../docs/operating/add-languages.md");
+const MANUAL: &str = include_str!("../../../../docs/reference/languages.md");
 /// `TMPDIR` may be below /dev, where every path of a language is refused.
 const PARENT: &str = "/tmp";
 

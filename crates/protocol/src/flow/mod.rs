@@ -6,7 +6,7 @@
 //! * The *limit* is how many waiting jobs the judge needs to keep its slots busy. It follows the judge's speed.
 //!
 //! JudgeDispatcher owns a [`Flow`], and tells it what happens to each job. It sends the [`Quota`] that results, and
-//! passes [`Publishing`] to OutboxPoller. `docs/internals/fair-order.md` has the rules.
+//! passes [`Publishing`] to OutboxPoller. `docs/operating/fair-order.md` has the rules.
 //!
 //! This module applies the caps and reserves, which hold for any judge. One of two policies then decides which jobs
 //! still wait, and how many may: `in_order` or `listing`.

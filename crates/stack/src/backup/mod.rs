@@ -16,4 +16,4 @@ const DUMP: &str = "dump.sql.gz";
 const FILES: &str = "files";
 
 const OTHER_SERVER: &str = "the installation has no PostgreSQL of its own. If DATABASE_URL names another server, use \
-    pg_dump and pg_restore there (docs/operating/move-database.md), and copy settings.env";
+    pg_dump and pg_restore there (docs/operating/backups.md), and copy settings.env";

@@ -106,7 +106,7 @@ impl NoticeCode {
             ],
             NewerPostgres => [
                 "A newer PostgreSQL is installed, but the data still needs the old one",
-                "Keep the old version installed until you have moved the data (docs/operating/postgresql-upgrade.md).",
+                "Keep the old version installed until you have moved the data (docs/operating/upgrading.md).",
             ],
             SlotLosingWal => [
                 "Replication slot {} is too far behind; its wal_status is {}",
