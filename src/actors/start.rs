@@ -53,6 +53,7 @@ pub(crate) fn all(
     let [relay, dispatch, results] = std::array::from_fn(|part| {
         let (arbiter, pool) = (thread(ACTOR_THREADS[part]), engine.pool.clone());
         arbiter.spawn_fn(move || pool.assign_thread(part));
+        arbiter.spawn(engine.pool.clone().maintain());
         arbiter
     });
     let starter = Starter { engine, registry };
@@ -75,7 +76,9 @@ pub(crate) fn all(
         let applier = applier.clone();
         move |handle, engine| CallbackVerifier::new(handle, engine, applier)
     })?;
-    starter.periodic(&thread("pulse"), move |engine| Heartbeat::new(engine.instance, heartbeat_pool.clone()))?;
+    let pulse = thread("pulse");
+    pulse.spawn(heartbeat_pool.clone().maintain());
+    starter.periodic(&pulse, move |engine| Heartbeat::new(engine.instance, heartbeat_pool.clone()))?;
     let reaper = starter.periodic(&relay, {
         let dispatcher = dispatcher.clone();
         move |engine| PelReaper::new(engine, dispatcher.clone(), applier.clone())

@@ -71,6 +71,8 @@ impl App {
         let verifier = crate::actors::start::all(&engine, pools.heartbeat.clone(), &registry, &watchdog)?;
         let intake_thread = Arbiter::new().handle();
         watchdog.watch("intake", &intake_thread);
+        intake_thread.spawn(pools.edge.reserved().clone().maintain());
+        intake_thread.spawn(pools.edge.clone().maintain());
         let open_files = OpenFiles::raise(&config.access);
         let options = api_options(&engine, pools.edge.clone(), &registry, open_files)?;
         let api = web::Data::new(Api::new(options, &intake_thread)?);

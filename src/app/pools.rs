@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use judge_relay_api::STORE_LIMIT;
 use judge_relay_config::{CONNECTIONS_MIN, Config};
-use judge_relay_store::db::pool::{Part, PoolOptions, connector};
+use judge_relay_store::db::pool::{Part, PartKind, PoolOptions, connector};
 use judge_relay_store::{Pool, StoreResult};
 
 /// The threads of the actors, in the order of their parts of the engine's pool.
@@ -47,19 +47,26 @@ impl Pools {
     pub(crate) fn new(config: &Config) -> StoreResult<Pools> {
         let connector = connector(config.database_url.expose())?;
         let shares = Shares::of(config.database_connections);
-        let part = |application_name, statement_limit, size, is_reserved| {
+        let part = |application_name, statement_limit, size, kind| {
             let connect_limit = Duration::from_millis(1_500) * config.store_timeout_factor;
-            Part::new(&connector, PoolOptions { application_name, size, connect_limit, statement_limit }, is_reserved)
+            Part::new(&connector, PoolOptions { application_name, size, connect_limit, statement_limit }, kind)
         };
-        let engine = |size, is_reserved| part("judge-relay engine", Duration::from_secs(10), size, is_reserved);
+        let engine = |size, kind| part("judge-relay engine", Duration::from_secs(10), size, kind);
         let edge_limit = STORE_LIMIT * config.store_timeout_factor;
-        let edge = |size, is_reserved| part("judge-relay edge", edge_limit, size, is_reserved);
-        let heartbeat = part("judge-relay heartbeat", Duration::from_secs(2), 1, false);
-        let actors = vec![engine(shares.relay, false), engine(shares.dispatch, false), engine(shares.results, true)];
+        let edge = |size, kind| part("judge-relay edge", edge_limit, size, kind);
+        let heartbeat = part("judge-relay heartbeat", Duration::from_secs(2), 1, PartKind::Periodic);
+        let actors = vec![
+            engine(shares.relay, PartKind::Periodic),
+            engine(shares.dispatch, PartKind::Periodic),
+            engine(shares.results, PartKind::Reserved),
+        ];
         let pool = |parts, reserved| Pool::divided(&connector, parts, reserved);
         Ok(Pools {
             engine: pool(actors, None),
-            edge: pool(vec![edge(shares.reads, false)], Some(pool(vec![edge(shares.intake, true)], None))),
+            edge: pool(
+                vec![edge(shares.reads, PartKind::Requests)],
+                Some(pool(vec![edge(shares.intake, PartKind::Reserved)], None)),
+            ),
             heartbeat: pool(vec![heartbeat], None),
         })
     }

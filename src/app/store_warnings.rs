@@ -2,7 +2,7 @@
 
 use judge_relay_config::{CONNECTIONS_MIN, Config};
 use judge_relay_store::db::connect::ServerFacts;
-use judge_relay_stream::Streams;
+use judge_relay_stream::{Clustering, Streams};
 use log::Level;
 
 /// Its level in the log, and what is wrong with the fix.
@@ -41,6 +41,11 @@ pub(super) async fn of_redis(streams: &Streams) -> Vec<Warning> {
         && policy != "noeviction"
     {
         warnings.push((Level::Error, format!("Redis evicts keys ({policy}): set maxmemory-policy noeviction")));
+    }
+    if let Ok(Clustering::Hidden) = streams.clustering().await {
+        let text = "Redis runs in cluster mode, and a Redis Cluster of several nodes is not supported; allow \
+                    CLUSTER INFO in its ACL, so that this can be checked";
+        warnings.push((Level::Warn, text.to_owned()));
     }
     if let Ok(None) = streams.history().await {
         let text = "Redis forbids INFO, so the newest events are not sent again if a restart or failover loses them; allow INFO";

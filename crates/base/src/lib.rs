@@ -10,6 +10,7 @@ pub mod kill_point;
 pub mod listener;
 pub mod password_file;
 pub mod per_thread;
+pub mod pool_gate;
 pub mod retries;
 pub mod socket_group;
 pub mod stale_connections;

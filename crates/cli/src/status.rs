@@ -47,7 +47,11 @@ pub(super) fn status(arguments: &Arguments) -> ExitCode {
     arguments.operation.run_unchecked(async |pool, streams| match look(pool, streams, &arguments.operation).await {
         Ok(said) => Ok(said),
         Err(error) => {
-            let problems = StoreFacts::unreadable(pool, &error, LOCK_SEARCH_LIMIT).await.problems();
+            let mut stores = StoreFacts::unreadable(pool, &error, LOCK_SEARCH_LIMIT).await;
+            if let Some(streams) = streams {
+                stores.add_shared(streams).await;
+            }
+            let problems = stores.problems();
             let text = problems_text(&problems).trim_end().to_owned();
             Ok(CommandOutput::of(&serde_json::json!({ "problems": problems }), text, false))
         }

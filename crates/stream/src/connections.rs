@@ -17,7 +17,7 @@ use redis::aio::{ConnectionLike, MultiplexedConnection};
 use redis::{Cmd, ConnectionInfo, Pipeline, RedisFuture, RedisResult, Value};
 
 use super::address::{Address, Route, tcp, with_password};
-use super::diagnosis::explain;
+use super::diagnosis::{AT_CLIENT_LIMIT, explain};
 use super::error::{NO_WRITES, StreamError, cause_of, unless_forbidden};
 use super::scripts;
 use super::sentinel::{Master, Sentinels};
@@ -149,14 +149,18 @@ impl Connections {
             let is_usable = matches!(self.0.address.route, Route::Server(_)) || is_master(&mut connection).await?;
             RedisResult::Ok(is_usable.then_some((connection, driver)))
         };
-        let (inner, driver) = tokio::time::timeout(CONNECT_LIMIT, exchange)
-            .await
-            .unwrap_or_else(|elapsed| Err(std::io::Error::from(elapsed).into()))
-            .map_err(|error| Failure { cause: cause_of(&error), message: explain(&server, &error) })?
-            .ok_or_else(|| Failure {
-                cause: HealthCause::RedisReadOnly,
-                message: format!("{}: the Sentinels name it as master, but it is a replica", server.addr()),
-            })?;
+        let opened = tokio::time::timeout(CONNECT_LIMIT, exchange).await;
+        let (inner, driver) = match opened.unwrap_or_else(|elapsed| Err(std::io::Error::from(elapsed).into())) {
+            Ok(Some(opened)) => opened,
+            Ok(None) => {
+                let message = format!("{}: the Sentinels name it as master, but it is a replica", server.addr());
+                return Err(Failure { cause: HealthCause::RedisReadOnly, message });
+            }
+            Err(error) if !error.is_timeout() && transport::is_at_client_limit(&addresses).await => {
+                return Err(format!("{}: {AT_CLIENT_LIMIT}", server.addr()).into());
+            }
+            Err(error) => return Err(Failure { cause: cause_of(&error), message: explain(&server, &error) }),
+        };
         Ok(Pooled {
             connection: Watched { inner, state: State::Ready },
             _driver: driver,

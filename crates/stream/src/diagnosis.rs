@@ -10,6 +10,18 @@ use super::{Connection, StreamResult, Streams};
 
 const OLDEST_VERSION: u32 = 7;
 const CLUSTER_SLOTS: &str = "16384";
+pub(super) const AT_CLIENT_LIMIT: &str = "it has reached maxclients; raise that limit, or close connections of other \
+     clients. docs/operating/stores.md says how many a replica needs";
+
+/// Whether a server is a node of a Redis Cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Clustering {
+    /// It is not, or it is the only node and has all slots, so it never redirects a command.
+    Alone,
+    SeveralNodes,
+    /// It is in cluster mode and has our keys, but its ACL hides the other nodes.
+    Hidden,
+}
 
 /// The server, the likely cause with its fix, and the error itself.
 pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
@@ -46,9 +58,11 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
         "nothing listens on that port; start Redis or correct REDIS_URL"
     } else if error.code().is_some() {
         "it refuses the connection"
+    } else if matches!(server.addr(), ConnectionAddr::Unix(_)) {
+        "no answer; if it runs, check the socket's path and permissions, and whether it has reached maxclients"
     } else if has_tls {
         "no answer over TLS; if it runs, check the port, use redis:// for a port without TLS, and add sslcert and sslkey \
-         if it requires a client certificate"
+         if it requires a client certificate. It may also have reached maxclients"
     } else {
         "no answer; if it runs, check the port, and use rediss:// for a port with TLS"
     };
@@ -58,8 +72,7 @@ pub(super) fn explain(server: &ConnectionInfo, error: &RedisError) -> String {
 impl Streams {
     /// Why this server cannot be used, as a sentence. What the server does not tell is not checked.
     pub async fn unsupported(&self) -> StreamResult<Option<String>> {
-        let mut connection = self.connection().await?;
-        let info = report(&mut connection, "INFO", "default").await?;
+        let info = report(&mut self.connection().await?, "INFO", "default").await?;
         // Valkey gives the version of Redis that it is compatible with.
         let version = field(&info, "redis_version").unwrap_or_default();
         if version
@@ -72,15 +85,25 @@ impl Streams {
                 "REDIS_URL leads to Redis {version}; use Redis {OLDEST_VERSION} or later, or Valkey"
             )));
         }
-        if field(&info, "cluster_enabled") != Some("1") {
-            return Ok(None);
+        let refusal = "REDIS_URL leads to a Redis Cluster, which is not supported; use a server without cluster mode, or Sentinel";
+        Ok((self.clustering().await? == Clustering::SeveralNodes).then(|| refusal.to_owned()))
+    }
+
+    pub async fn clustering(&self) -> StreamResult<Clustering> {
+        let mut connection = self.connection().await?;
+        let tried = redis::cmd("EXISTS").arg(self.results_key()).exec_async(&mut **connection).await;
+        if tried.is_err_and(|error| error.code() == Some("MOVED")) {
+            return Ok(Clustering::SeveralNodes);
+        }
+        if field(&report(&mut connection, "INFO", "cluster").await?, "cluster_enabled") != Some("1") {
+            return Ok(Clustering::Alone);
         }
         let cluster = report(&mut connection, "CLUSTER", "INFO").await?;
-        // A single node with all slots never answers MOVED.
-        let is_single = field(&cluster, "cluster_known_nodes") == Some("1")
-            && field(&cluster, "cluster_slots_assigned") == Some(CLUSTER_SLOTS);
-        let refusal = "REDIS_URL leads to a Redis Cluster, which is not supported; use a server without cluster mode, or Sentinel";
-        Ok((!is_single && !cluster.is_empty()).then(|| refusal.to_owned()))
+        Ok(match (field(&cluster, "cluster_known_nodes"), field(&cluster, "cluster_slots_assigned")) {
+            (Some("1"), Some(CLUSTER_SLOTS)) => Clustering::Alone,
+            (None, _) => Clustering::Hidden,
+            _ => Clustering::SeveralNodes,
+        })
     }
 
     /// `maxmemory-policy`, if `INFO` or `CONFIG` tells it.

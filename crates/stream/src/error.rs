@@ -74,9 +74,10 @@ pub(super) fn classify(error: RedisError, key: &str) -> StreamError {
 
 /// What the status reports for an error.
 pub(super) fn cause_of(error: &RedisError) -> HealthCause {
-    match error.code() {
+    let of_pipeline = error.clone().into_server_errors();
+    match error.code().or_else(|| Some(of_pipeline.as_deref()?.first()?.1.code())) {
         Some("OOM") => HealthCause::RedisFull,
-        Some("READONLY" | "MASTERDOWN" | "NOREPLICAS" | "MISCONF") => HealthCause::RedisReadOnly,
+        Some("READONLY" | "MASTERDOWN" | "NOREPLICAS" | "MISCONF" | "NOPERM") => HealthCause::RedisReadOnly,
         _ => HealthCause::RedisUnreachable,
     }
 }

@@ -21,6 +21,7 @@ mod transport;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+pub use self::diagnosis::Clustering;
 use bytes::Bytes;
 pub use entry::{BufferedFinish, Entry, EventOut, JudgeRequested, SCHEMA_VERSION, Undecodable};
 pub use error::{StreamError, StreamResult};

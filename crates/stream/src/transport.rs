@@ -15,6 +15,7 @@ use judge_relay_base::dns::Dns;
 use judge_relay_base::tls::StoreTls;
 use redis::aio::MultiplexedConnection;
 use redis::{ConnectionAddr, ConnectionInfo, RedisResult};
+use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsConnector;
@@ -22,6 +23,8 @@ use tokio_rustls::rustls::pki_types::ServerName;
 
 /// For TCP, TLS and the login. bb8-redis has the same limit.
 const LOGIN_LIMIT: Duration = Duration::from_secs(1);
+/// A server with room sends no greeting, so this delays the report of other failures.
+const GREETING_LIMIT: Duration = Duration::from_millis(200);
 
 /// The task that reads and writes a TLS connection. Dropping it closes the socket, even if a reply is outstanding.
 /// It is empty without TLS, where the connection owns that task and ends it in the same way.
@@ -52,6 +55,15 @@ pub(super) async fn connect(
         ConnectionAddr::Tcp(..) => Ok((connect_to_any(server, addresses).await?, Driver::new())),
         _ => Ok((RedisConnectionManager::new(server.clone())?.connect().await?, Driver::new())),
     }
+}
+
+/// Whether the server greets a new connection with the refusal for `maxclients`. It closes the socket right after that,
+/// so the client library reports only a broken connection or a failed login.
+pub(super) async fn is_at_client_limit(addresses: &[SocketAddr]) -> bool {
+    const REFUSAL: &[u8] = b"-ERR max number of clients";
+    let mut greeting = [0; REFUSAL.len()];
+    let read = async { TcpStream::connect(addresses).await?.read_exact(&mut greeting).await };
+    tokio::time::timeout(GREETING_LIMIT, read).await.is_ok() && greeting == REFUSAL
 }
 
 /// bb8-redis gets IP addresses, so it asks no name server. The first address that answers decides, also with a refusal
@@ -88,7 +100,7 @@ async fn connect_with_tls(
 #[cfg(test)]
 mod tests {
     use redis::{ErrorKind, IntoConnectionInfo};
-    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio::io::AsyncWriteExt;
     use tokio::net::TcpListener;
 
     use super::*;

@@ -112,6 +112,24 @@ async fn locks_are_named_without_their_query() {
     }
 }
 
+#[tokio::test]
+async fn a_waiting_session_is_no_holder() {
+    let database = TestDatabase::fresh().await;
+    let holder = connect(&database.stores.database_url).await;
+    let indexer = connect(&database.stores.database_url).await;
+    rows(&holder, "set application_name = forgotten; begin; delete from results where false").await;
+    let named = async || {
+        let found = locks::list(&mut database.pool.get().await.unwrap(), &[]).await.unwrap();
+        found.iter().map(ToString::to_string).collect::<String>()
+    };
+    assert_eq!(named().await, "", "a write alone holds nothing up");
+    let text = tokio::select! {
+        ended = indexer.batch_execute("create index on results (via)") => panic!("it does not wait: {ended:?}"),
+        text = until_contains("holds a lock on the table results", named) => text,
+    };
+    assert!(text.contains("forgotten") && text.matches("holds").count() == 1, "{text}");
+}
+
 #[actix::test]
 async fn an_unreadable_status_names_the_locked_table() {
     let app = TestApp::builder().api_only(|options| options.store_limit = Duration::from_secs(2)).await;

@@ -19,9 +19,10 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             ["事务提交在等待 PostgreSQL 的同步备库", "请启动备库，或修改 `synchronous_standby_names`。"]
         }
         PostgresDiskFull => ["PostgreSQL 的磁盘已满", "请扩容磁盘，并检查是否有未使用的复制槽。"],
-        PostgresConnections => {
-            ["PostgreSQL 不允许更多连接", "请关闭其他客户端的连接，或提高 `max_connections` 或该角色的连接上限。"]
-        }
+        PostgresConnections => [
+            "PostgreSQL 或其连接池无法提供更多连接",
+            "请关闭其他客户端的连接，或提高 `max_connections` 或该角色的连接上限。如果使用连接池，请调大池的大小，并确认它能连上 PostgreSQL。",
+        ],
         PostgresDenied => {
             ["PostgreSQL 拒绝访问", "请检查 `DATABASE_URL` 中的用户名、密码和 TLS 设置，以及该角色的权限。"]
         }
@@ -44,9 +45,10 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
             "Redis 内存已满",
             "请提高 maxmemory，或降低 `JUDGE_RELAY_EVENTS_AGE_MS`。提交仍会被接收，并在 PostgreSQL 中等待。",
         ],
-        RedisReadOnly => {
-            ["Redis 不接受写入", "请确认它是主节点、副本数量足够且磁盘可写。提交仍会被接收，并在 PostgreSQL 中等待。"]
-        }
+        RedisReadOnly => [
+            "Redis 不接受写入",
+            "请确认它是主节点、副本数量足够、磁盘可写，且 ACL 允许本服务的命令。提交仍会被接收，并在 PostgreSQL 中等待。",
+        ],
         RedisUnreachable => {
             ["无法连接 Redis", "请检查服务器、网络和 `REDIS_URL`。提交仍会被接收，并在 PostgreSQL 中等待。"]
         }

@@ -8,7 +8,7 @@ use judge_relay_config::CONNECTIONS_MIN;
 use judge_relay_lab::variables::ADMIN_TOKEN;
 use judge_relay_store::Pool;
 use judge_relay_store::db::connect::Connector;
-use judge_relay_store::db::pool::{Part, PoolOptions};
+use judge_relay_store::db::pool::{Part, PartKind, PoolOptions};
 use uuid::Uuid;
 
 use super::{judges_one, until};
@@ -96,13 +96,13 @@ async fn background_work_gives_a_connection_up_for_intake_and_does_not_get_it_ba
     let database = TestDatabase::fresh().await;
     let role = LimitedRole::create(&database, 1).await;
     let connector = Connector::new(&role.url).unwrap();
-    let pool = |connect_limit, is_reserved| {
+    let pool = |connect_limit, kind| {
         let options = PoolOptions { application_name: "test", size: 2, connect_limit, statement_limit: PATIENCE };
-        Pool::divided(&connector, vec![Part::new(&connector, options, is_reserved)], None)
+        Pool::divided(&connector, vec![Part::new(&connector, options, kind)], None)
     };
-    let (background, intake) = (pool(PATIENCE, false), pool(PATIENCE / 6, true));
+    let (background, intake) = (pool(PATIENCE, PartKind::Periodic), pool(PATIENCE / 6, PartKind::Reserved));
     assert!(background.answers().await && intake.answers().await);
-    let late = pool(Duration::from_millis(500), false);
+    let late = pool(Duration::from_millis(500), PartKind::Periodic);
     super::until_contains("too many connections", async || late.get().await.err().expect("none is free").to_string())
         .await;
     role.remove(&database).await;

@@ -3,6 +3,7 @@
 mod dead_clients;
 mod hanging;
 mod ipv6;
+mod kept;
 mod limits;
 mod passwords;
 mod poolers;

@@ -75,3 +75,15 @@ async fn transaction_pooling_is_refused_and_leaves_no_options_to_other_applicati
         assert_eq!(rows(&one, "show enable_seqscan").await, ["on"]);
     }
 }
+
+#[actix::test]
+async fn a_full_pooler_is_named_and_judging_goes_on() {
+    for limit in ["default_pool_size = 7", "max_client_conn = 7"] {
+        let postgres = PrivatePostgres::start(&on_loopback()).unwrap();
+        let pooler = PgBouncer::before(&postgres, &format!("pool_mode = session\n{limit}")).await;
+        let service = TestApp::builder().database_url(&pooler.url).serve().await;
+        judges_one(&service, &postgres.url()).await;
+        let status = String::from_utf8(run_on(&pooler.url, &["status"]).stdout).unwrap();
+        assert!(status.contains("The status cannot be read: PostgreSQL or its pooler"), "{limit}: {status}");
+    }
+}

@@ -2,14 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use judge_relay_lab::ports::free_port;
 use judge_relay_lab::stores::{PrivatePostgres, PrivateRedis, StoreOptions};
 use judge_relay_lab::variables::ADMIN_TOKEN;
+use judge_relay_store::db::connect::{ConnectCause, Connector};
 use serde_json::Value;
 
 use super::{connect, judges_one, on_loopback, port_of, redis_answers, streams, until_contains};
 use crate::harness::app::{Processes, TestApp};
 use crate::harness::command::run_on;
-use crate::harness::database::{rows, until};
+use crate::harness::database::{TestDatabase, rows, until};
 
 /// The manual's rules for the user `relay`, with the password `secret`.
 fn documented_acl() -> &'static str {
@@ -103,4 +105,36 @@ async fn hidden_catalogues_cost_only_their_figures() {
     assert_eq!(status["problems"], serde_json::json!([]), "{status}");
     judge_relay_store::reports::statistics::count(&crate::harness::database::pool(&url, 1)).await.unwrap();
     assert!(!service.log().contains("42501") && !service.log().contains("fsync"), "{}", service.log());
+}
+
+#[tokio::test]
+async fn an_acl_hides_no_cluster() {
+    let bus_port = free_port().unwrap().to_string();
+    let options = on_loopback().setting("cluster-enabled", "yes").setting("cluster-port", &bus_port);
+    let node = PrivateRedis::start(&options.setting("user", documented_acl())).unwrap();
+    let streams = streams(&format!("redis://relay:secret@127.0.0.1:{}/0", port_of(&node.url())));
+    for (command, expected) in [
+        ("CLUSTER ADDSLOTSRANGE 0 5000", "SeveralNodes"),
+        ("CLUSTER ADDSLOTSRANGE 5001 16383", "Alone"),
+        ("ACL SETUSER relay -cluster", "Hidden"),
+    ] {
+        node.tell(command).unwrap();
+        until_contains(expected, async || format!("{:?}", streams.clustering().await)).await;
+    }
+}
+
+#[tokio::test]
+async fn the_client_limit_of_redis_is_named() {
+    let server = PrivateRedis::start(&on_loopback()).unwrap();
+    let _other_client = std::net::TcpStream::connect(("127.0.0.1", port_of(&server.url()))).unwrap();
+    server.tell("CONFIG SET maxclients 1").unwrap();
+    redis_answers(&server.url(), "it has reached maxclients").await;
+}
+
+#[tokio::test]
+async fn a_refused_option_is_no_outage() {
+    let database = TestDatabase::fresh().await;
+    let url = format!("{}?options=-cfsync=off", database.stores.database_url);
+    let error = Connector::new(&url).unwrap().single().await.err().unwrap();
+    assert_eq!(error.cause, ConnectCause::Rejected, "{error}");
 }

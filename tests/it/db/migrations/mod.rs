@@ -102,7 +102,7 @@ async fn the_log_and_the_status_name_the_holder_of_the_lock() {
     let backup = begin_backup(url, "problem_versions").await;
     let pid = rows(&backup, "select pg_backend_pid()").await.concat();
     let service = TestApp::builder().database_url(url).log("info").spawn().await;
-    let line = format!("process {pid} (pg_dump, role postgres), which has a lock on problem_versions");
+    let line = format!("process {pid} (pg_dump, role postgres), which holds or awaits a lock on problem_versions");
     until_contains(&line, async || service.log()).await;
     let blocker = format!("process {pid} (pg_dump, role postgres)");
     let status = until_contains(&blocker, async || service.get("/v1/status", ADMIN_TOKEN).await.text).await;

@@ -43,6 +43,7 @@ async fn connections_to_a_server_that_has_become_a_replica_are_thrown_away() {
 async fn a_refused_write_has_its_cause() {
     for (command, expected) in [
         ("CONFIG SET maxmemory 1", HealthCause::RedisFull),
+        ("ACL SETUSER default -set", HealthCause::RedisReadOnly),
         ("CONFIG SET min-replicas-to-write 1", HealthCause::RedisReadOnly),
     ] {
         let server = PrivateRedis::start(&StoreOptions::disposable()).unwrap();

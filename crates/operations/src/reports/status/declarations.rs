@@ -25,8 +25,9 @@ impl NoticeCode {
                 ["the disk of PostgreSQL is full", "Enlarge the disk, and look for unused replication slots."]
             }
             PostgresConnections => [
-                "PostgreSQL allows no more connections",
-                "Close connections of other clients, or raise max_connections or the connection limit of the role.",
+                "PostgreSQL or its pooler gives no more connections",
+                "Close connections of other clients, or raise max_connections or the connection limit of the role. \
+                 Behind a pooler, raise its pool size, and check that it reaches PostgreSQL.",
             ],
             PostgresDenied => [
                 "PostgreSQL denies access",
@@ -63,8 +64,8 @@ impl NoticeCode {
             ],
             RedisReadOnly => [
                 "Redis takes no writes",
-                "Check that it is the master, has enough replicas, and can write to its disk. Submissions are \
-                 accepted and wait in PostgreSQL.",
+                "Check that it is the master, has enough replicas and can write to its disk, and that its ACL allows \
+                 the service's commands. Submissions are accepted and wait in PostgreSQL.",
             ],
             RedisUnreachable => [
                 "Redis is unreachable",

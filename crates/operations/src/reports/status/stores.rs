@@ -38,6 +38,8 @@ pub struct StoreFacts {
     found: Option<StoreFault>,
     /// That fault concerns only some tables, so submissions may still be accepted.
     is_partial: bool,
+    /// The reader has failed to read the tables. The replicas have their own connections, and may be working.
+    is_unreadable: bool,
     /// Read only if something waits.
     locks: Vec<Lock>,
     /// Whether any replica has a heartbeat; `None`: not known.
@@ -71,6 +73,7 @@ impl StoreFacts {
         Ok(StoreFacts {
             consumers,
             is_partial: false,
+            is_unreadable: false,
             locks: Vec::new(),
             is_served: Some(has_heartbeat),
             migration_wait,
@@ -106,6 +109,7 @@ impl StoreFacts {
         let lacks_right = fault.cause == HealthCause::PostgresDenied && matches!(error, StoreError::Temporary { .. });
         StoreFacts {
             is_partial: lacks_right || locks.iter().any(|lock| lock.blocks_reads),
+            is_unreadable: true,
             locks,
             found: Some(if migration_wait.is_some() { HealthCause::Migrating.into() } else { fault }),
             migration_wait,
@@ -217,7 +221,7 @@ impl StoreFacts {
         debug_assert_eq!(code.as_str(), fault.cause.code(), "the metrics name the cause as the status does");
         let effect = match fault.cause {
             cause if cause.is_start() && self.is_served.is_none() => T::NotReadyYet,
-            _ if self.is_partial && hosts.is_empty() => T::StatusIsUnreadable,
+            cause if self.is_unreadable && hosts.is_empty() && !cause.is_start() => T::StatusIsUnreadable,
             cause if cause.refuses_submissions() => T::SubmissionsAreRefused,
             HealthCause::ReadsOverloaded => T::ReadsAreRefused,
             _ => T::DispatchWaits,

@@ -8,11 +8,20 @@ use tokio_postgres::error::SqlState;
 
 use crate::db::error::with_sqlstate;
 
+/// What PgBouncer and Supavisor say when they are full. Neither has an SQLSTATE for it.
+const POOLER_REFUSALS: [&str; 3] = ["no more connections allowed", "max clients reached", "max client connections"];
+
 /// The class of a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ConnectCause {
-    /// No answer, or the server is starting or stopping.
+    /// No answer.
     Unreachable,
+    /// The login was accepted, but the first statement got no answer. PgBouncer makes clients wait like that.
+    PoolerQueue,
+    /// The server is shutting down or starting. Its open connections may still work.
+    NoLogins,
+    /// A pooler refuses further clients.
+    PoolerFull,
     /// A standby, or a database that is set read-only.
     ReadOnly,
     /// A connection limit of the server, the database or the role is reached.
@@ -26,10 +35,17 @@ pub enum ConnectCause {
 }
 
 impl ConnectCause {
+    pub(super) const fn is_connection_limit(self) -> bool {
+        matches!(self, ConnectCause::TooManyConnections | ConnectCause::PoolerFull | ConnectCause::PoolerQueue)
+    }
+
     /// A sentence without addresses or text of the server, for readers without a token.
     pub const fn sentence(self) -> &'static str {
         match self {
             ConnectCause::Unreachable => "PostgreSQL cannot be reached",
+            ConnectCause::PoolerQueue => "the pooler is full, or PostgreSQL does not answer",
+            ConnectCause::NoLogins => "PostgreSQL is shutting down or starting",
+            ConnectCause::PoolerFull => "the pooler is full",
             ConnectCause::ReadOnly => "PostgreSQL is read-only",
             ConnectCause::TooManyConnections => "PostgreSQL has no free connection",
             ConnectCause::Rejected => "PostgreSQL rejects the login, or its certificate is not trusted",
@@ -66,6 +82,24 @@ impl ConnectError {
         ConnectError { is_timeout: true, ..ConnectError::new(ConnectCause::Unreachable, text) }
     }
 
+    pub(super) fn pooler_queue() -> ConnectError {
+        let text = "the login was accepted, but the first statement got no answer. A pooler does that if it is full or \
+                    cannot reach PostgreSQL; check its log and its pool size (default_pool_size in PgBouncer). \
+                    Without a pooler, PostgreSQL is overloaded";
+        ConnectError::new(ConnectCause::PoolerQueue, text)
+    }
+
+    /// The session's options could not be set.
+    pub(super) fn of_settings(error: tokio_postgres::Error) -> ConnectError {
+        // A lost connection, a lack of resources and a shutdown say nothing about the settings.
+        let is_refusal = error.code().is_some_and(|code| !matches!(code.code().get(..2), Some("08" | "53" | "57")));
+        let error = ConnectError::from(error);
+        if !is_refusal {
+            return error;
+        }
+        ConnectError::new(ConnectCause::Rejected, format!("the server or a proxy refuses to SET an option: {error}"))
+    }
+
     pub(super) fn standby() -> ConnectError {
         let text = "the database does not allow writes: it is a standby";
         ConnectError { is_standby: true, ..ConnectError::new(ConnectCause::ReadOnly, text) }
@@ -97,11 +131,23 @@ impl From<tokio_postgres::Error> for ConnectError {
         if let Some(fault) = certificate_fault(&text) {
             return ConnectError::new(ConnectCause::Rejected, format!("{text}; {fault}"));
         }
+        if code.is_some() && text.contains("query_wait_timeout") {
+            return ConnectError::pooler_queue();
+        }
         // tokio-postgres keeps the kind of its own errors private.
         let (cause, advice) = match code {
             Some(SqlState::TOO_MANY_CONNECTIONS) => {
                 (ConnectCause::TooManyConnections, "; raise that limit or lower JUDGE_RELAY_DATABASE_CONNECTIONS")
             }
+            Some(_) if POOLER_REFUSALS.iter().any(|words| text.to_lowercase().contains(words)) => (
+                ConnectCause::PoolerFull,
+                "; the pooler is full, so raise its limit or lower JUDGE_RELAY_DATABASE_CONNECTIONS",
+            ),
+            Some(SqlState::CANNOT_CONNECT_NOW) => (
+                ConnectCause::NoLogins,
+                "; PostgreSQL is shutting down or starting. A smart shutdown waits for the replicas' connections, so \
+                 use a fast one (with CloudNativePG, a short smartShutdownTimeout)",
+            ),
             Some(SqlState::INVALID_PASSWORD) => {
                 (ConnectCause::Rejected, "; check DATABASE_URL, and PGPASSWORD or the password file if you use one")
             }
@@ -133,9 +179,11 @@ impl From<ConnectError> for crate::StoreError {
     fn from(error: ConnectError) -> Self {
         let cause = match error.cause {
             ConnectCause::Unreachable if error.is_timeout => HealthCause::PostgresSlow,
-            ConnectCause::Unreachable => HealthCause::PostgresUnreachable,
+            ConnectCause::Unreachable | ConnectCause::NoLogins => HealthCause::PostgresUnreachable,
             ConnectCause::ReadOnly => HealthCause::PostgresReadOnly,
-            ConnectCause::TooManyConnections => HealthCause::PostgresConnections,
+            ConnectCause::TooManyConnections | ConnectCause::PoolerFull | ConnectCause::PoolerQueue => {
+                HealthCause::PostgresConnections
+            }
             ConnectCause::Rejected => HealthCause::PostgresDenied,
             ConnectCause::Outdated => HealthCause::OutdatedServer,
             ConnectCause::Unsupported => HealthCause::PostgresError,

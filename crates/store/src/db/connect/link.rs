@@ -1,6 +1,7 @@
 //! One open connection as other threads see it: whether it is in use, whether it waits for an answer, and a way to close it.
 
 use std::net::IpAddr;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -20,9 +21,16 @@ pub(super) struct Server {
 /// The part of a pool that a connection belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Owner {
-    pub(crate) id: usize,
+    id: usize,
     /// It never gives up its last connection.
     pub(crate) is_reserved: bool,
+}
+
+impl Owner {
+    pub(crate) fn new(is_reserved: bool) -> Owner {
+        static OWNERS: AtomicUsize = AtomicUsize::new(0);
+        Owner { id: OWNERS.fetch_add(1, Ordering::Relaxed), is_reserved }
+    }
 }
 
 pub(super) struct Link {
@@ -35,6 +43,8 @@ pub(super) struct Link {
 #[derive(Default)]
 pub(super) struct State {
     pub(super) timeline: Option<Timeline>,
+    /// When the server was started. That identifies it, whatever its address.
+    pub(super) server_started: String,
     /// Statements that were started and have no answer.
     pub(super) unanswered: usize,
     pub(super) answered_at: Option<Instant>,

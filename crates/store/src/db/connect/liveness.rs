@@ -29,7 +29,7 @@ pub(super) async fn watch(connector: Connector, link: Arc<Link>, limit: Option<D
     let unreachable = async {
         loop {
             unanswered_for(&link, || PROBE_AFTER).await;
-            if is_silent(&connector, link.server).await {
+            if is_silent(&connector, link.server, limit).await {
                 return;
             }
         }
@@ -72,7 +72,7 @@ async fn unanswered_for(link: &Link, limit: impl Fn() -> Duration) {
     }
 }
 
-async fn is_silent(connector: &Connector, server: Server) -> bool {
+async fn is_silent(connector: &Connector, server: Server, limit: Option<Duration>) -> bool {
     let answers_others = || connector.links().iter().any(|link| link.server == server && has_just_answered(link));
     // The connection budget has room for one probe.
     let Ok(_probing) = connector.0.probing.try_lock() else { return false };
@@ -86,8 +86,12 @@ async fn is_silent(connector: &Connector, server: Server) -> bool {
                 drop(connector.admit(&login.link, Usage::Used));
                 return false;
             }
+            // The pooler may only be full. If its server hangs, the statement will pass its limit.
+            Err(error) if error.cause == ConnectCause::PoolerQueue && limit.is_some() => return false,
             // A refusal is an answer, too.
-            Err(error) if error.cause != ConnectCause::Unreachable => return false,
+            Err(error) if !matches!(error.cause, ConnectCause::Unreachable | ConnectCause::PoolerQueue) => {
+                return false;
+            }
             Err(_) => tokio::time::sleep(TICK).await,
         }
     }

@@ -41,6 +41,7 @@ struct Shared {
     dns: Dns,
     known: Mutex<Known>,
     probing: tokio::sync::Mutex<()>,
+    first_connections_wanted: tokio::sync::Notify,
 }
 
 #[derive(Default)]
@@ -57,6 +58,8 @@ struct Known {
     rivals: Rivals,
     /// The last refusal for a connection limit.
     refusal: Option<(Instant, ConnectError)>,
+    /// The parts of pools that keep a connection open.
+    keepers: Vec<Owner>,
     /// Why pools hand out no connections yet.
     on_hold: Option<StoreError>,
 }
@@ -65,7 +68,13 @@ impl Connector {
     /// Connects to nothing yet. The error continues a sentence that begins with the variable's name.
     pub fn new(url: &str) -> Result<Connector, String> {
         let target = Target::parse(url)?;
-        let shared = Shared { target, dns: Dns::default(), known: Mutex::default(), probing: Default::default() };
+        let shared = Shared {
+            target,
+            dns: Dns::default(),
+            known: Mutex::default(),
+            probing: Default::default(),
+            first_connections_wanted: Default::default(),
+        };
         Ok(Connector(Arc::new(shared)))
     }
 
@@ -97,7 +106,10 @@ impl Connector {
         let (mut unused, mut refusing) = (Vec::new(), Vec::new());
         for endpoint in (preferred.endpoint..target.endpoints.len()).chain(0..preferred.endpoint) {
             let mut failed = |error: ConnectError| {
-                let is_refusal = matches!(error.cause, ConnectCause::TooManyConnections | ConnectCause::Rejected);
+                let is_refusal = matches!(
+                    error.cause,
+                    ConnectCause::TooManyConnections | ConnectCause::PoolerFull | ConnectCause::Rejected
+                );
                 if is_refusal && last.is_none_or(|last| last.endpoint == endpoint) {
                     refusing.push(endpoint);
                 }
@@ -173,6 +185,13 @@ impl Connector {
             known.timelines.sort_by_key(|other| other.system == timeline.system);
         }
         known.outdated = None;
+        // Kept connections have no age limit, so they would stay with the previous server for as long as it runs.
+        let started = link.state().server_started.clone();
+        for other in known.links.iter().filter_map(Weak::upgrade) {
+            if other.owner.is_some() && other.state().server_started != started {
+                other.retire();
+            }
+        }
         if known.preferred.replace(server).is_some_and(|before| before.endpoint != server.endpoint) {
             log::info!("PostgreSQL's primary is now {}", self.target().endpoints[server.endpoint]);
         }

@@ -177,9 +177,8 @@ impl Connector {
         if learns && self.refuse_barred(&login).is_ok() {
             drop(self.admit(&login.link, self.usage(&login).await?));
         }
-        let sql =
-            "SELECT extract(epoch FROM pg_postmaster_start_time()), extract(epoch FROM clock_timestamp())::bigint";
-        let [started, now] = login.row(sql).await?;
+        let [now] = login.row("SELECT extract(epoch FROM clock_timestamp())::bigint").await?;
+        let started = login.link.state().server_started.clone();
         let timeline = login.link.state().timeline;
         Ok((!login.is_read_only).then(|| Writable { server, started, now: now.parse().unwrap_or_default(), timeline }))
     }

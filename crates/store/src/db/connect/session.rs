@@ -10,6 +10,7 @@ use diesel_async::{AsyncConnection, AsyncPgConnection, SimpleAsyncConnection};
 use judge_relay_base::stale_connections::monotonic_ms;
 use judge_relay_protocol::position::Timeline;
 use tokio::task::JoinSet;
+use tokio::time::timeout;
 use tokio_postgres::config::TargetSessionAttrs;
 use tokio_postgres::{Client, SimpleQueryMessage};
 
@@ -28,6 +29,10 @@ const END_WITH_CLIENT: &str = "\
     SET tcp_user_timeout = 40000; \
     DO $$ BEGIN SET client_connection_check_interval = 10000; \
     EXCEPTION WHEN invalid_parameter_value THEN NULL; END $$;";
+
+/// The share of the time limit for connecting after which an unanswered first statement points to a pooler. If the login
+/// itself was slow, the whole limit ends first, and the server counts as slow.
+const FIRST_STATEMENT_SHARE: f64 = 0.9;
 
 /// What a connection is opened for.
 #[derive(Clone, Copy, Debug)]
@@ -66,7 +71,7 @@ impl Login {
             }
         });
         let mut login = Login { client, link, tasks, is_read_only: false, is_standby: false };
-        login.identify().await?;
+        login.identify(target.connect_limit.mul_f64(FIRST_STATEMENT_SHARE)).await?;
         match (target.common.get_target_session_attrs(), login.is_read_only) {
             (TargetSessionAttrs::ReadWrite, true) if login.is_standby => Err(ConnectError::standby()),
             (TargetSessionAttrs::ReadWrite, true) => {
@@ -80,9 +85,14 @@ impl Login {
         }
     }
 
-    async fn identify(&mut self) -> Result<(), ConnectError> {
-        let [read_only, standby] =
-            self.row("SELECT current_setting('transaction_read_only'), pg_is_in_recovery()").await?;
+    async fn identify(&mut self, first_limit: Duration) -> Result<(), ConnectError> {
+        let first = self.row(
+            "SELECT current_setting('transaction_read_only'), pg_is_in_recovery(),
+                    extract(epoch FROM pg_postmaster_start_time())",
+        );
+        let [read_only, standby, started] =
+            timeout(first_limit, first).await.map_err(|_| ConnectError::pooler_queue())??;
+        self.link.state().server_started = started;
         (self.is_read_only, self.is_standby) = (read_only == "on", standby == "t");
         if self.is_standby {
             return Ok(());
@@ -116,7 +126,7 @@ impl Login {
         connector: &Connector,
         purpose: Purpose,
     ) -> Result<ReadyConnection, ConnectError> {
-        let [limit_ms] = self.row(&options(connector.target(), purpose)).await?;
+        let [limit_ms] = self.row(&options(connector.target(), purpose)).await.map_err(ConnectError::of_settings)?;
         // The URL may have changed the limit.
         let limit = limit_ms.parse().ok().filter(|ms| *ms > 0).map(Duration::from_millis);
         let Login { client, link, mut tasks, .. } = self;

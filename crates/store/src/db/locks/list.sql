@@ -4,7 +4,7 @@
 -- `endpoint_lockers`: ids of transactions that have locked a row of `webhook_endpoints`
 -- `tables`: the service's; a site may have others in the same schema
 
-with locks as materialized (
+with recursive locks as materialized (
     select * from pg_locks
 ),
 
@@ -15,14 +15,20 @@ own as (
         and application_name in ('judge-relay engine', 'judge-relay edge', 'judge-relay heartbeat')
 ),
 
-found (pid, relation, is_awaited, blocks_reads) as (
+waits as (
     -- A session that waits for a row holds a lock of the type `tuple`, which names the table.
     select
-        unnest(pg_blocking_pids(awaited.pid)),
-        coalesce(relation, (select relation from locks where pid = awaited.pid and locktype = 'tuple' limit 1)),
-        true, false
+        pid,
+        coalesce(relation, (select relation from locks where pid = awaited.pid and locktype = 'tuple' limit 1))
+            as relation
     from locks awaited
-    where not granted and pid in (select pid from own)
+    where not granted
+),
+
+nearest (pid, relation, is_awaited, blocks_reads) as (
+    select unnest(pg_blocking_pids(pid)), relation, true, false
+    from waits
+    where pid in (select pid from own)
     union all
     select pid, to_regclass('webhook_endpoints')::oid, true, false
     from locks
@@ -36,6 +42,15 @@ found (pid, relation, is_awaited, blocks_reads) as (
         and database = (select oid from pg_database where datname = current_database())
         and (select relname::text = any({tables}) and relnamespace = to_regnamespace(quote_ident(current_schema()))
              from pg_class where oid = relation)
+),
+
+-- A session that itself waits for the table only stands in the queue. The holder is at its head.
+found as (
+    select * from nearest
+    union
+    select unnest(pg_blocking_pids(found.pid)), found.relation, is_awaited, blocks_reads
+    from found
+    join waits on waits.pid = found.pid and waits.relation is not distinct from found.relation
 )
 
 select
@@ -44,6 +59,7 @@ select
     bool_or(blocks_reads) as blocks_reads
 from found
 where coalesce(pid, 0) not in (select pid from own)
+    and not exists (select from waits where waits.pid = found.pid and waits.relation is not distinct from found.relation)
 group by coalesce(pid, 0), relation
 order by bool_or(is_awaited) desc, 3 desc, 2, 1
 limit 3

@@ -102,7 +102,8 @@ impl Blockers {
 impl Blocker {
     async fn log(&self, connection: &mut AsyncPgConnection) -> StoreResult<()> {
         let holder = describe_session(connection, self.pid).await?;
-        let lock = self.table.as_ref().map(|table| format!(", which has a lock on {table}")).unwrap_or_default();
+        let lock =
+            self.table.as_ref().map(|table| format!(", which holds or awaits a lock on {table}")).unwrap_or_default();
         log::warn!(
             "the migration waits for {holder}{lock}. It continues when that transaction ends; running replicas keep \
              working meanwhile"

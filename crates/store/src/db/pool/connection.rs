@@ -9,10 +9,10 @@ use std::time::Duration;
 
 use diesel_async::AsyncPgConnection;
 use judge_relay_base::fair_semaphore::FairPermit;
+use judge_relay_base::pool_gate::Turn;
 use tokio::runtime::Handle;
-use tokio::sync::OwnedSemaphorePermit;
 
-use super::Manager;
+use super::part::Manager;
 
 /// The time for an outstanding answer. The server ends a request's statement sooner than this.
 const FINISH_LIMIT: Duration = Duration::from_secs(2);
@@ -22,14 +22,14 @@ pub struct Connection(Option<Borrowed>);
 
 struct Borrowed {
     session: bb8::PooledConnection<'static, Manager>,
-    _of_part: OwnedSemaphorePermit,
+    _turn: Turn,
     /// One for each [limited](super::Pool::limited) pool that it came through.
     permits: Vec<FairPermit>,
 }
 
 impl Connection {
-    pub(super) fn new(session: bb8::PooledConnection<'static, Manager>, of_part: OwnedSemaphorePermit) -> Self {
-        Connection(Some(Borrowed { session, _of_part: of_part, permits: Vec::new() }))
+    pub(super) fn new(session: bb8::PooledConnection<'static, Manager>, turn: Turn) -> Self {
+        Connection(Some(Borrowed { session, _turn: turn, permits: Vec::new() }))
     }
 
     /// Keeps the permit until the connection is back in its pool.

@@ -4,9 +4,10 @@
 //! takes longer than most statements. A pool is therefore divided into parts, and each thread uses only one.
 
 mod connection;
+mod part;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use diesel_async::RunQueryDsl;
@@ -15,11 +16,12 @@ use judge_relay_base::fair_semaphore::{FairPermit, FairSemaphore};
 use judge_relay_base::stale_connections::StaleConnectionCheck;
 use judge_relay_protocol::position::Timeline;
 use thread_local::ThreadLocal;
-use tokio::sync::Semaphore;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 pub use self::connection::Connection;
-use crate::db::connect::{ConnectCause, ConnectError, Connector, Owner, Purpose, ReadyConnection};
+use self::part::no_connection;
+pub use self::part::{Part, PartKind};
+use crate::db::connect::{Connector, ReadyConnection};
 use crate::db::sql::sql;
 use crate::{StoreError, StoreResult};
 
@@ -40,81 +42,6 @@ pub struct PoolOptions {
     pub connect_limit: Duration,
     /// Longest run of one statement; the server ends it.
     pub statement_limit: Duration,
-}
-
-/// The connections of one thread, or of several if there are more threads than parts.
-pub struct Part {
-    manager: Manager,
-    options: PoolOptions,
-    pool: OnceLock<bb8::Pool<Manager>>,
-    /// Serves callers in order. With bb8 alone, one that returns a connection and asks again overtakes all others.
-    in_order: Arc<Semaphore>,
-}
-
-impl Part {
-    /// A reserved part keeps a connection when PostgreSQL has too few for everybody.
-    pub fn new(connector: &Connector, options: PoolOptions, is_reserved: bool) -> Part {
-        static PARTS: AtomicUsize = AtomicUsize::new(0);
-        let purpose = Purpose {
-            application_name: options.application_name,
-            statement_limit: Some(options.statement_limit),
-            owner: Some(Owner { id: PARTS.fetch_add(1, Ordering::Relaxed), is_reserved }),
-        };
-        let manager =
-            Manager { connector: connector.clone(), purpose, failure: Arc::default(), connecting: Arc::default() };
-        let in_order = Arc::new(Semaphore::new(options.size as usize));
-        Part { manager, options, pool: OnceLock::new(), in_order }
-    }
-
-    async fn get(&self) -> StoreResult<Connection> {
-        let get = async {
-            let permit = Arc::clone(&self.in_order).acquire_owned().await.ok()?;
-            Some(Connection::new(self.pool().get_owned().await.ok()?, permit))
-        };
-        timeout(self.options.connect_limit, get).await.ok().flatten().ok_or_else(|| no_connection(self.why_none()))
-    }
-
-    fn pool(&self) -> &bb8::Pool<Manager> {
-        self.pool.get_or_init(|| {
-            bb8::Pool::builder()
-                .max_size(self.options.size)
-                .connection_timeout(self.options.connect_limit)
-                .idle_timeout(Some(Duration::from_secs(300)))
-                // The most recently used connection has the statements prepared. The extra ones from a burst stay idle
-                // and time out.
-                .queue_strategy(bb8::QueueStrategy::Lifo)
-                .build_unchecked(self.manager.clone())
-        })
-    }
-
-    /// bb8 itself reports nothing but a time-out.
-    fn why_none(&self) -> ConnectError {
-        let PoolOptions { size, connect_limit, .. } = self.options;
-        match self.last_failure() {
-            _ if self.pool().state().connections == size => self.all_busy(),
-            Some(failure) => failure,
-            None => match self.manager.connector.dns_faults().pop() {
-                Some(fault) => ConnectError::new(ConnectCause::Unreachable, fault.to_string()),
-                None => ConnectError::no_answer(connect_limit),
-            },
-        }
-    }
-
-    fn last_failure(&self) -> Option<ConnectError> {
-        self.manager.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    fn all_busy(&self) -> ConnectError {
-        ConnectError::timeout(format!(
-            "all for this kind of work stayed busy for {:?}; look for slow statements, or raise \
-             JUDGE_RELAY_DATABASE_CONNECTIONS",
-            self.options.connect_limit
-        ))
-    }
-}
-
-fn no_connection(why: ConnectError) -> StoreError {
-    why.after("no connection").into()
 }
 
 /// Connections with a limit on every wait. Clones share them.
@@ -144,7 +71,7 @@ impl Pool {
     /// A pool of one part that connects when first asked: PostgreSQL may be down now.
     pub fn new(url: &str, options: &PoolOptions) -> StoreResult<Pool> {
         let connector = connector(url)?;
-        Ok(Pool::divided(&connector, vec![Part::new(&connector, options.clone(), false)], None))
+        Ok(Pool::divided(&connector, vec![Part::new(&connector, options.clone(), PartKind::Tool)], None))
     }
 
     /// A pool of one or more parts, which threads get in turn unless they are [assigned](Pool::assign_thread).
@@ -173,6 +100,12 @@ impl Pool {
     /// Gives this thread that part. Call it before the thread's first use of the pool.
     pub fn assign_thread(&self, part: usize) {
         self.shared.part_of_thread.get_or(|| part);
+    }
+
+    /// Keeps one connection of this thread's part open, and never returns. The work then goes on while no new connection
+    /// can be had: behind a full pooler, or while PostgreSQL shuts down.
+    pub async fn maintain(self) {
+        self.part().maintain().await;
     }
 
     /// The connections that are kept for taking submissions; the pool itself if there are none.
@@ -231,7 +164,7 @@ impl Pool {
 
     /// Connections open and idle.
     pub fn usage(&self) -> (u32, u32) {
-        let states = self.shared.parts.iter().filter_map(|part| part.pool.get()).map(bb8::Pool::state);
+        let states = self.shared.parts.iter().filter_map(Part::state);
         states.fold((0, 0), |(open, idle), state| (open + state.connections, idle + state.idle_connections))
     }
 
@@ -258,50 +191,6 @@ impl Pool {
     /// See [`Connector::outdated_server`].
     pub fn outdated_server(&self) -> Option<Timeline> {
         self.connector().outdated_server()
-    }
-}
-
-#[derive(Clone)]
-struct Manager {
-    connector: Connector,
-    purpose: Purpose,
-    /// Of the last attempt to connect.
-    failure: Arc<Mutex<Option<ConnectError>>>,
-    /// A part opens one connection at a time. On a starved server, many logins at once would all miss their time limit.
-    connecting: Arc<tokio::sync::Mutex<()>>,
-}
-
-impl bb8::ManageConnection for Manager {
-    type Connection = ReadyConnection;
-    type Error = ConnectCause;
-
-    async fn connect(&self) -> Result<ReadyConnection, ConnectCause> {
-        let _turn = self.connecting.lock().await;
-        let opened = self.connector.open_pooled(self.purpose).await;
-        *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = opened.as_ref().err().cloned();
-        let mut session = opened.map_err(|error| error.cause)?;
-        session.set_idle(true);
-        Ok(session)
-    }
-
-    /// Asks the server only after another connection was refused a write.
-    async fn is_valid(&self, session: &mut ReadyConnection) -> Result<(), ConnectCause> {
-        if !session.set_idle(false) {
-            return Err(ConnectCause::Unreachable);
-        }
-        if !NO_WRITES.reaches(session.made_at) {
-            return Ok(());
-        }
-        let question = sql!("select current_setting('transaction_read_only')::bool");
-        match question.get_result::<bool>(&mut session.connection).await {
-            Ok(false) => Ok(()),
-            Ok(true) => Err(ConnectCause::ReadOnly),
-            Err(_) => Err(ConnectCause::Unreachable),
-        }
-    }
-
-    fn has_broken(&self, session: &mut ReadyConnection) -> bool {
-        !session.set_idle(true)
     }
 }
 
