@@ -165,6 +165,8 @@ sandbox:
   # Sets the number of sandboxes in place of `replicas`. It needs the cluster's metrics server.
   autoscaling:
     enabled: false
+    # With enabled: KEDA or another autoscaler sets the number, so the chart makes none. maxReplicas sizes the judgers.
+    external: false
     minReplicas: 2
     maxReplicas: 8
     # Of resources.requests.cpu. A busy slot uses one core.

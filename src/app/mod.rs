@@ -3,6 +3,7 @@
 pub mod callback_endpoint;
 pub mod check;
 mod copy_decision;
+mod metrics;
 pub mod pools;
 mod probes;
 mod startup;
@@ -162,6 +163,7 @@ impl App {
             let panels = panels.clone();
             WebApp::new()
                 .wrap(actix_web::middleware::from_fn(judge_relay_api::limit_anonymous))
+                .wrap(actix_web::middleware::from_fn(metrics::count_response))
                 .configure(|service| callback_endpoint::configure(service, check))
                 .configure(|service| judge_relay_dashboard::configure(service, panels))
                 .configure(|service| judge_relay_api::configure(service, api))
@@ -204,7 +206,7 @@ fn api_options(
         wake: Arc::new(move || woken.addresses.poller.wake()),
         has_backlog: Arc::clone(&engine.has_backlog),
         health: Arc::clone(&engine.health),
-        metrics: metrics(registry.clone()),
+        metrics: metrics::renderer(registry.clone()),
         body_limits: judge_relay_api::BodyLimits::default(),
         store_limit: judge_relay_api::STORE_LIMIT * config.store_timeout_factor,
         secure_cookies: config.secure_cookies,
@@ -296,23 +298,4 @@ async fn give_back_and_leave(engine: &Engine) {
     if let Err(error) = instances::leave(&engine.pool, engine.instance).await {
         log::debug!("cannot deregister this replica; it counts as alive until its heartbeat is stale: {error}");
     }
-}
-
-/// Renders the metrics, adding the registry's current state on each request.
-fn metrics(registry: Registry) -> Arc<dyn Fn() -> String + Send + Sync> {
-    use judge_relay_base::telemetry::METRICS;
-    Arc::new(move || {
-        for actor in registry.snapshot() {
-            let is_up = matches!(actor.state, judge_relay_supervision::ActorState::Running);
-            METRICS.actor_up.with_label_values(&[&actor.name]).set(i64::from(is_up));
-            METRICS
-                .actor_restarts
-                .with_label_values(&[&actor.name])
-                .set(i64::try_from(actor.restarts).unwrap_or(i64::MAX));
-            if let Some(pass) = &actor.last_pass {
-                METRICS.actor_last_pass_seconds.with_label_values(&[&actor.name]).set(pass.age_ms as f64 / 1e3);
-            }
-        }
-        METRICS.render()
-    })
 }

@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use judge_relay_protocol::judger_status::JudgerStatus;
 use judge_relay_supervision::{ActorState, ActorStatus};
+use prometheus::process_collector::ProcessCollector;
 use prometheus::{CounterVec, GaugeVec, Opts, Registry, TextEncoder};
 
 const PREFIX: &str = "judge_relay_judger";
@@ -57,6 +58,7 @@ impl Counter {
 /// All metrics in Prometheus's text form.
 pub fn render(status: &JudgerStatus, actors: &[ActorStatus]) -> prometheus::Result<String> {
     let registry = Registry::new();
+    registry.register(Box::new(ProcessCollector::for_self()))?;
     for counter in COUNTS.iter().flatten() {
         registry.register(Box::new(counter.clone()))?;
     }
@@ -65,6 +67,9 @@ pub fn render(status: &JudgerStatus, actors: &[ActorStatus]) -> prometheus::Resu
         registry.register(Box::new(gauge.clone()))?;
         prometheus::Result::Ok(move |labels: &[&str], value: usize| gauge.with_label_values(labels).set(value as f64))
     };
+    let build = gauge("build_info", &["version"], "Always 1; the label has the version of this process.")?;
+    build(&[judge_relay_base::version::get()], 1);
+
     let held = gauge("held_jobs", &["state"], "Jobs that are queued, running, or have an undelivered result.")?;
     held(&["queued"], status.queued);
     held(&["running"], status.running);

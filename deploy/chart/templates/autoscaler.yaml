@@ -1,5 +1,5 @@
 {{- $scaling := .Values.sandbox.autoscaling | default dict }}
-{{- if and .Values.judger.enabled $scaling.enabled }}
+{{- if and .Values.judger.enabled $scaling.enabled (not $scaling.external) }}
 {{- $name := print (include "judge-relay.name" .) "-sandbox" }}
 {{- if gt (int $scaling.minReplicas) (int $scaling.maxReplicas) }}
 {{- fail "sandbox.autoscaling.minReplicas is above maxReplicas. Lower the first, or raise the second." }}

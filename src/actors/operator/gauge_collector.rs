@@ -16,6 +16,7 @@ use judge_relay_protocol::stall::{Stage, Stall};
 use judge_relay_store::Pool;
 use judge_relay_store::delivery::controller::status::{self, ControllerStatus};
 use judge_relay_store::delivery::instances::actors;
+use judge_relay_store::delivery::lanes::{self, LaneReport};
 use judge_relay_store::recovery::reconciliation::{self, ReconciliationCounts};
 use judge_relay_store::reports::open_transactions::OpenTransactions;
 use judge_relay_store::reports::{gauges, stalls};
@@ -114,9 +115,13 @@ fn clear_tables(metrics: &Metrics) {
     ] {
         gauges.reset();
     }
-    for gauges in
-        [&metrics.outbox_oldest_seconds, &metrics.controller_jobs, &metrics.judger_capacity, &metrics.judger_load]
-    {
+    for gauges in [
+        &metrics.outbox_oldest_seconds,
+        &metrics.controller_jobs,
+        &metrics.judger_capacity,
+        &metrics.judger_load,
+        &metrics.slots_wanted,
+    ] {
         gauges.reset();
     }
     metrics.outbox_quarantined.set(f64::NAN);
@@ -139,7 +144,8 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let reconciliation = reconciliation::read(&engine.pool).await?;
     let counts = gauges::counts(&engine.pool).await?;
     let controller = status::read(&engine.pool).await?;
-    let stalls = stalls::read(&engine.pool, controller.now, &actors::list(&engine.pool).await?, None).await?;
+    let lanes = lanes::report(&engine.pool).await?;
+    let stalls = stalls::read(&engine.pool, controller.now, &actors::list(&engine.pool).await?, Some(&lanes)).await?;
     // A lane or cause that no longer exists must not keep its last value.
     clear_tables(metrics);
     for row in &backlog {
@@ -162,9 +168,20 @@ async fn tables(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     metrics.submissions_open.with_label_values(&["judging"]).set(reconciliation.at_controller);
     show_reconciliation(metrics, &reconciliation);
     show_controller(metrics, &controller);
+    show_lanes(metrics, &lanes, engine.config.pace.in_flight.cap);
     show_stalls(metrics, &stalls.all);
     reading.is_shown = true;
     Ok(())
+}
+
+/// `global_cap` is the configured one. The default grows with the slots, so it limits no demand for them.
+fn show_lanes(metrics: &Metrics, lanes: &[LaneReport], global_cap: Option<usize>) {
+    let wanted = lanes.iter().map(LaneReport::slots_wanted).sum::<i64>() as f64;
+    metrics.slots_wanted.with_label_values::<&str>(&[]).set(global_cap.map_or(wanted, |cap| wanted.min(cap as f64)));
+    // Prometheus would miss the first verdicts of a series that does not begin at zero.
+    for lane in lanes {
+        metrics.first_verdict_seconds.0.with_label_values(&[&lane.name]);
+    }
 }
 
 fn show_stalls(metrics: &Metrics, stalls: &[Stall]) {
@@ -268,7 +285,7 @@ async fn consumer_lags(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()>
 
 async fn streams(engine: &Engine, metrics: &Metrics) -> anyhow::Result<()> {
     let mut reading = Reading { metrics, source: "streams", clear: clear_streams, is_shown: false };
-    let mut destinations = judge_relay_store::delivery::lanes::destinations(&engine.pool).await?;
+    let mut destinations = lanes::destinations(&engine.pool).await?;
     destinations.extend([Destination::RESULTS, Destination::EVENTS, Destination::OWN_EVENTS]);
     let mut depths = Vec::with_capacity(destinations.len());
     for destination in &destinations {

@@ -47,3 +47,39 @@ async fn a_submission_of_a_long_transaction_is_counted_once() {
         assert_eq!(database.rows(counted).await, ["2"; 3]);
     }
 }
+
+#[actix::test]
+async fn a_rejudge_is_no_first_verdict() {
+    let service = TestApp::builder().serve().await;
+    let metrics = async || service.get("/metrics", ADMIN_TOKEN).await.text;
+    service.database.execute("update lanes set paused = true").await;
+    let id = service.submit("one", "// verdict: ac").await;
+    service.database.execute("update submissions set created_at = now() - interval '301 s'").await;
+    service.database.execute("update lanes set paused = false").await;
+    until_contains(r#"first_verdict_seconds_bucket{lane="default",le="900"} 1"#, metrics).await;
+    let path = format!("/v1/admin/submissions/{id}:rejudge");
+    let rejudged = service.send("POST", &path, ADMIN_TOKEN, &[("Idempotency-Key", "again")], "").await;
+    assert!(rejudged.status < 300, "{}", rejudged.text);
+    let text = until_contains(r#"results_total{disposition="applied"} 2"#, metrics).await;
+    assert!(text.contains(r#"first_verdict_seconds_bucket{lane="default",le="300"} 0"#), "{text}");
+    let counts = text.lines().filter(|line| line.starts_with("judge_relay_first_verdict_seconds_count"));
+    assert_eq!(counts.map(|line| line.rsplit_once(' ').unwrap().1.parse::<u32>().unwrap()).sum::<u32>(), 1);
+}
+
+#[actix::test]
+async fn no_client_chooses_a_label() {
+    let service = TestApp::builder().serve().await;
+    for path in ["/made-up", "/v1/submissions/made-up", "/dashboard/made-up", "/dashboard/api/made-up"] {
+        service.get(path, "made-up").await;
+    }
+    let text = service.get("/metrics", ADMIN_TOKEN).await.text;
+    assert!(!text.contains("made-up"), "{text}");
+    for series in [
+        r#"http_responses_total{route="/v1/submissions/{id}",status="401"} 1"#,
+        r#"http_responses_total{route="other",status="404"}"#,
+        concat!("build_info{version=\"", env!("CARGO_PKG_VERSION")),
+        "\nprocess_resident_memory_bytes ",
+    ] {
+        assert!(text.contains(series), "{series}: {text}");
+    }
+}

@@ -255,3 +255,22 @@ async fn an_age_is_that_of_the_oldest_and_reading_it_again_makes_nothing_younger
         assert!(age >= HOUR, "{age}");
     }
 }
+
+#[actix::test]
+async fn only_work_that_could_start_wants_slots() {
+    let relay = &TestApp::builder().variable("JUDGE_RELAY_IN_FLIGHT_CAP", "4").by_hand().await;
+    hold_judging(relay);
+    relay.send("// verdict: ac").await;
+    for _ in 0..4 {
+        relay.submit("// verdict: ac").await;
+    }
+    for (change, wanted) in [
+        ("update lanes set in_flight_cap = 3", 3),
+        ("update lanes set paused = true", 1),
+        ("update lanes set paused = false, in_flight_cap = null", 4),
+        ("update outbox_events set cause = 'retry', available_at = now() + '1 hour' where published_at is null", 1),
+    ] {
+        relay.database.execute(change).await;
+        assert_eq!(lines(&collected(relay).await, "slots_wanted"), [format!("slots_wanted {wanted}")], "{change}");
+    }
+}

@@ -5,13 +5,14 @@ pub mod logging;
 use std::sync::LazyLock;
 
 use judge_relay_protocol::Destination;
+use prometheus::process_collector::ProcessCollector;
 use prometheus::{
     Encoder, Gauge, GaugeVec, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec,
     Opts, Registry, TextEncoder,
 };
 
 /// All metrics of the process.
-pub static METRICS: LazyLock<Metrics> = LazyLock::new(|| Metrics::fresh().begin_at_zero());
+pub static METRICS: LazyLock<Metrics> = LazyLock::new(|| Metrics::fresh().with_process().begin_at_zero());
 
 /// One line is one metric: its help, its name without the prefix `judge_relay_`, its kind and its labels.
 macro_rules! metrics {
@@ -40,6 +41,14 @@ macro_rules! metrics {
 }
 
 metrics! {
+    /// Always 1; the label has the version of this process.
+    build_info: IntGaugeVec ["version"],
+    /// HTTP responses, by the pattern of their route.
+    http_responses_total: IntCounterVec ["route", "status"],
+    /// Seconds from a submission to its first verdict. Runs, shadows and rejudges are left out.
+    first_verdict_seconds: WaitHistogram ["lane"],
+    /// Jobs that would run now if the judge had slots for all.
+    slots_wanted: GaugeVec,
     /// Submission requests, by answer.
     submissions_total: IntCounterVec ["answer"],
     /// Submissions that wait for their commit.
@@ -214,6 +223,13 @@ metrics! {
 const SECONDS: [f64; 15] =
     [0.0005, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.125, 0.25, 0.5, 1.0, 2.0, 5.0, 10.0];
 
+/// Seconds that a person waits; round numbers, because objectives are stated in them.
+const WAIT_SECONDS: [f64; 13] = [0.25, 0.5, 1.0, 2.0, 3.0, 5.0, 10.0, 20.0, 30.0, 60.0, 120.0, 300.0, 900.0];
+
+/// A histogram of how long people wait.
+#[derive(Debug)]
+pub struct WaitHistogram(pub HistogramVec);
+
 /// A kind of metric that can be made and registered.
 trait Made: Sized {
     fn make(registry: &Registry, name: &str, help: &str, labels: &[&str]) -> Self;
@@ -263,7 +279,21 @@ impl Made for HistogramVec {
     }
 }
 
+impl Made for WaitHistogram {
+    fn make(registry: &Registry, name: &str, help: &str, labels: &[&str]) -> Self {
+        let opts = HistogramOpts::new(name, help).buckets(WAIT_SECONDS.to_vec());
+        WaitHistogram(registered(registry, HistogramVec::new(opts, labels)))
+    }
+}
+
 impl Metrics {
+    /// Adds Prometheus's standard metrics `process_*`.
+    #[expect(clippy::expect_used, reason = "all other names have our prefix")]
+    fn with_process(self) -> Metrics {
+        self.registry.register(Box::new(ProcessCollector::for_self())).expect("the names are not taken");
+        self
+    }
+
     /// Initialises the series that alerts watch. Prometheus sees no increase in a series that first appears with the value 1.
     fn begin_at_zero(self) -> Metrics {
         for kind in ["entries", "events", "stranded", "overdue", "astray"] {

@@ -87,6 +87,9 @@ impl ApplyQueue {
             self.engine.errors.note_after_wait(NAME, error, wait);
         })?;
         METRICS.apply_seconds.observe(started.elapsed().as_secs_f64());
+        for first in &done.first_verdicts {
+            METRICS.first_verdict_seconds.0.with_label_values(&[&first.lane]).observe(first.waited.as_secs_f64());
+        }
         let ended = self.count(incoming, &done.applied);
         let bare_verdicts = count_bare_verdicts(incoming, &done.applied, &done.starts);
         let addresses = &self.engine.addresses;

@@ -102,6 +102,7 @@ mod tests {
             waiting: 9,
             in_flight: 4,
             stuck: 0,
+            due: 9,
             waiting_since: Some(now - CAPPED_AFTER - TimeDelta::seconds(1)),
         };
         let with = |change: fn(&mut LaneReport)| {

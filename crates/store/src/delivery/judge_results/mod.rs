@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl};
 use judge_relay_base::kill_point::KillPoint;
+use judge_relay_protocol::controller::{Time, elapsed};
 use judge_relay_protocol::flow::limit::Start;
 use judge_relay_protocol::heng::result::{FinishOutcome, JudgeReport};
 use judge_relay_protocol::retry::Backoff;
@@ -25,6 +26,7 @@ use uuid::Uuid;
 use self::blame::Blame;
 pub(crate) use self::read::SubmissionForVerdict;
 use self::read::{AttemptRow, Read, lock_and_read};
+use crate::db::hidden_tenant::HiddenTenant;
 use crate::db::sql::{row, sql};
 use crate::db::transaction::Transaction;
 use crate::delivery::controller::{self, CurrentModel};
@@ -95,6 +97,15 @@ pub struct Done {
     pub not_kept: usize,
     /// Jobs whose finish was their first callback.
     pub starts: Vec<Start>,
+    pub first_verdicts: Vec<FirstVerdict>,
+}
+
+/// The verdict of a submission that had none. Runs and shadows are left out.
+#[derive(Clone, Debug, PartialEq)]
+pub struct FirstVerdict {
+    pub lane: String,
+    /// Since it was submitted.
+    pub waited: Duration,
 }
 
 /// Applies finishes in one transaction and returns their effects.
@@ -165,6 +176,7 @@ struct Batch<'a> {
     /// None for ordinary traffic, which neither changes nor locks the model.
     blame: Option<Blame>,
     starts: Vec<Start>,
+    now: Time,
 }
 
 impl Batch<'_> {
@@ -174,9 +186,20 @@ impl Batch<'_> {
         self.blame.is_none() && self.decided.iter().all(is_plain)
     }
 
+    fn first_verdict(&self, one: &Decided<'_>) -> Option<FirstVerdict> {
+        let id = &one.incoming.submission.0;
+        let row = self.rows.get(id)?;
+        let is_first = matches!(one.applied, Applied::Verdict(_)) && self.before.get(id)?.is_none();
+        if !is_first || HiddenTenant::Shadows.matches(&row.tenant) {
+            return None;
+        }
+        Some(FirstVerdict { lane: row.lane.clone(), waited: elapsed(row.created_at, self.now) })
+    }
+
     fn done(self, not_kept: usize) -> Done {
+        let first_verdicts = self.decided.iter().filter_map(|one| self.first_verdict(one)).collect();
         let applied = self.decided.into_iter().map(|one| one.applied).collect();
-        Done { applied, not_kept, starts: self.starts }
+        Done { applied, not_kept, starts: self.starts, first_verdicts }
     }
 }
 
@@ -198,7 +221,7 @@ async fn decide_all<'a>(
     let mut blame = if is_ordinary { None } else { Some(Blame::lock(connection, &failed).await?) };
     let before = rows.iter().map(|(id, row)| (*id, row.counted)).collect();
     let decided = incoming.iter().map(|one| decide_one(one, &mut rows, &mut attempts, blame.as_mut(), rules)).collect();
-    Ok(Batch { decided, rows, before, blame, starts })
+    Ok(Batch { decided, rows, before, blame, starts, now })
 }
 
 /// Writes and commits plain verdicts in one round trip. Also fails with `Refused` if an inbox row exists already.

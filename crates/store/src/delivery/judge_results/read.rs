@@ -42,6 +42,8 @@ pub struct SubmissionForVerdict {
     pub is_scored: bool,
     /// `None` unless its problem was uploaded.
     pub problem_version: Option<Uuid>,
+    pub lane: String,
+    pub created_at: Time,
 }
 
 impl SubmissionForVerdict {
@@ -80,6 +82,8 @@ row! {
         verdict_order: Option<Vec<String>>,
         is_scored: bool,
         problem_version: Option<Uuid>,
+        lane: String,
+        created_at: Time,
     }
 }
 
@@ -176,6 +180,8 @@ fn submission_row(columns: SubmissionColumns) -> StoreResult<SubmissionForVerdic
         verdict_order: verdict_order::from_column(columns.verdict_order),
         is_scored: columns.is_scored,
         problem_version: columns.problem_version,
+        lane: columns.lane,
+        created_at: columns.created_at,
     })
 }
 

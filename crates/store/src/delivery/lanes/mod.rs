@@ -106,10 +106,24 @@ row! {
         /// Since when the oldest of the waiting submissions is due. In the future if all wait for a retry.
         #[serde(skip)]
         pub waiting_since: Option<DateTime<Utc>>,
+        /// The waiting submissions that wait neither for a retry nor for a repair.
+        #[serde(skip)]
+        pub due: i64,
     }
 }
 
 impl LaneReport {
+    /// How many of its jobs would run now if the judge had slots for all.
+    pub fn slots_wanted(&self) -> i64 {
+        let sent = self.in_flight - self.stuck;
+        let room = match self.in_flight_cap {
+            _ if self.paused => 0,
+            Some(cap) => (i64::from(cap) - sent).max(0),
+            None => i64::MAX,
+        };
+        sent + self.due.min(room)
+    }
+
     /// Whether its own cap keeps it from sending another job.
     pub fn is_at_cap(&self) -> bool {
         self.in_flight_cap.is_some_and(|cap| self.in_flight - self.stuck >= cap.into())

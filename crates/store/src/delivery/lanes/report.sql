@@ -11,7 +11,11 @@ intent as (
 ),
 
 waiting as materialized (
-    select destination, count(*) as number, min(due_at) as since from ({waiting}) waiting group by 1
+    select
+        destination, count(*) as number, min(due_at) as since,
+        count(*) filter (where due_at <= statement_timestamp()) as due
+    from ({waiting}) waiting
+    group by 1
 ),
 
 in_flight as (
@@ -32,7 +36,8 @@ select
     least(coalesce(waiting.number, 0), 100000) as waiting,
     coalesce(in_flight.number, 0) as in_flight,
     coalesce(in_flight.stuck, 0) as stuck,
-    waiting.since as waiting_since
+    waiting.since as waiting_since,
+    coalesce(waiting.due, 0) as due
 from lane
 left join waiting using (destination)
 left join in_flight on in_flight.lane = lane.name
