@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::client::{Client, Failure, Page, Request};
+use super::programs::Language;
 use super::{NAME, Settings, programs};
 
 /// The load pauses while the submissions of this many seconds are open, so that it builds no backlog at a slow judge.
@@ -75,6 +76,7 @@ impl<'a> Load<'a> {
     pub(super) async fn run_beside(
         &self,
         client: &Client,
+        language: Language,
         disturb: impl Future<Output = anyhow::Result<()>>,
     ) -> anyhow::Result<()> {
         self.read_events(client, 0).await?;
@@ -87,7 +89,7 @@ impl<'a> Load<'a> {
             anyhow::Ok(disturbed)
         };
         let work = async {
-            let ((), disturbed) = tokio::try_join!(self.submit_all(client), disturb)?;
+            let ((), disturbed) = tokio::try_join!(self.submit_all(client, language), disturb)?;
             if self.has_verdict() {
                 err!("the load has ended; {} submissions have no verdict yet", self.open.get());
                 // The report names those that stay open.
@@ -137,7 +139,7 @@ impl<'a> Load<'a> {
     }
 
     /// The first submission goes alone. After it, one that is being repeated does not hold up the next.
-    async fn submit_all(&self, client: &Client) -> anyhow::Result<()> {
+    async fn submit_all(&self, client: &Client, language: Language) -> anyhow::Result<()> {
         let rate = self.settings.rate;
         let has_room = || self.has_verdict() && self.open.get() < OPEN_SECONDS * rate as usize;
         let numbers = stream::iter(0..).then(async |number: usize| {
@@ -146,12 +148,12 @@ impl<'a> Load<'a> {
             Ok(number)
         });
         let numbers = numbers.take_while(|_| std::future::ready(!self.is_over.get()));
-        numbers.try_for_each_concurrent(None, |number| self.submit(client, number)).await
+        numbers.try_for_each_concurrent(None, |number| self.submit(client, language, number)).await
     }
 
-    async fn submit(&self, client: &Client, number: usize) -> anyhow::Result<()> {
+    async fn submit(&self, client: &Client, language: Language, number: usize) -> anyhow::Result<()> {
         let key = format!("{}-{number}", self.prefix);
-        let (request, expected) = programs::request(self.settings.language, number);
+        let (request, expected) = programs::request(language, number);
         let (began, verdict_events) = (Instant::now(), HashMap::new());
         let submission = Submission { expected, began, id: None, verdict_events, ended: None, stored: None };
         self.submissions.borrow_mut().insert(key.clone(), submission);

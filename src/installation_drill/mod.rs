@@ -52,9 +52,9 @@ pub(crate) struct Settings {
     /// The lane of the submissions.
     #[arg(long, default_value = "default")]
     lane: String,
-    /// The language of the programs, which the judge must have.
-    #[arg(long, value_enum, default_value = "cpp")]
-    language: Language,
+    /// The language of the programs. By default, the first of cpp, c and python that the judge offers.
+    #[arg(long, value_enum)]
+    language: Option<Language>,
     /// Submissions per second. The load pauses while those of 30 s have no verdict.
     #[arg(long, value_name = "N", default_value_t = 2, value_parser = value_parser!(u32).range(1..=100))]
     rate: u32,
@@ -153,7 +153,26 @@ impl Drill<'_> {
             }
             self.failed_actors.fail_each(&self.admin).await
         };
-        self.load.run_beside(&client, disturb).await
+        self.load.run_beside(&client, self.language().await?, disturb).await
+    }
+
+    async fn language(&self) -> anyhow::Result<Language> {
+        if let Some(language) = self.settings.language {
+            return Ok(language);
+        }
+        let deadline = Instant::now() + self.admin.wait;
+        loop {
+            let list: Value = self.admin.call(&Request::new(Method::GET, "/v1/languages")).await?;
+            let items = list["items"].as_array().into_iter().flatten();
+            let offered: Vec<&str> = items.filter_map(|language| language["name"].as_str()).collect();
+            let chosen = Language::among(&offered);
+            // A judger that has just started lists each language only after its self-test.
+            let is_testing = !list["reported_at"].is_null() && (offered.is_empty() || chosen.is_err());
+            if !is_testing || Instant::now() >= deadline {
+                return chosen;
+            }
+            sleep(Duration::from_secs(1)).await;
+        }
     }
 
     async fn create_token(&self) -> Result<String, Failure> {
