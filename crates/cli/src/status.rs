@@ -121,7 +121,11 @@ fn text(status: &Status) -> String {
 fn sandboxes_text(sandboxes: &[SandboxStatus]) -> String {
     let row = |sandbox: &SandboxStatus| {
         let failed: Vec<&str> = sandbox.failed_languages.iter().map(|failed| &*failed.language).collect();
-        let state = if sandbox.fault.is_some() { "failing" } else { "working" };
+        let state = match sandbox.fault {
+            Some(_) if sandbox.is_starting() => "starting",
+            Some(_) => "failing",
+            None => "working",
+        };
         let load = format!("{} of {}", sandbox.load, sandbox.slots);
         vec![sandbox.name.clone(), state.to_owned(), load, sandbox.languages.join(", "), failed.join(", ")]
     };

@@ -190,13 +190,17 @@ impl SandboxStatus {
         self.fault.as_deref() == Some(UNTESTED)
     }
 
+    pub fn is_failing(&self) -> bool {
+        self.fault.is_some() && !self.is_starting()
+    }
+
     /// Why the language has failed its self-test here.
     pub fn failure_of(&self, language: &str) -> Option<&str> {
         self.failed_languages.iter().find(|failed| failed.language == language).map(|failed| &*failed.reason)
     }
 
     fn health_of(&self, language: &str) -> LanguageHealth {
-        if self.failure_of(language).is_some() || (self.fault.is_some() && !self.is_starting()) {
+        if self.failure_of(language).is_some() || self.is_failing() {
             LanguageHealth::Failing
         } else if self.languages.iter().any(|name| name == language) {
             LanguageHealth::Working

@@ -215,7 +215,7 @@ fn show_controller(metrics: &Metrics, controller: &ControllerStatus) {
         ("language_waiting", controller.awaits_failing_language()),
         ("standby_unready", !controller.unready_standbys.is_empty()),
         ("standby_lost", controller.has_lost_standby),
-        ("sandbox_failing", controller.sandboxes.iter().flatten().any(|sandbox| sandbox.fault.is_some())),
+        ("sandbox_failing", controller.has_failing_sandbox()),
     ] {
         metrics.controller_problem.with_label_values(&[problem]).set(i64::from(is_so));
     }

@@ -34,12 +34,15 @@ async fn a_first_self_test_raises_no_notice() {
         (json!([{"slots": 1, "fault": UNTESTED}]), &[][..]),
         (json!([{"slots": 1, "languages": ["c"]}]), &[]),
         (json!([broken_java(), {"slots": 1, "fault": UNTESTED}]), &[]),
+        (json!([{"slots": 1, "fault": "it hangs"}, {"slots": 1, "fault": UNTESTED}]), &[NoJudger, SandboxFailing]),
         (json!([broken_java()]), &[LanguageWaiting]),
         (json!([{"slots": 1, "fault": "it hangs"}]), &[NoJudger, LanguageWaiting, SandboxFailing]),
     ] {
         report(relay, json!({"sandboxes": sandboxes, "waiting_languages": {"java": 1}})).await;
         let whose = TenantScope { tenant: TENANT, include_unowned: false };
         let facts = Facts::read(&relay.database.pool, whose, Some(0.0)).await.unwrap();
+        assert_eq!(facts.controller.no_judger, expected.contains(&NoJudger), "{sandboxes}");
+        assert_eq!(facts.controller.has_failing_sandbox(), expected.contains(&SandboxFailing), "{sandboxes}");
         let notices = Clearance::OwnTenant.view(facts).problems();
         let mut codes: Vec<NoticeCode> = notices.iter().map(|notice| notice.code).collect();
         codes.retain(|code| [NoJudger, LanguageWaiting, SandboxFailing].contains(code));

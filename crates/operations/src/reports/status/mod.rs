@@ -210,8 +210,7 @@ impl Facts {
 
     fn judgers(&self, found: &mut Vec<Notice>) {
         let controller = &self.controller;
-        let is_starting = controller.sandboxes.iter().flatten().any(|sandbox| sandbox.is_starting());
-        match (controller.no_judger && !is_starting, &controller.judgers) {
+        match (controller.no_judger, &controller.judgers) {
             (true, Some(_)) if controller.judge == JudgeKind::Judger => {
                 found.push(Notice::new(C::NoJudger, []).saying(T::NoSandbox).advising(T::NoSandboxAdvice))
             }

@@ -119,6 +119,10 @@ impl ControllerStatus {
         LanguageHealth::of(language, self.sandboxes.as_deref().unwrap_or_default())
     }
 
+    pub fn has_failing_sandbox(&self) -> bool {
+        self.sandboxes.iter().flatten().any(SandboxStatus::is_failing)
+    }
+
     /// Whether jobs wait for a language that fails in all sandboxes.
     pub fn awaits_failing_language(&self) -> bool {
         self.waiting_languages.keys().any(|language| self.health_of(language) == LanguageHealth::Failing)
@@ -160,6 +164,10 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         && count.jobs.len() == unstarted.len()
         && unstarted.iter().any(|job| job.answered_at.is_some_and(is_long_ago))
         && silent_since.is_none_or(is_long_ago);
+    // Sandboxes take no jobs before their first self-test, and are neither lost nor failing.
+    let sandboxes = report.and_then(|report| report.sandboxes.as_deref()).unwrap_or_default();
+    let is_starting =
+        sandboxes.iter().any(SandboxStatus::is_starting) && !sandboxes.iter().any(SandboxStatus::is_failing);
     Ok(ControllerStatus {
         now,
         state: model.state(),
@@ -173,12 +181,12 @@ pub async fn read(pool: &Pool) -> StoreResult<ControllerStatus> {
         judgers_at_fault: model.failures.are_widespread(now),
         failed_checkers: model.failures.checkers(now).cloned().collect(),
         no_judger: match report {
-            Some(report) => !report.has_judger(),
+            Some(report) => !report.has_judger() && !is_starting,
             None => nothing_starts && !model.requests.is_active(),
         },
         updates_missing: !model.limit.has_updates(),
         unstarted: unstarted.len(),
-        lost_judgers: report.and_then(|report| report.lost_judgers),
+        lost_judgers: if is_starting { None } else { report.and_then(|report| report.lost_judgers) },
         queued: report.map(|report| report.queued),
         undelivered: report.map(|report| report.undelivered),
         undelivered_pile_up: report.is_some_and(|report| report.has_pile()),
