@@ -17,13 +17,16 @@ use tokio::time::{Instant, sleep};
 pub const SMALL_FILE_BYTES: u64 = 128 << 10;
 /// Transfers at once in each direction.
 const TURNS: usize = 16;
+/// Uploads at once while more outputs wait than run. The outputs then limit the rate of verdicts, and further copies of test data
+/// would only take CPU time from them.
+const UPLOADS_BEHIND_OUTPUTS: usize = TURNS_PER_SANDBOX + 1;
 /// One sandbox gets only so many of them, so that a slow one does not hold up the others.
 const TURNS_PER_SANDBOX: usize = 4;
 /// A file takes one of its sandbox's turns for each so many bytes, so that a slow sandbox cannot hold all the memory.
 const BYTES_PER_TURN: u64 = 32 << 20;
 /// A transfer that takes longer passes its turn on and continues, because its sandbox may be what is slow.
 const TURN_TIME: Duration = Duration::from_secs(3);
-/// Only so many do that at once, because the link may be what is slow.
+/// Only so many do that at once in each direction, because the link may be what is slow.
 const OVERTIME_MAX: usize = 48;
 /// Older jobs count as equally old, so that very long ones cannot keep the link to themselves.
 const AGE_MAX: Duration = Duration::from_secs(20);
@@ -36,13 +39,21 @@ pub enum Direction {
 
 pub struct Network {
     /// By [`Direction`].
-    queues: [RefCell<Queue>; 2],
-    overtime: Semaphore,
+    queues: RefCell<[Queue; 2]>,
+    overtime: [Semaphore; 2],
 }
 
 impl Default for Network {
     fn default() -> Network {
-        Network { queues: Default::default(), overtime: Semaphore::new(OVERTIME_MAX) }
+        Network { queues: Default::default(), overtime: [(); 2].map(|()| Semaphore::new(OVERTIME_MAX)) }
+    }
+}
+
+impl Network {
+    fn start_next(&self) {
+        let [uploads, outputs] = &mut *self.queues.borrow_mut();
+        outputs.start_up_to(TURNS);
+        uploads.start_up_to(if outputs.waiting.len() > TURNS { UPLOADS_BEHIND_OUTPUTS } else { TURNS });
     }
 }
 
@@ -70,7 +81,8 @@ struct Position {
 
 /// Dropping this ends the turn, or the wait for it.
 struct Turn<'a> {
-    queue: &'a RefCell<Queue>,
+    network: &'a Network,
+    direction: Direction,
     position: Position,
 }
 
@@ -90,7 +102,7 @@ impl Route {
         let turn = self.turn(direction).await;
         let pass_turn_on = async {
             sleep(TURN_TIME).await;
-            let _overtime = self.network.overtime.acquire().await;
+            let _overtime = self.network.overtime[direction as usize].acquire().await;
             drop(turn);
             pending().await
         };
@@ -101,10 +113,11 @@ impl Route {
     }
 
     async fn turn(&self, direction: Direction) -> Turn<'_> {
-        let queue = &self.network.queues[direction as usize];
         let (start, started) = oneshot::channel();
         let due = Instant::now().max(self.busy_since.get() + AGE_MAX);
-        let turn = Turn { queue, position: queue.borrow_mut().join(due, start) };
+        let position = self.network.queues.borrow_mut()[direction as usize].join(due, start);
+        let turn = Turn { network: &self.network, direction, position };
+        self.network.start_next();
         started.await.unwrap_or(());
         turn
     }
@@ -115,12 +128,17 @@ impl Queue {
         self.arrivals += 1;
         let position = Position { due, arrival: self.arrivals };
         self.waiting.insert(position, start);
-        self.start_next();
         position
     }
 
-    fn start_next(&mut self) {
-        if self.running < TURNS
+    fn leave(&mut self, position: Position) {
+        if self.waiting.remove(&position).is_none() {
+            self.running -= 1;
+        }
+    }
+
+    fn start_up_to(&mut self, turns: usize) {
+        while self.running < turns
             && let Some((_, start)) = self.waiting.pop_first()
         {
             self.running += 1;
@@ -131,11 +149,8 @@ impl Queue {
 
 impl Drop for Turn<'_> {
     fn drop(&mut self) {
-        let mut queue = self.queue.borrow_mut();
-        if queue.waiting.remove(&self.position).is_none() {
-            queue.running -= 1;
-            queue.start_next();
-        }
+        self.network.queues.borrow_mut()[self.direction as usize].leave(self.position);
+        self.network.start_next();
     }
 }
 
@@ -145,7 +160,7 @@ mod tests {
     use futures_util::future::join_all;
     use tokio::time::timeout;
 
-    use super::Direction::ToSandbox;
+    use super::Direction::{FromSandbox, ToSandbox};
     use super::*;
 
     const LARGE: u64 = SMALL_FILE_BYTES + 1;
@@ -174,6 +189,18 @@ mod tests {
             timeout(time, join_all(transfers)).await.unwrap_err();
             assert_eq!(started.get(), expected, "{sandboxes} sandboxes, {bytes} bytes, {time:?}");
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn uploads_yield_to_a_backlog_of_outputs() {
+        let route = Route::new(&Rc::default());
+        let _running = join_all((0..TURNS).map(|_| route.turn(FromSandbox))).await;
+        let mut waiting: Vec<_> = (0..=TURNS).map(|_| route.turn(FromSandbox).boxed_local()).collect();
+        assert!(waiting.iter_mut().all(|turn| turn.now_or_never().is_none()));
+        let uploads = || (0..99).filter_map(|_| route.turn(ToSandbox).now_or_never()).collect::<Vec<_>>();
+        assert_eq!(uploads().len(), UPLOADS_BEHIND_OUTPUTS);
+        waiting.pop();
+        assert_eq!(uploads().len(), TURNS);
     }
 
     #[tokio::test(start_paused = true)]
