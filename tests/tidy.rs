@@ -4,6 +4,8 @@
 
 #[path = "tidy/actor_jobs.rs"]
 mod actor_jobs;
+#[path = "tidy/advice.rs"]
+mod advice;
 #[path = "tidy/alerts.rs"]
 mod alerts;
 #[path = "tidy/boundaries.rs"]

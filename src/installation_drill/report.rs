@@ -81,7 +81,11 @@ fn verdict_problem(submission: &Submission, stored: &[Value]) -> Option<String> 
     Some(if submission.id.as_deref() != Some(text("id")) {
         format!("is stored under the id {}", text("id"))
     } else if text("state") != "judged" {
-        format!("was still {}; `judge-relay submissions show` with the drill's --tenant has its history", text("state"))
+        let id = text("id");
+        format!(
+            "was still {}; `judge-relay submissions show {id}` with the drill's --tenant has its history",
+            text("state")
+        )
     } else if text("verdict") != submission.expected {
         format!("has the verdict {}, not {}", text("verdict"), submission.expected)
     } else if stored["generation"] != 1 {

@@ -35,7 +35,7 @@ fn literals(code: &str) -> Vec<String> {
     found
 }
 
-fn with_plain_placeholders(text: &str) -> String {
+pub fn with_plain_placeholders(text: &str) -> String {
     let parts = text.split('{').map(|part| part.split_once('}').map_or(part, |(_, after)| after));
     parts.collect::<Vec<_>>().join("{}")
 }

@@ -123,7 +123,7 @@ async fn read_page(api: &Api, caller: &Caller, query: &FeedQuery) -> Result<(Eve
         if !api.store(feed::note_reader(&api.verdict_pool, &caller.tenant, name, processed)).await? {
             let rule = format!(
                 "is new, and the tenant already has {READERS_MAX} readers; keep one name across restarts, and remove unused ones \
-                 with `judge-relay readers forget`"
+                 with `judge-relay readers forget NAME --tenant TENANT`"
             );
             return Err(ApiError::Invalid(vec![problem("reader", rule)]));
         }

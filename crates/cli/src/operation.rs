@@ -12,6 +12,7 @@ use clap::Args;
 pub(super) use judge_relay_base::table::table;
 use judge_relay_base::telemetry::logging;
 use judge_relay_base::visible;
+use judge_relay_operations::common::shell;
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_store::db::pool::PoolOptions;
 use judge_relay_store::{Pool, StoreError, StoreResult};
@@ -109,7 +110,8 @@ impl Operation {
         {
             return Ok(None);
         }
-        let advice = "Check --tenant, or create the tenant with `judge-relay tokens make`.";
+        let make = shell::command("tokens make NAME --role client", tenant);
+        let advice = format!("Check --tenant, or create the tenant with `{make}`.");
         Ok(Some(refused(format!("unknown tenant {tenant:?}: it has no token and no submission. {advice}"))))
     }
 

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use judge_relay_operations::common::shell;
 use judge_relay_operations::events::readers;
 use judge_relay_protocol::consumer_lag::ConsumerLag;
 use judge_relay_store::events::consumer_lag;
@@ -42,7 +43,8 @@ pub(super) fn readers(arguments: &Arguments) -> ExitCode {
             Ok(CommandOutput::of(&lags, text, true))
         }
         Verb::Forget { name } => {
-            let missing = format!("tenant {tenant} has no reader {name:?}; see `judge-relay readers list`");
+            let missing =
+                format!("tenant {tenant} has no reader {name:?}; see `{}`", shell::command("readers list", tenant));
             readers::forget(session, name).await.map_err(|error| error.if_missing(missing))?;
             Ok(CommandOutput::of(&serde_json::json!({"forgotten": name}), format!("Reader {name} is forgotten."), true))
         }

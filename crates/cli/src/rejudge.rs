@@ -208,7 +208,7 @@ impl Report {
             return Ok(show(batch));
         }
         let batch = rejudge_wait::until_stopped(session, batch.id).await?;
-        let failure = rejudge_wait::failure(&batch);
+        let failure = rejudge_wait::failure(session.tenant, &batch);
         if let Some(why) = &failure {
             err!("judge-relay: {why}");
         }

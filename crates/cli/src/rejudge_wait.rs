@@ -1,5 +1,6 @@
 //! The option `--wait` of `rejudge`: waits until only an operator can take a batch further.
 
+use judge_relay_operations::common::shell;
 use judge_relay_operations::operator::rejudge_batches;
 use judge_relay_operations::{Outcome, Session};
 use judge_relay_protocol::states::BatchState;
@@ -15,22 +16,25 @@ pub(super) async fn until_stopped(session: Session<'_>, id: Uuid) -> Outcome<Bat
         Some(state) if state.is_any_of(&[BatchState::Running, BatchState::Applying]) => Ok(None),
         _ => rejudge_batches::read(session, id).await.map(Some),
     };
+    let show = shell::command(&format!("rejudge show {id}"), session.tenant);
     let text = format!(
-        "The batch has not ended yet. `judge-relay rejudge show {id}` has its progress. If it makes none, see \
+        "The batch has not ended yet. `{show}` has its progress. If it makes none, see \
          `judge-relay status`."
     );
     waiting::until_explained(poll, async || Ok(text.clone())).await
 }
 
 /// Why a batch that has stopped is no success.
-pub(super) fn failure(batch: &BatchRow) -> Option<String> {
+pub(super) fn failure(tenant: &str, batch: &BatchRow) -> Option<String> {
     let BatchRow { id, state, items, .. } = batch;
     if *state == BatchState::Paused {
-        return Some(format!("the batch is paused; continue it with `judge-relay rejudge resume {id} --wait`"));
+        let resume = shell::command(&format!("rejudge resume {id} --wait"), tenant);
+        return Some(format!("the batch is paused; continue it with `{resume}`"));
     }
     if !state.is_any_of(&[BatchState::Compared, BatchState::Done]) {
         return Some(format!("the batch is {state}"));
     }
     let is_incomplete = items.failed > 0 || items.parked > 0 || batch.cancelled_by_client.is_some();
-    is_incomplete.then(|| format!("some submissions got no new verdict; see `judge-relay rejudge items {id}`"))
+    let list = shell::command(&format!("rejudge items {id}"), tenant);
+    is_incomplete.then(|| format!("some submissions got no new verdict; see `{list}`"))
 }

@@ -83,7 +83,7 @@ fn problems_text(problems: &[Notice]) -> String {
         let cause = problem.cause.as_ref().map(ToString::to_string);
         let indented = |line: &String| format!("        {}\n", visible::line(line));
         let details: String = problem.detail.iter().chain(&cause).map(indented).collect();
-        format!("{mark:<8}{}\n{details}        {}\n", visible::line(&problem.text), problem.advice)
+        format!("{mark:<8}{}\n{details}        {}\n", visible::line(&problem.text), visible::line(&problem.advice))
     };
     if problems.is_empty() {
         return "Nothing needs attention.\n".to_owned();

@@ -243,9 +243,8 @@ impl Story {
             facts.into_iter().chain(sent).chain(warnings).map(|(name, value)| vec![name.to_owned(), value]).collect();
         let mut tables = vec![table(&["", ""], &facts).trim_start().to_owned()];
         for webhook in self.webhooks.iter().filter(|webhook| webhook.state != DeliveryState::Delivered) {
-            let mut options = vec![shell::option("aggregate", &summary.id.to_string())];
-            options.extend(shell::tenant_option(tenant));
-            let command = format!("judge-relay webhooks deliveries {} {}", webhook.endpoint, options.join(" "));
+            let id = summary.id;
+            let command = shell::command(&format!("webhooks deliveries {} --aggregate {id}", webhook.endpoint), tenant);
             tables.push(format!("See the requests and their answers:\n{command}"));
         }
         if self.judgings.iter().any(|judging| judging.generation > 1) {

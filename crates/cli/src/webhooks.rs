@@ -9,6 +9,7 @@ use judge_relay_base::environment::from_process;
 use judge_relay_base::visible;
 use judge_relay_config as config;
 use judge_relay_operations::common::fields::{parse_id, parse_search};
+use judge_relay_operations::common::shell;
 use judge_relay_operations::events::webhooks::{self, NewWebhook, WebhookRepeat, WebhookRotation};
 use judge_relay_operations::{OperationError, Outcome, Session};
 use judge_relay_protocol::webhook::parse_name;
@@ -157,8 +158,9 @@ impl Selection {
 
 /// Runs the subcommand.
 pub(super) fn webhooks(Arguments { operation, verb }: &Arguments) -> ExitCode {
-    const MISSING: &str = "the tenant has no such endpoint; `judge-relay webhooks list` shows the names";
-    operation.operate(async |session| run(session, verb).await.map_err(|error| error.if_missing(MISSING)))
+    let command = shell::command("webhooks list", &operation.tenant);
+    let missing = format!("the tenant has no such endpoint; `{command}` shows the names");
+    operation.operate(async |session| run(session, verb).await.map_err(|error| error.if_missing(missing)))
 }
 
 async fn run(session: Session<'_>, verb: &Verb) -> Outcome<CommandOutput> {
@@ -203,7 +205,8 @@ async fn test(session: Session<'_>, name: &str) -> Outcome<CommandOutput> {
             Some(result) => Ok(Some(CommandOutput::of(&endpoint, describe(result), result.error.is_none()))),
             None if began.elapsed() < TEST_WAIT => Ok(None),
             None => Err(OperationError::NotNow(format!(
-                "no result after {TEST_WAIT:?}; check that a replica runs, then see `webhooks show`"
+                "no result after {TEST_WAIT:?}; check that a replica runs, then see `{}`",
+                shell::command_on("webhooks show", name, session.tenant)
             ))),
         }
     };

@@ -47,7 +47,9 @@ impl Preferences {
             Argument::Time(at) => self.time(*at),
             Argument::ExactTime(at) => self.time_as(*at, "%Y-%m-%d %H:%M:%S%.3f"),
             Argument::Phrase(phrase) => self.phrase(phrase),
-            Argument::Verbatim(_) | Argument::Attempt(_) | Argument::Nothing => value.to_string(),
+            Argument::Verbatim(_) | Argument::Command(_) | Argument::Attempt(_) | Argument::Nothing => {
+                value.to_string()
+            }
         }
     }
 }
@@ -61,6 +63,7 @@ impl PageContext {
     fn value(&self, value: &Argument) -> Markup {
         match value {
             Argument::Verbatim(text) => verbatim(text),
+            Argument::Command(command) => html! { code translate="no" { (command) } },
             Argument::Message(text) => self.message(text),
             Argument::ExactTime(at) => clock(self, *at, "%H:%M:%S"),
             Argument::Phrase(phrase) => self.phrase(phrase),

@@ -216,7 +216,7 @@ impl Draft {
         if time_ms.is_none() {
             warnings.push(format!(
                 "no time limit is given, so it is {DEFAULT_TIME_MS} ms, which is a guess; set it with the option \
-                 time_limit_ms, or derive it from accepted solutions with `problems verify --store-time-limit`"
+                 time_limit_ms, or derive it from accepted solutions with `problems verify --store-time-limit ID`"
             ));
         }
         let time_ms = time_ms.unwrap_or(DEFAULT_TIME_MS);

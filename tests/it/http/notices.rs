@@ -51,6 +51,7 @@ async fn a_webhook_notice_says_whom_to_ask() {
     for role in ROLES {
         let notice = notice(&scene, role, "webhook_disabled").await;
         assert!(notice.contains("HTTP status") && notice.contains(">410<"), "{notice}");
+        assert!(notice.contains(">judge-relay webhooks enable private-data --tenant judge</code>"), "{notice}");
         assert!(!notice.contains("secret") && !notice.contains("judge.example"), "{notice}");
         assert_eq!(notice.contains("Ask an administrator"), role != "admin", "{notice}");
         assert_eq!(notice.contains("href="), role == "admin", "{notice}");

@@ -12,6 +12,7 @@ use clap::{Args, Subcommand};
 use judge_relay_base::visible;
 use judge_relay_operations::common::command::Nullable;
 use judge_relay_operations::common::fields::{parse_id, parse_time};
+use judge_relay_operations::common::shell;
 use judge_relay_operations::cutover::{self, CancelKey, SetCutover};
 use judge_relay_operations::delivery::submissions::body::key_problem;
 use judge_relay_store::cutover::{self as store, CutoverRule};
@@ -23,7 +24,7 @@ const HELP: &str = "Works on the database directly. Changes of the rule, cancell
                     Exit codes: 0 done, 1 something was refused or is incomplete, 2 invalid command line.";
 
 const REMOVES_WATERMARK: &str = "without the watermark, submissions are live at once. Add --percent to confirm that, \
-                                 or call the cutover off with `judge-relay cutover shadow`";
+                                 or call the cutover off with";
 
 /// The arguments of the command.
 #[derive(Args)]
@@ -114,7 +115,8 @@ pub(super) fn cutover(arguments: &Arguments) -> ExitCode {
             Verb::Set(Conditions { live_from: Some(Watermark(None)), percent: None, .. })
                 if store::rule(pool, tenant).await?.live_from_is_future =>
             {
-                return Ok(refused(REMOVES_WATERMARK.to_owned()));
+                let command = shell::command("cutover shadow", session.tenant);
+                return Ok(refused(format!("{REMOVES_WATERMARK} `{command}`")));
             }
             Verb::Set(given) => SetCutover {
                 live_from: Nullable(given.live_from.map(|Watermark(time)| time)),

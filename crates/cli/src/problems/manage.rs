@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use judge_relay_base::visible;
+use judge_relay_operations::common::shell;
 use judge_relay_operations::problems::cases::{self, CaseFile};
 use judge_relay_operations::problems::manage::{self, SetLimits};
 use judge_relay_operations::problems::{download, report};
@@ -48,12 +49,14 @@ pub(super) async fn case(session: Session<'_>, of: &VersionArguments, case: &str
     let number = named.or_else(|| case.parse().ok()).ok_or(OperationError::NotFound("case"))?;
     let case = cases::read(session, &version, number).await?;
     let title = format!("Case {number} of version {}: {}", case.version, visible::line(&case.name));
-    let text = [title, file_text("input", &case.input), file_text("answer", &case.answer)].join("\n\n");
+    let download = shell::command_on(&format!("problems download --number {}", case.version), &of.id, session.tenant);
+    let text =
+        [title, file_text("input", &case.input, &download), file_text("answer", &case.answer, &download)].join("\n\n");
     Ok(CommandOutput::of(&case, text, true))
 }
 
-fn file_text(title: &str, file: &CaseFile) -> String {
-    let rest = if file.truncated { "\n… `judge-relay problems download` gives the rest." } else { "" };
+fn file_text(title: &str, file: &CaseFile, download: &str) -> String {
+    let rest = if file.truncated { format!("\n… `{download}` gives the rest.") } else { String::new() };
     format!("{title} ({} bytes):\n{}{rest}", file.bytes, file.text.strip_suffix('\n').unwrap_or(&file.text))
 }
 

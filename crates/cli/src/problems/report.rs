@@ -1,7 +1,7 @@
 //! `problems list` and `problems show`, and the texts that an upload shares with them.
 
 use judge_relay_base::visible;
-use judge_relay_operations::common::shell::option;
+use judge_relay_operations::common::shell::{self, option};
 use judge_relay_operations::problems::report::{self, ProblemGroup, ProblemVersion};
 use judge_relay_operations::{Outcome, Session};
 use judge_relay_protocol::problem::difference::Change;
@@ -24,7 +24,10 @@ pub(super) async fn list(session: Session<'_>, search: &str) -> Outcome<CommandO
     }
     let text = match all.is_empty() {
         true if !search.is_empty() => "No problem has these words in its id or name.".to_owned(),
-        true => "No problems. Add one with `judge-relay problems upload ID FOLDER_OR_ZIP`.".to_owned(),
+        true => {
+            let upload = shell::command("problems upload ID FOLDER_OR_ZIP", session.tenant);
+            format!("No problems. Add one with `{upload}`.")
+        }
         false => versions_table(&all),
     };
     Ok(CommandOutput::of(&all, text, true))
@@ -33,12 +36,15 @@ pub(super) async fn list(session: Session<'_>, search: &str) -> Outcome<CommandO
 pub(super) async fn show(session: Session<'_>, id: &str, number: Option<i32>) -> Outcome<CommandOutput> {
     let missing = match number {
         Some(number) => format!("problem {id} has no version {number}; it may have expired"),
-        None => format!("there is no problem {id}; `judge-relay problems list` shows the problems"),
+        None => format!(
+            "there is no problem {id}; `{}` shows the problems",
+            shell::command("problems list", session.tenant)
+        ),
     };
     let report = report::show(session, id, number).await.map_err(|error| error.if_missing(missing))?;
     let mut lines = vec![
         format!("Problem {}, version {}", visible::line(id), report.shown.version),
-        describe(&report.shown),
+        describe(session.tenant, &report.shown),
         format!("case names:   {}", case_names(&report.cases)),
     ];
     lines.extend(describe_changes(&report.changes));
@@ -77,7 +83,7 @@ fn versions_table(versions: &[ProblemVersion]) -> String {
 }
 
 /// The rules of a version, one on each line.
-pub(super) fn describe(version: &ProblemVersion) -> String {
+pub(super) fn describe(tenant: &str, version: &ProblemVersion) -> String {
     let ProblemVersion { case_count, policy, time_limit_ms, memory_limit_mib, output_limit_mib, .. } = version;
     let time = format!("{time_limit_ms} ms{}", if version.time_limit_guessed { " (a guess)" } else { "" });
     let mut lines = vec![
@@ -110,7 +116,8 @@ pub(super) fn describe(version: &ProblemVersion) -> String {
         lines.push(format!("time factors: {}", version.time_factors_text()));
     }
     if version.solution_count > 0 {
-        lines.push(format!("solutions:    {}, for `judge-relay problems verify`", version.solution_count));
+        let verify = shell::command_on("problems verify", &version.problem_id, tenant);
+        lines.push(format!("solutions:    {}, for `{}`", version.solution_count, visible::line(&verify)));
     }
     lines.join("\n")
 }
@@ -127,7 +134,7 @@ pub(super) fn offer_comparison(tenant: &str, problem_id: &str, outdated: Count) 
         return Some("Verdicts from older versions: not counted, because it takes too long.".to_owned());
     }
     let (more, problem) = (if outdated.is_exact { "" } else { "+" }, option("problem", problem_id));
-    let tenant = if tenant == "default" { String::new() } else { format!(" {}", option("tenant", tenant)) };
+    let tenant = shell::tenant_option(tenant).map(|option| format!(" {option}")).unwrap_or_default();
     (outdated.count > 0).then(|| {
         format!(
             "Verdicts from older versions: {}{more}. To see which would change, fill in the reason and run:\n  \

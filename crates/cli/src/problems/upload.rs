@@ -6,6 +6,7 @@ use std::str::FromStr;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use judge_relay_base::visible;
+use judge_relay_operations::common::shell;
 use judge_relay_operations::problems::previous_options;
 use judge_relay_operations::problems::upload::{Input, Upload, UploadedProblem, WHOLE_UPLOAD};
 use judge_relay_operations::{OperationError, Outcome, Session};
@@ -153,7 +154,8 @@ pub(super) async fn upload(session: Session<'_>, arguments: &Arguments) -> Outco
     };
     // The version is stored, so nothing here may fail the command.
     let of_compiler = compile_checker(session, &arguments.id).await.unwrap_or_else(|_| {
-        vec!["the checker or interactor was not compiled; try it with `judge-relay problems verify`".to_owned()]
+        let verify = shell::command_on("problems verify", &arguments.id, session.tenant);
+        vec![format!("the checker or interactor was not compiled; try it with `{verify}`")]
     });
     let mut text = text(session.tenant, &uploaded);
     text.extend(of_compiler.iter().map(|warning| format!("\nwarning: {}", warning.replace('\n', "\n    "))));
@@ -180,11 +182,12 @@ fn text(tenant: &str, uploaded: &UploadedProblem) -> String {
         true => format!("Problem {id} now has version {number}."),
         false => format!("Nothing changed: version {number} of problem {id} has this content."),
     }];
-    lines.push(describe(current));
+    lines.push(describe(tenant, current));
     lines.extend(describe_changes(changes));
     lines.extend(warnings.iter().map(|warning| format!("warning: {}", visible::line(warning))));
     if !dry_run && !current.drivers.is_empty() && current.solution_count > 0 {
-        lines.push("Before anybody submits, test the drivers with `judge-relay problems verify`.".to_owned());
+        let verify = shell::command_on("problems verify", &current.problem_id, tenant);
+        lines.push(format!("Before anybody submits, test the drivers with `{}`.", visible::line(&verify)));
     }
     lines.extend(outdated_verdicts.and_then(|count| offer_comparison(tenant, &current.problem_id, count)));
     lines.join("\n")

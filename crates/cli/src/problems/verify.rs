@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use judge_relay_operations::common::shell;
 use judge_relay_operations::problems::report;
 use judge_relay_operations::problems::verify::{self, CompileFailure, StartVerification, Trial, Verification};
 use judge_relay_operations::{Outcome, Session};
@@ -115,7 +116,8 @@ async fn follow(session: Session<'_>, started: Verification, wait: Duration) -> 
     };
     let explain = async || {
         let Verification { warnings, .. } = verify::read(session, started.id).await?;
-        let advice = "Ctrl-C ends only the wait; `problems verify ID --stop` ends a problem's verifications.";
+        let stop = shell::command_on("problems verify --stop", &started.problem_id, session.tenant);
+        let advice = format!("Ctrl-C ends only the wait; `{stop}` ends the problem's verifications.");
         let warnings: String = warnings.iter().flat_map(|warning| ["; ", warning.as_str()]).collect();
         Ok(format!("The verification has not ended yet{warnings}. {advice}"))
     };

@@ -58,7 +58,7 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         ],
         DataLoss => [
             "PostgreSQL 丢失了从 {} 到 {} 写入的数据；{}",
-            "请先重新上传该时段的题目。然后客户端必须使用相同的幂等键重发该时段的请求。`judge-relay data-loss show` 会列出缺少的提交，但列表可能不完整。之后请使用该记录的编号运行 `judge-relay data-loss acknowledge`。",
+            "请先重新上传该时段的题目。然后客户端必须使用相同的幂等键重发该时段的请求。{} 会列出缺少的提交，但列表可能不完整。之后请运行 {}。",
         ],
         SeveralPrimaries => [
             "有多台 PostgreSQL 服务器接受写入：{}",
@@ -66,7 +66,7 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         ],
         ServerBarred => [
             "因数据陈旧而被禁用的 PostgreSQL 服务器：{}",
-            "它们与主库同时可写超过一分钟，因此不会故障切换到这些服务器。请将其重新设为备库。如果主库已无法恢复，请运行 `judge-relay data-loss allow-host HOST`；仅存于主库的数据将会丢失。",
+            "它们与主库同时可写超过一分钟，因此不会故障切换到这些服务器。请将其重新设为备库。如果主库已无法恢复，请运行 {}；仅存于主库的数据将会丢失。",
         ],
         OriginalOrCopy => [
             "{} 上的评测任务和 Webhook 正在等待：此数据库未见过 `BASE_URL` 和任何回调密钥，它可能是一份拷贝",
@@ -176,7 +176,7 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         LanguageFailing => ["沙箱 {} 无法评测 {}：{}", "请在其主机上安装编译器，并挂载编译器所需的目录。"],
         LanguageWaiting => [
             "没有可用的沙箱支持语言 {}；等待的任务：{}{}",
-            "请修复支持该语言的沙箱，或在更多沙箱中安装该语言。其他语言照常评测。修复之前请勿重启评测机，否则等待中的提交会被搁置。如果已经重启，请在该语言恢复后运行 `judge-relay redrive --cause-class refused_400`。",
+            "请修复支持该语言的沙箱，或在更多沙箱中安装该语言。其他语言照常评测。修复之前请勿重启评测机，否则等待中的提交会被搁置。如果已经重启，请在该语言恢复后运行 {}。",
         ],
         LanguageUnknown => [
             "因评测机不提供其语言而搁置的提交：{}",
@@ -208,20 +208,22 @@ pub(crate) const fn chinese(code: NoticeCode) -> [&'static str; 2] {
         ],
         ComparisonWaiting => ["比较“{}”已等待决定 {}", "请查看差异，然后应用或放弃。在此之前仍以旧结果为准。"],
         CutoverInFuture => ["在 {} 之前，新提交都只做影子评测。", "如果不符合计划，请检查切换规则中的时间和时区。"],
-        WebhookFailing => {
-            ["Webhook 端点 {} 持续失败；等待中的事件：{}", "错误见 Webhook 页面。接收方恢复后会自动继续发送。"]
-        }
+        WebhookFailing => [
+            "Webhook 端点 {} 持续失败；等待中的事件：{}",
+            "错误见 Webhook 页面，或运行 {}。接收方恢复后会自动继续发送。",
+        ],
         WebhookDisabled => [
             "Webhook 端点 {} 已停用；等待中的事件：{}",
-            "接收方恢复后，请在 Webhook 页面启用该端点。如不再需要，请将其删除。",
+            "接收方恢复后，请在 Webhook 页面启用该端点，或运行 {}。如不再需要，请将其删除。",
         ],
         WebhookPaused => [
             "Webhook 端点 {} 通过 Retry-After 要求暂停至 {}；等待中的事件：{}",
-            "届时会自动继续发送。如需立即继续，请在 Webhook 页面重试该端点的投递。",
+            "届时会自动继续发送。如需立即继续，请在 Webhook 页面重试该端点的投递，或运行 {}。",
         ],
-        WebhookParked => {
-            ["Webhook 端点 {} 拒收了部分事件；已搁置的投递：{}", "修复接收方后，请在 Webhook 页面重发已搁置的投递。"]
-        }
+        WebhookParked => [
+            "Webhook 端点 {} 拒收了部分事件；已搁置的投递：{}",
+            "修复接收方后，请在 Webhook 页面重发已搁置的投递，或运行 {}。",
+        ],
         ConsumerLag => [
             "Webhook 端点 {} 已落后 {}。",
             "请查看其投递的最近错误。事件在 `JUDGE_RELAY_KEEP_EVENTS_DAYS` 之后即使未投递也会被删除。",

@@ -90,6 +90,8 @@ pub enum Argument {
     Word(String),
     /// An English message from another part of the service.
     Message(String),
+    /// A command to paste into a [shell](super::shell), which pages show as code.
+    Command(String),
     /// The id of an attempt, which pages shorten.
     Attempt(Uuid),
     Time(DateTime<Utc>),
@@ -144,6 +146,7 @@ impl Display for Argument {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Argument::Verbatim(text) | Argument::Word(text) | Argument::Message(text) => out.write_str(text),
+            Argument::Command(command) => write!(out, "`{command}`"),
             Argument::Attempt(id) => JudgeId(*id).fmt(out),
             Argument::Time(at) => at.format("%Y-%m-%d %H:%M:%S UTC").fmt(out),
             Argument::ExactTime(at) => out.write_str(&at.to_rfc3339_opts(SecondsFormat::Millis, true)),

@@ -26,6 +26,7 @@ use super::report::{self, ProblemVersion};
 use super::support::{self, Support};
 use super::{difference, previous_options};
 use crate::common::fields::id_problem;
+use crate::common::shell;
 use crate::{InvalidField, OperationError, Outcome, Session};
 
 /// The path of a refusal that is about the files or the options. Its rule is a whole sentence.
@@ -115,7 +116,8 @@ impl Upload {
             on_thread(move || Ok((judge_relay_package::read(input, &options, &bounds, &destination), slot))).await?;
         let package = Arc::new(package.map_err(unreadable)?);
         let definition = &package.definition;
-        let mut warnings = package.warnings.clone();
+        let mut warnings: Vec<String> =
+            package.warnings.iter().map(|warning| with_full_command(warning, &problem_id, session.tenant)).collect();
         warnings.extend(support.check(definition)?);
         warnings.extend(support::unknown_languages(session, definition).await?);
         let mut changes = Vec::new();
@@ -145,6 +147,14 @@ impl Upload {
         }
         let (version, changed) = add_version(session, new).await?;
         Ok(UploadedProblem::of(session, &version, changed, changes, warnings).await)
+    }
+}
+
+/// A package knows neither its problem nor its tenant, so its warning may end in a command with the placeholder `ID`.
+fn with_full_command(warning: &str, problem_id: &str, tenant: &str) -> String {
+    match warning.strip_suffix(" ID`").and_then(|rest| rest.rsplit_once('`')) {
+        Some((text, words)) => format!("{text}`{}`", shell::command_on(words, problem_id, tenant)),
+        None => warning.to_owned(),
     }
 }
 

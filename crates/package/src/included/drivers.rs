@@ -57,7 +57,7 @@ pub fn warning_of_untried(definition: &Definition) -> Option<String> {
     (!untried.is_empty()).then(|| {
         format!(
             "no model solution tests the driver for {untried}, and a mistake in it would fail every submission; submit \
-             a solution yourself, or add one to submissions/accepted/ and run `problems verify`"
+             a solution yourself, or add one to submissions/accepted/ and run `problems verify ID`"
         )
     })
 }

@@ -23,7 +23,7 @@ pub const LANE: &str = "rejudge";
 
 /// Why a submission without a request is refused.
 pub const NO_REQUEST: &str =
-    "it cannot be rejudged: it has no source; add one with `submissions import --update --with-sources`";
+    "it cannot be rejudged: it has no source; add one with `submissions import FILE --update --with-sources`";
 
 /// Why a submission that another pipeline has taken over is refused.
 const HANDED_OVER: &str = "it was handed over to the old pipeline, so a verdict here would count it twice";

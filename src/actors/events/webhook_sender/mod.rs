@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use anyhow::{Context, anyhow};
 use judge_relay_base::telemetry::METRICS;
+use judge_relay_operations::common::shell;
 use judge_relay_operations::events::payloads::{self, Event};
 use judge_relay_protocol::webhook::TEST_EVENT;
 use judge_relay_protocol::webhook::delivery::DeliveryDecision;
@@ -206,14 +207,16 @@ fn report(step: &Step) {
             DeliveryDecision::Park => {
                 log::warn!(
                     tenant:% = tenant, webhook:% = name, event_id:% = event;
-                    "webhook {name} of tenant {tenant:?} keeps rejecting event {event}: parked; see `webhooks deliveries`"
+                    "webhook {name} of tenant {tenant:?} keeps rejecting event {event}: parked; see `{}`",
+                    shell::command_on("webhooks deliveries", name, tenant)
                 );
                 "parked"
             }
             DeliveryDecision::Disable(reason) => {
                 log::warn!(
                     tenant:% = tenant, webhook:% = name, event_id:% = event;
-                    "webhook {name} of tenant {tenant:?} is disabled ({reason}); repair it, then run `webhooks enable`"
+                    "webhook {name} of tenant {tenant:?} is disabled ({reason}); repair it, then run `{}`",
+                    shell::command_on("webhooks enable", name, tenant)
                 );
                 "failed"
             }

@@ -35,7 +35,7 @@ impl Repair {
     pub(super) async fn step(&mut self, engine: &Engine, loss: &Recent) -> anyhow::Result<bool> {
         if !self.is_logged && loss.is_open {
             self.is_logged = true;
-            log::error!("{NAME}: PostgreSQL has lost data; see `judge-relay data-loss show {}`", loss.id);
+            log::error!("{NAME}: PostgreSQL has lost data; see `judge-relay data-loss show {id}`", id = loss.id);
         }
         if !self.applied.is_empty() {
             check_newest(engine, loss, &mut self.applied).await?;

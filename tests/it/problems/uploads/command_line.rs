@@ -46,3 +46,18 @@ async fn an_operator_uploads_a_folder_mends_it_and_is_offered_the_comparison() {
     assert_eq!(json_of(&database, &["problems", "list", "--json"]).0, json!([shown["versions"][0]]));
     assert_eq!(printed(&database, &["problems", "show", "q"]).1, 1);
 }
+
+#[tokio::test]
+async fn advice_names_the_problem_and_tenant() {
+    let database = TestDatabase::fresh().await;
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::create_dir_all(folder.path().join("submissions/accepted")).unwrap();
+    for (name, content) in [("1.in", "5\n"), ("1.out", "5\n"), ("submissions/accepted/a.py", "print(5)")] {
+        std::fs::write(folder.path().join(name), content).unwrap();
+    }
+    let output = run(&database, &["problems", "upload", "week 1", folder.path().to_str().unwrap()]);
+    let text = String::from_utf8_lossy(&output.stdout);
+    for words in ["verify", "verify --store-time-limit"] {
+        assert!(text.contains(&format!("`judge-relay problems {words} 'week 1' --tenant tenant`")), "{output:?}");
+    }
+}

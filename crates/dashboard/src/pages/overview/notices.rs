@@ -1,7 +1,7 @@
 //! The panel with the notices. They are the `problems` of the status; in pages, a problem is a task.
 
 use judge_relay_api::auth::Permission;
-use judge_relay_operations::common::phrase::{Phrase, Text};
+use judge_relay_operations::common::phrase::Text;
 use judge_relay_operations::reports::status::{Facts, Harm, Notice, NoticeCode as C, StatusText as T, incidents};
 use maud::{Markup, html};
 
@@ -82,8 +82,8 @@ pub(super) fn list(context: &PageContext, facts: &Panel<Facts>, notices: &[Notic
                     @if !is_wall {
                         @if let Some(detail) = &notice.detail { p { (context.message(detail)) } }
                         @if let Some(cause) = &notice.cause { p { (context.phrase(cause)) } }
-                        p { (context.phrase(&Phrase::new(notice.advice_key, []))) }
-                        @if let Some(label) = whom_to_ask(context, notice.advice_key) { p { (context.label(label)) } }
+                        p { (context.phrase(&notice.advice_phrase)) }
+                        @if let Some(label) = whom_to_ask(context, notice.advice_phrase.text) { p { (context.label(label)) } }
                     }
                 }
             }

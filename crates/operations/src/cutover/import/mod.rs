@@ -107,7 +107,11 @@ impl Import<'_> {
         let options = self.options;
         let (keep_days, period) = imports::retention(self.pool, self.run.tenant).await?;
         let policy = ImportPolicy { update: options.update, expired_period: period.filter(|_| !options.never_live) };
-        let mut report = ImportReport::new(options.dry_run, options.keep_submissions_days.map_or(keep_days, i32::from));
+        let mut report = ImportReport::new(
+            self.run.tenant,
+            options.dry_run,
+            options.keep_submissions_days.map_or(keep_days, i32::from),
+        );
         report.live_without_external_id = imports::has_live_without_external_id(self.pool, self.run.tenant).await?;
         let mut uncounted = None;
         let ended = self.batches(&mut reader, &mut refused, &policy, &mut report, &mut uncounted).await;

@@ -11,12 +11,15 @@ use uuid::Uuid;
 use super::ValidRow;
 use super::scopes::Scopes;
 use super::warnings::{WarningKind, Warnings};
+use crate::common::shell;
 
 const EXAMPLES_MAX: usize = 5;
 
 /// What an import did, or a dry run would do.
 #[derive(Debug, Default, Serialize)]
 pub struct ImportReport {
+    #[serde(skip)]
+    tenant: String,
     pub(super) dry_run: bool,
     /// What an undo takes, if submissions were added.
     pub(super) run: Option<Uuid>,
@@ -82,9 +85,10 @@ struct RefusedRow {
 }
 
 impl ImportReport {
-    pub(super) fn new(dry_run: bool, keep_days: i32) -> ImportReport {
+    pub(super) fn new(tenant: &str, dry_run: bool, keep_days: i32) -> ImportReport {
         let judged_before = (keep_days > 0).then(|| judge_relay_base::clock::now() - TimeDelta::days(keep_days.into()));
         ImportReport {
+            tenant: tenant.to_owned(),
             dry_run,
             retention: Retention { keep_days, judged_before, ..Retention::default() },
             ..ImportReport::default()
@@ -220,8 +224,9 @@ impl fmt::Display for ImportReport {
         if let Some(error) = &self.error {
             writeln!(f, "\nStopped: {error}\nFix the cause and repeat the command; no row is imported twice.")?;
         }
-        if let Some(run) = self.run {
-            writeln!(f, "\nTo remove what this run has added: judge-relay submissions undo-import {run}")?;
+        if let Some(id) = self.run {
+            let undo = shell::command(&format!("submissions undo-import {id}"), &self.tenant);
+            writeln!(f, "\nTo remove what this run has added: {undo}")?;
         }
         f.write_str(if self.dry_run { "\nDry run: the database was not changed." } else { "" })
     }

@@ -79,7 +79,8 @@ fn add_rejudge_commands(table: &mut ResultTable, tenant: &str, filter: &ResultFi
         options.extend(filter.contest_id.iter().map(|id| shell::option("contest", id)));
         options.extend(filter.course_id.iter().map(|id| shell::option("course", id)));
         options.extend(shell::tenant_option(tenant));
-        problem.rejudge_command = Some(format!("judge-relay rejudge batch {} --outdated --wait", options.join(" ")));
+        let conditions = options.join(" ");
+        problem.rejudge_command = Some(format!("judge-relay rejudge batch {conditions} --outdated --wait"));
     }
 }
 

@@ -79,8 +79,7 @@ impl NoticeCode {
             DataLoss => [
                 "PostgreSQL has lost what was written from {} to {}; {}",
                 "First repeat the problem uploads of that time. Then clients must repeat their requests with the same \
-                 keys. `judge-relay data-loss show` lists missing submissions; the list may be incomplete. Then run \
-                 `judge-relay data-loss acknowledge` with the id of the loss.",
+                 keys. {} lists missing submissions; the list may be incomplete. Then run {}.",
             ],
             SeveralPrimaries => [
                 "Several PostgreSQL servers take writes: {}",
@@ -91,7 +90,7 @@ impl NoticeCode {
             ServerBarred => [
                 "PostgreSQL servers that are barred as stale copies: {}",
                 "They took writes beside the primary for over a minute, so no failover leads there. Make them \
-                 standbys again. If the primary is gone for good, run `judge-relay data-loss allow-host HOST`; what \
+                 standbys again. If the primary is gone for good, run {}; what \
                  only the primary has is then lost.",
             ],
             OriginalOrCopy => [
@@ -128,7 +127,7 @@ impl NoticeCode {
             ArchiveStalled => [
                 "Expired rows have waited {} for the archive",
                 "Check that a replica has JUDGE_RELAY_ARCHIVE_DIRECTORY and can write there. To turn the archive off, \
-                 run judge-relay archive stop.",
+                 run `judge-relay archive stop`.",
             ],
             Starting => [
                 "the replica is starting",
@@ -255,7 +254,7 @@ impl NoticeCode {
                 "No working sandbox has the language {}; jobs waiting: {}{}",
                 "Repair the sandboxes that have it, or install it in more of them. Other languages are judged \
                  meanwhile. Do not restart the judger before the repair: that parks the waiting submissions. If it \
-                 has happened, run `judge-relay redrive --cause-class refused_400` once the language works.",
+                 has happened, run {} once the language works.",
             ],
             LanguageUnknown => [
                 "Submissions that are parked because the judger does not offer their language: {}",
@@ -307,23 +306,22 @@ impl NoticeCode {
             ],
             WebhookFailing => [
                 "Webhook endpoint {} is failing; events waiting: {}",
-                "See the error on the page Webhooks, or run `judge-relay webhooks show` with the endpoint's name. \
+                "See the error on the page Webhooks, or run {}. \
                  Sending continues by itself once the receiver works.",
             ],
             WebhookDisabled => [
                 "Webhook endpoint {} is disabled; events waiting: {}",
-                "Once the receiver works, enable the endpoint on the page Webhooks, or run `judge-relay webhooks \
-                 enable` with its name. Delete the endpoint if it is not needed.",
+                "Once the receiver works, enable the endpoint on the page Webhooks, or run {}. \
+                 Delete the endpoint if it is not needed.",
             ],
             WebhookPaused => [
                 "Webhook endpoint {} has asked with Retry-After to wait until {}; events waiting: {}",
                 "Sending continues by itself then. To continue now, retry the deliveries on the page Webhooks, or run \
-                 `judge-relay webhooks enable` with the endpoint's name.",
+                 {}.",
             ],
             WebhookParked => [
                 "Webhook endpoint {} has rejected events; parked deliveries: {}",
-                "Repair the receiver, then repeat the parked deliveries on the page Webhooks, or run `judge-relay \
-                 webhooks repeat --state parked` with the endpoint's name.",
+                "Repair the receiver, then repeat the parked deliveries on the page Webhooks, or run {}.",
             ],
             ConsumerLag => [
                 "The webhook endpoint {} is {} behind.",

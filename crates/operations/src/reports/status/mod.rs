@@ -229,7 +229,7 @@ impl Facts {
         }
         found.extend(roster::problems(controller));
         found.extend(sandboxes::problems(controller.sandboxes.as_deref().unwrap_or_default()));
-        found.extend(sandboxes::waiting_languages(controller));
+        found.extend(sandboxes::waiting_languages(controller, &self.tenant));
         for checker in &controller.failed_checkers {
             let values = [Argument::verbatim(&checker.problem_id), Argument::span(self.now - checker.at)];
             let encoded_id: String = checker.problem_id.bytes().map(|byte| format!("%{byte:02X}")).collect();

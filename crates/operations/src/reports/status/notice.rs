@@ -16,7 +16,7 @@ pub struct Notice {
     /// The description.
     pub text: String,
     /// The recommended action.
-    pub advice: &'static str,
+    pub advice: String,
     /// Names the kind of problem for programs, such as `data_loss`, `lane_paused` or `redis_full`. It is stable.
     #[schema(value_type = String)]
     pub code: NoticeCode,
@@ -31,7 +31,7 @@ pub struct Notice {
     pub cause: Option<Phrase>,
     /// The source of `advice`.
     #[serde(skip)]
-    pub advice_key: Text,
+    pub advice_phrase: Phrase,
     /// The page with details, below `/dashboard/`.
     #[serde(skip)]
     pub page: Option<String>,
@@ -50,17 +50,17 @@ impl Notice {
     /// The notice with the text and the advice that are [declared](NoticeCode::english) for its code.
     pub(super) fn new(code: NoticeCode, values: impl IntoIterator<Item = Argument>) -> Notice {
         let phrase = Phrase::new(code, values);
-        let advice = for_this_installation(Text::Advice(code));
+        let advice = Phrase::new(for_this_installation(Text::Advice(code)), []);
         let Rule { is_urgent, harm, explains_stall, stands_for } = code.rule(false);
         Notice {
             urgent: is_urgent,
             text: phrase.to_string(),
-            advice: advice.english(),
+            advice: advice.to_string(),
             code,
             detail: None,
             phrase,
             cause: None,
-            advice_key: advice,
+            advice_phrase: advice,
             page: None,
             harm,
             explains_stall,
@@ -88,8 +88,14 @@ impl Notice {
     }
 
     pub(super) fn advising(self, advice: StatusText) -> Notice {
-        let advice = for_this_installation(advice.into());
-        Notice { advice: advice.english(), advice_key: advice, ..self }
+        let advice = Phrase::new(for_this_installation(advice.into()), []);
+        Notice { advice: advice.to_string(), advice_phrase: advice, ..self }
+    }
+
+    /// Puts commands where its advice has `{}`.
+    pub(super) fn with_commands(self, commands: impl IntoIterator<Item = String>) -> Notice {
+        let advice = Phrase::new(self.advice_phrase.text, commands.into_iter().map(Argument::Command));
+        Notice { advice: advice.to_string(), advice_phrase: advice, ..self }
     }
 
     pub(super) fn about(self, subject: Subject) -> Notice {

@@ -5,6 +5,7 @@ use judge_relay_protocol::stall::{Stage, Stall};
 
 use super::{Facts, Harm, Notice, NoticeCode as C, StatusText as T};
 use crate::common::phrase::{Argument, Phrase};
+use crate::common::shell;
 
 /// A fault that hits all problems or endpoints must not hide the other notices.
 const PER_STAGE_MAX: usize = 10;
@@ -43,7 +44,8 @@ fn notice(facts: &Facts, stall: &Stall) -> Notice {
         Argument::Phrase(Phrase::new(T::StallActorError, values))
     });
     let notice = Notice::new(C::BacklogOld, [lasts, place, of_judge, of_actor]).saying(text);
-    let notice = facts.stores.with_locks(notice.advising(advice(facts, stall)).severe_if(true).on(page));
+    let notice = notice.advising(advice(facts, stall)).with_commands(command(&stall.stage));
+    let notice = facts.stores.with_locks(notice.severe_if(true).on(page));
     if stall.stage.stops_verdicts() { notice } else { Notice { harm: Harm::Many, ..notice } }
 }
 
@@ -59,6 +61,17 @@ fn advice(facts: &Facts, stall: &Stall) -> T {
         Stage::Judging => T::SilentAdvice,
         Stage::Delivering => T::ServiceLinkAdvice,
         Stage::Storing | Stage::Logging | Stage::Webhook { .. } => T::StuckActorAdvice,
+    }
+}
+
+/// The command for those of a stage's advice texts that name one.
+fn command(stage: &Stage) -> Option<String> {
+    match stage {
+        Stage::TestData { tenant, problem_id } => {
+            let conditions = shell::option("problem", problem_id);
+            Some(shell::command(&format!("rejudge batch {conditions} --outdated --state open"), tenant))
+        }
+        _ => stage.actor().map(|actor| format!("judge-relay actors restart {actor}")),
     }
 }
 

@@ -21,6 +21,7 @@ use judge_relay_stream::Streams;
 use super::notice::ranked;
 use super::{Notice, NoticeCode as C, StatusText as T, Subject};
 use crate::common::phrase::Argument;
+use crate::common::shell;
 use crate::delivery::health::{self, Health};
 
 /// The status does not wait longer for Redis.
@@ -46,6 +47,8 @@ pub struct StoreFacts {
     is_served: Option<bool>,
     migration_wait: Option<MigrationWait>,
     losses: Vec<DataLoss>,
+    /// The tenant whose missing submissions the losses count.
+    tenant: String,
     /// The servers that take writes, if there are several.
     primaries: Vec<String>,
     /// The hosts to which no failover leads.
@@ -80,6 +83,7 @@ impl StoreFacts {
             reports: health_checks::reports(pool).await?,
             found: if has_heartbeat { None } else { health_checks::write_blocker(pool).await?.map(StoreFault::from) },
             losses: data_losses::list(pool, whose, true).await?,
+            tenant: whose.tenant.to_owned(),
             primaries: pool.connector().rival_primaries(),
             barred: pool.connector().barred_hosts(),
             dns_faults: pool.connector().dns_faults(),
@@ -210,7 +214,7 @@ impl StoreFacts {
         found.extend(self.of_dns());
         found.extend(self.copies());
         found.extend(self.consumers.iter().filter(|lag| lag.seconds > LAG_SECONDS_MAX).map(lagging));
-        found.extend(self.losses.iter().map(lost));
+        found.extend(self.losses.iter().map(|loss| lost(loss, &self.tenant)));
         found.extend(super::storage::problems(&self.storage));
         ranked(found)
     }
@@ -262,7 +266,13 @@ impl StoreFacts {
             found.push(Notice::new(C::SeveralPrimaries, servers));
         }
         if !self.barred.is_empty() {
-            found.push(Notice::new(C::ServerBarred, servers(&self.barred)));
+            // Only an operator can choose among several servers.
+            let host = match &self.barred[..] {
+                [only] if !self.hides_details => shell::word(only),
+                _ => "HOST".to_owned(),
+            };
+            let allow = format!("judge-relay data-loss allow-host {host}");
+            found.push(Notice::new(C::ServerBarred, servers(&self.barred)).with_commands([allow]));
         }
         if !self.undecided.is_empty() {
             let hosts = Argument::Verbatim(self.undecided.join(", "));
@@ -306,14 +316,16 @@ async fn wrong_rights(pool: &Pool) -> StoreResult<Vec<WrongRights>> {
     privileges::wrong_rights(&mut connection, service.as_deref()).await
 }
 
-fn lost(loss: &DataLoss) -> Notice {
+fn lost(loss: &DataLoss, tenant: &str) -> Notice {
     let from = loss.lost_from.map_or(Argument::text(T::UnknownTime), Argument::ExactTime);
     let missing = match loss.missing {
         0 => Argument::text(T::MissingAreUnknown),
         count => Argument::phrase(T::SomeAreMissing, [Argument::verbatim(count)]),
     };
     let values = [from, Argument::ExactTime(loss.lost_until), missing];
-    Notice::new(C::DataLoss, values)
+    let id = loss.id;
+    let show = shell::command(&format!("data-loss show {id}"), tenant);
+    Notice::new(C::DataLoss, values).with_commands([show, format!("judge-relay data-loss acknowledge {id}")])
 }
 
 fn lagging(lag: &ConsumerLag) -> Notice {
@@ -321,7 +333,10 @@ fn lagging(lag: &ConsumerLag) -> Notice {
     let problem = Notice::new(C::ConsumerLag, [Argument::Verbatim(name), Argument::seconds(lag.seconds)]);
     match &*lag.kind {
         "group" => problem.saying(T::GroupLags).advising(T::GroupLagAdvice),
-        "reader" => problem.saying(T::ReaderLags).advising(T::ReaderLagAdvice),
+        "reader" => {
+            let forget = shell::command_on("readers forget", &lag.name, &lag.tenant);
+            problem.saying(T::ReaderLags).advising(T::ReaderLagAdvice).with_commands([forget])
+        }
         _ => problem.about(Subject::Endpoint { tenant: lag.tenant.clone(), name: lag.name.clone() }).on("webhooks"),
     }
 }

@@ -34,10 +34,10 @@ crate::common::phrase::texts! {
         finish, or end it with `pg_terminate_backend()`. The work then continues by itself."
     TestDataAdvice "Its submissions wait and lose no attempt. The error and the service's log give the cause. If the \
         stored data is damaged, upload the same files again. If you upload other files, the waiting submissions \
-        keep the old version; move them with `judge-relay rejudge batch --problem PROBLEM --outdated --state open`."
+        keep the old version; move them with {}."
     StuckBacklogAdvice "Check that the reserves of other lanes leave room under the global cap. Otherwise restart \
-        that actor with `judge-relay actors restart`."
-    StuckActorAdvice "Look at the service's log, and restart that actor with `judge-relay actors restart`."
+        that actor with {}."
+    StuckActorAdvice "Look at the service's log, and restart that actor with {}."
     StuckJudgerAdvice "Look at the judger's log and its sandboxes, and restart it if it hangs."
     SlotsAdvice "There is more work than judging capacity. Check the jobs in flight, the caps and the weights, or add \
         slots or sandboxes."
@@ -66,7 +66,7 @@ crate::common::phrase::texts! {
         JUDGE_RELAY_EVENTS_AGE_MS, even if unread. Remove an unused group with XGROUP DESTROY."
     ReaderLags "The feed reader {} is {} behind."
     ReaderLagAdvice "Check that it runs and stores its cursor. Events are deleted after JUDGE_RELAY_KEEP_EVENTS_DAYS, \
-        even if unread. Remove an unused reader with `judge-relay readers forget`."
+        even if unread. Remove an unused reader with {}."
     LanguageIsBusy "All sandboxes with the language {} are busy; jobs waiting: {}"
     BusyLanguageAdvice "Install the language in more sandboxes, or repair those in which it fails. Other languages \
         are judged meanwhile."

@@ -36,7 +36,7 @@ impl Connector {
             return Ok(());
         }
         let text = "it took writes beside the primary for over a minute, so it is barred as a stale copy; \
-                    `judge-relay data-loss allow-host` lifts that";
+                    `judge-relay data-loss allow-host HOST` lifts that";
         Err(ConnectError::new(ConnectCause::Unreachable, text))
     }
 }
